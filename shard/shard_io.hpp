@@ -20,7 +20,7 @@
 #include "cluster/controller/controller_effects.hpp"
 #include "cluster/controller/status/node_status.hpp"
 #include "cluster/membership/membership_service.hpp"
-#include "manage/service/shard_query.hpp"
+#include "manage/core/shard_query.hpp"
 #include "registry/requests.hpp"
 #include "shard/shard_batch.hpp"
 #include "shard/storage/store_jobs.hpp"

@@ -74,7 +74,7 @@ struct LeaveResponse {
   }
 };
 
-// Lists objects of all shards of the node. The contents are encoded by manage/service/shard_query.
+// Lists objects of all shards of the node. The contents are encoded by manage/core/shard_query.
 struct QueryRequest {
   static constexpr RpcTag kTag = RpcTag::query_request;
   std::string line;

@@ -11,13 +11,13 @@
 #include "amqp/emulated_release.hpp"
 #include "base/password.hpp"
 #include "broker/queue/queue_types.hpp"
-#include "manage/listings/catalog_rows.hpp"
-#include "manage/listings/columns.hpp"
-#include "manage/listings/parts.hpp"
-#include "manage/listings/policy_rows.hpp"
+#include "manage/core/catalog_slices.hpp"
+#include "manage/core/columns.hpp"
+#include "manage/core/sorted_runs.hpp"
 #include "manage/protocol/names.hpp"
 #include "manage/registry/registry_export.hpp"
-#include "manage/service/sorted_runs.hpp"
+#include "manage/topology/exchange_rows.hpp"
+#include "manage/topology/policy_rows.hpp"
 #include "registry/node/registry.hpp"
 
 namespace warren::manage {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "broker/catalog/catalog.hpp"
-#include "manage/service/text_source.hpp"
+#include "manage/core/text_source.hpp"
 
 namespace warren::manage {
 

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "manage/core/arguments.hpp"
 #include "manage/http/multipart.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/limits.hpp"
 #include "manage/protocol/url_encoding.hpp"
-#include "manage/service/arguments.hpp"
 
 namespace warren::manage {
 namespace {

@@ -9,8 +9,8 @@
 #include "manage/http/lists/page.hpp"
 #include "manage/http/rates.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/listings/binding_keys.hpp"
 #include "manage/protocol/url_encoding.hpp"
+#include "manage/topology/binding_keys.hpp"
 
 namespace warren::manage {
 namespace {

@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "manage/core/erlang_cells.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/responses.hpp"
-#include "manage/listings/erlang_cells.hpp"
 
 namespace warren::manage {
 namespace {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "manage/core/request_step.hpp"
 #include "manage/http/api_request.hpp"
 #include "manage/http/http_response.hpp"
-#include "manage/service/request_step.hpp"
 
 namespace warren::manage {
 

@@ -9,12 +9,12 @@
 #include <utility>
 #include <vector>
 
+#include "manage/core/count_cells.hpp"
+#include "manage/core/operation_table.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/rates.hpp"
 #include "manage/http/responses.hpp"
-#include "manage/listings/count_cells.hpp"
-#include "manage/operations/table.hpp"
 #include "manage/protocol/url_encoding.hpp"
 #include "manage/web/assets.hpp"
 

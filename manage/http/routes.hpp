@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "broker/catalog/catalog.hpp"
+#include "manage/core/request_step.hpp"
 #include "manage/http/api_request.hpp"
 #include "manage/http/http_response.hpp"
 #include "manage/protocol/operation.hpp"
-#include "manage/service/request_step.hpp"
 
 namespace warren::manage {
 

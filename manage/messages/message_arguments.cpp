@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "manage/core/errors.hpp"
 #include "manage/protocol/amqp_values.hpp"
-#include "manage/service/errors.hpp"
 
 namespace warren::manage {
 namespace {

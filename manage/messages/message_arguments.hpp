@@ -3,8 +3,8 @@
 
 #include "amqp/table.hpp"
 #include "base/time.hpp"
+#include "manage/core/shard_query.hpp"
 #include "manage/protocol/request.hpp"
-#include "manage/service/shard_query.hpp"
 
 namespace warren::manage {
 

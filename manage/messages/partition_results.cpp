@@ -7,7 +7,7 @@
 #include <memory>
 #include <utility>
 
-#include "manage/listings/count_cells.hpp"
+#include "manage/core/count_cells.hpp"
 
 namespace warren::manage {
 namespace {

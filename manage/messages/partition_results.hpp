@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <optional>
 
-#include "manage/service/request_step.hpp"
+#include "manage/core/request_step.hpp"
 
 namespace warren::manage {
 

@@ -7,7 +7,7 @@
 
 #include "amqp/properties.hpp"
 #include "broker/exchange/exchange_type.hpp"
-#include "manage/listings/columns.hpp"
+#include "manage/core/columns.hpp"
 #include "manage/protocol/utf8.hpp"
 
 namespace warren::manage {

@@ -91,7 +91,7 @@ constexpr ColumnSpec unless_null(ColumnSpec column) {
   return column;
 }
 
-// Only nodes need these types: see manage/service/request_step.hpp and manage/http/routes.hpp.
+// Only nodes need these types: see manage/core/request_step.hpp and manage/http/routes.hpp.
 struct AdminContext;
 struct ShardQueryStep;
 struct NodeCommandStep;
@@ -106,7 +106,7 @@ using RequestStep =
 
 // Returns the first step of an operation. Requires: the required arguments are present, and all have their declared
 // types; those of a listing include "columns". It runs on the thread of a shard, so it visits queues, exchanges and
-// bindings with a CatalogScan (manage/service/catalog_scan.hpp).
+// bindings with a CatalogScan (manage/core/catalog_scan.hpp).
 using Handler = RequestStep (*)(const JsonMap& arguments, const AdminContext& context);
 // In place of a handler: warrenctl runs the command itself, or with other operations.
 inline constexpr Handler kRunByTool = nullptr;

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
+#include "manage/core/arguments.hpp"
+#include "manage/core/operation_table.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/operations/table.hpp"
-#include "manage/service/arguments.hpp"
 
 namespace warren::manage {
 namespace {

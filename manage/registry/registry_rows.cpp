@@ -2,7 +2,7 @@
 
 #include <fmt/chrono.h>
 
-#include "manage/listings/columns.hpp"
+#include "manage/core/columns.hpp"
 
 namespace warren::manage {
 namespace {

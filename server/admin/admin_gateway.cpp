@@ -8,9 +8,9 @@
 #include <utility>
 #include <variant>
 
+#include "manage/core/operation_table.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/operations/table.hpp"
 #include "manage/protocol/limits.hpp"
 #include "server/admin/offload.hpp"
 #include "server/clocks.hpp"

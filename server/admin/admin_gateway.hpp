@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
-#include "manage/service/request_step.hpp"
-#include "manage/service/text_source.hpp"
+#include "manage/core/request_step.hpp"
+#include "manage/core/text_source.hpp"
 #include "server/admin/change_log.hpp"
 #include "server/admin/control_socket.hpp"
 #include "server/admin/node_admin.hpp"

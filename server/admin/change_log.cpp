@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
+#include "manage/core/arguments.hpp"
+#include "manage/core/operation_table.hpp"
 #include "manage/http/http_format.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/operations/table.hpp"
-#include "manage/service/arguments.hpp"
 
 namespace warren::server {
 namespace {

@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
+#include "manage/core/shard_query.hpp"
 #include "manage/http/api_request.hpp"
 #include "manage/protocol/request.hpp"
-#include "manage/service/shard_query.hpp"
 
 namespace warren::server {
 

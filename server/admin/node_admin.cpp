@@ -10,9 +10,9 @@
 
 #include "cluster/controller/status/alarm_text.hpp"
 #include "cluster/membership/restored_member.hpp"
+#include "manage/core/errors.hpp"
 #include "manage/definitions/warnings.hpp"
-#include "manage/listings/cluster_status.hpp"
-#include "manage/service/errors.hpp"
+#include "manage/nodes/cluster_status.hpp"
 #include "persist/disk/backup.hpp"
 #include "server/admin/offload.hpp"
 #include "server/admin/task_connection.hpp"

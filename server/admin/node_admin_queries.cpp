@@ -5,8 +5,8 @@
 #include <set>
 
 #include "broker/partitions/partitions.hpp"
-#include "manage/doctor/rules.hpp"
-#include "manage/listings/node_cells.hpp"
+#include "manage/core/rules.hpp"
+#include "manage/nodes/node_cells.hpp"
 #include "server/admin/node_admin.hpp"
 #include "server/admin/offload.hpp"
 #include "server/shard_thread.hpp"

@@ -13,7 +13,7 @@
 #include <memory>
 #include <variant>
 
-#include "manage/service/errors.hpp"
+#include "manage/core/errors.hpp"
 #include "server/amqp_listeners.hpp"
 #include "server/log/log_writer.hpp"
 #include "server/settings/effective_settings.hpp"

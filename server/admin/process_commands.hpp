@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "manage/service/node_command.hpp"
+#include "manage/core/node_command.hpp"
 #include "server/settings/settings.hpp"
 
 namespace warren::server {

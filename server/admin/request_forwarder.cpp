@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "manage/service/errors.hpp"
+#include "manage/core/errors.hpp"
 #include "server/admin/offload.hpp"
 
 namespace warren::server {

@@ -10,9 +10,9 @@
 #include <utility>
 #include <variant>
 
-#include "manage/doctor/rules.hpp"
+#include "manage/core/operation_table.hpp"
+#include "manage/core/rules.hpp"
 #include "manage/local/run_directory.hpp"
-#include "manage/operations/table.hpp"
 #include "manage/protocol/exit_codes.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"

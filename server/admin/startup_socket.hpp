@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "broker/catalog/catalog.hpp"
-#include "manage/service/request_step.hpp"
+#include "manage/core/request_step.hpp"
 #include "server/admin/control_socket.hpp"
 #include "server/settings/settings.hpp"
 

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "manage/client/amqp_task.hpp"
+#include "manage/core/amqp_task.hpp"
 
 namespace warren::server {
 

@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-#include "manage/service/node_command.hpp"
+#include "manage/core/node_command.hpp"
 #include "persist/disk/backup.hpp"
 #include "persist/store/file_store.hpp"
 #include "server/disk/disk_thread.hpp"

@@ -3,7 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
-#include "manage/links/link_rows.hpp"
+#include "manage/shovels/link_rows.hpp"
 #include "server/clocks.hpp"
 #include "server/descriptor_limit.hpp"
 #include "server/log.hpp"

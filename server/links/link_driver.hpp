@@ -8,8 +8,8 @@
 #include <unordered_map>
 
 #include "cluster/controller/identity.hpp"
-#include "manage/metrics/metric_samples.hpp"
-#include "manage/service/shard_query.hpp"
+#include "manage/core/metric_samples.hpp"
+#include "manage/core/shard_query.hpp"
 #include "server/links/link_socket.hpp"
 #include "shovel/supervisor.hpp"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "manage/metrics/metric_samples.hpp"
+#include "manage/core/metric_samples.hpp"
 #include "shard/status/metric_sampler.hpp"
 
 namespace warren::server {

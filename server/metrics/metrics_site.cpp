@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "manage/metrics/exposition.hpp"
+#include "manage/core/exposition.hpp"
 #include "manage/protocol/exit_codes.hpp"
 
 namespace warren::server {

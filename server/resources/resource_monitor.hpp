@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
+#include "manage/core/node_command.hpp"
 #include "manage/protocol/status.hpp"
-#include "manage/service/node_command.hpp"
 #include "server/resources/heap_trimmer.hpp"
 #include "server/settings/settings.hpp"
 #include "shard/shard_io.hpp"

@@ -7,7 +7,7 @@
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "cluster/controller/status/node_event.hpp"
-#include "manage/service/shard_query.hpp"
+#include "manage/core/shard_query.hpp"
 
 namespace warren::shard {
 

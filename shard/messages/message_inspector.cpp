@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "broker/queue/stream/stream_queue.hpp"
-#include "manage/listings/columns.hpp"
-#include "manage/listings/message_rows.hpp"
+#include "manage/core/columns.hpp"
+#include "manage/messages/message_rows.hpp"
 
 namespace warren::shard {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "broker/queue/browse/message_scan.hpp"
 #include "broker/session/checks/permissions.hpp"
-#include "manage/service/shard_query.hpp"
+#include "manage/core/shard_query.hpp"
 #include "shard/queues/confirmed_publisher.hpp"
 #include "shard/queues/queue_host.hpp"
 

@@ -12,7 +12,7 @@
 #include "base/ids.hpp"
 #include "broker/queue/settings.hpp"
 #include "broker/queue/storage/paging_list.hpp"
-#include "manage/doctor/rules.hpp"
+#include "manage/core/rules.hpp"
 #include "mirror/mirror_host.hpp"
 #include "shard/storage/divergent_queue.hpp"
 

@@ -6,7 +6,7 @@
 
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "manage/service/shard_query.hpp"
+#include "manage/core/shard_query.hpp"
 #include "shard/queues/queue_host.hpp"
 
 namespace warren::shard {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "manage/service/verify_result.hpp"
+#include "manage/replication/verify_result.hpp"
 
 namespace warren::shard {
 namespace {

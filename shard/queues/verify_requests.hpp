@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/time.hpp"
-#include "manage/service/shard_query.hpp"
+#include "manage/core/shard_query.hpp"
 #include "shard/queues/queue_host.hpp"
 
 namespace warren::shard {

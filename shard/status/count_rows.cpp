@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "manage/listings/count_cells.hpp"
-#include "manage/listings/session_rows.hpp"
+#include "manage/clients/session_rows.hpp"
+#include "manage/core/count_cells.hpp"
 
 namespace warren::shard {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "broker/catalog/catalog.hpp"
 #include "broker/counts/history.hpp"
-#include "manage/service/shard_query.hpp"
+#include "manage/core/shard_query.hpp"
 #include "shard/queues/queue_host.hpp"
 #include "shard/sessions/session_host.hpp"
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "cluster/controller/status/alarm_text.hpp"
-#include "manage/listings/cluster_status.hpp"
-#include "manage/members/member_state.hpp"
+#include "manage/nodes/cluster_status.hpp"
+#include "manage/replication/member_state.hpp"
 
 namespace warren::shard {
 namespace {

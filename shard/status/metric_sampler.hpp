@@ -6,7 +6,7 @@
 
 #include "base/ids.hpp"
 #include "base/work_budget.hpp"
-#include "manage/metrics/metric_samples.hpp"
+#include "manage/core/metric_samples.hpp"
 #include "shard/shard.hpp"
 
 namespace warren::shard {

@@ -5,11 +5,11 @@
 
 #include "base/work_budget.hpp"
 #include "broker/partitions/partitions.hpp"
-#include "manage/doctor/rules.hpp"
-#include "manage/listings/queue_rows.hpp"
-#include "manage/listings/session_rows.hpp"
-#include "manage/members/member_rows.hpp"
-#include "manage/service/catalog_scan.hpp"
+#include "manage/clients/session_rows.hpp"
+#include "manage/core/catalog_scan.hpp"
+#include "manage/core/rules.hpp"
+#include "manage/queues/queue_rows.hpp"
+#include "manage/replication/member_rows.hpp"
 
 namespace warren::shard {
 namespace {

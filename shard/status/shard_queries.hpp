@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "broker/catalog/catalog.hpp"
-#include "manage/doctor/problem.hpp"
-#include "manage/listings/node_cells.hpp"
-#include "manage/listings/session_rows.hpp"
+#include "manage/clients/session_rows.hpp"
+#include "manage/core/problem.hpp"
+#include "manage/nodes/node_cells.hpp"
 #include "shard/events/timeline.hpp"
 #include "shard/messages/message_inspector.hpp"
 #include "shard/queues/queue_host.hpp"

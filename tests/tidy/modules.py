@@ -4,56 +4,9 @@
 MAY_INCLUDE = {
     "persist/store": {"persist", "base"},
     "persist/disk": {"persist", "base"},
-    "manage/protocol": {"manage/protocol", "amqp", "base"},
-    "manage/client": {"manage/client", "shovel", "amqp", "base"},
-    "manage/links": {"manage/links", "manage/doctor", "manage/service", "shovel", "broker", "base"},
-    "manage/service": {"manage/service", "manage/listings", "manage/definitions", "manage/client", "manage/protocol"}
-    | {"broker", "cluster", "registry", "amqp", "base"},
-    "manage/registry": {
-        "manage/registry",
-        "manage/listings",
-        "manage/definitions",
-        "manage/protocol",
-        "broker",
-        "registry",
-        "base",
-    },
-    "manage/definitions": {
-        "manage/service",
-        "manage/listings",
-        "manage/definitions",
-        "manage/registry",
-        "manage/protocol",
-    }
-    | {"broker", "registry", "amqp", "base"},
-    "manage/members": {"manage/members", "manage/service", "manage/listings", "manage/protocol", "broker", "base"},
-    "manage/listings": {"manage/service", "manage/listings", "manage/members", "manage/client", "manage/protocol"}
-    | {"broker", "cluster", "amqp", "base"},
-    "manage/metrics": {
-        "manage/metrics",
-        "manage/members",
-        "manage/listings",
-        "manage/protocol",
-        "broker",
-        "cluster",
-        "amqp",
-        "base",
-    },
-    "manage/doctor": {"manage/doctor", "manage/members", "manage/service", "manage/listings", "manage/protocol"}
-    | {"broker", "registry", "amqp", "base"},
-    "manage/messages": {
-        "manage/messages",
-        "manage/service",
-        "manage/listings",
-        "manage/protocol",
-        "broker",
-        "amqp",
-        "base",
-    },
     "manage/local": {"manage/local", "base"},
     "manage/http": {"manage", "broker", "base"},
-    "manage/operations": {"manage", "broker", "cluster", "registry", "amqp", "base"},
-    "manage/reference": {"manage", "base"},
+    "manage": {"manage", "shovel", "cluster", "registry", "broker", "amqp", "base"},
     "registry/nacos": {"registry", "manage/protocol", "base"},
     "registry": {"registry", "broker", "base"},
     "shovel": {"shovel", "manage/protocol", "cluster", "broker", "amqp", "base"},
@@ -64,22 +17,12 @@ MAY_INCLUDE = {
     "cluster": {"cluster", "broker", "amqp", "base"},
     "persist": {"persist", "base"},
     "broker": {"broker", "amqp", "base"},
-    "shard": {
-        "shard",
-        "manage/protocol",
-        "manage/client",
-        "manage/service",
-        "manage/listings",
-        "manage/metrics",
-        "manage/doctor",
-    }
-    | {"manage/members", "broker", "mirror", "registry", "cluster", "persist", "amqp", "base"},
-    "server": {"server", "registry", "shard", "manage", "broker", "mirror", "cluster", "persist", "amqp", "base"},
+    "shard": {"shard", "manage", "broker", "mirror", "registry", "cluster", "persist", "amqp", "base"},
+    "server": {"server", "registry", "shard", "manage", "broker", "mirror", "cluster", "persist", "amqp", "base"}
+    | {"shovel"},
     "tools/logdump": {"tools/logdump", "shard/storage", "broker", "persist", "amqp", "base"},
     "tools": {"tools", "persist", "manage", "amqp", "base"},
 }
-for user in ("manage/definitions", "manage/listings", "manage/metrics", "manage/doctor", "manage/operations", "server"):
-    MAY_INCLUDE[user].add("shovel")
 IO_MODULES = {"persist/disk", "persist/store", "manage/http", "manage/local", "server", "tools", "tools/logdump"}
 FOLDERS = [
     "amqp",

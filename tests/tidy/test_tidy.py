@@ -31,8 +31,8 @@ class TestIncludes:
         self.check("tests/server/output_buffers_test.cpp", '#include "server/output_buffers.hpp"')
 
     def test_a_folder_of_a_module_may_have_its_own_rule(self):
-        self.check("manage/service/queues.cpp", '#include "manage/http/routes.hpp"', "include")
-        self.check("manage/http/routes.cpp", '#include "manage/service/queues.hpp"')
+        self.check("manage/local/queues.cpp", '#include "manage/http/routes.hpp"', "include")
+        self.check("manage/http/routes.cpp", '#include "manage/queues/queues.hpp"')
 
     def test_only_modules_with_io_include_headers_that_do_io(self):
         for header in (

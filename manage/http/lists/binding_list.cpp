@@ -6,16 +6,16 @@
 #include <utility>
 #include <vector>
 
+#include "manage/core/catalog_scan.hpp"
+#include "manage/core/catalog_slices.hpp"
+#include "manage/core/sorted_runs.hpp"
+#include "manage/core/text_source.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/lists/list_columns.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/responses.hpp"
-#include "manage/listings/catalog_rows.hpp"
-#include "manage/listings/parts.hpp"
 #include "manage/protocol/url_encoding.hpp"
-#include "manage/service/catalog_scan.hpp"
-#include "manage/service/sorted_runs.hpp"
-#include "manage/service/text_source.hpp"
+#include "manage/topology/exchange_rows.hpp"
 
 namespace warren::manage {
 namespace {

@@ -6,7 +6,7 @@
 #include <charconv>
 #include <utility>
 
-#include "manage/service/errors.hpp"
+#include "manage/core/errors.hpp"
 
 namespace warren::manage {
 namespace {

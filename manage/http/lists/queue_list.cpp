@@ -7,11 +7,11 @@
 #include <tuple>
 #include <utility>
 
+#include "manage/core/arguments.hpp"
 #include "manage/http/lists/list_columns.hpp"
 #include "manage/http/rates.hpp"
-#include "manage/listings/partition_rows.hpp"
-#include "manage/listings/queue_rows.hpp"
-#include "manage/service/arguments.hpp"
+#include "manage/partitioned/partition_rows.hpp"
+#include "manage/queues/queue_rows.hpp"
 
 namespace warren::manage {
 namespace {

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "base/work_budget.hpp"
+#include "manage/core/catalog_slices.hpp"
+#include "manage/core/sorted_runs.hpp"
+#include "manage/core/text_source.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/listings/parts.hpp"
-#include "manage/service/sorted_runs.hpp"
-#include "manage/service/text_source.hpp"
 
 namespace warren::manage {
 

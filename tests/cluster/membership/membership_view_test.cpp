@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "manage/listings/cluster_status.hpp"
+#include "manage/nodes/cluster_status.hpp"
 #include "tests/cluster/controller/test_cluster.hpp"
 
 namespace warren::cluster_view_test {

@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "manage/http/routes.hpp"
-#include "tests/manage/listings/surroundings.hpp"
+#include "tests/manage/core/surroundings.hpp"
 
 namespace warren::manage::testing {
 namespace {

@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "manage/http/routes.hpp"
-#include "tests/manage/service/ask.hpp"
+#include "tests/manage/core/ask.hpp"
 
 namespace warren::manage::testing {
 namespace {

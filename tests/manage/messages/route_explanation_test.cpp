@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "tests/manage/service/ask.hpp"
+#include "tests/manage/core/ask.hpp"
 
 namespace warren::route_explanation_test {
 

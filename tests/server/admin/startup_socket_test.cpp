@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "manage/operations/table.hpp"
+#include "manage/core/operation_table.hpp"
 #include "manage/protocol/operation.hpp"
 #include "tests/persist/disk/temporary_folder.hpp"
 #include "tools/ctl/node/socket_client.hpp"

@@ -1,6 +1,6 @@
 #include "server/metrics/metrics_scraper.hpp"
 
-#include "manage/metrics/exposition.hpp"
+#include "manage/core/exposition.hpp"
 #include "tests/shard/lone_shard.hpp"
 
 namespace warren::server::testing {

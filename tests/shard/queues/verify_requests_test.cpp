@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "manage/service/verify_result.hpp"
+#include "manage/replication/verify_result.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/shard/queues/mirrored_world.hpp"
 

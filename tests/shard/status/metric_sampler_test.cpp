@@ -1,6 +1,6 @@
 #include "shard/status/metric_sampler.hpp"
 
-#include "manage/metrics/exposition.hpp"
+#include "manage/core/exposition.hpp"
 #include "tests/shard/lone_shard.hpp"
 
 namespace warren::metric_sampler_test {

@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "manage/listings/queue_rows.hpp"
-#include "manage/listings/session_rows.hpp"
-#include "manage/operations/table.hpp"
-#include "tests/manage/listings/surroundings.hpp"
+#include "manage/clients/session_rows.hpp"
+#include "manage/core/operation_table.hpp"
+#include "manage/queues/queue_rows.hpp"
+#include "tests/manage/core/surroundings.hpp"
 #include "tests/tools/ctl/fake_client.hpp"
 
 namespace warren::ctl::testing {

@@ -2,8 +2,8 @@
 
 #include <doctest/doctest.h>
 
-#include "manage/service/text_source.hpp"
-#include "tests/manage/service/ask.hpp"
+#include "manage/core/text_source.hpp"
+#include "tests/manage/core/ask.hpp"
 
 namespace warren::manage::testing {
 namespace {

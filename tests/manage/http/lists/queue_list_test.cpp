@@ -2,8 +2,8 @@
 
 #include <doctest/doctest.h>
 
-#include "manage/listings/queue_rows.hpp"
-#include "tests/manage/service/ask.hpp"
+#include "manage/queues/queue_rows.hpp"
+#include "tests/manage/core/ask.hpp"
 
 namespace warren::manage::testing {
 namespace {

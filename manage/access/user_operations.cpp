@@ -1,0 +1,269 @@
+// Operations on users. Errors that the catalog shows are returned before a proposal is made, with the texts of
+// RabbitMQ; the catalog checks again.
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/base64.hpp"
+#include "base/limits.hpp"
+#include "base/password.hpp"
+#include "manage/core/catalog_scan.hpp"
+#include "manage/core/operation_table.hpp"
+#include "manage/http/rates.hpp"
+#include "manage/http/responses.hpp"
+#include "manage/http/routes.hpp"
+#include "manage/topology/exchange_rows.hpp"
+
+namespace warren::manage {
+namespace {
+
+bool good_name(std::string_view name, std::size_t bytes_max) { return !name.empty() && name.size() <= bytes_max; }
+
+RequestStep add_user(const JsonMap& arguments, const AdminContext& context) {
+  const std::string name = text_in(arguments, "username");
+  if (!good_name(name, warren::limits::kUserNameBytesMax))
+    return refuse(fmt::format("a user name must have 1 to {} bytes", warren::limits::kUserNameBytesMax), kDataError,
+                  "bad_argument");
+  if (user_in(arguments, context) != nullptr)
+    return refuse(fmt::format("User \"{}\" already exists", name), kSoftware, "user_already_exists");
+  const std::string_view password = text_of(arguments, "password");
+  if (password.empty()) return refuse("the password must not be empty", kDataError, "bad_argument");
+  const bool is_hash = flag_of(arguments, "pre_hashed_password");
+  if (is_hash && hashing_algorithm(password).empty())
+    return refuse("the password is no hash of hash_password", kDataError, "bad_argument");
+  return propose(broker::PutUser{{name, is_hash ? std::string(password) : hash_password(password, context.salt), {}}},
+                 "Done. Don't forget to grant the user permissions to some virtual hosts! See 'warrenctl help "
+                 "set_permissions' to learn more.");
+}
+
+RequestStep delete_user(const JsonMap& arguments, const AdminContext& context) {
+  if (auto failure = unknown_user(arguments, context)) return AdminResult(std::move(*failure));
+  return propose(broker::DeleteUser{text_in(arguments, "username")});
+}
+
+RequestStep change_password(const JsonMap& arguments, const AdminContext& context) {
+  if (auto failure = unknown_user(arguments, context)) return AdminResult(std::move(*failure));
+  const std::string_view password = text_of(arguments, "password");
+  if (password.empty()) return refuse("the password must not be empty", kDataError, "bad_argument");
+  return propose(broker::SetPassword{text_in(arguments, "username"), hash_password(password, context.salt)});
+}
+
+RequestStep clear_password(const JsonMap& arguments, const AdminContext& context) {
+  if (auto failure = unknown_user(arguments, context)) return AdminResult(std::move(*failure));
+  return propose(broker::SetPassword{text_in(arguments, "username"), {}});
+}
+
+RequestStep authenticate(const JsonMap& arguments, const AdminContext& context) {
+  const broker::UserDefinition* user = user_in(arguments, context);
+  const std::string name = text_in(arguments, "username");
+  const std::string password = text_in(arguments, "password");
+  AdminError mismatch{fmt::format("failed to authenticate user \"{}\"\nuser '{}' - invalid credentials", name, name),
+                      kDataError,
+                      "not_authenticated",
+                      {}};
+  if (user != nullptr && is_slow_hash(user->password_hash))
+    return NodeCommandStep{CheckPassword{user->password_hash, password, std::move(mismatch)}, "Success"};
+  if (user != nullptr && password_matches(user->password_hash, password)) return AdminResult(JsonValue("Success"));
+  return AdminResult(std::move(mismatch));
+}
+
+RequestStep set_tags(const JsonMap& arguments, const AdminContext& context) {
+  if (auto failure = unknown_user(arguments, context)) return AdminResult(std::move(*failure));
+  std::vector<std::string> tags;
+  for (const JsonValue& tag : list_of(arguments, "tags")) {
+    const auto* name = tag.if_string();
+    if (name == nullptr || !good_name(*name, warren::limits::kShortStringBytesMax))
+      return refuse("a tag must have 1 to 255 bytes", kDataError, "bad_argument");
+    if (std::ranges::find(tags, std::string_view(*name)) == tags.end()) tags.emplace_back(*name);
+  }
+  return propose(broker::SetUserTags{text_in(arguments, "username"), std::move(tags)});
+}
+
+RequestStep list_users_except(std::set<std::string> excluded, const JsonMap& arguments, const AdminContext& context) {
+  return list_by_user(context, [excluded = std::move(excluded), columns = columns_in(arguments)](
+                                   const broker::Catalog&, const broker::UserDefinition& user) {
+    JsonList rows;
+    if (!excluded.contains(user.name)) rows.emplace_back(user_cells(user, columns));
+    return rows;
+  });
+}
+
+RequestStep list_users(const JsonMap& arguments, const AdminContext& context) {
+  return list_users_except({}, arguments, context);
+}
+
+RequestStep list_users_without_permissions(const JsonMap& arguments, const AdminContext& context) {
+  std::set<std::string> permitted;
+  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    context.catalog.for_each_permission(
+        vhost.id, [&](const broker::PermissionDefinition& permission) { permitted.insert(permission.user); });
+  });
+  return list_users_except(std::move(permitted), arguments, context);
+}
+
+// The hash for the new user, from one of password and password_hash; empty: no password matches.
+Result<std::string, AdminError> password_hash_in(const JsonMap& arguments, std::uint32_t salt) {
+  const bool has_hash = arguments.contains("password_hash");
+  if (has_hash && arguments.contains("password"))
+    return invalid_argument("both_password_and_password_hash_are_provided");
+  const std::string_view password = text_of(arguments, "password");
+  if (!has_hash) return password.empty() ? std::string() : hash_password(password, salt);
+  const std::string_view hash = text_of(arguments, "password_hash");
+  const std::optional<std::string> bytes = decode_base64(hash);
+  if (!bytes) return invalid_argument(fmt::format("not_base64: {}", hash));
+  return encode_base64(*bytes);
+}
+
+// A definitions file with the user, and with the limits and permissions in the request.
+JsonMap user_definitions(const JsonMap& arguments, const broker::UserDefinition& user, bool is_new) {
+  const std::string_view algorithm = hashing_algorithm(user.password_hash);
+  JsonMap written{{"name", user.name},
+                  {"password_hash", user.password_hash},
+                  {"hashing_algorithm", algorithm.empty() ? kPasswordSha256 : algorithm},
+                  {"tags", JsonList(user.tags.begin(), user.tags.end())}};
+  if (const JsonValue* limits = arguments.if_contains("limits")) written["limits"] = *limits;
+  JsonList permissions;
+  if (is_new)
+    for (const auto& [vhost, value] : map_of(arguments, "permissions")) {
+      JsonMap permission = value.if_object() == nullptr ? JsonMap{} : *value.if_object();
+      permission["user"] = user.name;
+      permission["vhost"] = vhost;
+      permissions.emplace_back(std::move(permission));
+    }
+  return {{"users", JsonList{std::move(written)}}, {"permissions", std::move(permissions)}};
+}
+
+RequestStep put_user(const JsonMap& arguments, const AdminContext& context) {
+  const std::string name(text_of(arguments, "username"));
+  if (name.empty() || name.size() > warren::limits::kUserNameBytesMax)
+    return AdminResult(invalid_argument("invalid user name"));
+  if (!arguments.contains("tags")) return AdminResult(invalid_argument("tags_not_present"));
+  Result<std::string, AdminError> hash = password_hash_in(arguments, context.salt);
+  if (!hash) return AdminResult(std::move(hash.error()));
+  broker::UserDefinition user{name, std::move(*hash), {}};
+  for (const JsonValue& tag : list_of(arguments, "tags")) user.tags.emplace_back(*tag.if_string());
+  const bool is_new = user_in(arguments, context) == nullptr;
+  if (arguments.contains("limits") || (is_new && arguments.contains("permissions")))
+    return NodeCommandStep{ImportFile{to_json(user_definitions(arguments, user, is_new)), {}, context.salt}};
+  return propose(broker::PutUser{std::move(user)});
+}
+
+bool user_exists(const JsonMap& path, const broker::Catalog& catalog) {
+  return catalog.find_user(text_of(path, "username")) != nullptr;
+}
+
+RequestStep delete_users(const JsonMap& arguments, const AdminContext& context) {
+  ImportDefinitions deletions;
+  for (const JsonValue& user : list_of(arguments, "users")) {
+    const std::string name(user.get_string());
+    if (context.catalog.find_user(name) != nullptr)
+      deletions.commands.push_back({ImportStage::users, {}, broker::DeleteUser{name}});
+  }
+  if (deletions.commands.empty()) return AdminResult(JsonValue());
+  return NodeCommandStep{std::move(deletions)};
+}
+
+RequestStep whoami(const JsonMap&, const AdminContext& context) {
+  const broker::UserDefinition* user = context.catalog.find_user(context.user);
+  if (user == nullptr) return AdminResult(AdminError{"the request has no user", kUsage, "no_user", {}});
+  const std::vector<std::string>& tags = user->tags;
+  return AdminResult(JsonValue(
+      JsonMap{{"name", context.user}, {"tags", JsonList(tags.begin(), tags.end())}, {"is_internal_user", true}}));
+}
+
+RequestStep get_password_hash(const JsonMap& arguments, const AdminContext& context) {
+  return AdminResult(JsonValue(JsonMap{{"ok", hash_password(text_of(arguments, "password"), context.salt)}}));
+}
+
+const ColumnSpecs kUserColumns = {
+    {"user", "name"}, api_only("password_hash"), api_only("hashing_algorithm"), "tags", api_only("limits")};
+
+const Operation kUserOperations[] = {
+    {.name = "add_user",
+     .meaning = "Creates a user; reads a missing password from standard input",
+     .arguments = {{"username"}, {"password"}},
+     .options = {{.name = "pre_hashed_password", .meaning = "the password is a hash, as hash_password prints it"}},
+     .shape = ResultShape::text,
+     .banner = "Adding user \"{username}\" ...",
+     .run = add_user},
+    {.name = "put_user",
+     .meaning = "Creates or replaces a user; a new one may get permissions, by virtual host",
+     .arguments = {{"username"},
+                   {"tags", Presence::rest},
+                   {"password", Presence::optional},
+                   {"password_hash", Presence::optional},
+                   {"limits", Presence::optional, ValueType::object},
+                   {"permissions", Presence::optional, ValueType::object}},
+     .is_command = false,
+     .run = put_user,
+     .routes = {{"PUT", "/api/users/{username}", respond_put, user_exists}}},
+    {.name = "delete_user",
+     .meaning = "Deletes a user with all permissions",
+     .arguments = {{"username"}},
+     .banner = "Deleting user \"{username}\" ...",
+     .run = delete_user,
+     .routes = {{"DELETE", "/api/users/{username}"}}},
+    {.name = "delete_users",
+     .meaning = "Deletes those of several users that exist",
+     .arguments = {{"users", Presence::required, ValueType::list}},
+     .is_command = false,
+     .run = delete_users,
+     .routes = {{"POST", "/api/users/bulk-delete"}}},
+    {.name = "change_password",
+     .meaning = "Changes a user's password",
+     .arguments = {{"username"}, {"password"}},
+     .banner = "Changing password for user \"{username}\" ...",
+     .run = change_password},
+    {.name = "clear_password",
+     .meaning = "Clears a user's password: the user cannot log in with any password",
+     .arguments = {{"username"}},
+     .banner = "Clearing password for user \"{username}\" ...",
+     .run = clear_password},
+    {.name = "authenticate_user",
+     .meaning = "Checks a user's password",
+     .arguments = {{"username"}, {"password"}},
+     .shape = ResultShape::text,
+     .banner = "Authenticating user \"{username}\" ...",
+     .run = authenticate},
+    {.name = "set_user_tags",
+     .meaning = "Replaces all tags of a user; without tags, removes them",
+     .arguments = {{"username"}, {"tags", Presence::rest}},
+     .banner = "Setting tags for user \"{username}\" to {tags} ...",
+     .run = set_tags},
+    {.name = "list_users",
+     .meaning = "Lists users and their tags",
+     .shape = ResultShape::rows,
+     .banner = "Listing users ...",
+     .columns = kUserColumns,
+     .run = list_users,
+     .routes = {{"GET", "/api/users", respond_list}, {"GET", "/api/users/{name}", respond_object}}},
+    {.name = "list_users_without_permissions",
+     .meaning = "Lists the users that have no permissions in any virtual host",
+     .is_command = false,
+     .shape = ResultShape::rows,
+     .columns = kUserColumns,
+     .run = list_users_without_permissions,
+     .routes = {{"GET", "/api/users/without-permissions", respond_plain_list}}},
+    {.name = "whoami",
+     .meaning = "Shows the name and the tags of the user of the request",
+     .is_command = false,
+     .app = AppState::any,
+     .run = whoami,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/whoami", respond_with_details}}},
+    {.name = "get_password_hash",
+     .meaning = "Shows the hash of a password, for put_user or a definitions file",
+     .arguments = {{"password"}},
+     .is_command = false,
+     .app = AppState::any,
+     .run = get_password_hash,
+     .routes = {{"GET", "/api/auth/hash_password/{password}"}}},
+};
+
+}  // namespace
+
+std::span<const Operation> user_operations() { return kUserOperations; }
+
+}  // namespace warren::manage

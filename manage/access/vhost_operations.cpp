@@ -1,0 +1,212 @@
+// Operations on vhosts.
+#include <fmt/core.h>
+
+#include <utility>
+
+#include "base/limits.hpp"
+#include "broker/catalog/checks.hpp"
+#include "manage/core/catalog_scan.hpp"
+#include "manage/core/operation_table.hpp"
+#include "manage/definitions/object_reader.hpp"
+#include "manage/http/responses.hpp"
+#include "manage/http/routes.hpp"
+#include "manage/topology/exchange_rows.hpp"
+
+namespace warren::manage {
+namespace {
+
+// Replaces what the arguments have.
+broker::VhostMetadata change_metadata(broker::VhostMetadata metadata, const JsonMap& arguments) {
+  const JsonValue value(arguments);
+  ObjectReader options(value, "virtual host");
+  metadata.description = options.text("description", metadata.description);
+  metadata.default_queue_type = options.text("default_queue_type", metadata.default_queue_type);
+  if (options.has("tags")) metadata.tags = options.words("tags");
+  return metadata;
+}
+
+RequestStep add_vhost(const JsonMap& arguments, const AdminContext&) {
+  const std::string name = text_in(arguments, "name");
+  if (name.empty() || name.size() > warren::limits::kShortStringBytesMax)
+    return refuse("a virtual host name must have 1 to 255 bytes", kDataError, "bad_argument");
+  const broker::VhostMetadata metadata = change_metadata({}, arguments);
+  if (metadata == broker::VhostMetadata{}) return propose(broker::AddVhost{name});
+  if (const auto error = broker::check_vhost_metadata(metadata)) return AdminResult(admin_error(*error));
+  return NodeCommandStep{ImportDefinitions{{{ImportStage::vhosts, {}, broker::AddVhost{name}},
+                                            {ImportStage::settings, {}, broker::SetVhostMetadata{name, metadata}}}}};
+}
+
+RequestStep set_tracing(const JsonMap& arguments, const AdminContext& context, bool on) {
+  const std::string name = vhost_in(arguments);
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(name);
+  if (vhost == nullptr) return AdminResult(no_such_vhost(name));
+  broker::VhostMetadata metadata = vhost->metadata;
+  metadata.tracing = on;
+  return propose(broker::SetVhostMetadata{name, std::move(metadata)},
+                 JsonValue(fmt::format("Trace {} for vhost {}", on ? "enabled" : "disabled", name)));
+}
+
+RequestStep trace_on(const JsonMap& arguments, const AdminContext& context) {
+  return set_tracing(arguments, context, true);
+}
+
+RequestStep trace_off(const JsonMap& arguments, const AdminContext& context) {
+  return set_tracing(arguments, context, false);
+}
+
+RequestStep update_vhost_metadata(const JsonMap& arguments, const AdminContext& context) {
+  const std::string name = text_in(arguments, "name");
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(name);
+  if (vhost == nullptr) return AdminResult(no_such_vhost(name));
+  broker::VhostMetadata metadata = change_metadata(vhost->metadata, arguments);
+  if (const auto error = broker::check_vhost_metadata(metadata)) return AdminResult(admin_error(*error));
+  return propose(broker::SetVhostMetadata{name, std::move(metadata)});
+}
+
+// Without tags, the arguments have none.
+RequestStep set_vhost_tags(const JsonMap& arguments, const AdminContext& context) {
+  JsonMap all = arguments;
+  if (all.if_contains("tags") == nullptr) all["tags"] = JsonList{};
+  return update_vhost_metadata(all, context);
+}
+
+RequestStep delete_vhost(const JsonMap& arguments, const AdminContext& context) {
+  const std::string name = text_in(arguments, "name");
+  if (context.catalog.find_vhost(name) == nullptr) return AdminResult(no_such_vhost(name));
+  return propose(broker::DeleteVhost{name});
+}
+
+RequestStep put_vhost(const JsonMap& arguments, const AdminContext& context) {
+  // The arguments have the names of a definitions file.
+  JsonMap vhost = arguments;
+  // RabbitMQ's web interface sends this spelling.
+  if (const JsonValue* type = arguments.if_contains("defaultqueuetype")) vhost.emplace("default_queue_type", *type);
+  JsonMap definitions{{"vhosts", JsonList{JsonValue(std::move(vhost))}}};
+  return NodeCommandStep{ImportFile{to_json(definitions), {}, context.salt}};
+}
+
+bool vhost_exists(const JsonMap& path, const broker::Catalog& catalog) {
+  return catalog.find_vhost(text_of(path, "name")) != nullptr;
+}
+
+RequestStep restart_vhost(const JsonMap& arguments, const AdminContext& context) {
+  if (auto unknown = unknown_vhost(arguments, context)) return AdminResult(std::move(*unknown));
+  return AdminResult(JsonValue());
+}
+
+RequestStep start_vhost(const JsonMap& arguments, const AdminContext& context) {
+  const std::string_view name = text_of(arguments, "node");
+  const broker::NodeDefinition* node = context.catalog.find_node(name);
+  if (node == nullptr || !node->running)
+    return AdminResult(invalid_argument(fmt::format("node {} is not a running member of the cluster", name)));
+  return AdminResult(JsonValue());
+}
+
+RequestStep list_vhosts(const JsonMap& arguments, const AdminContext& context) {
+  return list_by_vhost(
+      context, [columns = columns_in(arguments)](const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
+        JsonList rows;
+        rows.emplace_back(vhost_cells(catalog, vhost, columns));
+        return rows;
+      });
+}
+
+const std::initializer_list<Option> kVhostMetadata = {
+    {.name = "description", .value = "text", .meaning = "a text for people"},
+    {.name = "tags", .value = "tags", .meaning = "words for tools, with commas in between"},
+    {.name = "default_queue_type",
+     .value = "type",
+     .meaning = "of queues declared without x-queue-type: classic, quorum or stream"}};
+
+JsonValue type_or_undefined(const JsonValue& type) { return type == JsonValue("") ? JsonValue("undefined") : type; }
+JsonValue type_or_null(const JsonValue& type) { return type == JsonValue("") ? JsonValue() : type; }
+
+// clang-format off
+const ColumnSpecs kVhostColumns = {
+    "name", "description", "tags", {"default_queue_type", "default_queue_type", type_or_undefined}, "tracing",
+    "cluster_state", api_only(unless_null({"default_queue_type", "metadata.default_queue_type", type_or_null})),
+    api_only({"description", "metadata.description"}), api_only({"tags", "metadata.tags"}),
+    api_only("messages"), api_only("messages_ready"), api_only("messages_unacknowledged"),
+    api_only("recv_oct"), api_only("send_oct"), api_only("message_stats")};
+// clang-format on
+
+const Operation kVhostOperations[] = {
+    {.name = "add_vhost",
+     .meaning = "Creates a virtual host",
+     .arguments = {{"name"}},
+     .options = kVhostMetadata,
+     .banner = "Adding vhost \"{name}\" ...",
+     .run = add_vhost},
+    {.name = "put_vhost",
+     .meaning = "Creates or changes a virtual host; the user gets all permissions in a new one",
+     .arguments = {{"name"},
+                   {"description", Presence::optional},
+                   {"default_queue_type", Presence::optional},
+                   {"defaultqueuetype", Presence::optional},
+                   {"tracing", Presence::optional, ValueType::boolean},
+                   {"tags", Presence::rest}},
+     .is_command = false,
+     .run = put_vhost,
+     .routes = {{"PUT", "/api/vhosts/{name}", respond_put, vhost_exists}}},
+    {.name = "update_vhost_metadata",
+     .meaning = "Changes the description, the tags or the default queue type of a virtual host",
+     .arguments = {{"name"}},
+     .options = kVhostMetadata,
+     .banner = "Updating metadata of vhost \"{name}\" ...",
+     .run = update_vhost_metadata},
+    {.name = "set_vhost_tags",
+     .meaning = "Replaces all tags of a virtual host; without tags, removes them",
+     .arguments = {{"name"}, {"tags", Presence::rest}},
+     .banner = "Setting tags for vhost \"{name}\" to {tags} ...",
+     .run = set_vhost_tags},
+    {.name = "trace_on",
+     .meaning = "Copies all messages of a virtual host to its exchange amq.rabbitmq.trace",
+     .takes_vhost = true,
+     .shape = ResultShape::text,
+     .banner = "Starting tracing for vhost \"{vhost}\" ...",
+     .run = trace_on},
+    {.name = "trace_off",
+     .meaning = "Ends the copies of trace_on",
+     .takes_vhost = true,
+     .shape = ResultShape::text,
+     .banner = "Stopping tracing for vhost \"{vhost}\" ...",
+     .run = trace_off},
+    {.name = "delete_vhost",
+     .meaning = "Deletes a virtual host with everything in it",
+     .arguments = {{"name"}},
+     .banner = "Deleting vhost \"{name}\" ...",
+     .run = delete_vhost,
+     .routes = {{"DELETE", "/api/vhosts/{name}"}}},
+    {.name = "restart_vhost",
+     .meaning = "Succeeds if the virtual host exists: it always runs on every running node",
+     .takes_vhost = true,
+     .banner = "Trying to restart vhost '{vhost}' ...",
+     .run = restart_vhost},
+    {.name = "start_vhost",
+     .meaning = "Succeeds if the node runs: every virtual host runs on every running node",
+     .arguments = {{"node"}},
+     .takes_vhost = true,
+     .is_command = false,
+     .run = start_vhost,
+     .routes = {{.method = "POST", .path = "/api/vhosts/{vhost}/start/{node}", .without_vhost = vhost_is_invalid}}},
+    {.name = "list_vhosts",
+     .meaning = "Lists virtual hosts",
+     .arguments = {{"columns", Presence::rest}},
+     .shape = ResultShape::rows,
+     .banner = "Listing vhosts ...",
+     .columns = kVhostColumns,
+     .shown = {"name"},
+     .run = list_vhosts,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/vhosts", respond_list},
+                {.method = "GET",
+                 .path = "/api/vhosts/{name}",
+                 .respond = respond_object,
+                 .tag = RequiredTag::administrator}}},
+};
+
+}  // namespace
+
+std::span<const Operation> vhost_operations() { return kVhostOperations; }
+
+}  // namespace warren::manage

@@ -1,0 +1,96 @@
+// Operations for the web interface: its login, and what its forms may offer.
+#include <utility>
+
+#include "broker/session/checks/permissions.hpp"
+#include "manage/core/operation_table.hpp"
+#include "manage/definitions/known_keys.hpp"
+#include "manage/http/responses.hpp"
+#include "manage/http/routes.hpp"
+
+namespace warren::manage {
+namespace {
+
+// The empty expression, and "^$" with which operators write it, allow no name.
+bool allows_some_name(std::string_view pattern) { return !pattern.empty() && pattern != "^$"; }
+
+RequestStep get_login(const JsonMap&, const AdminContext& context) {
+  const broker::UserDefinition* user = context.catalog.find_user(context.user);
+  if (user == nullptr) return refuse("the request has no user", kUsage, "no_user");
+  const ClusterStatus status = context.cluster_status();
+  JsonList permissions;
+  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    if (const broker::PermissionDefinition* one = context.catalog.find_permission(vhost.id, context.user))
+      permissions.emplace_back(JsonMap{{"vhost", vhost.name},
+                                       {"configure", allows_some_name(one->configure)},
+                                       {"read", allows_some_name(one->read)}});
+  });
+  return AdminResult(JsonValue(JsonMap{{"name", context.user},
+                                       {"tags", JsonList(user->tags.begin(), user->tags.end())},
+                                       {"permissions", std::move(permissions)},
+                                       {"cluster_name", status.cluster_name},
+                                       {"node", context.node},
+                                       {"version", WARREN_VERSION},
+                                       {"has_registry", has_registry(context)}}));
+}
+
+RequestStep change_login(const JsonMap&, const AdminContext&) { return AdminResult(JsonValue()); }
+
+HttpResponse respond_cookie(const ApiRequest& request, const AdminResult& result) {
+  HttpResponse response = respond_value(request, result);
+  response.login_token = request.login_token;
+  return response;
+}
+
+RequestStep get_rights(const JsonMap& arguments, const AdminContext& context) {
+  using broker::session::Permission;
+  if (auto unknown = unknown_vhost(arguments, context)) return AdminResult(std::move(*unknown));
+  const VhostId vhost = context.catalog.find_vhost(vhost_in(arguments))->id;
+  broker::session::UserPermissions permissions;
+  const auto may = [&](Permission right) {
+    return permissions.is_allowed(context.catalog, vhost, context.user, right, text_of(arguments, "name"));
+  };
+  return AdminResult(JsonValue(JsonMap{
+      {"configure", may(Permission::configure)}, {"write", may(Permission::write)}, {"read", may(Permission::read)}}));
+}
+
+RequestStep get_known_keys(const JsonMap&, const AdminContext&) { return AdminResult(JsonValue(known_keys())); }
+
+const Operation kWebOperations[] = {
+    {.name = "change_login",
+     .meaning = "Sets the login cookie of the web interface for the password of the request, or removes it",
+     .is_command = false,
+     .app = AppState::any,
+     .run = change_login,
+     .required_tag = RequiredTag::management,
+     .routes = {{.method = "POST", .path = "/api/web-login", .respond = respond_cookie, .issues_token = true},
+                {"DELETE", "/api/web-login", respond_cookie}}},
+    {.name = "get_login",
+     .meaning = "Shows the user of the request, and the cluster, node and version that answer it",
+     .is_command = false,
+     .app = AppState::any,
+     .run = get_login,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/web-login"}}},
+    {.name = "get_rights",
+     .meaning = "Shows whether the user of the request may configure, write and read a queue or exchange of this name",
+     .arguments = {{"name"}},
+     .takes_vhost = true,
+     .is_command = false,
+     .app = AppState::any,
+     .run = get_rights,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/rights/{vhost}/{name}"}}},
+    {.name = "get_known_keys",
+     .meaning = "Lists the arguments of queues and exchanges and the keys of policies, with their types and meanings",
+     .is_command = false,
+     .app = AppState::any,
+     .run = get_known_keys,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/known-keys"}}},
+};
+
+}  // namespace
+
+std::span<const Operation> web_operations() { return kWebOperations; }
+
+}  // namespace warren::manage

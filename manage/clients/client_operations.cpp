@@ -1,0 +1,354 @@
+// Operations on the connections, channels and consumers of clients.
+#include <fmt/core.h>
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "manage/clients/session_rows.hpp"
+#include "manage/core/erlang_cells.hpp"
+#include "manage/core/operation_table.hpp"
+#include "manage/http/access.hpp"
+#include "manage/http/api_rows.hpp"
+#include "manage/http/lists/list_columns.hpp"
+#include "manage/http/responses.hpp"
+#include "manage/http/routes.hpp"
+
+namespace warren::manage {
+namespace {
+
+RequestStep list_connections(const JsonMap& arguments, const AdminContext&) {
+  return ShardQueryStep{{QueryKind::connections, {}, columns_in(arguments)}};
+}
+
+RequestStep list_channels(const JsonMap& arguments, const AdminContext&) {
+  return ShardQueryStep{{QueryKind::channels, {}, columns_in(arguments)}};
+}
+
+RequestStep list_consumers(const JsonMap& arguments, const AdminContext& context) {
+  ShardQuery query{QueryKind::consumers, queried_vhost(arguments), columns_in(arguments)};
+  if (!query.vhost.empty() && context.catalog.find_vhost(query.vhost) == nullptr) return AdminResult(JsonList{});
+  return consumers_step(std::move(query));
+}
+
+RequestStep list_unacked(const JsonMap& arguments, const AdminContext& context) {
+  if (auto unknown = unknown_vhost(arguments, context)) return AdminResult(std::move(*unknown));
+  const broker::QueueDefinition* queue = queue_in(arguments, context);
+  if (queue == nullptr)
+    return refuse(fmt::format("there is no queue '{}' in vhost '{}'", text_of(arguments, "queue"), vhost_in(arguments)),
+                  kUnavailable, "not_found");
+  ShardQuery query{QueryKind::unacked, vhost_in(arguments), columns_in(arguments)};
+  query.queue = queue->ref.id;
+  if (!has_tag(context, RequiredTag::monitoring)) query.user = context.user;
+  const auto oldest = [](Rows rows, const JsonMap&, const AdminContext&) {
+    keep_oldest_unacked(rows);
+    return rows_result(std::move(rows));
+  };
+  return ShardQueryStep{.query = std::move(query), .next_step = oldest};
+}
+
+RequestStep get_connection(const JsonMap& arguments, const AdminContext&) {
+  return ShardQueryStep{{.kind = QueryKind::connections,
+                         .vhost = {},
+                         .columns = columns_in(arguments),
+                         .name = text_in(arguments, "name")}};
+}
+
+// "127.0.0.1:41234 -> 127.0.0.1:5672 (1)" is a channel of "127.0.0.1:41234 -> 127.0.0.1:5672".
+std::string_view connection_of(std::string_view channel) { return channel.substr(0, channel.rfind(" (")); }
+
+RequestStep add_consumers(const Rows& rows, const JsonMap& arguments, const AdminContext&) {
+  const std::string_view name = text_of(arguments, "name");
+  for (const Row& row : rows) {
+    if (text_of(row.cells, "name") != name) continue;
+    ShardQuery query{QueryKind::consumers, {}, columns_of(kConsumerColumns)};
+    query.name = connection_of(name);
+    return consumers_step(std::move(query), row.cells);
+  }
+  return AdminResult(JsonList{});
+}
+
+RequestStep get_channel(const JsonMap& arguments, const AdminContext&) {
+  ShardQuery query{QueryKind::channels, {}, columns_in(arguments)};
+  query.name = connection_of(text_of(arguments, "name"));
+  return ShardQueryStep{.query = std::move(query), .next_step = add_consumers, .arguments = arguments};
+}
+
+// ---- closing connections ----
+
+ShardQueryStep closing_step(std::string vhost, std::string name, std::string user, const JsonMap& arguments) {
+  ShardQuery query{QueryKind::closing, std::move(vhost), {}};
+  query.name = std::move(name);
+  query.user = std::move(user);
+  query.reason = text_of(arguments, "reason");
+  return {std::move(query)};
+}
+
+// The connection does not exist, or belongs to another user.
+RequestStep why_not_closed(const Rows& found, const JsonMap&, const AdminContext&) {
+  if (found.empty()) return AdminResult(AdminError{"No such connection was found", kUnavailable, "not_found", {}});
+  return AdminResult(AdminError{std::string(kNotAuthorisedForObject), kUnavailable, "not_authorised", {}});
+}
+
+RequestStep close_connection(const JsonMap& arguments, const AdminContext& context) {
+  // A query without a name matches all connections.
+  if (text_of(arguments, "name").empty()) return why_not_closed({}, arguments, context);
+  const bool is_admin = has_tag(context, RequiredTag::administrator);
+  ShardQueryStep step =
+      closing_step({}, text_in(arguments, "name"), is_admin ? "" : std::string(context.user), arguments);
+  step.arguments = arguments;
+  step.next_step = [](const Rows& closed, const JsonMap& wanted, const AdminContext& now) -> RequestStep {
+    if (!closed.empty()) return AdminResult(JsonValue());
+    if (now.user.empty()) return why_not_closed({}, wanted, now);
+    ShardQueryStep search{.query = {QueryKind::connections, {}, {"name"}}, .next_step = why_not_closed};
+    search.query.name = text_of(wanted, "name");
+    return search;
+  };
+  return step;
+}
+
+RequestStep report_closed(const Rows& rows, const JsonMap&, const AdminContext& context) {
+  std::string text = fmt::format("Closed {} connections", rows.size());
+  for (const MemberStatus& member : context.cluster_status().members) {
+    const broker::NodeDefinition* node = context.catalog.find_node(member.name);
+    if (!member.is_reachable && node != nullptr && (node->running || node->may_return))
+      text += fmt::format("\nNode {} did not answer, and may still have some", member.name);
+  }
+  return AdminResult(JsonValue(text));
+}
+
+RequestStep close_all_connections(const JsonMap& arguments, const AdminContext&) {
+  ShardQueryStep step = closing_step(queried_vhost(arguments), {}, {}, arguments);
+  step.next_step = report_closed;
+  return step;
+}
+
+RequestStep close_all_user_connections(const JsonMap& arguments, const AdminContext& context) {
+  if (auto unknown = unknown_user(arguments, context)) return AdminResult(std::move(*unknown));
+  ShardQueryStep step = closing_step({}, {}, text_in(arguments, "username"), arguments);
+  step.next_step = report_closed;
+  return step;
+}
+
+RequestStep close_user_connections(const JsonMap& arguments, const AdminContext& context) {
+  const std::string user = text_in(arguments, "username");
+  if (user != context.user && !has_tag(context, RequiredTag::administrator))
+    return refuse(std::string(kNotAuthorisedForObject), kUnavailable, "not_authorised");
+  ShardQueryStep step = closing_step({}, {}, user, arguments);
+  step.next_step = ignore_rows;
+  return step;
+}
+
+// ---- single active consumers ----
+
+// The rows of consumers, without the column that asks for their queues, or the object that they belong to. The rows of
+// `queues` name the active consumers.
+AdminResult consumer_list(Rows consumers, const Rows& queues, const JsonMap& arguments) {
+  std::map<std::string_view, std::string_view> active;  // by the id of the queue
+  for (const Row& row : queues) active[row.sort_key] = text_of(row.cells, kActiveConsumer);
+  JsonList list;
+  for (Row& row : consumers) {
+    JsonMap& consumer = row.cells;
+    const JsonValue& queue = consumer[kSingleActiveQueue];
+    if (const auto found = queue.is_null() ? active.end() : active.find(to_json(queue)); found != active.end()) {
+      const bool is_active = found->second == row.sort_key;
+      if (JsonValue* cell = consumer.if_contains("active")) *cell = is_active;
+      if (JsonValue* cell = consumer.if_contains("activity_status")) *cell = is_active ? "single_active" : "waiting";
+    }
+    consumer.erase(kSingleActiveQueue);
+    list.emplace_back(std::move(consumer));
+  }
+  if (!arguments.contains("object")) return AdminResult(std::move(list));
+  JsonList objects;
+  objects.emplace_back(map_of(arguments, "object")).get_object()[kConsumerDetails] = std::move(list);
+  return AdminResult(std::move(objects));
+}
+
+// The queues of these consumers that allow only one to be active.
+std::vector<QueueId> single_active_queues(const Rows& consumers) {
+  std::set<QueueId> queues;
+  for (const Row& row : consumers)
+    if (const auto queue = integer_of(row.cells, kSingleActiveQueue);
+        queue && queues.size() < limits::kQueriedQueuesMax)
+      queues.emplace(static_cast<std::uint64_t>(*queue));
+  return {queues.begin(), queues.end()};
+}
+
+RequestStep query_queues(Rows rows, const JsonMap& arguments, const AdminContext& context) {
+  const bool takes_long = rows.size() > limits::kShortRowsMax;
+  const auto consumers = std::make_shared<Rows>(std::move(rows));
+  const auto step =
+      std::make_shared<ShardQueryStep>(ShardQueryStep{{QueryKind::queues, {}, {std::string(kActiveConsumer)}}});
+  step->arguments = arguments;
+  step->next_step = [takes_long, consumers](Rows queues, const JsonMap& kept, const AdminContext&) {
+    return compute_result(takes_long, [consumers, queues = std::move(queues), kept] {
+      return consumer_list(std::move(*consumers), queues, kept);
+    });
+  };
+  return compute_then(
+      takes_long, [step, consumers] { step->query.only = single_active_queues(*consumers); }, context,
+      [step](const AdminContext& now) -> RequestStep {
+        if (step->query.only.empty()) return next_step(*step, {}, now);
+        return *step;
+      });
+}
+
+// ---- columns ----
+
+// Commands print a tuple.
+JsonValue protocol_name(const JsonValue&) { return "AMQP 0-9-1"; }
+
+JsonValue connection_type(const JsonValue&) { return "network"; }
+
+// The name that the client gives its connection; null: none.
+JsonValue provided_name(const JsonValue& client_properties) {
+  const JsonMap* const properties = client_properties.if_object();
+  const JsonValue* const name = properties == nullptr ? nullptr : properties->if_contains("connection_name");
+  return name == nullptr ? JsonValue() : *name;
+}
+
+JsonValue always_zero(const JsonValue&) { return 0; }
+
+JsonValue no_garbage_collection(const JsonValue&) { return garbage_collection_cell(); }
+
+JsonValue text_or_null(const JsonValue& text) { return text == JsonValue("") ? JsonValue() : text; }
+
+constexpr ColumnSpec tls_column(std::string_view name) { return {name, name, text_or_null}; }
+
+// clang-format off
+const ColumnSpecs kConnectionColumns = {
+    command_only("pid"), "name", "node", "port", "host", "peer_port", "peer_host",
+    "ssl", tls_column("ssl_protocol"), tls_column("ssl_key_exchange"), tls_column("ssl_cipher"), tls_column("ssl_hash"),
+    tls_column("peer_cert_subject"), tls_column("peer_cert_issuer"), tls_column("peer_cert_validity"),
+    "state", "channels", {"protocol", "protocol", protocol_name}, "auth_mechanism", "user", "vhost",
+    "timeout", "frame_max", "channel_max", "client_properties", "connected_at",
+    "recv_oct", "recv_cnt", "send_oct", "send_cnt", "send_pend",
+    api_only({"name", "type", connection_type}), api_only({"user", "user_who_performed_action"}),
+    api_only({"name", "reductions", always_zero}), api_only({"name", "garbage_collection", no_garbage_collection}),
+    api_only(unless_null({"client_properties", "user_provided_name", provided_name}))};
+
+const ColumnSpecs kChannelColumns = {
+    command_only("pid"), command_only("connection"), {"connection_name", "connection_details.name"},
+    {"peer_host", "connection_details.peer_host"}, {"peer_port", "connection_details.peer_port"},
+    "name", "node", "state", unless_null("idle_since"), "number", "user", "vhost", "transactional", "confirm", "consumer_count",
+    "messages_unacknowledged", "messages_uncommitted", "acks_uncommitted", "messages_unconfirmed",
+    "prefetch_count", "global_prefetch_count", "message_stats", api_only({"user", "user_who_performed_action"}),
+    api_only({"name", "pending_raft_commands", always_zero}),
+    api_only({"name", "reductions", always_zero}), api_only({"name", "garbage_collection", no_garbage_collection})};
+// clang-format on
+
+const Operation kClientOperations[] = {
+    {.name = "list_connections",
+     .meaning = "Lists connections of clients",
+     .arguments = {{"columns", Presence::rest}},
+     .shape = ResultShape::rows,
+     .banner = "Listing connections ...",
+     .columns = kConnectionColumns,
+     .shown = {"user", "peer_host", "peer_port", "state"},
+     .run = list_connections,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/connections", respond_list},
+                {"GET", "/api/vhosts/{vhost}/connections", respond_plain_list},
+                {"GET", "/api/connections/username/{user}", respond_own_list}}},
+    {.name = "get_connection",
+     .meaning = "Shows one connection",
+     .arguments = {{"name"}},
+     .is_command = false,
+     .shape = ResultShape::rows,
+     .columns = kConnectionColumns,
+     .run = get_connection,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/connections/{name}", respond_connection}}},
+    {.name = "list_channels",
+     .meaning = "Lists channels of clients",
+     .arguments = {{"columns", Presence::rest}},
+     .shape = ResultShape::rows,
+     .banner = "Listing channels ...",
+     .columns = kChannelColumns,
+     .shown = {"pid", "user", "consumer_count", "messages_unacknowledged"},
+     .run = list_channels,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/channels", respond_list},
+                {"GET", "/api/vhosts/{vhost}/channels", respond_plain_list},
+                {"GET", "/api/connections/{connection_details.name}/channels", respond_own_list}}},
+    {.name = "get_channel",
+     .meaning = "Shows one channel with its consumers",
+     .arguments = {{"name"}},
+     .is_command = false,
+     .shape = ResultShape::rows,
+     .columns = kChannelColumns,
+     .run = get_channel,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/channels/{name}", respond_channel}}},
+    {.name = "list_consumers",
+     .meaning = "Lists consumers",
+     .arguments = {{"columns", Presence::rest}},
+     .options = {{.name = "global", .meaning = "of all virtual hosts"}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Listing consumers in vhost {vhost} ...",
+     .columns = kConsumerColumns,
+     .shown = {"queue_name", "channel_pid", "consumer_tag", "ack_required", "prefetch_count", "active", "arguments"},
+     .run = list_consumers,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/consumers", respond_plain_list},
+                {.method = "GET",
+                 .path = "/api/consumers/{vhost}",
+                 .respond = respond_plain_list,
+                 .is_open_to_monitors = true}}},
+    {.name = "list_unacked",
+     .meaning = "Lists the 100 oldest unacked messages of a queue, with their consumers",
+     .arguments = {{"queue"}, {"columns", Presence::rest}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Listing unacked messages of queue '{queue}' in vhost '{vhost}' ...",
+     .columns = {"age_ms", "delivery_tag", "consumer_tag", "channel_name", "connection_name", "user"},
+     .shown = {"age_ms", "delivery_tag", "consumer_tag", "channel_name"},
+     .run = list_unacked,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/queues/{vhost}/{queue}/unacked"}}},
+    {.name = "close_connection",
+     .meaning = "Closes a connection of a client, given by its name or pid",
+     .arguments = {{"name"}, {"reason"}},
+     .banner = "Closing connection {name}, reason: {reason}...",
+     .run = close_connection,
+     .required_tag = RequiredTag::management,
+     .routes = {{"DELETE", "/api/connections/{name}"}}},
+    {.name = "close_all_connections",
+     .meaning = "Closes the connections of clients in a virtual host",
+     .arguments = {{"reason"}},
+     .options = {{.name = "global", .meaning = "of all virtual hosts"}},
+     .takes_vhost = true,
+     .shape = ResultShape::text,
+     .banner = "Closing connections in vhost {vhost}, reason: {reason}...",
+     .run = close_all_connections},
+    {.name = "close_all_user_connections",
+     .meaning = "Closes the connections of a user",
+     .arguments = {{"username"}, {"reason"}},
+     .shape = ResultShape::text,
+     .banner = "Closing connections of user {username}, reason: {reason}...",
+     .run = close_all_user_connections},
+    {.name = "close_user_connections",
+     .meaning = "Closes the connections of a user; only administrators may name another user",
+     .arguments = {{"username"}, {"reason", Presence::optional}},
+     .is_command = false,
+     .run = close_user_connections,
+     .required_tag = RequiredTag::management,
+     .routes = {{"DELETE", "/api/connections/username/{username}"}}},
+};
+
+}  // namespace
+
+std::span<const Operation> client_operations() { return kClientOperations; }
+
+ShardQueryStep consumers_step(ShardQuery query, std::optional<JsonMap> object) {
+  query.columns.emplace_back(kSingleActiveQueue);
+  ShardQueryStep step{std::move(query)};
+  if (object) step.arguments["object"] = *std::move(object);
+  step.next_step = query_queues;
+  return step;
+}
+
+}  // namespace warren::manage

@@ -1,0 +1,293 @@
+// The columns of connections, channels and consumers.
+#include <fmt/core.h>
+
+#include <charconv>
+
+#include "broker/session/checks/consumer_timeout.hpp"
+#include "manage/clients/session_rows.hpp"
+#include "manage/core/count_cells.hpp"
+#include "manage/partitioned/partition_rows.hpp"
+
+namespace warren::manage {
+namespace {
+
+using broker::session::ChannelMode;
+using broker::session::ClientCertificate;
+using broker::session::ClientTls;
+using broker::session::SessionState;
+
+// ---- connections ----
+
+struct Address {
+  std::string_view host;
+  JsonValue port;
+};
+
+// Reads one side of "127.0.0.1:41234 -> 127.0.0.1:5672". Connections in tests have other names, without addresses.
+Address address_in(std::string_view name, bool of_peer) {
+  constexpr std::string_view kArrow = " -> ";
+  const std::size_t arrow = name.find(kArrow);
+  if (arrow == std::string_view::npos) return {};
+  const std::string_view end = of_peer ? name.substr(0, arrow) : name.substr(arrow + kArrow.size());
+  const std::size_t colon = end.rfind(':');
+  std::uint16_t port = 0;
+  if (colon == std::string_view::npos ||
+      std::from_chars(end.data() + colon + 1, end.data() + end.size(), port).ec != std::errc())
+    return {};
+  return {end.substr(0, colon), port};
+}
+
+template <class Listing>
+const SessionState& session_state(const Listing& listing) {
+  return listing.session.session_state();
+}
+
+template <class Listing>
+JsonValue node(const Listing& listing) {
+  return JsonValue(node_name(listing.catalog, session_state(listing).self.node));
+}
+
+template <class Listing>
+JsonValue connection_pid(const Listing& listing) {
+  const SessionRef& self = session_state(listing).self;
+  return JsonValue(session_pid(node_name(listing.catalog, self.node), self.id));
+}
+
+template <class Listing>
+JsonValue user(const Listing& listing) {
+  return JsonValue(session_state(listing).user);
+}
+
+template <class Listing>
+JsonValue vhost(const Listing& listing) {
+  return JsonValue(session_state(listing).vhost_name);
+}
+
+JsonValue state(const SessionListing& listing) {
+  if (!listing.session.running()) return "closing";
+  if (listing.session.blocked()) return "blocked";
+  return listing.has_alarm ? "blocking" : "running";
+}
+
+template <std::uint64_t broker::SocketCounts::*member>
+JsonValue socket_counter(const SessionListing& listing) {
+  return counter_cell(values_at(&session_state(listing).sockets, listing.samples.data_rates),
+                      [](const broker::SocketCounts& counts) { return counts.*member; });
+}
+
+// Empty for a connection in plain text.
+template <std::string ClientTls::*member>
+JsonValue tls_text(const SessionListing& listing) {
+  const ClientTls* const tls = session_state(listing).client.tls.get();
+  return tls == nullptr ? JsonValue("") : JsonValue(tls->*member);
+}
+
+// Empty for a client without a certificate.
+template <std::string ClientCertificate::*member>
+JsonValue certificate_text(const SessionListing& listing) {
+  const ClientTls* const tls = session_state(listing).client.tls.get();
+  return tls == nullptr || !tls->certificate ? JsonValue("") : JsonValue((*tls->certificate).*member);
+}
+
+JsonValue client_properties(const SessionListing& listing) {
+  if (session_state(listing).client_properties == nullptr) return JsonMap();
+  const auto table = amqp::decode_table(*session_state(listing).client_properties);
+  return table ? value_of(*table) : JsonValue(JsonMap());
+}
+
+const Column<SessionListing> kConnectionRows[] = {
+    {"pid", connection_pid<SessionListing>},
+    {"name", [](const SessionListing& listing) { return session_state(listing).client.name; }},
+    {"node", node<SessionListing>},
+    {"port", [](const SessionListing& listing) { return address_in(session_state(listing).client.name, false).port; }},
+    {"host", [](const SessionListing& listing) { return address_in(session_state(listing).client.name, false).host; }},
+    {"peer_port",
+     [](const SessionListing& listing) { return address_in(session_state(listing).client.name, true).port; }},
+    {"peer_host",
+     [](const SessionListing& listing) { return address_in(session_state(listing).client.name, true).host; }},
+    {"ssl", [](const SessionListing& listing) { return session_state(listing).client.tls != nullptr; }},
+    {"ssl_protocol", tls_text<&ClientTls::protocol>},
+    {"ssl_key_exchange", tls_text<&ClientTls::key_exchange>},
+    {"ssl_cipher", tls_text<&ClientTls::cipher>},
+    {"ssl_hash", tls_text<&ClientTls::hash>},
+    {"peer_cert_subject", certificate_text<&ClientCertificate::subject>},
+    {"peer_cert_issuer", certificate_text<&ClientCertificate::issuer>},
+    {"peer_cert_validity", certificate_text<&ClientCertificate::validity>},
+    {"state", state},
+    {"channels", [](const SessionListing& listing) { return listing.session.channels(); }},
+    {"protocol", [](const SessionListing&) { return "{0,9,1}"; }},
+    {"auth_mechanism", [](const SessionListing& listing) { return session_state(listing).mechanism; }},
+    {"user", user<SessionListing>},
+    {"vhost", vhost<SessionListing>},
+    {"timeout", [](const SessionListing& listing) { return session_state(listing).heartbeat_s; }},
+    {"frame_max", [](const SessionListing& listing) { return session_state(listing).frame_max; }},
+    {"channel_max", [](const SessionListing& listing) { return session_state(listing).channel_max; }},
+    {"client_properties", client_properties},
+    {"connected_at", [](const SessionListing& listing) { return session_state(listing).connected_at_ms; }},
+    {"recv_oct", socket_counter<&broker::SocketCounts::recv_oct>},
+    {"recv_cnt", [](const SessionListing& listing) { return session_state(listing).sockets.now.recv_cnt; }},
+    {"send_oct", socket_counter<&broker::SocketCounts::send_oct>},
+    {"send_cnt", [](const SessionListing& listing) { return session_state(listing).sockets.now.send_cnt; }},
+    {"send_pend", [](const SessionListing& listing) { return session_state(listing).pending_output_bytes(); }},
+};
+
+// ---- channels ----
+
+// For rows of channels and consumers.
+template <class Listing>
+JsonValue channel_pid(const Listing& listing) {
+  return JsonValue(opaque_pid(node_name(listing.catalog, session_state(listing).self.node),
+                              session_state(listing).self.id.value, listing.channel.ref.number));
+}
+
+template <class Listing>
+JsonValue connection_name(const Listing& listing) {
+  return JsonValue(session_state(listing).client.name);
+}
+
+template <class Listing>
+JsonValue channel_name(const Listing& listing) {
+  return JsonValue(fmt::format("{} ({})", session_state(listing).client.name, listing.channel.ref.number));
+}
+
+template <class Listing>
+JsonValue peer_host(const Listing& listing) {
+  return JsonValue(address_in(session_state(listing).client.name, true).host);
+}
+
+template <class Listing>
+JsonValue peer_port(const Listing& listing) {
+  return address_in(session_state(listing).client.name, true).port;
+}
+
+JsonValue channel_idle_since(const ChannelListing& listing) {
+  const broker::session::Channel& channel = listing.channel;
+  return idle_since({channel.counts == nullptr ? channel.opened_in : channel.counts->interval(), listing.now});
+}
+
+const Column<ChannelListing> kChannelRows[] = {
+    {"pid", channel_pid<ChannelListing>},
+    {"connection", connection_pid<ChannelListing>},
+    {"connection_name", connection_name<ChannelListing>},
+    {"peer_host", peer_host<ChannelListing>},
+    {"peer_port", peer_port<ChannelListing>},
+    {"name", channel_name<ChannelListing>},
+    {"node", node<ChannelListing>},
+    {"state", [](const ChannelListing& listing) { return listing.channel.closing ? "closing" : "running"; }},
+    {"idle_since", channel_idle_since},
+    {"number", [](const ChannelListing& listing) { return listing.channel.ref.number; }},
+    {"user", user<ChannelListing>},
+    {"vhost", vhost<ChannelListing>},
+    {"transactional", [](const ChannelListing& listing) { return listing.channel.mode == ChannelMode::transactional; }},
+    {"confirm", [](const ChannelListing& listing) { return listing.channel.mode == ChannelMode::confirming; }},
+    {"consumer_count", [](const ChannelListing& listing) { return listing.channel.consumer_count(); }},
+    {"messages_unacknowledged", [](const ChannelListing& listing) { return listing.channel.unacked.size(); }},
+    {"messages_uncommitted", [](const ChannelListing& listing) { return uncommitted_publishes(listing.channel); }},
+    {"acks_uncommitted", [](const ChannelListing& listing) { return uncommitted_acks(listing.channel); }},
+    {"messages_unconfirmed", [](const ChannelListing& listing) { return listing.channel.unconfirmed.open(); }},
+    {"prefetch_count", [](const ChannelListing& listing) { return listing.channel.prefetch; }},
+    {"global_prefetch_count", [](const ChannelListing& listing) { return listing.channel.shared_prefetch.limit; }},
+    {"message_stats",
+     [](const ChannelListing& listing) {
+       return client_counts(values_at(listing.channel.counts.get(), listing.samples.msg_rates));
+     }},
+};
+
+// ---- consumers ----
+
+// Null if the queue was just deleted.
+const broker::QueueDefinition* queue_of(const ConsumerListing& listing) {
+  return listing.catalog.queue(listing.consumer.queue.id);
+}
+
+// Only the queue knows its single active consumer, so the cell stays empty (see kSingleActiveQueue).
+bool has_single_active_consumer(const ConsumerListing& listing) {
+  const broker::QueueDefinition* queue = queue_of(listing);
+  const amqp::Value* single = queue == nullptr ? nullptr : queue->arguments.find("x-single-active-consumer");
+  const bool* on = single == nullptr ? nullptr : single->get<bool>();
+  return on != nullptr && *on;
+}
+
+// Null if the queue is not partitioned.
+const broker::Shares* shares_of(const ConsumerListing& listing) {
+  const broker::ConsumerId first = listing.consumer.first;
+  return first ? &listing.channel.partitions->consumers.at(first).shares : nullptr;
+}
+
+bool is_standby(const ConsumerListing& listing) { return listing.consumer.first && shares_of(listing)->is_standby(); }
+
+const Column<ConsumerListing> kConsumerRows[] = {
+    {"queue_name",
+     [](const ConsumerListing& listing) {
+       return queue_of(listing) == nullptr ? JsonValue() : JsonValue(queue_of(listing)->name);
+     }},
+    {"channel_pid", channel_pid<ConsumerListing>},
+    {"consumer_tag", [](const ConsumerListing& listing) { return listing.consumer.tag; }},
+    {"ack_required", [](const ConsumerListing& listing) { return !listing.consumer.no_ack; }},
+    {"prefetch_count", [](const ConsumerListing& listing) { return listing.consumer.prefetch; }},
+    {"active",
+     [](const ConsumerListing& listing) {
+       return has_single_active_consumer(listing) ? JsonValue() : JsonValue(!is_standby(listing));
+     }},
+    {"activity_status",
+     [](const ConsumerListing& listing) {
+       return has_single_active_consumer(listing) ? JsonValue() : JsonValue(is_standby(listing) ? "waiting" : "up");
+     }},
+    {kConsumerIdentity,
+     [](const ConsumerListing& listing) {
+       return listing.consumer.first ? JsonValue(std::to_string(shares_of(listing)->self())) : JsonValue();
+     }},
+    {kSingleActiveQueue,
+     [](const ConsumerListing& listing) {
+       return has_single_active_consumer(listing) ? JsonValue(listing.consumer.queue.id.value) : JsonValue();
+     }},
+    {"exclusive", [](const ConsumerListing& listing) { return listing.consumer.exclusive; }},
+    {"consumer_timeout",
+     [](const ConsumerListing& listing) {
+       return broker::session::ack_limit_ms(listing.consumer.queue.id, listing.catalog, listing.consumer_timeout_ms);
+     }},
+    {"arguments", [](const ConsumerListing& listing) { return value_of(listing.consumer.arguments); }},
+    {"vhost", vhost<ConsumerListing>},
+    {"channel_number", [](const ConsumerListing& listing) { return listing.channel.ref.number; }},
+    {"peer_host", peer_host<ConsumerListing>},
+    {"peer_port", peer_port<ConsumerListing>},
+    {"channel_name", channel_name<ConsumerListing>},
+    {"connection_name", connection_name<ConsumerListing>},
+    {"user", user<ConsumerListing>},
+    {"node", node<ConsumerListing>},
+};
+
+// ---- unacked messages ----
+
+const Column<UnackedListing> kUnackedRows[] = {
+    {"age_ms", [](const UnackedListing& listing) { return listing.age_ms; }},
+    {"delivery_tag", [](const UnackedListing& listing) { return listing.delivery.tag; }},
+    {"consumer_tag",
+     [](const UnackedListing& listing) {
+       const auto* consumer = listing.channel.consumers.find(listing.delivery.consumer);
+       return consumer == nullptr ? JsonValue("") : JsonValue(consumer->tag);
+     }},
+    {"channel_name", channel_name<UnackedListing>},
+    {"connection_name", connection_name<UnackedListing>},
+    {"user", user<UnackedListing>},
+};
+
+}  // namespace
+
+std::size_t uncommitted_publishes(const broker::session::Channel& channel) {
+  return channel.transaction == nullptr ? 0 : channel.transaction->publishes.size();
+}
+
+std::size_t uncommitted_acks(const broker::session::Channel& channel) {
+  std::size_t tags = 0;
+  if (const auto& transaction = channel.transaction)
+    for (std::size_t i = 0; i < transaction->acks.size(); ++i) tags += transaction->acks[i].tags.size();
+  return tags;
+}
+
+std::span<const Column<SessionListing>> connection_columns() { return kConnectionRows; }
+std::span<const Column<ChannelListing>> channel_columns() { return kChannelRows; }
+std::span<const Column<ConsumerListing>> consumer_columns() { return kConsumerRows; }
+std::span<const Column<UnackedListing>> unacked_columns() { return kUnackedRows; }
+
+}  // namespace warren::manage

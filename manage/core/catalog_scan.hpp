@@ -1,0 +1,68 @@
+// Visits queues, exchanges, users and vhosts of this node's catalog, as many in each step as its work budget allows.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "base/regex.hpp"
+#include "base/work_budget.hpp"
+#include "manage/core/request_step.hpp"
+#include "manage/topology/exchange_rows.hpp"
+
+namespace warren::manage {
+
+// Objects that are created meanwhile are left out, and so are those that are deleted before their visit.
+struct CatalogScan {
+  template <class Object>
+  using Visit = std::function<void(CatalogScan& self, const Object& object, const AdminContext& context)>;
+
+  // Not visited yet. The last one comes first, and queues come before exchanges.
+  std::vector<QueueId> queues = {};
+  std::vector<ExchangeId> exchanges = {};
+  Visit<broker::QueueDefinition> on_queue = {};
+  Visit<broker::Exchange> on_exchange = {};
+  // Follows the last visit, and may take the rows; null: they are the result.
+  std::function<RequestStep(Rows& rows, const AdminContext& context)> finish = {};
+  Rows rows = {};
+  // For visits that list bindings: the object is visited again while the cursor is midway.
+  BindingCursor bindings = {};
+  WorkBudget work = {};  // of the current step
+};
+
+// The objects of a vhost; if the name is empty, of all vhosts.
+std::vector<QueueId> queues_in(const broker::Catalog& catalog, std::string_view vhost);
+std::vector<ExchangeId> exchanges_in(const broker::Catalog& catalog, std::string_view vhost);
+
+// Selects queues by the arguments "vhost_pattern" and "queue_pattern". An absent one matches every name.
+class QueuePatterns {
+ public:
+  // Requires: check_patterns() accepts both.
+  explicit QueuePatterns(const JsonMap& arguments);
+  bool operator()(const broker::Catalog& catalog, const broker::QueueDefinition& queue) const;
+
+ private:
+  std::shared_ptr<const Regex> vhosts_;
+  std::shared_ptr<const Regex> queues_;
+};
+
+// Does the first step of the scan, and returns the next step of the request.
+RequestStep run_scan(CatalogScan scan, const AdminContext& context);
+
+// Lists the bindings of a vhost, or of all, with that of every queue to the default exchange.
+CatalogScan binding_scan(const broker::Catalog& catalog, std::string_view vhost, const ColumnNames& columns);
+
+// Returns the rows of one user or vhost.
+template <class Object>
+using RowsOf = std::function<JsonList(const broker::Catalog& catalog, const Object& object)>;
+
+// Both list the rows of all objects, by name. Those that are created or deleted meanwhile may be left out.
+RequestStep list_by_user(const AdminContext& context, RowsOf<broker::UserDefinition> rows_of);
+RequestStep list_by_vhost(const AdminContext& context, RowsOf<broker::VhostDefinition> rows_of);
+// Lists the rows of the vhost that the arguments name, if it exists. With the flag "global", those of all vhosts, with
+// a cell "vhost".
+RequestStep list_in_vhosts(const JsonMap& arguments, const AdminContext& context,
+                           RowsOf<broker::VhostDefinition> rows_of);
+
+}  // namespace warren::manage

@@ -1,0 +1,58 @@
+#include "manage/core/columns.hpp"
+
+#include <fmt/core.h>
+
+#include <cmath>
+#include <type_traits>
+
+namespace warren::manage {
+namespace {
+
+JsonValue value_of(const amqp::Value& value);
+
+struct ToJson {
+  JsonValue operator()(amqp::Void) const { return {}; }
+  JsonValue operator()(const amqp::Decimal& decimal) const { return decimal.value / std::pow(10.0, decimal.scale); }
+  JsonValue operator()(const amqp::LongStr& text) const { return JsonValue(text.bytes); }
+  JsonValue operator()(const amqp::ByteArray& bytes) const { return JsonValue(bytes.bytes); }
+  JsonValue operator()(amqp::Timestamp time) const { return time.seconds; }
+  JsonValue operator()(const amqp::Table& table) const { return manage::value_of(table); }
+  JsonValue operator()(const amqp::Array& array) const {
+    JsonList list;
+    for (const amqp::Value& element : array) list.push_back(value_of(element));
+    return list;
+  }
+  JsonValue operator()(float number) const { return static_cast<double>(number); }
+  template <class Number>
+  requires std::is_arithmetic_v<Number> JsonValue operator()(Number number) const { return number; }
+};
+
+JsonValue value_of(const amqp::Value& value) {
+  constexpr std::uint64_t kValueUnits = 20;
+  WorkBudget::spend_from_all(kValueUnits + (value.text() == nullptr ? 0 : value.text()->size() / 8));
+  return std::visit(ToJson{}, value.data);
+}
+
+}  // namespace
+
+JsonValue value_of(const amqp::Table& table) {
+  JsonMap map;
+  for (const auto& [name, value] : table.entries) map[name] = value_of(value);
+  return map;
+}
+
+std::string opaque_pid(std::string_view node, std::uint64_t a, std::uint64_t b) {
+  return fmt::format("<{}.{}.{}.0>", node, a, b);
+}
+
+std::string_view node_name(const broker::Catalog& catalog, NodeId node) {
+  const broker::NodeDefinition* found = catalog.node(node);
+  return found == nullptr ? std::string_view("(unknown)") : std::string_view(found->name);
+}
+
+std::string_view vhost_name(const broker::Catalog& catalog, VhostId vhost) {
+  const broker::VhostDefinition* found = catalog.vhost(vhost);
+  return found == nullptr ? std::string_view() : std::string_view(found->name);
+}
+
+}  // namespace warren::manage

@@ -1,0 +1,39 @@
+// Errors of operations, with the texts and codes of RabbitMQ.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "broker/client_error.hpp"
+#include "cluster/membership/commands.hpp"
+#include "manage/core/shard_query.hpp"
+#include "manage/protocol/request.hpp"
+#include "registry/model.hpp"
+
+namespace warren::manage {
+
+// The operation needs a running broker, or a stopped one.
+AdminError app_must_run();
+AdminError app_must_stop();
+// The cluster has not answered in time: the outcome is unknown.
+AdminError timed_out();
+
+// Converts an error of a change of members. The details of `would_lose` are maps of "vhost" and "name".
+AdminError admin_error(const cluster::MembershipError& error);
+// Sets "messages" of the queues that are among the rows. Requires: both have "vhost" and "name".
+void add_message_counts(JsonList& queues, const Rows& rows);
+
+// Converts an error of the catalog.
+AdminError admin_error(const broker::ClientError& error);
+// Converts an error of the registry.
+AdminError admin_error(const registry::Error& error);
+
+AdminError invalid_argument(std::string message);
+// A request cannot be passed on to `node`.
+AdminError not_forwarded(std::string_view node, std::string_view why);
+AdminError no_such_user(std::string_view user);
+// The pattern is not a valid regular expression.
+AdminError invalid_pattern(std::string_view pattern, std::string_view why);
+AdminError no_such_vhost(std::string_view vhost);
+
+}  // namespace warren::manage

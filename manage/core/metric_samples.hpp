@@ -1,0 +1,99 @@
+// The values of one scrape. They are collected from the shards one after another, and then written.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "manage/core/metric_labels.hpp"
+#include "manage/core/metric_table.hpp"
+#include "manage/core/scrape_request.hpp"
+
+namespace warren::manage {
+
+// Values of some objects, stored compactly: a node may have 100,000 queues.
+struct SamplePage {
+  static constexpr std::size_t kObjectsMax = 1000;
+
+  std::string labels;                     // of all objects
+  std::vector<std::uint32_t> label_ends;  // by object
+  std::vector<double> values;             // by object, then by metric
+
+  std::string_view labels_of(std::size_t object) const {
+    const std::size_t begin = object == 0 ? 0 : label_ends[object - 1];
+    return std::string_view(labels).substr(begin, label_ends[object] - begin);
+  }
+};
+
+// The values of all objects of one kind.
+struct ObjectSamples {
+  std::vector<MetricSource> listed;  // the metrics with a value for each object
+  std::vector<SamplePage> pages;
+  std::vector<MetricSource> summed;  // metrics without
+  std::vector<double> sums;
+};
+
+class MetricSamples {
+ public:
+  struct Selected {
+    const Metric* metric;
+    std::size_t kind = 0;  // of its objects: the index of its source
+    bool is_listed = false;
+    std::size_t column = 0;  // in the samples of its kind
+  };
+
+  explicit MetricSamples(ScrapeRequest request);
+
+  const ScrapeRequest& request() const { return request_; }
+  // In the order in which they are written.
+  const std::vector<Selected>& selected() const { return selected_; }
+  const ObjectSamples& objects_of(const Selected& selected) const { return objects_[selected.kind]; }
+
+  // Whether a metric of such objects is selected.
+  template <class Object>
+  bool wants() const {
+    const ObjectSamples& objects = objects_[kind_of<Object>()];
+    return !objects.listed.empty() || !objects.summed.empty();
+  }
+  // Adds the values of one object.
+  template <class Object>
+  void add(const Object& object) {
+    ObjectSamples& objects = objects_[kind_of<Object>()];
+    for (std::size_t i = 0; i < objects.summed.size(); ++i)
+      objects.sums[i] += (*std::get_if<MetricValue<Object>>(&objects.summed[i]))(object);
+    if (objects.listed.empty()) return;
+    SamplePage& page = page_with_room(objects);
+    for (const MetricSource& source : objects.listed)
+      page.values.push_back((*std::get_if<MetricValue<Object>>(&source))(object));
+    write_labels(object, page.labels);
+    page.label_ends.push_back(static_cast<std::uint32_t>(page.labels.size()));
+  }
+  // Adds the counters of one shard.
+  void add_traffic(const TrafficCounts& traffic) { traffic_ += traffic; }
+  // Adds the values of the node. Call it once, after the counters of all shards. Sets `endpoint` and `traffic`.
+  void add_node(NodeStats node);
+  // The labels of a selected info metric, and the values of a selected histogram.
+  const std::string& info_labels(const Selected& info) const { return info_labels_[info.column]; }
+  const broker::MessageSizes& histogram(const Selected& selected) const { return histograms_[selected.column]; }
+
+ private:
+  template <class Object>
+  static constexpr std::size_t kind_of() {
+    return MetricSource(MetricValue<Object>()).index();
+  }
+  static SamplePage& page_with_room(ObjectSamples& objects);
+  void select(const Metric& metric);
+
+  ScrapeRequest request_;
+  std::vector<Selected> selected_;
+  TrafficCounts traffic_;
+  std::vector<std::string> info_labels_;
+  std::vector<broker::MessageSizes> histograms_;
+  std::array<ObjectSamples, std::variant_size_v<MetricSource>> objects_;
+};
+
+}  // namespace warren::manage

@@ -1,0 +1,59 @@
+// The table of all administrative operations. Each file of this folder has some handlers, followed by their rows.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+#include "manage/core/request_step.hpp"
+
+namespace warren::manage {
+
+// All operations, in the order of the help.
+std::span<const Operation> operations();
+// Null: there is no such operation.
+const Operation* find_operation(std::string_view name);
+
+// The first step of a command of warrenctl, whose values are the words of its command line. The result is an error if
+// there is no such command, or its arguments are invalid.
+RequestStep first_step(const AdminRequest& request, const AdminContext& context);
+
+// Options of several files: for queue_in(), and for QueuePatterns.
+inline constexpr Option kPartitionOption{
+    .name = "partition", .value = "number", .meaning = "of a partitioned queue", .type = ValueType::integer};
+inline constexpr Option kVhostPatternOption{
+    .name = "vhost_pattern", .value = "pattern", .meaning = "only queues of these virtual hosts (.*)"};
+inline constexpr Option kQueuePatternOption{
+    .name = "queue_pattern", .value = "pattern", .meaning = "only queues of these names (.*)"};
+
+// The rows of each file.
+std::span<const Operation> cluster_operations();
+std::span<const Operation> health_operations();
+std::span<const Operation> node_check_operations();
+std::span<const Operation> user_operations();
+std::span<const Operation> vhost_operations();
+std::span<const Operation> permission_operations();
+std::span<const Operation> limit_operations();
+std::span<const Operation> policy_operations();
+std::span<const Operation> definition_operations();
+std::span<const Operation> mirror_operations();
+std::span<const Operation> member_operations();
+std::span<const Operation> member_status_operations();
+std::span<const Operation> critical_node_operations();
+std::span<const Operation> partition_operations();
+std::span<const Operation> rebalance_operations();
+std::span<const Operation> listing_operations();
+std::span<const Operation> client_operations();
+std::span<const Operation> topology_operations();
+std::span<const Operation> message_operations();
+std::span<const Operation> inspection_operations();
+std::span<const Operation> delayed_operations();
+std::span<const Operation> link_operations();
+std::span<const Operation> registry_operations();
+std::span<const Operation> care_operations();
+std::span<const Operation> process_operations();
+std::span<const Operation> statistics_operations();
+std::span<const Operation> feature_operations();
+std::span<const Operation> tool_operations();
+std::span<const Operation> web_operations();
+
+}  // namespace warren::manage

@@ -1,0 +1,77 @@
+// Problems of a cluster, and the commands that repair them (docs/doctor.md).
+#pragma once
+
+#include <initializer_list>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "manage/core/shard_query.hpp"
+
+namespace warren::manage {
+
+enum class Severity : std::uint8_t {
+  critical,  // clients are refused or blocked, or messages are unavailable
+  warning,   // messages may be lost, or the next failure has such an effect
+  notice,    // may be intended
+};
+
+// One way to repair a problem.
+struct Remedy {
+  std::string text;
+  std::vector<std::string> commands = {};  // for a shell, in this order
+  std::string loss = {};                   // the data that the remedy destroys; empty: none
+  std::string node = {};                   // on whose host the commands must run; empty: any running node
+};
+
+struct Problem {
+  std::string text;
+  std::vector<Remedy> remedies;  // the safest first
+  std::string vhost = {};        // only users of this vhost see the problem; empty: all do
+  bool is_confidential =
+      false;  // only administrators see it: it quotes the log or the configuration, or helps an attacker
+};
+
+// Collects a limited number of problems of each rule, and counts the rest.
+class ProblemList {
+ public:
+  static constexpr std::size_t kPerRuleMax = 10;
+
+  // describe() returns the Problem. It is not called beyond the limit.
+  template <class Describe>
+  void add(std::string_view rule, Severity severity, const Describe& describe) {
+    Findings& findings = findings_of(rule, severity);
+    if (findings.shown.size() < kPerRuleMax)
+      findings.shown.push_back(value_of(rule, severity, describe()));
+    else
+      ++findings.omitted;
+  }
+
+  // The result of a query: a row per rule. add_rows() merges those of other shards and nodes, and drops
+  // problems that it has already.
+  void append_rows(Rows& rows) const;
+  void add_rows(const Rows& rows);
+
+  // Returns the result of doctor: "problems" by severity, "omitted" by rule, "failed", and "message". The message
+  // shows the notices of a rule as one group.
+  JsonMap report(const std::function<bool(std::string_view vhost)>& is_visible, bool shows_confidential = true) const;
+
+ private:
+  struct Findings {
+    Severity severity = Severity::notice;
+    std::vector<JsonMap> shown = {};
+    std::int64_t omitted = 0;
+  };
+
+  Findings& findings_of(std::string_view rule, Severity severity);
+  static JsonMap value_of(std::string_view rule, Severity severity, const Problem& problem);
+
+  std::map<std::string, Findings, std::less<>> by_rule_;
+};
+
+// Returns a line that runs warrenctl in bash, whatever bytes the words have. `words`: the command and its options.
+std::string ctl_command(std::initializer_list<std::string_view> words,
+                        std::initializer_list<std::string_view> arguments = {});
+
+}  // namespace warren::manage

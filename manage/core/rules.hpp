@@ -1,0 +1,90 @@
+// The rules that find problems. Each group runs where its data is.
+#pragma once
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/counts/client_counts.hpp"
+#include "broker/counts/queue_traffic.hpp"
+#include "broker/queue/queue.hpp"
+#include "manage/core/problem.hpp"
+#include "manage/protocol/status.hpp"
+
+namespace warren::registry {
+class Registry;
+}
+
+namespace warren::manage {
+
+struct ExaminedQueue {
+  const broker::Catalog& catalog;
+  const broker::QueueDefinition& definition;
+  const broker::Queue& queue;
+  const broker::QueueTraffic* traffic;  // null: there was no message
+  broker::StatsInterval now;            // 0: no history is kept
+  WallSeconds now_s = 0;
+};
+
+// Why divergent messages are not being republished.
+enum class ReplayObstacle : std::uint8_t { none, owner_away, rejected, no_queue, no_vhost };
+
+// Divergent messages of one queue that a node has not republished yet.
+struct ExaminedReplay {
+  std::string_view node;
+  std::string_view vhost;
+  std::string_view queue;
+  std::uint64_t messages = 0;
+  ReplayObstacle obstacle = ReplayObstacle::none;
+  bool is_delayed = false;  // `queue` names a delayed exchange
+};
+
+// On the node that has the messages.
+void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems);
+// On the owner of the queue.
+void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems);
+// On the owner of each partition; find_queue_problems() calls it.
+void find_partition_problems(const ExaminedQueue& examined, ProblemList& problems);
+// On the owner of a delayed queue; likewise.
+void find_delayed_problems(const ExaminedQueue& examined, ProblemList& problems);
+// On each node with a copy of the queue. `is_candidate`: the node is its owner, and has not won the election yet.
+void find_copy_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view node,
+                        bool is_damaged, bool is_candidate, ProblemList& problems);
+// These two run on each shard.
+void find_removal_problems(const broker::RemovalRecorder& removals, std::string_view node, ProblemList& problems);
+void find_client_problems(const broker::ClientCounts& counts, const broker::Catalog& catalog, ProblemList& problems);
+// These four run on each reachable node.
+void find_damage_problems(const ProcessStatus& process, ProblemList& problems);
+void find_node_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems);
+void find_process_problems(const ProcessStatus& process, const ProcessFindings& findings,
+                           const broker::Catalog& catalog, ProblemList& problems);
+void find_registry_problems(const ProcessStatus& process, const registry::Registry& examined,
+                            const broker::Catalog& catalog, ProblemList& problems);
+// These run on the node that was asked.
+void find_registry_gaps(const ClusterStatus& cluster, ProblemList& problems);
+void find_health_problems(const MemberStatus& member, ProblemList& problems);
+void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems);
+void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems);
+void find_exchange_problems(const broker::Catalog& catalog, const broker::Exchange& exchange, ProblemList& problems);
+void find_member_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, ProblemList& problems);
+void find_user_problems(const broker::Catalog& catalog, ProblemList& problems);
+
+// Nine tenths are in use. A limit of zero is never near.
+inline bool is_near_limit(std::uint64_t used, std::uint64_t limit) { return limit != 0 && used * 10 >= limit * 9; }
+// Whether only clients on the node's host reach it.
+inline bool is_on_loopback(const Listener& one) {
+  return one.interface.starts_with("127.") || one.interface == "[::1]";
+}
+// "Queue 'q' in vhost '/'", or "Partition 3 of queue ...".
+std::string subject_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
+// Puts subject_of() before the text of the problem, and limits it to the users of the queue's vhost.
+Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Problem problem);
+// Returns a regular expression that matches only this name.
+std::string exact_pattern(std::string_view name);
+// Returns a policy for this queue alone. Only one policy applies to a queue, so it repeats the keys of the present one.
+broker::PolicyDefinition own_policy(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                                    std::string_view purpose);
+// Returns the command that sets this policy.
+std::string set_policy_command(std::string_view vhost, const broker::PolicyDefinition& policy);
+// Returns a remedy that keeps the messages for an exchange, which may be missing, in a new queue.
+Remedy collect_in_queue(const broker::Catalog& catalog, VhostId vhost, const std::string& exchange,
+                        std::string_view binding_key);
+
+}  // namespace warren::manage

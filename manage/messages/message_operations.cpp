@@ -1,0 +1,159 @@
+// Operations that publish and get messages, as a client of the node.
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "amqp/properties.hpp"
+#include "base/base64.hpp"
+#include "manage/core/operation_table.hpp"
+#include "manage/http/responses.hpp"
+#include "manage/http/routes.hpp"
+#include "manage/messages/message_rows.hpp"
+#include "manage/protocol/url_encoding.hpp"
+
+namespace warren::manage {
+namespace {
+
+constexpr int kMessagesMax = 5000;
+constexpr std::string_view kAlivenessQueue = "aliveness-test";
+
+// ---- publish ----
+
+AdminResult was_routed(const AmqpReplies& replies, const JsonMap&) {
+  const bool returned =
+      std::ranges::any_of(replies, [](const AmqpReply& reply) { return reply.id == amqp::BasicReturn::id; });
+  if (replies.back().id == amqp::BasicNack::id) return AdminError{"rejected by a queue", kUnavailable, "refused", {}};
+  return JsonValue(JsonList{JsonMap{{"routed", !returned}}});
+}
+
+RequestStep publish_message(const JsonMap& arguments, const AdminContext&) {
+  const std::string_view encoding = text_of(arguments, "payload_encoding");
+  if (encoding != "string" && encoding != "base64")
+    return AdminResult(invalid_argument("unsupported_encoding: use string or base64"));
+  const std::string_view payload = text_of(arguments, "payload");
+  const std::optional<std::string> body = encoding == "base64" ? decode_base64(payload) : std::string(payload);
+  if (!body) return AdminResult(invalid_argument("the payload is not valid base64"));
+  const Result<amqp::Properties, std::string> properties = read_properties(map_of(arguments, "properties"));
+  if (!properties) return AdminResult(invalid_argument(properties.error()));
+  ByteBuffer raw;
+  amqp::encode_properties(*properties, raw);
+  AmqpStep step{{}, vhost_in(arguments), was_routed};
+  step.task.step().send(amqp::ConfirmSelect{});
+  const std::string_view exchange = text_of(arguments, "exchange");
+  step.task.step().publish({.exchange = exchange == kDefaultExchangeName ? std::string_view() : exchange,
+                            .routing_key = text_of(arguments, "routing_key"),
+                            .mandatory = true},
+                           raw.view(), *body);
+  return step;
+}
+
+// ---- get ----
+
+struct AckMode {
+  std::string_view name;
+  bool no_ack = false;
+  bool rejects = false;
+};
+// Messages that are neither acked nor rejected return to the queue with the end of the connection.
+constexpr AckMode kAckModes[] = {
+    {"ack_requeue_true"}, {"reject_requeue_true"}, {"ack_requeue_false", true}, {"reject_requeue_false", false, true}};
+
+AdminResult messages_in(const AmqpReplies& replies, const JsonMap& arguments) {
+  const bool as_base64 = text_of(arguments, "encoding") == "base64";
+  JsonList messages;
+  for (const AmqpReply& reply : replies)
+    if (reply.id == amqp::BasicGetOk::id) messages.emplace_back(message_cells(reply, as_base64));
+  return JsonValue(std::move(messages));
+}
+
+RequestStep get_messages(const JsonMap& arguments, const AdminContext&) {
+  const auto* mode = std::ranges::find(kAckModes, text_of(arguments, "ackmode"), &AckMode::name);
+  if (mode == std::end(kAckModes))
+    return AdminResult(
+        invalid_argument("ackmode must be ack_requeue_true, reject_requeue_true, ack_requeue_false or "
+                         "reject_requeue_false"));
+  const std::string_view encoding = text_of(arguments, "encoding");
+  if (encoding != "auto" && encoding != "base64")
+    return AdminResult(invalid_argument("encoding must be auto or base64"));
+  // Scripts ask for a huge number to get all.
+  const std::int64_t count = std::min<std::int64_t>(integer_of(arguments, "count").value_or(-1), kMessagesMax);
+  if (count < 0) return AdminResult(invalid_argument("count must not be negative"));
+  AmqpStep step{{}, vhost_in(arguments), messages_in, arguments};
+  step.changes_definitions = mode->no_ack || mode->rejects;
+  if (const std::int64_t truncate = integer_of(arguments, "truncate").value_or(-1); truncate >= 0)
+    step.task.body_bytes_max = static_cast<std::size_t>(truncate);
+  if (count > 0)
+    step.task.step()
+        .send(amqp::BasicGet{.queue = text_of(arguments, "queue"), .no_ack = mode->no_ack})
+        .repeat(static_cast<std::size_t>(count));
+  if (mode->rejects) step.task.step(0).send(amqp::BasicNack{.delivery_tag = 0, .multiple = true, .requeue = false});
+  return step;
+}
+
+// ---- aliveness ----
+
+AdminResult was_received(const AmqpReplies& replies, const JsonMap&) {
+  if (replies.back().id == amqp::BasicGetOk::id) return JsonValue("ok");
+  return AdminError{"the message was not received", kUnavailable, "not_alive", {}};
+}
+
+// Works during an alarm too: it takes its message back, and a probe that fails would restart a node that needs
+// consumers.
+RequestStep check_aliveness(const JsonMap& arguments, const AdminContext&) {
+  AmqpStep step{{}, vhost_in(arguments), was_received};
+  step.task.step().send(amqp::QueueDeclare{.queue = kAlivenessQueue});
+  step.task.step().send(amqp::ConfirmSelect{});
+  step.task.step().publish({.routing_key = kAlivenessQueue}, amqp::kNoProperties, "test_message");
+  step.task.step().send(amqp::BasicGet{.queue = kAlivenessQueue, .no_ack = true});
+  return step;
+}
+
+const Operation kMessageOperations[] = {
+    {.name = "publish_message",
+     .meaning = "Publishes a message, and reports whether it was routed to a queue",
+     .arguments = {{"exchange"},
+                   {"properties", Presence::required, ValueType::object},
+                   {"routing_key"},
+                   {"payload"},
+                   {"payload_encoding"}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Publishing to exchange '{exchange}' in vhost '{vhost}' ...",
+     .columns = {"routed"},
+     .adds = Adds::messages,
+     .run = publish_message,
+     .required_tag = RequiredTag::management,
+     .routes = {{.method = "POST",
+                 .path = "/api/exchanges/{vhost}/{exchange}/publish",
+                 .respond = respond_row,
+                 .absent_reason = "exchange_not_found"}}},
+    {.name = "get_messages",
+     .meaning = "Gets up to 5000 messages; ackmode: ack_requeue_true keeps them, ack_requeue_false removes them",
+     .arguments = {{"queue"}, {"count", Presence::required, ValueType::integer}, {"ackmode"}, {"encoding"}},
+     .options = {{.name = "truncate",
+                  .value = "bytes",
+                  .meaning = "show only the first bytes of each payload",
+                  .type = ValueType::integer}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Getting messages of queue '{queue}' in vhost '{vhost}' ...",
+     .columns = {"payload_bytes", "redelivered", "exchange", "routing_key", "message_count", "properties", "payload",
+                 "payload_encoding"},
+     .run = get_messages,
+     .required_tag = RequiredTag::management,
+     .routes = {{.method = "POST", .path = "/api/queues/{vhost}/{queue}/get", .absent_reason = "queue_not_found"}}},
+    {.name = "check_aliveness",
+     .meaning = "Fails unless a message can be published to and received from a virtual host",
+     .takes_vhost = true,
+     .shape = ResultShape::text,
+     .banner = "Passing a message through vhost '{vhost}' ...",
+     .run = check_aliveness,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/aliveness-test/{vhost}", respond_health}}},
+};
+
+}  // namespace
+
+std::span<const Operation> message_operations() { return kMessageOperations; }
+
+}  // namespace warren::manage

@@ -1,0 +1,141 @@
+#include "manage/nodes/cluster_report.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "broker/catalog/assignment/mirror_spec.hpp"
+#include "manage/replication/member_state.hpp"
+
+namespace warren::manage {
+namespace {
+
+void count_members(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                   std::map<NodeId, NodeQueues>& all) {
+  NodeQueues& owner = all[queue.owner];
+  owner.durable += queue.in_sync.empty();
+  ++(is_quorum_critical(catalog, queue, queue.owner) ? owner.paused : owner.failing_over);
+  for (const NodeId node : queue.mirrors) all[node].needed_members += is_quorum_critical(catalog, queue, node);
+}
+
+void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                 std::map<NodeId, NodeQueues>& all) {
+  for (const NodeId node : queue.mirrors) ++all[node].mirrors;
+  for (const NodeId node : queue.in_sync) ++all[node].mirrors_in_sync;
+  if (queue.has_members()) return count_members(catalog, queue, all);
+  const auto may_be_truncated = [&] {
+    const auto policy = catalog.policy_of(queue.ref.id);
+    return broker::allows_unsynced_owner(policy.get(), true) || broker::allows_unsynced_owner(policy.get(), false);
+  };
+  NodeQueues& owner = all[queue.owner];
+  owner.durable += queue.survives_restart();
+  if (!queue.in_sync.empty())
+    ++owner.failing_over;
+  else if (!queue.mirrors.empty() && may_be_truncated())
+    ++owner.truncated;
+  else
+    ++(queue.survives_restart() ? owner.unavailable : owner.deleted);
+  if (queue.in_sync.size() == 1) ++all[queue.in_sync.front()].only_mirrors;
+}
+
+struct StopEffects {
+  bool is_safe = true;  // all messages stay available, and definitions can be changed
+  std::vector<std::string> texts;
+
+  void add(bool is_harmless, std::string text) {
+    is_safe &= is_harmless;
+    texts.push_back(std::move(text));
+  }
+};
+
+// Returns why the other members could not change the catalog; null: they could.
+const char* why_stuck_without(const MemberStatus& stopped, const ClusterStatus& cluster) {
+  std::size_t others = 0;
+  bool has_disc_node = false;
+  for (const MemberStatus& member : cluster.members) {
+    if (&member == &stopped || !member.is_reachable) continue;
+    ++others;
+    has_disc_node |= member.kind == "disc";
+  }
+  if (others == 0) return "No node is left.";
+  if (2 * others > cluster.members.size())
+    return has_disc_node ? nullptr : "No disc node is left, so definitions cannot be changed.";
+  // A disc node continues alone if it has only one peer.
+  if (cluster.members.size() == 2 && has_disc_node && !cluster.pauses_minority) return nullptr;
+  return "No majority is left, so definitions cannot be changed and queues may not fail over.";
+}
+
+StopEffects effects_of_stop(const MemberStatus& member, const NodeQueues& held, const ClusterStatus& cluster) {
+  StopEffects effects;
+  const char* why = why_stuck_without(member, cluster);
+  if (why != nullptr) effects.add(false, why);
+  const auto add = [&](bool is_harmless, std::size_t queues, std::string_view text) {
+    if (queues != 0) effects.add(is_harmless, fmt::format("{} {} {}.", queues, queues == 1 ? "queue" : "queues", text));
+  };
+  add(false, held.truncated, "may lose messages, because no mirror is in sync");
+  add(false, held.unavailable, "will be unavailable until the node is back, and will keep only persistent messages");
+  add(false, held.paused + held.needed_members, "will have no majority of in-sync members, and will not serve");
+  add(false, held.deleted, "will be deleted (transient or exclusive)");
+  add(true, held.failing_over,
+      why == nullptr ? "will move to an in-sync mirror" : "may be unavailable despite an in-sync mirror");
+  add(true, held.only_mirrors, "will have no in-sync mirror");
+  if (effects.texts.empty()) effects.add(true, "No queue is affected.");
+  return effects;
+}
+
+std::string_view member_state(const MemberStatus& member) {
+  if (!member.is_reachable) return "down";
+  if (!member.running) return "not serving";
+  return member.draining ? "maintenance" : "running";
+}
+
+}  // namespace
+
+std::map<NodeId, NodeQueues> count_node_queues(const broker::Catalog& catalog) {
+  std::map<NodeId, NodeQueues> all;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) { all[node.id]; });
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    catalog.for_each_queue_and_partition(
+        vhost.id, [&](const broker::QueueDefinition& queue) { count_queue(catalog, queue, all); });
+  });
+  return all;
+}
+
+JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& catalog, JsonList timeline) {
+  const std::map<NodeId, NodeQueues> node_queues = count_node_queues(catalog);
+  JsonList nodes;
+  std::string text;
+  for (const MemberStatus& member : cluster.members) {
+    const NodeQueues& held = node_queues.at(catalog.find_node(member.name)->id);
+    JsonMap node{{"name", member.name},
+                 {"type", member.kind},
+                 {"state", member_state(member)},
+                 {"version", member.version},
+                 {"reaches", JsonList(member.reaches.begin(), member.reaches.end())},
+                 {"queues", held.queues()},
+                 {"mirrors", held.mirrors},
+                 {"mirrors_in_sync", held.mirrors_in_sync}};
+    text += fmt::format("{} ({}, {}): {} queues, {} mirrors, {} in sync\n", member.name, member.kind,
+                        member_state(member), held.queues(), held.mirrors, held.mirrors_in_sync);
+    if (!member.reaches.empty()) text += fmt::format("  gets heartbeats from {}\n", fmt::join(member.reaches, ", "));
+    if (member.is_reachable) {
+      const StopEffects effects = effects_of_stop(member, held, cluster);
+      node["if_stopped"] =
+          JsonMap{{"safe", effects.is_safe}, {"effects", JsonList(effects.texts.begin(), effects.texts.end())}};
+      text += fmt::format("  {} to stop: {}\n", effects.is_safe ? "safe" : "NOT safe", fmt::join(effects.texts, " "));
+    }
+    nodes.emplace_back(std::move(node));
+  }
+  text += fmt::format("\nEvents since the start of {}, newest first (UTC):", cluster.node);
+  for (const JsonValue& event : timeline)
+    text += fmt::format("\n  {:%F %T}  {}", fmt::gmtime(integer_of(event.get_object(), "time").value_or(0) / 1000),
+                        text_of(event.get_object(), "text"));
+  return {{"node", cluster.node},
+          {"leader", cluster.leader},
+          {"nodes", std::move(nodes)},
+          {"timeline", std::move(timeline)},
+          {"message", text}};
+}
+
+}  // namespace warren::manage

@@ -1,0 +1,235 @@
+// Problems of members, of their links, and of the placement of queues.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "manage/core/rules.hpp"
+#include "manage/nodes/cluster_report.hpp"
+
+namespace warren::manage {
+namespace {
+
+// Fewer queues are not worth their transfers.
+constexpr std::size_t kUnbalancedMin = 10;
+
+bool reaches(const MemberStatus& one, const MemberStatus& other) {
+  return std::ranges::count(one.reaches, other.name) != 0;
+}
+
+Remedy start_node(const MemberStatus& member) {
+  return {"Start the node. If it runs, repair the network to its cluster port.",
+          {"systemctl start warren"},
+          {},
+          member.name};
+}
+
+class ClusterRules {
+ public:
+  ClusterRules(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems)
+      : cluster_(cluster), catalog_(catalog), problems_(problems), node_queues_(count_node_queues(catalog)) {}
+
+  void examine_members() {
+    const auto& members = cluster_.members;
+    const bool has_disc_node =
+        std::ranges::any_of(members, [](const MemberStatus& one) { return one.kind == "disc" && one.is_reachable; });
+    const auto disc = std::ranges::find(members, "disc", &MemberStatus::kind);
+    if (!has_disc_node && disc != members.end())
+      problems_.add("no_disc_node", Severity::critical, [&] { return no_disc_node(*disc); });
+    if (!cluster_.no_majority.empty()) problems_.add("no_majority", Severity::critical, [&] { return no_majority(); });
+    if (has_disc_node && cluster_.no_majority.empty() && cluster_.leader.empty() && !cluster_.waits_for.empty())
+      problems_.add("no_leader", Severity::critical, [&] { return no_leader(); });
+    for (const MemberStatus& member : members) {
+      if (!member.refusal.empty())
+        problems_.add("link_refused", Severity::critical, [&] { return link_refused(member); });
+      if (member.is_reachable || !member.refusal.empty() ||
+          std::ranges::any_of(members, [&](const MemberStatus& other) { return reaches(other, member); }))
+        continue;
+      problems_.add("node_down", Severity::critical,
+                    [&] { return node_down(member, has_disc_node && cluster_.no_majority.empty()); });
+    }
+  }
+
+  void examine_links() {
+    for (const MemberStatus& one : cluster_.members)
+      for (const MemberStatus& other : cluster_.members) {
+        if (&one == &other || !one.is_reachable || (one.name == cluster_.node && !other.refusal.empty())) continue;
+        const bool is_alive =
+            std::ranges::any_of(cluster_.members, [&](const MemberStatus& third) { return reaches(third, other); });
+        if (!reaches(one, other) && (is_alive || other.is_reachable))
+          problems_.add("link_down", Severity::critical, [&] {
+            return Problem{
+                fmt::format("Node {} gets no heartbeats from node {}, which runs.", one.name, other.name),
+                {{fmt::format("Repair the network between their cluster ports {} and {}. They reconnect by themselves.",
+                              definition(one).cluster_port, definition(other).cluster_port)}}};
+          });
+      }
+  }
+
+  void examine_node_types() {
+    const auto& members = cluster_.members;
+    if (std::ranges::count(members, "disc", &MemberStatus::kind) != 1 ||
+        std::ranges::count(members, "ram", &MemberStatus::kind) == 0)
+      return;
+    problems_.add("single_disc_node", Severity::notice, [&] {
+      Problem problem{"Only one node is a disc node. Without it, definitions cannot be changed.",
+                      {{"Add a disc node."}}};
+      const auto spare = std::ranges::find_if(members, [&](const MemberStatus& one) {
+        return one.kind == "ram" && one.running &&
+               held_by(one).queues() + held_by(one).only_mirrors + held_by(one).needed_members == 0;
+      });
+      if (spare == members.end() || !std::ranges::all_of(members, &MemberStatus::running)) return problem;
+      const std::string& node = spare->name;
+      problem.remedies.push_back(
+          {"Or convert a ram node that has no queues. Its clients must reconnect.",
+           {ctl_command({"-n", node, "stop_app"}), ctl_command({"-n", node, "change_cluster_node_type", "disc"}),
+            ctl_command({"-n", node, "start_app"})},
+           {},
+           node});
+      return problem;
+    });
+  }
+
+  void examine_versions() {
+    std::set<std::string_view> versions;
+    for (const MemberStatus& member : cluster_.members)
+      if (!member.version.empty()) versions.insert(member.version);
+    if (versions.size() > 1)
+      problems_.add("mixed_versions", Severity::notice, [&] {
+        return Problem{
+            fmt::format("Nodes run the versions {}. New features are not active yet.", fmt::join(versions, " and ")),
+            {{"Finish the upgrade, one node at a time."}}};
+      });
+  }
+
+  void examine_balance() {
+    const MemberStatus* most = nullptr;
+    const MemberStatus* least = nullptr;
+    for (const MemberStatus& one : cluster_.members) {
+      if (!one.running || one.draining || one.health != kHealthy) continue;
+      const NodeQueues& held = held_by(one);
+      if (most == nullptr || held.failing_over > held_by(*most).failing_over) most = &one;
+      if (held.mirrors_in_sync >= kUnbalancedMin &&
+          (least == nullptr || held.failing_over < held_by(*least).failing_over))
+        least = &one;
+    }
+    if (least == nullptr || held_by(*most).failing_over < 2 * held_by(*least).failing_over + kUnbalancedMin) return;
+    problems_.add("owners_unbalanced", Severity::notice, [&] {
+      return Problem{fmt::format("Node {} owns {} mirrored queues, and node {} owns {}.", most->name,
+                                 held_by(*most).failing_over, least->name, held_by(*least).failing_over),
+                     {{"Transfer queues to their in-sync mirrors.", {ctl_command({"rebalance", "all"})}}}};
+    });
+  }
+
+  void examine_owners() {
+    if (node_queues_.size() == catalog_.node_count()) return;
+    catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+      catalog_.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
+        if (catalog_.node(queue.owner) != nullptr) return;
+        problems_.add("queue_without_node", Severity::critical, [&] {
+          return Problem{fmt::format("Queue '{}' in vhost '{}' is unavailable: its node has returned without its data.",
+                                     queue.name, vhost.name),
+                         {{"Delete the queue, so that clients can declare it again.",
+                           {ctl_command({"delete_queue", "-p", vhost.name}, {queue.name})},
+                           "the bindings of the queue; its messages are already lost"}},
+                         vhost.name};
+        });
+      });
+    });
+  }
+
+ private:
+  const broker::NodeDefinition& definition(const MemberStatus& member) const {
+    return *catalog_.find_node(member.name);
+  }
+  const NodeQueues& held_by(const MemberStatus& member) const { return node_queues_.at(definition(member).id); }
+
+  // The node to force. Null if the most current node has another kind, or if a missing node runs and refuses to
+  // connect.
+  const broker::NodeDefinition* most_current(broker::NodeKind kind) const {
+    if (std::ranges::any_of(cluster_.members, [](const MemberStatus& one) { return !one.refusal.empty(); }))
+      return nullptr;
+    const broker::NodeDefinition* node = catalog_.find_node(cluster_.most_current);
+    return node != nullptr && node->kind == kind ? node : nullptr;
+  }
+
+  Problem no_disc_node(const MemberStatus& disc) const {
+    Problem problem{"No disc node is running, so definitions cannot be changed.", {start_node(disc)}};
+    if (const broker::NodeDefinition* ram = most_current(broker::NodeKind::ram))
+      problem.remedies.push_back(
+          {"Only if all disc nodes are lost for good, turn the most current ram node into a disc node. Do not stop its "
+           "process before: the definitions are only in memory. Its clients must reconnect.",
+           {ctl_command({"-n", ram->name, "stop_app"}), ctl_command({"-n", ram->name, "force_boot"}),
+            ctl_command({"-n", ram->name, "start_app"})},
+           "the definitions and messages that only the missing nodes have",
+           ram->name});
+    return problem;
+  }
+
+  Problem no_leader() const {
+    Problem problem{fmt::format("Node {} reaches a majority, but it has elected no leader. The node that stopped last "
+                                "may be missing, or ram nodes that were killed have lost changes that no disk has.",
+                                cluster_.node),
+                    {{"Start the missing nodes, if there are any. An election takes a few seconds."}}};
+    if (const broker::NodeDefinition* disc = most_current(broker::NodeKind::disc))
+      problem.remedies.push_back(
+          {"If no other node can start and this lasts, continue with the most current disc node.",
+           {ctl_command({"-n", disc->name, "force_boot"})},
+           "the changes since that node stopped, and the messages that only later owners have",
+           disc->name});
+    return problem;
+  }
+
+  Problem no_majority() const {
+    Problem problem{
+        fmt::format("Node {} has no majority: {}. Definitions cannot be changed, and queues do not fail over.",
+                    cluster_.node, cluster_.no_majority),
+        {{"Start the missing nodes, or repair the network."}}};
+    if (const broker::NodeDefinition* disc = most_current(broker::NodeKind::disc))
+      problem.remedies.push_back(
+          {"Only if they are lost for good and do not run, or have lost their data, continue without them.",
+           {ctl_command({"-n", disc->name, "force_boot"})},
+           "the definitions and messages that only the missing nodes have"});
+    return problem;
+  }
+
+  Problem link_refused(const MemberStatus& member) const {
+    return {fmt::format("Nodes {} and {} refuse to connect: {}.", cluster_.node, member.name, member.refusal),
+            {{"Correct that on the node that is configured differently, and restart it. All members need the same "
+              "cluster secret, and the same use of TLS between nodes."}}};
+  }
+
+  Problem node_down(const MemberStatus& member, bool can_remove) const {
+    const NodeQueues& held = held_by(member);
+    Problem problem{fmt::format("Node {} is down or unreachable.", member.name), {start_node(member)}};
+    if (held.queues() != 0) problem.text += fmt::format(" Unavailable queues: {}.", held.queues());
+    if (!can_remove || member.running) return problem;
+    problem.remedies.push_back(
+        {"If it will never return, remove it.",
+         {held.durable == 0 ? ctl_command({"forget_cluster_node"}, {member.name})
+                            : ctl_command({"forget_cluster_node", "--accept-loss"}, {member.name})},
+         held.queues() == 0 ? ""
+                            : fmt::format("its queues ({}), with the messages that no mirror has", held.queues())});
+    return problem;
+  }
+
+  const ClusterStatus& cluster_;
+  const broker::Catalog& catalog_;
+  ProblemList& problems_;
+  const std::map<NodeId, NodeQueues> node_queues_;
+};
+
+}  // namespace
+
+void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems) {
+  ClusterRules rules(cluster, catalog, problems);
+  rules.examine_members();
+  rules.examine_links();
+  for (const MemberStatus& member : cluster.members) find_health_problems(member, problems);
+  rules.examine_node_types();
+  rules.examine_versions();
+  rules.examine_balance();
+  rules.examine_owners();
+}
+
+}  // namespace warren::manage

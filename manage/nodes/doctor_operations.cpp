@@ -1,0 +1,109 @@
+// Operations that diagnose, back up and restore a node.
+#include <memory>
+#include <utility>
+
+#include "manage/core/catalog_scan.hpp"
+#include "manage/core/operation_table.hpp"
+#include "manage/core/rules.hpp"
+#include "manage/http/access.hpp"
+#include "manage/http/routes.hpp"
+#include "manage/nodes/cluster_report.hpp"
+#include "manage/replication/member_state.hpp"
+
+namespace warren::manage {
+namespace {
+
+RequestStep report_problems(ProblemList& problems, const AdminContext& context) {
+  const broker::Catalog& catalog = context.catalog;
+  const bool sees_all = has_tag(context, RequiredTag::administrator);
+  const ClusterStatus cluster = context.cluster_status();
+  find_cluster_problems(cluster, catalog, problems);
+  find_registry_gaps(cluster, problems);
+  // The definitions of a node that does not serve may be outdated.
+  if (context.app_running) find_vhost_problems(catalog, problems);
+  if (context.app_running && sees_all) find_user_problems(catalog, problems);
+  const auto is_visible = [&](std::string_view name) {
+    const broker::VhostDefinition* vhost = catalog.find_vhost(name);
+    return sees_all || name.empty() ||
+           (vhost != nullptr && catalog.find_permission(vhost->id, context.user) != nullptr);
+  };
+  return AdminResult(JsonValue(problems.report(is_visible, sees_all)));
+}
+
+RequestStep examine_definitions(const Rows& rows, const JsonMap&, const AdminContext& context) {
+  const auto problems = std::make_shared<ProblemList>();
+  problems->add_rows(rows);
+  CatalogScan scan;
+  if (context.app_running) scan.exchanges = exchanges_in(context.catalog, {});
+  if (context.app_running) scan.queues = queues_with_members(context.catalog);
+  scan.on_queue = [problems](CatalogScan&, const broker::QueueDefinition& queue, const AdminContext& now) {
+    find_member_problems(now.catalog, queue, *problems);
+  };
+  scan.on_exchange = [problems](CatalogScan&, const broker::Exchange& exchange, const AdminContext& now) {
+    find_exchange_problems(now.catalog, exchange, *problems);
+  };
+  scan.finish = [problems](Rows&, const AdminContext& now) { return report_problems(*problems, now); };
+  return run_scan(std::move(scan), context);
+}
+
+RequestStep doctor(const JsonMap&, const AdminContext&) {
+  return ShardQueryStep{.query = {QueryKind::problems, {}, {}}, .next_step = examine_definitions};
+}
+
+RequestStep report_with_timeline(const Rows& rows, const JsonMap&, const AdminContext& context) {
+  JsonList timeline;
+  for (const Row& row : rows) timeline.emplace_back(row.cells);
+  return AdminResult(JsonValue(cluster_report(context.cluster_status(), context.catalog, std::move(timeline))));
+}
+
+RequestStep report_cluster(const JsonMap&, const AdminContext&) {
+  return ShardQueryStep{.query = {QueryKind::timeline, {}, {}}, .local_only = true, .next_step = report_with_timeline};
+}
+
+// The node creates the folder with its own rights, which users of the HTTP API do not have.
+RequestStep backup(const JsonMap& arguments, const AdminContext& context) {
+  if (!context.user.empty())
+    return AdminResult(
+        AdminError{"backups are made on the node's host, not over HTTP", kUnavailable, "not_authorised", {}});
+  const std::string folder = text_in(arguments, "directory");
+  if (!folder.starts_with('/')) return AdminResult(invalid_argument("the directory must be an absolute path"));
+  return NodeCommandStep{WriteBackup{folder}};
+}
+
+const Operation kCareOperations[] = {
+    {.name = "doctor",
+     .meaning = "Lists the problems of the cluster with the commands that repair them; fails unless all are notices",
+     .app = AppState::any,
+     .shape = ResultShape::report,
+     .banner = "Examining the cluster of node {node} ...",
+     .run = doctor,
+     .required_tag = RequiredTag::monitoring,
+     .routes = {{"GET", "/api/doctor"}}},
+    {.name = "cluster_report",
+     .meaning = "Shows the links between nodes, what would happen if a node stopped, and recent failovers",
+     .app = AppState::any,
+     .shape = ResultShape::report,
+     .banner = "Describing the cluster of node {node} ...",
+     .run = report_cluster,
+     .required_tag = RequiredTag::monitoring,
+     .routes = {{"GET", "/api/cluster"}}},
+    {.name = "backup",
+     .meaning = "Lets the node copy its definitions and persistent messages to a new directory, as of one instant",
+     .arguments = {{"directory"}},
+     .app = AppState::any,
+     .shape = ResultShape::report,
+     .banner = "Backing up node {node} to {directory} ...",
+     .run = backup},
+    {.name = "restore",
+     .meaning = "Checks a backup and copies it to the empty data directory of a stopped node; without one, only checks",
+     .arguments = {{"directory"}, {"data_directory", Presence::optional}},
+     .app = AppState::any,
+     .shape = ResultShape::text,
+     .run = kRunByTool},
+};
+
+}  // namespace
+
+std::span<const Operation> care_operations() { return kCareOperations; }
+
+}  // namespace warren::manage

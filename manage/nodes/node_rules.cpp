@@ -1,0 +1,132 @@
+// Problems of one process.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "manage/core/rules.hpp"
+
+namespace warren::manage {
+namespace {
+
+constexpr std::int64_t kCertificateWarning_s = 14 * 24 * 3600;
+constexpr std::uint64_t kMegabyte = 1'000'000;
+
+void examine_service(const ProcessStatus& process, ProblemList& problems) {
+  const auto fixed_by = [&](std::string_view text, const char* advice, std::string_view command) {
+    return [=, &node = process.node] {
+      return Problem{fmt::format("Node {} {}.", node, text), {{advice, {ctl_command({"-n", node, command})}}}};
+    };
+  };
+  if (!process.app_running && process.waits_for.empty())
+    problems.add("app_stopped", Severity::critical,
+                 fixed_by("runs, but an operator has stopped its broker", "Start the broker.", "start_app"));
+  if (!process.waits_for.empty())
+    problems.add("node_waiting", Severity::critical, [&] {
+      return Problem{fmt::format("Node {} serves no clients. It waits for {}.", process.node, process.waits_for),
+                     {{"Provide that, and repair any other problem. The node then continues by itself."}}};
+    });
+  if (process.draining)
+    problems.add("node_draining", Severity::warning,
+                 fixed_by("is in maintenance mode and serves no clients", "End the maintenance.", "revive"));
+  if (process.app_running && process.has_suspended_listeners)
+    problems.add("listeners_suspended", Severity::warning,
+                 fixed_by("accepts no new clients", "Resume its listeners.", "resume_listeners"));
+}
+
+void examine_alarms(const ProcessStatus& process, ProblemList& problems) {
+  const std::string& node = process.node;
+  if (std::ranges::count(process.alarms, "memory") != 0)
+    problems.add("memory_alarm", Severity::critical, [&] {
+      const std::string limit = fmt::format("{}MB", process.memory_resident_bytes * 5 / 4 / kMegabyte + 64);
+      return Problem{
+          fmt::format("Node {} has reached its memory limit of {} MB. It uses {} MB, of which {} MB are messages. "
+                      "Publishers of all nodes are blocked.",
+                      node, process.memory_limit_bytes / kMegabyte, process.memory_resident_bytes / kMegabyte,
+                      process.memory_used_bytes / kMegabyte),
+          {{"If the host has free memory, raise the limit. Also set vm_memory_high_watermark in the configuration.",
+            {ctl_command({"-n", node, "set_vm_memory_high_watermark", "absolute", limit})}},
+           {"Or delete queues and close connections that are not needed, such as those with large transactions."}}};
+    });
+  if (std::ranges::count(process.alarms, "disk") != 0)
+    problems.add("disk_alarm", Severity::critical, [&] {
+      const std::uint64_t free = process.disk_free_bytes / kMegabyte;
+      Problem problem{
+          fmt::format(
+              "Node {} has a disk alarm: {} MB are free, the limit is {} MB. Publishers of all nodes are blocked.",
+              node, free, process.disk_free_limit_bytes / kMegabyte),
+          {{fmt::format("Consume messages, or free space on the disk of {}.", process.data_directory)}}};
+      if (free >= 100 && process.disk_free_bytes < process.disk_free_limit_bytes)
+        problem.remedies.push_back({"Or lower the limit. Also set disk_free_limit in the configuration.",
+                                    {ctl_command({"-n", node, "set_disk_free_limit", fmt::format("{}MB", free / 2)})}});
+      return problem;
+    });
+}
+
+void examine_limits(const ProcessStatus& process, ProblemList& problems) {
+  if (is_near_limit(process.connections, process.connection_limit.value_or(0)))
+    problems.add("connection_limit", Severity::warning, [&] {
+      return Problem{fmt::format("Node {} has {} of at most {} connections.", process.node, process.connections,
+                                 *process.connection_limit),
+                     {{"Close connections that are not needed, or raise connection_max for the next start."}}};
+    });
+  // The node keeps up to a quarter for its peers and files.
+  if (is_near_limit(process.descriptors_used * 4 / 3, process.descriptors_limit))
+    problems.add("descriptor_limit", Severity::warning, [&] {
+      return Problem{
+          fmt::format("Node {} uses {} of {} file descriptors.", process.node, process.descriptors_used,
+                      process.descriptors_limit),
+          {{"Close connections that are not needed, or raise LimitNOFILE of the service for the next start."}}};
+    });
+}
+
+void examine_certificates(const ProcessStatus& process, ProblemList& problems) {
+  std::map<std::string, std::string> expiring;  // dates by file
+  const auto check = [&](const std::string& file, const std::vector<CertificateExpiry>& expiries) {
+    for (const CertificateExpiry& expiry : expiries)
+      if (expiry.time_s < process.time_s + kCertificateWarning_s) expiring[file] = expiry.date;
+  };
+  for (const ListenerCertificates& one : process.certificates) {
+    check(one.certificate_file, one.certificate_expiries);
+    check(one.ca_file, one.ca_expiries);
+  }
+  for (const auto& file : expiring)
+    problems.add("certificate_expiring", Severity::warning, [&] {
+      return Problem{
+          fmt::format("A certificate in {} of node {} is valid until {} UTC.", file.first, process.node, file.second),
+          {{"Replace the file and reload the node. Connections stay open.",
+            {"systemctl reload warren"},
+            {},
+            process.node}}};
+    });
+}
+
+// One problem names all settings, so that the limit per rule hides none.
+void examine_settings(const ProcessStatus& process, ProblemList& problems) {
+  if (process.setting_notices.empty()) return;
+  problems.add("setting_without_effect", Severity::notice, [&] {
+    return Problem{
+        fmt::format("Node {} has settings without effect: {}.", process.node, fmt::join(process.setting_notices, "; ")),
+        {{"Remove or replace them, and restart the node.", {"systemctl restart warren"}, {}, process.node}}};
+  });
+}
+
+}  // namespace
+
+void find_node_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems) {
+  examine_service(process, problems);
+  examine_alarms(process, problems);
+  examine_limits(process, problems);
+  examine_certificates(process, problems);
+  examine_settings(process, problems);
+  if (process.app_running && catalog.node_count() < process.target_cluster_size)
+    problems.add("cluster_too_small", Severity::warning, [&] {
+      return Problem{fmt::format("Node {} expects {} members, but its cluster has {}.", process.node,
+                                 process.target_cluster_size, catalog.node_count()),
+                     {{"Let the missing nodes join.",
+                       {ctl_command({"join_cluster"}, {process.node})},
+                       "the definitions of the joining node",
+                       "each missing node"}}};
+    });
+}
+
+}  // namespace warren::manage

@@ -1,0 +1,119 @@
+// Problems that the log and the configuration of one process show.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "base/password.hpp"
+#include "manage/core/rules.hpp"
+#include "registry/settings.hpp"
+
+namespace warren::manage {
+namespace {
+
+struct FaultRule {
+  LastingFault fault;
+  std::string_view rule;
+  Severity severity;
+  const char* advice;
+  const char* command;  // null: none
+};
+
+constexpr FaultRule kFaultRules[] = {
+    {LastingFault::data_damaged, "data_damaged", Severity::warning,
+     "Check the disk. Definitions and replicated queues are repaired from other nodes; publish again what other "
+     "queues of this node lack. A restart of the node ends this report.",
+     nullptr},
+    {LastingFault::data_folder_temporary, "data_folder_temporary", Severity::warning,
+     "Make a backup before the node stops, and restore it to a data folder outside of /tmp and /var/tmp.", nullptr},
+    {LastingFault::index_repaired, "index_repaired", Severity::notice,
+     "Check the disk, unless the power has failed. A restart of the node ends this report.", nullptr},
+    {LastingFault::listener_failed, "listener_failed", Severity::warning, "Remove the cause, and restart the node.",
+     "systemctl restart warren"},
+    {LastingFault::import_failed, "import_failed", Severity::warning,
+     "Correct the file of load_definitions, and restart the node.", "systemctl restart warren"},
+    {LastingFault::seed_in_other_cluster, "seed_in_other_cluster", Severity::warning,
+     "Let the node join that cluster, or remove the seed from the configuration and restart the node.", nullptr},
+    {LastingFault::log_unwritable, "log_unwritable", Severity::warning,
+     "Make the file writable, and reload the node. Until then it logs to standard error.", "systemctl reload warren"},
+};
+
+// A remedy whose command, if there is one, runs on the host of the node.
+Remedy on_host(const ProcessStatus& process, const char* advice, const char* command) {
+  return command == nullptr ? Remedy{advice} : Remedy{advice, {command}, {}, process.node};
+}
+
+Problem confidential(std::string text, Remedy remedy) { return {std::move(text), {std::move(remedy)}, {}, true}; }
+
+void examine_log_line(const ProcessStatus& process, const LoggedProblem& logged, ProblemList& problems) {
+  const FaultRule* known = std::ranges::find(kFaultRules, logged.fault, &FaultRule::fault);
+  if (known != std::end(kFaultRules))
+    return problems.add(known->rule, known->severity, [&] {
+      return confidential(fmt::format("Node {} has logged: {}", process.node, logged.text),
+                          on_host(process, known->advice, known->command));
+    });
+  problems.add("repeated_warning", Severity::notice, [&] {
+    return confidential(
+        fmt::format("Node {} has logged {} lines like this: {}", process.node, logged.count, logged.text),
+        {"Remove the cause that the line names. This report ends a minute after the last such line."});
+  });
+}
+
+void examine_files(const ProcessStatus& process, const ProcessFindings& findings, ProblemList& problems) {
+  constexpr const char* kReload = "systemctl reload warren";
+  if (!findings.configuration_error.empty())
+    problems.add("configuration_invalid", Severity::warning, [&] {
+      return confidential(fmt::format("The configuration of node {} is invalid, so its next start will fail: {}",
+                                      process.node, findings.configuration_error),
+                          on_host(process, "Correct the file, and reload the node.", kReload));
+    });
+  std::set<std::string_view> errors;  // several listeners share their files
+  for (const ListenerCertificates& one : process.certificates)
+    if (!one.reload_error.empty() && errors.insert(one.reload_error).second)
+      problems.add("certificate_not_reloaded", Severity::warning, [&] {
+        return Problem{fmt::format("Node {} still uses its previous certificate, and cannot use the present files at "
+                                   "its next start either: {}",
+                                   process.node, one.reload_error),
+                       {on_host(process, "Correct the files, and reload the node.", kReload)}};
+      });
+}
+
+bool accepts_remote_clients(const ProcessStatus& process) {
+  return std::ranges::any_of(process.listeners, [](const Listener& one) {
+    const bool takes_logins = one.protocol.starts_with("amqp") || one.protocol == "http" || one.protocol == "https" ||
+                              one.protocol.ends_with(registry::kListenerSuffix);
+    return takes_logins && !is_on_loopback(one);
+  });
+}
+
+// The names for which attackers try the name as the password. A slow hash would block the shard.
+void examine_passwords(const ProcessFindings& findings, const broker::Catalog& catalog, ProblemList& problems) {
+  for (const char* name : {"guest", "admin", "rabbitmq", "user", "test"}) {
+    const broker::UserDefinition* user = catalog.find_user(name);
+    if (user == nullptr || findings.loopback_users.contains(name)) continue;
+    if (!is_fast_hash(user->password_hash) || !password_matches(user->password_hash, name)) continue;
+    problems.add("default_password", Severity::notice, [&] {
+      return confidential(fmt::format("User '{0}' may log in from other hosts with the password '{0}'.", name),
+                          {"Change the password here and in its clients; replace PASSWORD.",
+                           {ctl_command({"change_password"}, {name, "PASSWORD"})}});
+    });
+  }
+}
+
+}  // namespace
+
+void find_process_problems(const ProcessStatus& process, const ProcessFindings& findings,
+                           const broker::Catalog& catalog, ProblemList& problems) {
+  for (const LoggedProblem& logged : findings.logged) examine_log_line(process, logged, problems);
+  examine_files(process, findings, problems);
+  if (process.app_running && accepts_remote_clients(process)) examine_passwords(findings, catalog, problems);
+  for (const std::string& peer : findings.stalled_peers)
+    problems.add("peer_stalled", Severity::critical, [&] {
+      return Problem{fmt::format("Node {} does not process what node {} sends it, so publishes to its queues are "
+                                 "rejected.",
+                                 peer, process.node),
+                     {{"Check the load and the disk of that node, and the speed of the network between the two."}}};
+    });
+}
+
+}  // namespace warren::manage

@@ -1,0 +1,55 @@
+// The rows of list_queues.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/counts/queue_traffic.hpp"
+#include "broker/queue/queue.hpp"
+#include "manage/core/columns.hpp"
+#include "manage/core/count_cells.hpp"
+#include "manage/core/shard_query.hpp"
+
+namespace warren::manage {
+
+// The last of the owner's batches of this epoch that a node has received, and that it has written.
+struct CopyProgress {
+  NodeId node;
+  std::uint64_t received = 0;
+  std::uint64_t durable = 0;
+};
+
+struct QueueListing {
+  const broker::Catalog& catalog;
+  const broker::QueueDefinition& definition;
+  const broker::QueueStats* stats;  // null: the queue's node is down
+  // Messages sent to mirrors in catch-up; none: no mirror catches up.
+  std::optional<std::uint64_t> synced_messages = std::nullopt;
+  // The queue's node may run, but is unreachable; then without stats.
+  bool unreachable = false;
+  const broker::QueueTraffic* traffic = nullptr;  // null: there was no message
+  SampleRanges samples = {};
+  const broker::Queue* queue = nullptr;     // null: not on this shard
+  broker::MessageBreakdown breakdown = {};  // if needs_breakdown()
+  LastUse use = {};
+  std::vector<CopyProgress> copies = {};  // for the column kMemberProgress; the owner comes first
+};
+
+std::span<const Column<QueueListing>> queue_columns();
+
+// Whether only the queue's owner knows the column; the catalog has the values of other columns.
+bool needs_stats(std::string_view column);
+
+// Whether one of the columns needs a visit of all unacked messages.
+bool needs_breakdown(const std::vector<std::string>& columns);
+
+// Whether the query includes this queue.
+bool matches_query(const ShardQuery& query, const QueueListing& listing);
+Row queue_row(const ShardQuery& query, const QueueListing& listing);
+
+}  // namespace warren::manage

@@ -1,0 +1,291 @@
+// Problems of one queue.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+
+#include "broker/catalog/assignment/mirror_spec.hpp"
+#include "broker/catalog/policies/mirror_keys.hpp"
+#include "broker/partitions/partitions.hpp"
+#include "broker/queue/arguments.hpp"
+#include "broker/queue/storage/contents.hpp"
+#include "manage/core/columns.hpp"
+#include "manage/core/rules.hpp"
+
+namespace warren::manage {
+namespace {
+
+constexpr std::uint64_t kBacklogMin = 1000;
+constexpr broker::StatsInterval kStalledIntervals = 6;
+constexpr std::uint64_t kLoopRequeuesMin = 10;
+
+Remedy remedy_for(const ExaminedReplay& replay) {
+  if (replay.is_delayed) return {"Make sure that the exchange exists, has a majority, and is below its limit."};
+  switch (replay.obstacle) {
+    case ReplayObstacle::owner_away: return {"Start the queue's owner, or repair the link to it."};
+    case ReplayObstacle::rejected: return {"The queue rejects them. Add consumers, or raise its length limit."};
+    case ReplayObstacle::no_queue:
+      return {"Let the application declare the queue, so that it has its arguments. Or declare it without any.",
+              {ctl_command({"declare_queue", "-p", replay.vhost}, {replay.queue})}};
+    case ReplayObstacle::no_vhost:
+      return {"Add the vhost. The node then declares the queue.", {ctl_command({"add_vhost"}, {replay.vhost})}};
+    case ReplayObstacle::none: break;
+  }
+  return {"Wait, and do not reset or remove the node: no other node has these messages."};
+}
+
+class QueueRules {
+ public:
+  QueueRules(const ExaminedQueue& examined, ProblemList& problems)
+      : examined_(examined),
+        catalog_(examined.catalog),
+        queue_(examined.definition),
+        problems_(problems),
+        stats_(examined.queue.stats()),
+        policy_(catalog_.policy_of(queue_.ref.id)),
+        settings_(broker::settings_of(queue_, policy_ ? &policy_->settings : nullptr)) {
+    if (queue_.is_partition()) broker::add_partition_settings(catalog_, queue_, settings_);
+  }
+
+  void examine_mirrors() {
+    if (queue_.has_members()) return;
+    const amqp::Value* mode = policy_ ? policy_->settings.find("ha-sync-mode") : nullptr;
+    const bool syncs =
+        queue_.syncing || queue_.partitioning->destination || (mode != nullptr && *mode == amqp::Value("automatic"));
+    // A node that is down or cannot write is a problem of its own, and its mirror could not catch up.
+    const bool can_sync = std::ranges::any_of(queue_.mirrors, [&](NodeId node) {
+      return !contains(queue_.in_sync, node) && catalog_.node_running(node) &&
+             catalog_.node(node)->health != broker::NodeHealth::failed_disk;
+    });
+    if (can_sync && !syncs && stats_.ready + stats_.unacked != 0)
+      add("mirror_not_in_sync", Severity::warning, [&] {
+        return Problem{
+            fmt::format("has only {} of its {} mirrors in sync.", queue_.in_sync.size(), queue_.mirrors.size()),
+            {{"Copy the older messages to the mirrors. The queue keeps working.", {sync_command()}}}};
+      });
+    if (queue_.survives_restart() && stats_.ready != 0 && !broker::is_mirrored(policy_.get()) && has_second_node())
+      add("queue_not_mirrored", Severity::notice, [&] {
+        return Problem{fmt::format("has its messages only on node {}.", node_name(catalog_, queue_.owner)),
+                       {{"Keep a mirror on a second node.", {set_policy_command(vhost(), mirror_policy())}}}};
+      });
+  }
+
+  void examine_consumers() {
+    if (is_full() && settings_.overflow != broker::Overflow::drop_head)
+      add("queue_full", Severity::warning, [&] {
+        return Problem{
+            fmt::format("has reached its limit of {} messages, and rejects new ones.", *settings_.max_length),
+            {{"Add consumers."}, purge()}};
+      });
+    if (stats_.ready != 0 && stats_.consumers != 0 && !examined_.queue.can_deliver() && is_stalled())
+      add("consumers_stalled", Severity::warning, [&] {
+        return Problem{fmt::format("has ready messages, but its consumers have taken none for {} s.",
+                                   kStalledIntervals * broker::kStatsInterval_s),
+                       {{"Restart the consuming application if it hangs. Its unacked messages return to the queue."}}};
+      });
+    // Messages in a queue for delayed retries wait on purpose.
+    if (stats_.consumers != 0 || examined_.queue.next_deadline() != kNever || settings_.message_ttl_ms) return;
+    const broker::Message* next = examined_.queue.next_message();
+    if (next != nullptr && next->traits().dead_lettered)
+      add("dead_letters_waiting", Severity::notice, [&] {
+        return Problem{"has dead letters and no consumer.",
+                       {{"Return them to their queues when the cause is repaired.", {command("redrive")}}}};
+      });
+    else if (stats_.ready >= kBacklogMin)
+      add("no_consumers", Severity::notice, [&] {
+        return Problem{fmt::format("has {} messages and no consumer.", stats_.ready),
+                       {{"Start its consumers."}, purge()}};
+      });
+  }
+
+  void examine_retention() {
+    if (settings_.max_age_ms || settings_.max_length_bytes || stats_.ready == 0) return;
+    add("stream_without_retention", Severity::notice, [&] {
+      return Problem{"is a stream without retention, and grows until the disks are full.",
+                     {{"Keep its messages for a limited time, such as 30 days.",
+                       {ctl_command({"set_stream_retention_policy", "-p", vhost()}, {queue_.name, "30D"})},
+                       "the older messages of the stream"}}};
+    });
+  }
+
+  void examine_losses() {
+    if (has_requeue_loop())
+      add("requeue_loop", Severity::warning, [&] {
+        return Problem{"redelivers messages without end, because its consumers requeue them again and again.",
+                       {{"Let the consumers reject a message that they cannot process, without requeue. A dead-letter "
+                         "exchange keeps such messages."}}};
+      });
+    const bool drops_head = settings_.overflow == broker::Overflow::drop_head && !settings_.dead_letter;
+    if (drops_head && is_full() && count_since(kStalledIntervals, &broker::MessageCounts::publish) != 0)
+      add("queue_overflowing", Severity::notice, [&] {
+        return Problem{fmt::format("has reached its limit of {} messages, and drops the oldest for each new one.",
+                                   *settings_.max_length),
+                       {{"Add consumers, raise the limit, or set a dead-letter exchange."}}};
+      });
+    if (broker::has_few_epochs_left(queue_.ref.epoch))
+      add("epochs_running_out", Severity::warning, [&] {
+        return Problem{"has changed its owner so often that it rejects publishes, or soon will.",
+                       {{"Consume its messages, then delete it and declare it again."}}};
+      });
+  }
+
+  void examine_dead_letter_target() {
+    if (!settings_.dead_letter) return;
+    const std::string& name = settings_.dead_letter->exchange;
+    const std::optional<std::string>& key = settings_.dead_letter->routing_key;
+    const broker::Exchange* exchange = catalog_.find_exchange(queue_.vhost, name);
+    if (name.empty() && key && catalog_.find_queue(queue_.vhost, *key) == nullptr)
+      add("dead_letter_queue_missing", Severity::warning, [&] {
+        return Problem{fmt::format("drops its dead letters, because queue '{}' does not exist.", *key),
+                       {{"Declare that queue.", {ctl_command({"declare_queue", "-p", vhost()}, {*key})}}}};
+      });
+    if (name.empty() ||
+        (exchange != nullptr && (!exchange->outgoing.empty() || catalog_.alternate_of(*exchange) != nullptr)))
+      return;
+    add(exchange == nullptr ? "dead_letter_exchange_missing" : "dead_letter_exchange_unbound", Severity::warning, [&] {
+      const bool needs_key = exchange != nullptr && exchange->definition.type == "direct" && !key;
+      return Problem{fmt::format("drops its dead letters, because exchange '{}' {}.", name,
+                                 exchange == nullptr ? "does not exist" : "has no bindings"),
+                     {needs_key ? Remedy{"Bind a queue to that exchange with each routing key of the messages."}
+                                : collect_in_queue(catalog_, queue_.vhost, name, key.value_or("#"))}};
+    });
+  }
+
+ private:
+  // The text of the problem continues a sentence whose subject is the queue.
+  template <class Describe>
+  void add(std::string_view rule, Severity severity, const Describe& describe) {
+    problems_.add(rule, severity, [&] { return about_queue(catalog_, queue_, describe()); });
+  }
+
+  std::string_view vhost() const { return vhost_name(catalog_, queue_.vhost); }
+  std::string command(std::string_view name) const { return ctl_command({name, "-p", vhost()}, {queue_.name}); }
+  std::string sync_command() const {
+    if (!queue_.is_partition()) return command("sync_queue");
+    return ctl_command({"sync_queue", "-p", vhost(), "--partition", std::to_string(queue_.partitioning->number)},
+                       {queue_.name});
+  }
+  Remedy purge() const {
+    return {
+        "If the messages are not needed, remove them.", {command("purge_queue")}, "the ready messages of the queue"};
+  }
+
+  bool has_second_node() const {
+    bool found = false;
+    catalog_.for_each_node([&](const broker::NodeDefinition& node) {
+      found |= node.id != queue_.owner && node.kind != broker::NodeKind::witness;
+    });
+    return found;
+  }
+
+  bool is_full() const {
+    return settings_.max_length > 0 && static_cast<std::int64_t>(stats_.ready) >= *settings_.max_length;
+  }
+
+  // The growth of a counter in the present interval and this many before it. 0 if no history is kept.
+  std::uint64_t count_since(broker::StatsInterval intervals, broker::MessageCounter counter) const {
+    if (examined_.traffic == nullptr || examined_.now == 0) return 0;
+    const broker::Tracked<broker::MessageCounts>& counts = examined_.traffic->counts;
+    return counts.now.*counter - counts.at(examined_.now - intervals).*counter;
+  }
+
+  // A consumer that fails twice also requeues redelivered messages, but each once and all at one time.
+  bool has_requeue_loop() const {
+    const std::uint64_t recent = count_since(1, &broker::MessageCounts::requeued_again);
+    if (recent == 0) return false;
+    const std::uint64_t all = count_since(kStalledIntervals, &broker::MessageCounts::requeued_again);
+    const std::uint64_t messages = stats_.ready + stats_.unacked + count_since(1, &broker::MessageCounts::ack);
+    return all >= kLoopRequeuesMin && (all > recent || recent >= kLoopRequeuesMin * messages);
+  }
+
+  bool is_stalled() const {
+    if (examined_.traffic == nullptr || examined_.now == 0) return false;
+    const broker::MessageCounts& now = examined_.traffic->counts.now;
+    const broker::MessageCounts before = examined_.traffic->counts.at(examined_.now - kStalledIntervals);
+    return now.deliver + now.deliver_no_ack != 0 &&
+           now.deliver + now.deliver_no_ack == before.deliver + before.deliver_no_ack;
+  }
+
+  broker::PolicyDefinition mirror_policy() const {
+    broker::PolicyDefinition policy = own_policy(catalog_, queue_, "mirror-queue");
+    policy.definition.set(broker::kMirrorModeKey, "exactly");
+    policy.definition.set(broker::kMirrorParamsKey, std::int64_t{2});
+    policy.definition.set("ha-sync-mode", "automatic");
+    return policy;
+  }
+
+  const ExaminedQueue& examined_;
+  const broker::Catalog& catalog_;
+  const broker::QueueDefinition& queue_;
+  ProblemList& problems_;
+  const broker::QueueStats stats_;
+  const broker::PolicyList::EffectivePolicyPtr policy_;
+  broker::QueueSettings settings_;
+};
+
+}  // namespace
+
+std::string exact_pattern(std::string_view name) {
+  std::string pattern = "^";
+  for (const char c : name) {
+    if (std::ispunct(static_cast<unsigned char>(c)) != 0 && c != '_' && c != '-') pattern += '\\';
+    pattern += c;
+  }
+  return pattern + '$';
+}
+
+broker::PolicyDefinition own_policy(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                                    std::string_view purpose) {
+  broker::PolicyDefinition policy;
+  policy.name = fmt::format("{}-{}", purpose, queue.ref.id.value);
+  policy.pattern = exact_pattern(queue.name);
+  // An import keeps the names of policies but not the ids of queues, so the name may be that of another queue's policy.
+  for (std::size_t suffix = 2;; ++suffix) {
+    const auto* named = catalog.find_policy(queue.vhost, broker::PolicyKind::user, policy.name);
+    if (named == nullptr || named->pattern == policy.pattern) break;
+    policy.name = fmt::format("{}-{}-{}", purpose, queue.ref.id.value, suffix);
+  }
+  policy.apply_to = broker::ApplyTo::queues;
+  const auto effective = catalog.policy_of(queue.ref.id);
+  if (const auto* present =
+          effective ? catalog.find_policy(queue.vhost, broker::PolicyKind::user, effective->user) : nullptr) {
+    policy.definition = present->definition;
+    policy.priority = present->priority + (present->priority < INT64_MAX && present->name != policy.name ? 1 : 0);
+  }
+  return policy;
+}
+
+Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Problem problem) {
+  problem.text = fmt::format("{} {}", subject_of(catalog, queue), problem.text);
+  problem.vhost = vhost_name(catalog, queue.vhost);
+  return problem;
+}
+
+void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems) {
+  problems.add("divergent_messages", Severity::warning, [&] {
+    Problem problem{fmt::format("Node {} has {} messages for {} '{}' in vhost '{}' from the losing side of a "
+                                "partition, which it has not republished yet.",
+                                examined.node, examined.messages, examined.is_delayed ? "delayed exchange" : "queue",
+                                examined.queue, examined.vhost),
+                    {remedy_for(examined)},
+                    std::string(examined.vhost)};
+    if (examined.is_delayed) return problem;
+    if (examined.obstacle == ReplayObstacle::owner_away || examined.obstacle == ReplayObstacle::rejected)
+      problem.remedies.push_back({"If no message is needed, delete the queue.",
+                                  {ctl_command({"delete_queue", "-p", examined.vhost}, {examined.queue})},
+                                  "these messages, and the queue with its own"});
+    return problem;
+  });
+}
+
+void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
+  if (examined.definition.is_delayed()) return find_delayed_problems(examined, problems);
+  QueueRules rules(examined, problems);
+  rules.examine_mirrors();
+  examined.queue.stream() != nullptr ? rules.examine_retention() : rules.examine_consumers();
+  rules.examine_losses();
+  if (!examined.definition.is_hidden()) rules.examine_dead_letter_target();
+  find_partition_problems(examined, problems);
+}
+
+}  // namespace warren::manage

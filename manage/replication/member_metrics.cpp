@@ -1,0 +1,28 @@
+// The metrics of queues with members. RabbitMQ has none of them.
+#include "manage/core/metric_table.hpp"
+#include "manage/replication/member_state.hpp"
+
+namespace warren::manage {
+namespace {
+
+constexpr Metric member_gauge(std::string_view name, std::string_view help, MetricValue<MemberStats> value) {
+  return {"queue_member_metrics", name, MetricType::gauge, help, MetricLabels::object, value};
+}
+
+constexpr Metric kMemberMetrics[] = {
+    member_gauge("queue_members", "Members of a queue of which this node has a copy",
+                 [](const MemberStats& one) -> double { return broker::members_of(one.definition).size(); }),
+    member_gauge("queue_members_in_sync", "Members that are online and in sync",
+                 [](const MemberStats& one) -> double { return serving_members(one.catalog, one.definition); }),
+    member_gauge("queue_without_majority", "1: the queue neither confirms nor delivers",
+                 [](const MemberStats& one) -> double { return !broker::has_majority(one.catalog, one.definition); }),
+    member_gauge(
+        "queue_quorum_critical", "1: the queue has no majority without this node",
+        [](const MemberStats& one) -> double { return is_quorum_critical(one.catalog, one.definition, one.self); }),
+};
+
+}  // namespace
+
+std::span<const Metric> member_metrics() { return kMemberMetrics; }
+
+}  // namespace warren::manage

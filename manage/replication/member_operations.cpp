@@ -1,0 +1,210 @@
+// Operations that change the members of quorum queues and streams, or the type of a queue.
+#include <fmt/core.h>
+
+#include <memory>
+#include <utility>
+
+#include "manage/core/catalog_scan.hpp"
+#include "manage/core/columns.hpp"
+#include "manage/core/operation_table.hpp"
+#include "manage/http/responses.hpp"
+#include "manage/http/routes.hpp"
+#include "manage/replication/member_changes.hpp"
+#include "manage/replication/member_state.hpp"
+
+namespace warren::manage {
+namespace {
+
+using broker::QueueDefinition;
+using broker::QueueType;
+
+// Every new node is promotable: it counts only when it is in sync.
+Result<MemberChange, AdminError> member_change_in(const JsonMap& arguments, const AdminContext& context,
+                                                  bool is_member) {
+  const std::string_view membership = text_of(arguments, "membership");
+  if (!membership.empty() && membership != "promotable" && membership != "voter")
+    return AdminError{fmt::format("voter status '{}' is not recognised.", membership), kUsage, "bad_argument", {}};
+  const broker::NodeDefinition* node = context.catalog.find_node(text_of(arguments, "member"));
+  return MemberChange{node == nullptr ? NodeId() : node->id, is_member};
+}
+
+// ---- one queue ----
+
+RequestStep first_change_error(const Rows& rows) {
+  for (const Row& row : rows)
+    if (const std::string_view error = change_error_in(row); !error.empty())
+      return refuse(std::string(error), kUnavailable, "refused");
+  return AdminResult(JsonValue());
+}
+
+template <QueueType kType, bool kIsMember>
+RequestStep set_member(const JsonMap& arguments, const AdminContext& context) {
+  const auto change = member_change_in(arguments, context, kIsMember);
+  if (!change) return AdminResult(change.error());
+  const std::string_view noun = kType == QueueType::stream ? "replicas" : "members";
+  const std::string action = kIsMember ? fmt::format("add {} to", noun) : fmt::format("delete {} from", noun);
+  auto queues = named_member_queues(arguments, context, kType, action);
+  if (!queues) return AdminResult(std::move(queues.error()));
+  for (const QueueId id : *queues)
+    if (auto error = check_member_change(context.catalog, *context.catalog.queue(id), *change))
+      return AdminResult(*std::move(error));
+  if (!change->node) return AdminResult(JsonValue());
+  return change_members(*std::move(queues), *change, context, first_change_error);
+}
+
+RequestStep convert_queue(const JsonMap& arguments, const AdminContext& context) {
+  const std::string_view type = text_of(arguments, "type");
+  if (type != "classic" && type != "quorum")
+    return refuse("the type must be classic or quorum", kUsage, "bad_argument");
+  const QueueDefinition* queue = queue_in(arguments, context);
+  if (queue == nullptr)
+    return refuse(fmt::format("no queue '{}' in vhost '{}'", text_of(arguments, "queue"), vhost_in(arguments)),
+                  kUnavailable, "not_found");
+  return propose(broker::ConvertQueue{queue->ref.id, type == "quorum" ? QueueType::quorum : QueueType::classic});
+}
+
+// A stream has no processes to restart, so only its owner changes.
+RequestStep restart_stream(const JsonMap& arguments, const AdminContext& context) {
+  const auto queues = named_member_queues(arguments, context, QueueType::stream, "restart");
+  if (!queues) return AdminResult(queues.error());
+  const broker::Catalog& catalog = context.catalog;
+  const QueueDefinition& stream = *catalog.queue(queues->front());
+  if (!broker::has_majority(catalog, stream))
+    return refuse(queue_phrase(catalog, stream) + " has no majority of its members", kUnavailable, "no_majority");
+  const auto other = std::ranges::find_if(stream.in_sync, [&](NodeId node) {
+    return catalog.node_reachable(node) && is_member(stream, node) && !catalog.node(node)->draining &&
+           catalog.node(node)->health == broker::NodeHealth::healthy;
+  });
+  const std::string_view preferred = text_of(arguments, "preferred_leader_node");
+  JsonMap transfer = arguments;
+  transfer["member"] =
+      preferred.empty() ? node_name(catalog, other == stream.in_sync.end() ? stream.owner : *other) : preferred;
+  return first_step(*find_operation("transfer_queue"), std::move(transfer), context);
+}
+
+// ---- all quorum queues and delayed exchanges ----
+
+template <bool kIsMember>
+RequestStep set_member_of_all(const JsonMap& arguments, const AdminContext& context) {
+  const std::string_view strategy = text_of(arguments, "strategy");
+  if (kIsMember && strategy != "all" && strategy != "even")
+    return refuse(fmt::format("strategy '{}' is not recognised.", strategy), kUsage, "bad_argument");
+  if (auto error = check_patterns(arguments, {"vhost_pattern", "queue_pattern"})) return AdminResult(*std::move(error));
+  const auto change = member_change_in(arguments, context, kIsMember);
+  if (!change) return AdminResult(change.error());
+  const auto selected = std::make_shared<std::vector<QueueId>>();
+  CatalogScan scan{queues_with_members(context.catalog)};
+  scan.on_queue = [selected, node = change->node, is_only_even = strategy == "even",
+                   matches = QueuePatterns(arguments)](CatalogScan&, const QueueDefinition& queue,
+                                                       const AdminContext& now) {
+    if (!queue.has_members() || queue.type == QueueType::stream) return;
+    const bool has_copy = queue.owner == node || queue.mirrored_by(node);
+    if (kIsMember ? has_copy && !contains(queue.group->leaving, node) : !has_copy) return;
+    if (is_only_even && planned_members(queue) % 2 != 0) return;
+    if (matches(now.catalog, queue)) selected->push_back(queue.ref.id);
+  };
+  scan.finish = [selected, change = *change, errors_only = flag_of(arguments, "errors_only")](Rows&,
+                                                                                              const AdminContext& now) {
+    return change_members(std::move(*selected), change, now, [errors_only](Rows rows) {
+      if (errors_only) std::erase_if(rows, [](const Row& row) { return text_of(row.cells, "result") == "ok"; });
+      return rows_result(std::move(rows));
+    });
+  };
+  return run_scan(std::move(scan), context);
+}
+
+// ---- responses ----
+
+HttpResponse respond_member_change(const ApiRequest& request, const AdminResult& result) {
+  if (result || result.error().code != kUnavailable) return respond_done(request, result);
+  const AdminError& error = result.error();
+  if (error.kind == "not_found" && request.route->method == "DELETE") return not_found();
+  return error_response(503, "service_unavailable", error.kind == "refused" ? error.message : error.kind);
+}
+
+HttpResponse respond_accepted(const ApiRequest&, const AdminResult& result) {
+  return result ? HttpResponse{202} : failure_response(result.error());
+}
+
+constexpr Argument kMemberNode{.name = "member", .api_name = "node"};
+constexpr Option kMembership{
+    .name = "membership", .value = "status", .meaning = "promotable or voter; either counts only when it is in sync"};
+constexpr Option kNoWaitForMembers{.name = "no_wait", .meaning = "do not wait for the end; see list_members"};
+constexpr Option kErrorsOnly{.name = "errors_only", .meaning = "leave out the queues whose result is ok"};
+
+const Operation kMemberOperations[] = {
+    {.name = "add_member",
+     .meaning = "Adds a node to the members of a quorum queue, and waits until it is in sync",
+     .arguments = {{"queue"}, kMemberNode},
+     .options = {kMembership, kNoWaitForMembers, kPartitionOption},
+     .takes_vhost = true,
+     .banner = "Adding a replica for queue {queue} on node {member}...",
+     .run = set_member<QueueType::quorum, true>,
+     .routes = {{"POST", "/api/queues/quorum/{vhost}/{queue}/replicas/add", respond_member_change}}},
+    {.name = "delete_member",
+     .meaning = "Removes a node from the members of a quorum queue, when a majority of the rest is in sync",
+     .arguments = {{"queue"}, kMemberNode},
+     .options = {kNoWaitForMembers, kPartitionOption},
+     .takes_vhost = true,
+     .banner = "Removing a replica of queue {queue} on node {member}...",
+     .run = set_member<QueueType::quorum, false>,
+     .routes = {{"DELETE", "/api/queues/quorum/{vhost}/{queue}/replicas/delete", respond_member_change}}},
+    {.name = "grow",
+     .meaning = "Adds a node to quorum queues and delayed exchanges; strategy: all, or even for those with an even "
+                "number of members",
+     .arguments = {{"member"}, {"strategy"}},
+     .options = {kVhostPatternOption, kQueuePatternOption, kMembership, kErrorsOnly},
+     .shape = ResultShape::rows,
+     .banner = "Growing {strategy} quorum queues on {member}...",
+     .columns = {"vhost", "name", "size", "result"},
+     .run = set_member_of_all<true>,
+     .routes = {{"POST", "/api/queues/quorum/replicas/on/{member}/grow", respond_done}}},
+    {.name = "shrink",
+     .meaning = "Removes a node from the members of all quorum queues and delayed exchanges",
+     .arguments = {{"member"}},
+     .options = {kVhostPatternOption, kQueuePatternOption, kErrorsOnly},
+     .shape = ResultShape::rows,
+     .banner = "Shrinking quorum queues on {member}...",
+     .columns = {"vhost", "name", "size", "result"},
+     .run = set_member_of_all<false>,
+     .routes = {{"DELETE", "/api/queues/quorum/replicas/on/{member}/shrink", respond_accepted}}},
+    {.name = "convert_queue",
+     .meaning = "Changes the type of a durable queue that may be in use, and waits until its members are in sync; "
+                "type: quorum or classic",
+     .arguments = {{"queue"}, {"type"}},
+     .options = {kNoWaitForMembers},
+     .takes_vhost = true,
+     .banner = "Converting queue '{queue}' in vhost '{vhost}' to a {type} queue ...",
+     .run = convert_queue,
+     .routes = {{"POST", "/api/queues/{vhost}/{queue}/convert"}}},
+    {.name = "add_replica",
+     .meaning = "Adds a node to the members of a stream, and waits until it is in sync",
+     .arguments = {{"queue"}, kMemberNode},
+     .options = {kNoWaitForMembers},
+     .takes_vhost = true,
+     .banner = "Adding a replica for queue {queue} on node {member}...",
+     .run = set_member<QueueType::stream, true>,
+     .routes = {{"POST", "/api/queues/stream/{vhost}/{queue}/replicas/add", respond_member_change}}},
+    {.name = "delete_replica",
+     .meaning = "Removes a node from the members of a stream, when a majority of the rest is in sync",
+     .arguments = {{"queue"}, kMemberNode},
+     .options = {kNoWaitForMembers},
+     .takes_vhost = true,
+     .banner = "Removing a replica of queue {queue} on node {member}...",
+     .run = set_member<QueueType::stream, false>,
+     .routes = {{"DELETE", "/api/queues/stream/{vhost}/{queue}/replicas/delete", respond_member_change}}},
+    {.name = "restart_stream",
+     .meaning = "Makes another in-sync member the owner of a stream, if it has one",
+     .arguments = {{"queue"}},
+     .options = {{.name = "preferred_leader_node", .value = "node", .meaning = "the next owner"}},
+     .takes_vhost = true,
+     .shape = ResultShape::text,
+     .banner = "Restarting stream {queue}...",
+     .run = restart_stream},
+};
+
+}  // namespace
+
+std::span<const Operation> member_operations() { return kMemberOperations; }
+
+}  // namespace warren::manage

@@ -1,0 +1,39 @@
+// The cells of queues with members, and the rows of their members.
+#pragma once
+
+#include <string_view>
+
+#include "manage/queues/queue_rows.hpp"
+
+namespace warren::manage {
+
+// A column of queues for the rows below: what only the owner knows about the copies.
+inline constexpr std::string_view kMemberProgress = "member_progress";
+JsonValue member_progress(const QueueListing& listing);
+
+// The columns leader, members and online. As in rabbitmqctl, a classic queue has an empty text.
+JsonValue leader_cell(const QueueListing& listing);
+JsonValue members_cell(const QueueListing& listing);
+JsonValue online_cell(const QueueListing& listing);
+// Null unless the queue is a stream whose owner has answered. Segments are chunks, and one for the messages in memory.
+JsonValue first_offset_cell(const QueueListing& listing);
+JsonValue committed_offset_cell(const QueueListing& listing);
+JsonValue segments_cell(const QueueListing& listing);
+JsonValue readers_cell(const QueueListing& listing);
+// Whether the state is "minority": some members are online, but they may not serve.
+bool is_in_minority(const QueueListing& listing);
+
+// One node with a copy of a queue or partition.
+struct MemberListing {
+  const broker::Catalog& catalog;
+  const broker::QueueDefinition& queue;
+  NodeId node;
+  const JsonMap& progress;  // the cell kMemberProgress; empty: the owner was not asked, or has not answered
+};
+
+// The rows of list_members, quorum_status and stream_status.
+JsonMap member_row(const MemberListing& member);
+JsonMap quorum_status_row(const MemberListing& member);
+JsonMap stream_status_row(const MemberListing& member);
+
+}  // namespace warren::manage

@@ -1,0 +1,50 @@
+#include "manage/replication/member_state.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "manage/core/columns.hpp"
+
+namespace warren::manage {
+
+std::vector<QueueId> queues_with_members(const broker::Catalog& catalog) {
+  std::vector<QueueId> ids;
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
+      if (queue.has_members()) ids.push_back(queue.ref.id);
+    });
+  });
+  return ids;
+}
+
+std::string queue_phrase(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  std::string kind = queue.type == broker::QueueType::delayed ? "delayed exchange" : "queue";
+  if (queue.is_partition()) kind = fmt::format("partition {} of queue", queue.partitioning->number);
+  return fmt::format("{} '{}' in vhost '{}'", kind, queue.name, vhost_name(catalog, queue.vhost));
+}
+
+std::vector<NodeId> nodes_with_copy(const broker::QueueDefinition& queue) {
+  std::vector<NodeId> nodes{queue.owner};
+  nodes.insert(nodes.end(), queue.mirrors.begin(), queue.mirrors.end());
+  return nodes;
+}
+
+bool is_member(const broker::QueueDefinition& queue, NodeId node) {
+  return queue.owner == node || (queue.mirrored_by(node) && !contains(queue.group->joining, node));
+}
+
+std::size_t serving_members(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId except) {
+  const auto serves = [&](NodeId node) {
+    const broker::NodeDefinition* host = catalog.node(node);
+    return node != except && catalog.node_reachable(node) && is_member(queue, node) &&
+           (host == nullptr || host->health != broker::NodeHealth::failed_disk);
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(queue.in_sync, serves)) + (serves(queue.owner) ? 1 : 0);
+}
+
+bool is_quorum_critical(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId node) {
+  return is_member(queue, node) && serving_members(catalog, queue, node) < broker::majority_of(queue);
+}
+
+}  // namespace warren::manage

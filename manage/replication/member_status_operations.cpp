@@ -1,0 +1,172 @@
+// Operations that show the members of quorum queues and streams, and RabbitMQ's other commands for one quorum queue.
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "manage/core/operation_table.hpp"
+#include "manage/http/responses.hpp"
+#include "manage/http/routes.hpp"
+#include "manage/partitioned/partition_rows.hpp"
+#include "manage/replication/member_changes.hpp"
+#include "manage/replication/member_rows.hpp"
+#include "manage/replication/member_state.hpp"
+
+namespace warren::manage {
+namespace {
+
+using broker::QueueType;
+using MemberRow = JsonMap (*)(const MemberListing&);
+
+// `reports`: the rows of the owners that have answered.
+AdminResult rows_of_members(const std::vector<QueueId>& queues, MemberRow row_of, const Rows& reports,
+                            const broker::Catalog& catalog) {
+  JsonList rows;
+  for (const QueueId id : queues) {
+    const broker::QueueDefinition* queue = catalog.queue(id);
+    if (queue == nullptr || !queue->has_members()) continue;
+    const auto report = std::ranges::find_if(reports, [&](const Row& row) {
+      return integer_of(row.cells, kPartitionNumber).value_or(0) == queue->partitioning->number;
+    });
+    const JsonMap progress = report == reports.end() ? JsonMap() : map_of(report->cells, kMemberProgress);
+    for (const NodeId node : nodes_with_copy(*queue)) {
+      JsonMap row = row_of({catalog, *queue, node, progress});
+      if (queue->is_partition()) row["partition"] = queue->partitioning->number;
+      rows.emplace_back(std::move(row));
+    }
+  }
+  return JsonValue(std::move(rows));
+}
+
+RequestStep list_members(const JsonMap& arguments, const AdminContext& context) {
+  const auto queues = named_member_queues(arguments, context, std::nullopt, "list the members of");
+  return queues ? rows_of_members(*queues, member_row, {}, context.catalog) : AdminResult(queues.error());
+}
+
+template <QueueType kType, MemberRow kRow>
+RequestStep status_of_members(const JsonMap& arguments, const AdminContext& context) {
+  const auto queues = named_member_queues(arguments, context, kType,
+                                          kType == QueueType::quorum ? "get quorum status of" : "get stream status of");
+  if (!queues) return AdminResult(queues.error());
+  ShardQueryStep step{{QueryKind::queues, {}, {std::string(kMemberProgress), std::string(kPartitionedQueue)}}};
+  step.query.only = {queues->front()};
+  step.next_step = [ids = *queues](const Rows& reports, const JsonMap&, const AdminContext& now) -> RequestStep {
+    return rows_of_members(ids, kRow, reports, now.catalog);
+  };
+  return step;
+}
+
+HttpResponse respond_member_status(const ApiRequest& request, const AdminResult& result) {
+  if (result || result.error().code != kUnavailable || result.error().kind == "not_found")
+    return respond_value(request, result);
+  return {503, to_json(JsonMap{{"status", "failed"}, {"reason", result.error().kind}})};
+}
+
+// ---- peek ----
+
+constexpr std::int64_t kPeekedBytes = 64;
+constexpr std::int64_t kSkippedPerQuery = 1000;
+
+AdminResult peeked_rows(const JsonMap& message) {
+  JsonList rows;
+  const auto add = [&](std::string_view key, const JsonValue& value) {
+    rows.emplace_back(JsonMap{{"keys", key}, {"values", value}});
+  };
+  const JsonMap& properties = map_of(message, "properties");
+  for (const auto& [name, value] : properties)
+    if (name != "headers") add(name, value);
+  add("routing_keys", message.at("routing_key"));
+  add("exchange", message.at("exchange"));
+  add(fmt::format("payload (max {} bytes)", kPeekedBytes), message.at("payload"));
+  for (const auto& [name, value] : map_of(properties, "headers")) add("header." + std::string(name), value);
+  return JsonValue(std::move(rows));
+}
+
+// `browsing`: the arguments of browse_queue. `position` counts from its cursor.
+RequestStep peek_from(JsonMap browsing, std::int64_t position, const AdminContext& context) {
+  browsing["count"] = std::min(position, kSkippedPerQuery);
+  return and_then(first_step(*find_operation("browse_queue"), browsing, context), [=](AdminResult page) -> RequestStep {
+    if (!page) return page;
+    const JsonList& messages = list_of(page->as_object(), "messages");
+    const std::int64_t left = position - std::ssize(messages);
+    if (left == 0) return peeked_rows(messages.back().as_object());
+    JsonMap next = browsing;
+    next["after"] = page->at("next");
+    if (next["after"].is_null())
+      return refuse("Target queue does not have a message at that position", kUnavailable, "no_message_at_pos");
+    return LaterStep{[next, left](const AdminContext& now) { return peek_from(next, left, now); }};
+  });
+}
+
+RequestStep peek(const JsonMap& arguments, const AdminContext& context) {
+  const std::int64_t position = *integer_of(arguments, "position");
+  if (position < 1) return refuse("position value must be a positive integer", kUsage, "bad_argument");
+  if (const auto queues = named_member_queues(arguments, context, QueueType::quorum, "peek into"); !queues)
+    return AdminResult(queues.error());
+  JsonMap browsing = arguments;
+  browsing["truncate"] = kPeekedBytes;
+  return peek_from(std::move(browsing), position, context);
+}
+
+RequestStep reclaim_quorum_memory(const JsonMap& arguments, const AdminContext& context) {
+  if (const auto queues = named_member_queues(arguments, context, QueueType::quorum, "reclaim the memory of"); !queues)
+    return AdminResult(queues.error());
+  return NodeCommandStep{ProcessCommand(ReleaseMemory{})};
+}
+
+const Operation kMemberStatusOperations[] = {
+    {.name = "list_members",
+     .meaning = "Lists the members of a quorum queue or stream, and the nodes that join or leave",
+     .arguments = {{"queue"}},
+     .options = {kPartitionOption},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Listing members of queue '{queue}' in vhost '{vhost}' ...",
+     .columns = {"node", "role", "membership", "state", "partition"},
+     .run = list_members,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/queues/{vhost}/{queue}/members"}}},
+    {.name = "quorum_status",
+     .meaning = "Shows the members of a quorum queue in the terms of Raft: an index counts the batches of an epoch",
+     .arguments = {{"queue"}},
+     .options = {kPartitionOption},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Status of quorum queue {queue} on node {node} ...",
+     .columns = {"Node Name", "Raft State", "Membership", "Last Log Index", "Last Written", "Last Applied",
+                 "Commit Index", "Snapshot Index", "Term", "Machine Version", "partition"},
+     .run = status_of_members<QueueType::quorum, quorum_status_row>,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/queues/quorum/{vhost}/{queue}/status", respond_member_status}}},
+    {.name = "stream_status",
+     .meaning = "Shows the members of a stream with their offsets",
+     .arguments = {{"queue"}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Status of stream {queue} on node {node} ...",
+     .columns = {"role", "node", "epoch", "offset", "committed_offset", "first_offset", "readers", "segments"},
+     .run = status_of_members<QueueType::stream, stream_status_row>,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/queues/stream/{vhost}/{queue}/status", respond_member_status}}},
+    {.name = "peek",
+     .meaning = "Shows one ready message of a quorum queue; the first has position 1. See also browse_queue",
+     .arguments = {{"queue"}, {"position", Presence::required, ValueType::integer}},
+     .options = {kPartitionOption},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Peeking at quorum queue {queue} at position {position} on node {node} ...",
+     .columns = {"keys", "values"},
+     .run = peek},
+    {.name = "reclaim_quorum_memory",
+     .meaning = "Returns the unused memory of the node to the system; a quorum queue keeps no log in memory",
+     .arguments = {{"queue"}},
+     .takes_vhost = true,
+     .banner = "Will flush Raft WAL of quorum queue {queue} ...",
+     .run = reclaim_quorum_memory},
+};
+
+}  // namespace
+
+std::span<const Operation> member_status_operations() { return kMemberStatusOperations; }
+
+}  // namespace warren::manage

@@ -1,0 +1,56 @@
+// The result of comparing a queue with its mirrors, and its encoding as rows.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "manage/core/shard_query.hpp"
+
+namespace warren::manage {
+
+enum class VerifyState : std::uint8_t {
+  same,
+  differs,
+  not_in_sync,  // not compared
+  no_response,
+};
+
+enum class VerifyDifferenceKind : std::uint8_t {
+  missing,  // only the owner has the message
+  extra,    // only the mirror has the message
+  content,
+};
+
+struct VerifyDifference {
+  Position position = 0;
+  std::uint64_t ordinal = 0;  // number among the owner's messages, from 1
+  VerifyDifferenceKind kind = VerifyDifferenceKind::missing;
+};
+
+struct VerifiedMirror {
+  NodeId node;
+  VerifyState state = VerifyState::same;
+  std::uint64_t compared_by_content = 0;            // messages with compared contents
+  std::optional<VerifyDifference> difference = {};  // the first one
+};
+
+struct VerifyResult {
+  std::uint64_t messages = 0;             // of the owner
+  std::uint64_t compared_by_content = 0;  // messages in the digest
+  std::uint64_t digest = 0;
+  std::vector<VerifiedMirror> mirrors = {};
+};
+
+Rows encode_verify_result(const VerifyResult& compared);
+// Returns none if the rows are malformed. The first row is the owner's.
+std::optional<VerifyResult> decode_verify_result(const Rows& rows);
+// The name of a state in rows.
+std::string_view verify_state_name(VerifyState state);
+
+// Sixteen hexadecimal digits.
+std::string digest_text(std::uint64_t digest);
+
+}  // namespace warren::manage

@@ -1,0 +1,37 @@
+// The rows and problems that a node reports about shovels, federation links and migrations.
+#pragma once
+
+#include "manage/core/problem.hpp"
+#include "manage/core/shard_query.hpp"
+#include "shovel/status.hpp"
+
+namespace warren::broker {
+class Catalog;
+}
+namespace warren::shovel {
+class Link;
+}
+
+namespace warren::manage {
+
+// As the name of a `link_restart`: all migrations count their queues again.
+inline constexpr std::string_view kAllMigrations = "migrations";
+
+// The arguments of shovel::Supervisor::Visitor, on the node with this name.
+struct ListedLink {
+  const broker::Catalog& catalog;
+  std::string_view node;
+  const shovel::LinkStatus& status;
+  const shovel::Link* link;
+  const shovel::Plan& latest;
+};
+
+// A link gets a row from its node. It also gets one from the node that `query.user` names, so that it is listed while
+// it moves.
+void add_link_rows(const ShardQuery& query, const ListedLink& listed, Rows& rows);
+// Keeps the best row of each link. Requires: they are sorted.
+void merge_link_rows(Rows& rows);
+bool is_restarted_by(const ShardQuery& query, const shovel::LinkKey& key);
+void find_link_problems(const shovel::LinkStatus& status, ProblemList& problems);
+
+}  // namespace warren::manage

@@ -1,0 +1,31 @@
+#include "manage/core/catalog_slices.hpp"
+
+#include <doctest/doctest.h>
+
+#include <vector>
+
+namespace warren::manage {
+
+TEST_CASE("every object is in exactly one part, and the parts have similar sizes") {
+  const std::vector<int> objects(1000);
+  std::vector<int> seen(objects.size());
+  Parts parts(objects.size(), 100);
+  int steps = 0;
+  do {
+    int size = 0;
+    for (std::size_t i = 0; i < objects.size(); ++i)
+      if (parts.contains(objects[i])) ++seen[i], ++size;
+    CHECK(size < 200);
+    ++steps;
+  } while (parts.advance());
+  CHECK(steps == 11);
+  CHECK(seen == std::vector<int>(objects.size(), 1));
+}
+
+TEST_CASE("few objects are one part") {
+  Parts parts(5, 100);
+  CHECK(parts.contains(parts));
+  CHECK_FALSE(parts.advance());
+}
+
+}  // namespace warren::manage

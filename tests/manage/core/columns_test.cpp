@@ -1,0 +1,44 @@
+#include "manage/core/columns.hpp"
+
+#include <doctest/doctest.h>
+
+#include "tests/manage/core/surroundings.hpp"
+
+namespace warren::manage::testing {
+
+TEST_CASE("columns have the requested order, and unknown ones are empty") {
+  static const Column<int> kColumns[] = {{"half", [](const int& number) -> JsonValue { return number / 2; }},
+                                         {"whole", [](const int& number) -> JsonValue { return number; }}};
+  const std::span<const Column<int>> columns(kColumns);
+  CHECK(to_json(select_columns(columns, {"whole", "bogus", "half"}, 6)) == R"({"whole":6,"bogus":null,"half":3})");
+}
+
+TEST_CASE("AMQP arguments are converted to JSON") {
+  amqp::Table inner;
+  inner.set("deep", amqp::Value(std::int8_t{-1}));
+  amqp::Table table;
+  table.set("flag", true);
+  table.set("number", std::int32_t{10});
+  table.set("half", 0.5f);
+  table.set("decimal", amqp::Decimal{2, 314});
+  table.set("text", "x");
+  table.set("bytes", amqp::ByteArray{"y"});
+  table.set("time", amqp::Timestamp{1000});
+  table.set("nothing", amqp::Void{});
+  table.set("list", amqp::Array{amqp::Value(std::uint8_t{1}), amqp::Value("a")});
+  table.set("table", inner);
+  CHECK(to_json(value_of(table)) ==
+        R"({"flag":true,"number":10,"half":0.5,"decimal":3.14,"text":"x","bytes":"y","time":1000,"nothing":null,)"
+        R"("list":[1,"a"],"table":{"deep":-1}})");
+}
+
+TEST_CASE("nodes and vhosts have their names from the catalog") {
+  const AdminFixture fixture;
+  CHECK(node_name(fixture.catalog, NodeId(2)) == "b@h");
+  CHECK(node_name(fixture.catalog, NodeId(9)) == "(unknown)");
+  CHECK(vhost_name(fixture.catalog, fixture.catalog.find_vhost("/")->id) == "/");
+  CHECK(vhost_name(fixture.catalog, VhostId(99)).empty());
+  CHECK(opaque_pid("a@h", 1, 2) == "<a@h.1.2.0>");
+}
+
+}  // namespace warren::manage::testing

@@ -1,0 +1,46 @@
+#include "manage/core/problem.hpp"
+
+#include <doctest/doctest.h>
+
+namespace warren::problem_test {
+
+using namespace warren::manage;
+
+TEST_CASE("no name in a command is interpreted by the shell or taken for an option") {
+  CHECK(ctl_command({"purge_queue", "-p", "/"}, {"a b;$(c)"}) == "warrenctl purge_queue -p / 'a b;$(c)'");
+  CHECK(ctl_command({"x"}, {"", "-'\\\n\xc3"}) == R"(warrenctl x -- '' $'-\x27\x5c\x0a\xc3')");
+}
+
+TEST_CASE("problems beyond the limit of a rule are counted over all shards") {
+  ProblemList all;
+  Rows rows;
+  for (const char* shard : {"a", "b"}) {
+    ProblemList of_shard;
+    for (int i = 0; i < 12; ++i)
+      of_shard.add("rule", Severity::notice, [&] { return Problem{shard + std::to_string(i), {}}; });
+    of_shard.append_rows(rows);
+  }
+  all.add_rows(rows);
+  const JsonMap report = all.report([](std::string_view) { return true; });
+  CHECK(list_of(report, "problems").size() == ProblemList::kPerRuleMax);
+  CHECK(integer_of(map_of(report, "omitted"), "rule") == 14);
+  CHECK_FALSE(flag_of(report, "failed"));
+}
+
+TEST_CASE("the notices of a rule are printed as one, and a problem that two nodes report appears once") {
+  ProblemList of_node, all;
+  for (const std::string name : {"a", "b"})
+    of_node.add("rule", Severity::notice, [&] {
+      return Problem{name + " is wrong.", {{"Wait."}, {"Fix.", {"fix " + name}}}};
+    });
+  Rows rows;
+  of_node.append_rows(rows), of_node.append_rows(rows);
+  all.add_rows(rows);
+  const JsonMap report = all.report([](std::string_view) { return true; });
+  CHECK(list_of(report, "problems").size() == 2);
+  CHECK(text_of(report, "message") ==
+        "[notice] rule:\n  a is wrong.\n  b is wrong.\n  - Wait.\n  - Fix.\n      fix a\n      fix b\n\n"
+        "Apply one remedy, then run doctor again.");
+}
+
+}  // namespace warren::problem_test
