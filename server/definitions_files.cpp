@@ -36,7 +36,7 @@ broker::Command cluster_id_parameter() {
 
 struct FileImport {
   AdminGateway& gateway;
-  std::vector<manage::AdminRequest> requests;
+  std::vector<manage::OperationRequest> requests;
   std::function<void()> done;
 
   void fail(std::string_view why) const {

@@ -204,7 +204,7 @@ void Server::open_admin_interfaces(std::unique_ptr<StartupSocket> startup, const
                                             LoginCookies{secret, settings_.management.login_lifetime_s},
                                             threads_.front()->context());
   control_socket_ =
-      std::make_unique<ControlSocket>(context_, [this](manage::AdminRequest request, ResultHandler answer) {
+      std::make_unique<ControlSocket>(context_, [this](manage::OperationRequest request, ResultHandler answer) {
         asio::post(threads_.front()->context(), [this, request = std::move(request), answer = std::move(answer)] {
           gateway_->on_request(request, kToolAuthor, answer);
         });

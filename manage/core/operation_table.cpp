@@ -35,7 +35,7 @@ const Operation* find_operation(std::string_view name) {
   return found == operations().end() ? nullptr : &*found;
 }
 
-RequestStep first_step(const AdminRequest& request, const AdminContext& context) {
+RequestStep first_step(const OperationRequest& request, const AdminContext& context) {
   if (is_for_other_node(request, context.node))
     return AdminResult(
         not_forwarded(request.node, fmt::format("the request has reached node {} instead", context.node)));

@@ -15,7 +15,7 @@ const Operation* find_operation(std::string_view name);
 
 // The first step of a command of warrenctl, whose values are the words of its command line. The result is an error if
 // there is no such command, or its arguments are invalid.
-RequestStep first_step(const AdminRequest& request, const AdminContext& context);
+RequestStep first_step(const OperationRequest& request, const AdminContext& context);
 
 // Options of several files: for queue_in(), and for QueuePatterns.
 inline constexpr Option kPartitionOption{

@@ -163,23 +163,23 @@ class Exporter final : public TextSource {
     std::vector<Entry> found;
     const VhostDefinition* vhost = vhost_ < vhosts_.size() ? catalog_->find_vhost(vhosts_[vhost_]) : nullptr;
     if (vhost != nullptr) {
-      if (!parts_) parts_.emplace(catalog_->queue_count(vhost->id) + catalog_->exchange_count(), kCollectedPerStep);
+      if (!slices_) slices_.emplace(catalog_->queue_count(vhost->id) + catalog_->exchange_count(), kCollectedPerStep);
       if (section_ != Section::exchanges)
         catalog_->for_each_queue(vhost->id, [&](const broker::QueueDefinition& queue) {
-          if (!parts_->contains(queue)) return;
+          if (!slices_->contains(queue)) return;
           if (section_ == Section::queues) return found.push_back({vhost_, 0, queue.name});
           for (const broker::Binding& binding : catalog_->bindings_of(queue.ref.id)) collect_binding(binding, found);
         });
       if (section_ != Section::queues)
         catalog_->for_each_exchange(vhost->id, [&](const broker::Exchange& exchange) {
-          if (!parts_->contains(exchange)) return;
+          if (!slices_->contains(exchange)) return;
           if (section_ == Section::exchanges) return found.push_back({vhost_, 0, exchange.definition.name});
           for (const broker::Binding& binding : exchange.incoming) collect_binding(binding, found);
         });
     }
     entries_.add(std::move(found), SIZE_MAX);
-    if (vhost != nullptr && parts_->advance()) return;
-    parts_.reset();
+    if (vhost != nullptr && slices_->advance()) return;
+    slices_.reset();
     is_collected_ = ++vhost_ >= vhosts_.size();
     if (!is_collected_) return;
     vhost_ = 0;
@@ -368,11 +368,11 @@ class Exporter final : public TextSource {
   const Catalog* catalog_ = nullptr;  // during a step
   std::string* out_ = nullptr;        // during a step
   Section section_ = Section::start;
-  std::size_t next_name_ = 0;   // in users_ or vhosts_, for write_by_name()
-  std::size_t written_ = 0;     // definitions so far
-  bool is_collected_ = false;   // the entries of the current section
-  std::size_t vhost_ = 0;       // being collected
-  std::optional<Parts> parts_;  // of that vhost; none: not begun
+  std::size_t next_name_ = 0;            // in users_ or vhosts_, for write_by_name()
+  std::size_t written_ = 0;              // definitions so far
+  bool is_collected_ = false;            // the entries of the current section
+  std::size_t vhost_ = 0;                // being collected
+  std::optional<CatalogSlices> slices_;  // of that vhost; none: not begun
   SortedRuns<Entry, std::less<>> entries_{std::less<>()};
   const registry::Store* store_ = nullptr;  // null: there is none
   RegistryExport registry_;

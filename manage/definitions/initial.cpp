@@ -37,9 +37,9 @@ Result<std::vector<broker::Command>, std::string> initial_definitions(const std:
   return all;
 }
 
-std::vector<AdminRequest> import_requests(const std::vector<DefinitionsFile>& files, bool skip_if_unchanged,
-                                          const broker::Catalog& catalog) {
-  std::vector<AdminRequest> requests;
+std::vector<OperationRequest> import_requests(const std::vector<DefinitionsFile>& files, bool skip_if_unchanged,
+                                              const broker::Catalog& catalog) {
+  std::vector<OperationRequest> requests;
   for (const DefinitionsFile& file : files) requests.push_back({"import_definitions", {{"definitions", file.text}}});
   if (!skip_if_unchanged) return requests;
   std::string hash;

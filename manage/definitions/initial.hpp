@@ -24,7 +24,7 @@ Result<std::vector<broker::Command>, std::string> initial_definitions(const std:
 
 // Returns the requests that import the files into a running cluster, in this order. With `skip_if_unchanged` the last
 // one stores the hash of the files, and there are none if the catalog has that hash.
-std::vector<AdminRequest> import_requests(const std::vector<DefinitionsFile>& files, bool skip_if_unchanged,
-                                          const broker::Catalog& catalog);
+std::vector<OperationRequest> import_requests(const std::vector<DefinitionsFile>& files, bool skip_if_unchanged,
+                                              const broker::Catalog& catalog);
 
 }  // namespace warren::manage

@@ -175,7 +175,7 @@ bool needs_object_counts(const ApiRequest& request) {
 }
 
 // Lists vhosts or exchanges with the counters of all shards. Every shard counts what its own clients do.
-RequestStep object_counts_step(const AdminRequest& operation, const JsonMap& path, const SampleRanges& samples) {
+RequestStep object_counts_step(const OperationRequest& operation, const JsonMap& path, const SampleRanges& samples) {
   ShardQuery query{operation.operation == "list_vhosts" ? QueryKind::vhost_counts : QueryKind::exchange_counts, {}, {}};
   query.samples = samples;
   if (query.kind == QueryKind::exchange_counts) query.vhost = text_of(path, "vhost");
@@ -242,9 +242,9 @@ bool node_exists(const JsonMap& path, const broker::Catalog& catalog) {
   return catalog.find_node(text_of(path, "node")) != nullptr;
 }
 
-std::optional<AdminRequest> forwarded_command(const ApiRequest& request, std::string_view self) {
+std::optional<OperationRequest> forwarded_command(const ApiRequest& request, std::string_view self) {
   if (!request.route->runs_on_node || text_of(request.path, "node") == self) return std::nullopt;
-  AdminRequest command{std::string(request.route->operation->name), {}, text_in(request.path, "node")};
+  OperationRequest command{std::string(request.route->operation->name), {}, text_in(request.path, "node")};
   for (const auto& [name, word] : parse_query(request.route->preset)) command.arguments[name] = word;
   return command;
 }

@@ -55,7 +55,7 @@ VhostId vhost_in_path(const JsonMap& path, const broker::Catalog& catalog);
 bool node_exists(const JsonMap& path, const broker::Catalog& catalog);
 
 // Returns the command that another node must run for the request; none: this one, named `self`, runs it.
-std::optional<AdminRequest> forwarded_command(const ApiRequest& request, std::string_view self);
+std::optional<OperationRequest> forwarded_command(const ApiRequest& request, std::string_view self);
 
 // The tag that a user needs for the route.
 RequiredTag required_tag(const Route& route);

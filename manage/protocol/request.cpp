@@ -7,7 +7,7 @@
 
 namespace warren::manage {
 
-std::string encode_request(const AdminRequest& request) {
+std::string encode_request(const OperationRequest& request) {
   JsonMap map{{"operation", request.operation}, {"arguments", request.arguments}};
   if (!request.node.empty()) map["node"] = request.node;
   return to_json(std::move(map));
@@ -21,7 +21,7 @@ std::size_t request_bytes_max(std::string_view line) {
   return has_file ? limits::kDefinitionsBytesMax : limits::kRequestBytesMax;
 }
 
-Result<AdminRequest, std::string> decode_request(std::string_view line) {
+Result<OperationRequest, std::string> decode_request(std::string_view line) {
   if (line.size() > request_bytes_max(line)) return std::string("the request is too long");
   auto value = read_json(line);
   if (!value) return std::move(value.error());
@@ -32,7 +32,7 @@ Result<AdminRequest, std::string> decode_request(std::string_view line) {
   const JsonValue* arguments = map->if_contains("arguments");
   if (arguments != nullptr && arguments->if_object() == nullptr)
     return std::string("'arguments' must be a JSON object");
-  return AdminRequest{std::string(operation), map_of(*map, "arguments"), std::string(text_of(*map, "node"))};
+  return OperationRequest{std::string(operation), map_of(*map, "arguments"), std::string(text_of(*map, "node"))};
 }
 
 AdminResult mark_incomplete(AdminResult result, const std::vector<std::string>& unanswered) {

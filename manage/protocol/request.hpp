@@ -13,7 +13,7 @@
 
 namespace warren::manage {
 
-struct AdminRequest {
+struct OperationRequest {
   std::string operation;
   JsonMap arguments;
   std::string node = {};  // the node that runs it, to which the receiver passes it on; empty: the receiver
@@ -35,12 +35,12 @@ inline bool is_long(const AdminResult& result) { return is_long(result ? *result
 std::size_t request_bytes_max(std::string_view line);
 
 // Lines are without their line feed. Reading checks only the format, not whether the operation exists.
-std::string encode_request(const AdminRequest& request);
-Result<AdminRequest, std::string> decode_request(std::string_view line);
+std::string encode_request(const OperationRequest& request);
+Result<OperationRequest, std::string> decode_request(std::string_view line);
 // Error kind of a request that could not be passed on to its node.
 inline constexpr const char* kNotForwarded = "not_forwarded";
 // Whether another node than `self` shall run the request.
-inline bool is_for_other_node(const AdminRequest& request, std::string_view self) {
+inline bool is_for_other_node(const OperationRequest& request, std::string_view self) {
   return !request.node.empty() && request.node != self;
 }
 // Error kind of a listing without the rows of some nodes. Its details have the other "rows", and the "nodes".

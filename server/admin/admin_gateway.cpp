@@ -51,12 +51,12 @@ AdminGateway::AdminGateway(NodeAdmin& admin, std::string node, const broker::ses
       cookies_(std::move(cookies)),
       logins_(settings, admin.passwords(), context),
       timer_(context) {
-  admin_.set_run([this](const manage::AdminRequest& request, ResultHandler answer) {
+  admin_.set_run([this](const manage::OperationRequest& request, ResultHandler answer) {
     run_here(request, kRemoteToolAuthor, std::move(answer));
   });
 }
 
-void AdminGateway::on_request(const manage::AdminRequest& request, std::string_view author, ResultHandler answer) {
+void AdminGateway::on_request(const manage::OperationRequest& request, std::string_view author, ResultHandler answer) {
   if (manage::is_for_other_node(request, node_)) return admin_.forward(request, std::move(answer));
   run_here(request, author, std::move(answer));
 }
@@ -68,7 +68,7 @@ void AdminGateway::describe(manage::ProcessStatus& status) const {
   status.http_logins_failed = logins_.failures();
 }
 
-void AdminGateway::run_here(const manage::AdminRequest& request, std::string_view author, ResultHandler answer) {
+void AdminGateway::run_here(const manage::OperationRequest& request, std::string_view author, ResultHandler answer) {
   manage::AdminContext now = context();
   // The node needs the definitions of its configuration even if it has an alarm.
   if (author == kFileAuthor) now.condition.alarms = 0;
@@ -117,7 +117,7 @@ void AdminGateway::run_http(const HttpCaller& caller, const ApiRequestPtr& reque
   const std::string& name = caller.credentials.user;
   if (const HttpAuth access = authorize(name, *request); access != HttpAuth::authenticated) return answer({access});
   request->now_s = read_clocks().wall_s;
-  const std::optional<manage::AdminRequest> command = manage::forwarded_command(*request, node_);
+  const std::optional<manage::OperationRequest> command = manage::forwarded_command(*request, node_);
   if (!command) return run(manage::first_step(*request, context(name)), name, change_of(*request), answer);
   admin_.forward(*command, [request, answer, node = command->node](manage::AdminResult result) {
     Change change = change_of(*request);

@@ -28,7 +28,7 @@ class AdminGateway {
 
   // Calls `answer` once, on the NodeAdmin's thread. Another node runs the request if it names one. `author`: for the
   // log (change_log.hpp).
-  void on_request(const manage::AdminRequest& request, std::string_view author, ResultHandler answer);
+  void on_request(const manage::OperationRequest& request, std::string_view author, ResultHandler answer);
   // For HttpSite::on_login and HttpSite::on_request. The handlers are callable from any thread.
   HttpRequestHandler http_login_handler() { return on_own_thread(&AdminGateway::log_in); }
   HttpRequestHandler http_request_handler() { return on_own_thread(&AdminGateway::run_http); }
@@ -57,7 +57,7 @@ class AdminGateway {
   // Checks what the user may do at present.
   HttpAuth authorize(const std::string& user, manage::ApiRequest& request) const;
   void run_http(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer);
-  void run_here(const manage::AdminRequest& request, std::string_view author, ResultHandler answer);
+  void run_here(const manage::OperationRequest& request, std::string_view author, ResultHandler answer);
   // `change`: for the log, if the request changes something.
   void run(manage::RequestStep step, std::string user, Change change, HttpResultHandler answer);
   // Answers the request if the step is its result. Ignores requests that were answered already.

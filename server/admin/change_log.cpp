@@ -59,7 +59,7 @@ Change change_of_command(std::string_view name, const manage::JsonMap& arguments
 
 }  // namespace
 
-Change change_of(const manage::AdminRequest& request, std::string_view author) {
+Change change_of(const manage::OperationRequest& request, std::string_view author) {
   return change_of_command(request.operation, request.arguments, std::string(author));
 }
 

@@ -21,7 +21,7 @@ struct Change {
   std::string author;  // "user 'guest'", or one of those above
 };
 
-Change change_of(const manage::AdminRequest& request, std::string_view author);
+Change change_of(const manage::OperationRequest& request, std::string_view author);
 // A command of warrenctl over HTTP counts as that command. Requires: authorize() permits the request.
 Change change_of(const manage::ApiRequest& request);
 

@@ -15,7 +15,7 @@ namespace warren::server {
 
 // Callable from any thread. Only the first call has an effect.
 using ResultHandler = std::function<void(manage::AdminResult)>;
-using RequestHandler = std::function<void(manage::AdminRequest, ResultHandler)>;
+using RequestHandler = std::function<void(manage::OperationRequest, ResultHandler)>;
 
 // Runs on the context's thread. Requests of one client run one after another, those of several clients concurrently.
 // The socket and the pid file beside it exist as long as this object; only their owner can use the socket.

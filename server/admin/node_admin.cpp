@@ -93,7 +93,7 @@ void NodeAdmin::run(manage::AmqpTask task, std::string user, std::string vhost,
            std::move(done));
 }
 
-void NodeAdmin::forward(const manage::AdminRequest& request, ResultHandler answer) {
+void NodeAdmin::forward(const manage::OperationRequest& request, ResultHandler answer) {
   const broker::NodeDefinition* member = catalog().find_node(request.node);
   forwarder_.forward(request,
                      member == nullptr ? resolve_seed(request.node, run_dir_, default_seed_port(settings_.cluster))

@@ -66,7 +66,7 @@ class NodeAdmin {
   // Collects rows from this node only.
   void run_local(const manage::ShardQuery& query, RowsHandler found);
   // Runs the request on the node that it names.
-  void forward(const manage::AdminRequest& request, ResultHandler answer);
+  void forward(const manage::OperationRequest& request, ResultHandler answer);
   // Runs requests that other nodes pass on.
   void set_run(RequestForwarder::RunHandler run) { forwarder_.set_run(std::move(run)); }
   // For all threads of the node.

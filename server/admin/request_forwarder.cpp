@@ -23,7 +23,7 @@ manage::AdminResult read_result(const std::string& node, bool ok, const std::str
 
 }  // namespace
 
-void RequestForwarder::forward(const manage::AdminRequest& request, const cluster::SeedAddress& to,
+void RequestForwarder::forward(const manage::OperationRequest& request, const cluster::SeedAddress& to,
                                ResultHandler answer) {
   if (to.host.empty()) return answer(manage::not_forwarded(request.node, "its name has no host"));
   peers_.call(to.host, to.port, manage::encode_request(request), kForwardTimeout_ms,

@@ -16,7 +16,7 @@ namespace warren::server {
 // Lives on the thread of the peers. Requires: they outlive it.
 class RequestForwarder {
  public:
-  using RunHandler = std::function<void(const manage::AdminRequest&, ResultHandler)>;
+  using RunHandler = std::function<void(const manage::OperationRequest&, ResultHandler)>;
 
   // `context`: of their thread.
   RequestForwarder(Peers& peers, boost::asio::io_context& context) : peers_(peers), context_(context) {}
@@ -24,7 +24,7 @@ class RequestForwarder {
   // `run` runs requests of other nodes here. Until it is set, they are rejected.
   void set_run(RunHandler run) { run_ = std::move(run); }
   // Calls `answer` once. Requests and results have kRpcBytesMax at most, and a result must arrive within two minutes.
-  void forward(const manage::AdminRequest& request, const cluster::SeedAddress& to, ResultHandler answer);
+  void forward(const manage::OperationRequest& request, const cluster::SeedAddress& to, ResultHandler answer);
   // False: the RPC is no request of an operator.
   bool on_rpc(std::uint64_t rpc_id, const std::string& bytes);
 

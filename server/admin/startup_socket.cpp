@@ -39,7 +39,7 @@ StartupSocket::StartupSocket(const Settings& settings, std::string run_dir)
       pid_file_(settings.pid_file),
       run_dir_(std::move(run_dir)),
       started_ms_(read_clocks().instant_ms),
-      control_socket_(context_, [this](const manage::AdminRequest& request, const ResultHandler& answer) {
+      control_socket_(context_, [this](const manage::OperationRequest& request, const ResultHandler& answer) {
         on_request(request, answer);
       }) {
   // The node reports the error when it opens its own control socket.
@@ -80,7 +80,7 @@ void StartupSocket::end_process() {
   std::_Exit(0);
 }
 
-void StartupSocket::on_request(const manage::AdminRequest& request, const ResultHandler& answer) {
+void StartupSocket::on_request(const manage::OperationRequest& request, const ResultHandler& answer) {
   manage::AdminContext context{catalog_, name_, false, std::random_device()()};
   bool ends_by_itself = false;
   {

@@ -33,7 +33,7 @@ class StartupSocket {
   void keep_pid_file() { control_socket_.keep_pid_file(); }
 
  private:
-  void on_request(const manage::AdminRequest& request, const ResultHandler& answer);
+  void on_request(const manage::OperationRequest& request, const ResultHandler& answer);
   // Only `doctor` has a result; other steps that need shards end with an error.
   manage::AdminResult result_without_shards(const manage::RequestStep& step);
   manage::NodeReply reply_to(const manage::NodeCommand& request);

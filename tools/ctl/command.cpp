@@ -16,9 +16,9 @@ namespace warren::ctl {
 namespace {
 
 using manage::AdminError;
-using manage::AdminRequest;
 using manage::JsonMap;
 using manage::JsonValue;
+using manage::OperationRequest;
 using manage::ResultShape;
 
 constexpr std::int64_t kMillisecondsPerSecond = 1000;

@@ -82,7 +82,7 @@ int CommandRun::print_from_status() {
 
 int CommandRun::eval() {
   std::optional<ConnectError> lost;
-  const auto run_command = [&](const manage::AdminRequest& request) -> manage::AdminResult {
+  const auto run_command = [&](const manage::OperationRequest& request) -> manage::AdminResult {
     auto answer = client_.send_request(request, remaining_ms());
     if (answer) return *std::move(answer);
     lost = answer.error();

@@ -10,8 +10,8 @@
 namespace warren::ctl {
 namespace {
 
-using manage::AdminRequest;
 using manage::JsonMap;
+using manage::OperationRequest;
 
 constexpr std::int64_t kPollInterval_ms = 200;
 // A node that does not respond within this time may have ended.

@@ -10,7 +10,7 @@
 namespace warren::ctl {
 
 // Runs a command on the node.
-using RunCommand = std::function<manage::AdminResult(const manage::AdminRequest&)>;
+using RunCommand = std::function<manage::AdminResult(const manage::OperationRequest&)>;
 
 // Returns the text of an Erlang term, or the error of a command. The error for an unknown expression lists the known
 // ones; it does not repeat the expression, which may have a password.

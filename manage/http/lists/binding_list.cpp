@@ -56,7 +56,7 @@ class BindingList final : public TextSource {
       queue_.clear();
       exchanges_.clear();
       cursor_ = {};
-      parts_.reset();
+      slices_.reset();
       is_collected_ = false;
       ++vhost_;
     }
@@ -98,13 +98,13 @@ class BindingList final : public TextSource {
   }
 
   void collect(const broker::VhostDefinition& vhost, const broker::Catalog& catalog) {
-    if (!parts_) parts_.emplace(catalog.queue_count(vhost.id), kQueueNamesPerStep);
+    if (!slices_) slices_.emplace(catalog.queue_count(vhost.id), kQueueNamesPerStep);
     std::vector<std::string> names;
     catalog.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
-      if (parts_->contains(queue)) names.push_back(queue.name);
+      if (slices_->contains(queue)) names.push_back(queue.name);
     });
     names_.add(std::move(names), SIZE_MAX);
-    is_collected_ = !parts_->advance();
+    is_collected_ = !slices_->advance();
     if (!is_collected_) return;
     catalog.for_each_exchange(vhost.id, [this](const broker::Exchange& exchange) {
       if (exchange.incoming_count != 0) exchanges_.push_back(exchange.definition.id);
@@ -125,8 +125,8 @@ class BindingList final : public TextSource {
   const ApiRequest request_;
   const ColumnNames columns_ = columns_of(kBindingColumns);
   std::vector<std::string> vhosts_;
-  std::size_t vhost_ = 0;       // being written
-  std::optional<Parts> parts_;  // of its queues
+  std::size_t vhost_ = 0;                // being written
+  std::optional<CatalogSlices> slices_;  // of its queues
   SortedRuns<std::string, std::less<>> names_{std::less<>()};
   std::string queue_;                  // taken from names_, and being written; empty: none
   std::vector<ExchangeId> exchanges_;  // follow the queues

@@ -179,15 +179,15 @@ TextProgress QueueList::collect(const AdminContext& context, std::string& text) 
   return TextContinues{};
 }
 
-// Finds the queues of the vhost's next part. Resets parts_ after the last one.
+// Finds the queues of the vhost's next slice. Resets slices_ after the last one.
 void QueueList::find_queues(const AdminContext& context) {
   const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhosts_[vhost_]);
-  if (vhost == nullptr) return parts_.reset();
-  if (!parts_) parts_.emplace(context.catalog.queue_count(vhost->id), kIdsPerStep);
+  if (vhost == nullptr) return slices_.reset();
+  if (!slices_) slices_.emplace(context.catalog.queue_count(vhost->id), kIdsPerStep);
   context.catalog.for_each_queue(vhost->id, [this](const broker::QueueDefinition& queue) {
-    if (parts_->contains(queue)) found_.push_back(queue.ref.id);
+    if (slices_->contains(queue)) found_.push_back(queue.ref.id);
   });
-  if (!parts_->advance()) parts_.reset();
+  if (!slices_->advance()) slices_.reset();
 }
 
 TextProgress QueueList::collect_some(const AdminContext& context, WorkBudget& work) {
@@ -203,7 +203,7 @@ TextProgress QueueList::collect_some(const AdminContext& context, WorkBudget& wo
     unsorted_.push_back({known_key(*queue), static_cast<std::uint32_t>(vhost_), queue->name});
     queried_.push_back(queue->ref.id);
   }
-  if (found_.empty() && !parts_) ++vhost_;
+  if (found_.empty() && !slices_) ++vhost_;
   matching_ += unsorted_.size();
   if (needs_keys && !unsorted_.empty() && need_stats(sort_columns_)) {
     phase_ = Phase::awaiting_keys;

@@ -60,10 +60,10 @@ class QueueList final : public TextSource {
   std::vector<std::string> vhosts_;              // in order
   const std::size_t samples_;                    // of a counter, at most
   Phase phase_ = Phase::collecting;
-  std::size_t vhost_ = 0;        // being collected
-  std::optional<Parts> parts_;   // of that vhost; none: not begun
-  std::vector<QueueId> found_;   // in the last part of that vhost, and not collected yet
-  std::vector<Entry> unsorted_;  // wait for their keys
+  std::size_t vhost_ = 0;                // being collected
+  std::optional<CatalogSlices> slices_;  // of that vhost; none: not begun
+  std::vector<QueueId> found_;           // in the last slice of that vhost, and not collected yet
+  std::vector<Entry> unsorted_;          // wait for their keys
   SortedRuns<Entry, Order> entries_;
   std::vector<QueueId> queried_;  // with unsorted_, or in the order of the response
   std::size_t total_ = 0;         // visible queues

@@ -6,26 +6,26 @@
 
 namespace warren::manage {
 
-TEST_CASE("every object is in exactly one part, and the parts have similar sizes") {
+TEST_CASE("every object is in exactly one slice, and the slices have similar sizes") {
   const std::vector<int> objects(1000);
   std::vector<int> seen(objects.size());
-  Parts parts(objects.size(), 100);
+  CatalogSlices slices(objects.size(), 100);
   int steps = 0;
   do {
     int size = 0;
     for (std::size_t i = 0; i < objects.size(); ++i)
-      if (parts.contains(objects[i])) ++seen[i], ++size;
+      if (slices.contains(objects[i])) ++seen[i], ++size;
     CHECK(size < 200);
     ++steps;
-  } while (parts.advance());
+  } while (slices.advance());
   CHECK(steps == 11);
   CHECK(seen == std::vector<int>(objects.size(), 1));
 }
 
-TEST_CASE("few objects are one part") {
-  Parts parts(5, 100);
-  CHECK(parts.contains(parts));
-  CHECK_FALSE(parts.advance());
+TEST_CASE("few objects are one slice") {
+  CatalogSlices slices(5, 100);
+  CHECK(slices.contains(slices));
+  CHECK_FALSE(slices.advance());
 }
 
 }  // namespace warren::manage

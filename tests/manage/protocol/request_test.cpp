@@ -7,7 +7,7 @@
 namespace warren::manage {
 
 TEST_CASE("a request is one line with the operation and its arguments") {
-  const AdminRequest request{"add_vhost", JsonMap{{"name", "v"}}};
+  const OperationRequest request{"add_vhost", JsonMap{{"name", "v"}}};
   const std::string line = encode_request(request);
   CHECK(line == R"({"operation":"add_vhost","arguments":{"name":"v"}})");
   auto read = decode_request(line);
@@ -17,7 +17,7 @@ TEST_CASE("a request is one line with the operation and its arguments") {
 }
 
 TEST_CASE("a request may name another node that runs it") {
-  const AdminRequest request{"ping", {}, "b@h"};
+  const OperationRequest request{"ping", {}, "b@h"};
   CHECK(decode_request(encode_request(request))->node == "b@h");
   CHECK(is_for_other_node(request, "a@h"));
   CHECK_FALSE(is_for_other_node(request, "b@h"));

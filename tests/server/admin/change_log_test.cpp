@@ -7,7 +7,7 @@
 namespace warren::server::change_log_test {
 namespace {
 
-std::string line_of_command(const manage::AdminRequest& request, bool has_succeeded = true) {
+std::string line_of_command(const manage::OperationRequest& request, bool has_succeeded = true) {
   return describe_change(change_of(request, kToolAuthor), has_succeeded);
 }
 

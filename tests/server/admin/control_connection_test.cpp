@@ -10,7 +10,7 @@
 namespace warren::server::testing {
 namespace {
 
-void answer_with_name(manage::AdminRequest request, ResultHandler answer) {
+void answer_with_name(manage::OperationRequest request, ResultHandler answer) {
   answer(manage::JsonValue(request.operation));
 }
 
@@ -44,7 +44,7 @@ TEST_CASE("a line without an end is read only up to the limit") {
 }
 
 TEST_CASE("a request with definitions may be longer than others") {
-  RunningSocket node([](manage::AdminRequest request, ResultHandler answer) {
+  RunningSocket node([](manage::OperationRequest request, ResultHandler answer) {
     answer(manage::JsonValue(manage::text_of(request.arguments, "definitions").size()));
   });
   const std::string text(manage::limits::kRequestBytesMax * 2, 'x');
@@ -56,7 +56,7 @@ TEST_CASE("a request with definitions may be longer than others") {
 
 TEST_CASE("a client may disconnect while its request runs") {
   std::promise<ResultHandler> kept;
-  RunningSocket node([&](manage::AdminRequest request, ResultHandler answer) {
+  RunningSocket node([&](manage::OperationRequest request, ResultHandler answer) {
     if (request.operation == "ping") return answer(manage::JsonValue(1));
     kept.set_value(std::move(answer));
   });

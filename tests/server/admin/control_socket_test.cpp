@@ -13,7 +13,7 @@
 namespace warren::server::testing {
 
 TEST_CASE("a request gets its response") {
-  RunningSocket node([](manage::AdminRequest request, ResultHandler answer) {
+  RunningSocket node([](manage::OperationRequest request, ResultHandler answer) {
     CHECK(request.operation == "ping");
     answer(manage::JsonValue("Ping succeeded"));
   });
@@ -25,7 +25,7 @@ TEST_CASE("a request gets its response") {
 TEST_CASE("only the owner can use the socket, and socket and pid file disappear with the node") {
   std::string socket, pid_file;
   {
-    RunningSocket node([](manage::AdminRequest, ResultHandler) {});
+    RunningSocket node([](manage::OperationRequest, ResultHandler) {});
     socket = manage::socket_path(node.folder(), "a@h");
     pid_file = manage::pid_path(node.folder(), "a@h");
     struct stat facts;
@@ -40,8 +40,8 @@ TEST_CASE("only the owner can use the socket, and socket and pid file disappear 
 
 TEST_CASE("the socket of a dead node is replaced, that of a running node is not") {
   boost::asio::io_context context;
-  RunningSocket node([](manage::AdminRequest, ResultHandler) {});
-  ControlSocket second(context, [](manage::AdminRequest, ResultHandler) {});
+  RunningSocket node([](manage::OperationRequest, ResultHandler) {});
+  ControlSocket second(context, [](manage::OperationRequest, ResultHandler) {});
   CHECK(second.open(node.folder(), "a@h").find("already running") != std::string::npos);
   const std::string left_behind = manage::socket_path(node.folder(), "b@h");
   std::ofstream(left_behind) << "";
@@ -50,7 +50,7 @@ TEST_CASE("the socket of a dead node is replaced, that of a running node is not"
 
 TEST_CASE("open() returns the reason of a failure") {
   boost::asio::io_context context;
-  ControlSocket socket(context, [](manage::AdminRequest, ResultHandler) {});
+  ControlSocket socket(context, [](manage::OperationRequest, ResultHandler) {});
   CHECK(socket.open("/proc/nowhere", "a@h").find("cannot open the control socket /proc/nowhere/a@h.sock") == 0);
   CHECK(socket.open("/tmp", "a/h") == "invalid node name 'a/h'");
   CHECK(socket.open("/tmp/" + std::string(100, 'x'), "a@h").find("too long") != std::string::npos);
@@ -58,7 +58,7 @@ TEST_CASE("open() returns the reason of a failure") {
 
 TEST_CASE("a slow response does not delay other clients") {
   std::promise<ResultHandler> slow;
-  RunningSocket node([&](manage::AdminRequest request, ResultHandler answer) {
+  RunningSocket node([&](manage::OperationRequest request, ResultHandler answer) {
     if (request.operation == "slow")
       slow.set_value(std::move(answer));
     else

@@ -14,7 +14,7 @@ struct ForwardingNodes : PeersFixture {
   RequestForwarder receiver{*far.peers, io};
   std::optional<manage::AdminResult> result;
 
-  void forward(const manage::AdminRequest& request, std::uint16_t port) {
+  void forward(const manage::OperationRequest& request, std::uint16_t port) {
     sender.forward(request, {"127.0.0.1", port}, [this](manage::AdminResult answer) { result = std::move(answer); });
     const bool answered = run_until([this] {
       for (const auto& [rpc_id, bytes] : std::exchange(far.rpc_requests, {})) CHECK(receiver.on_rpc(rpc_id, bytes));
@@ -28,7 +28,7 @@ struct ForwardingNodes : PeersFixture {
 
 TEST_CASE("another node runs a request, and its result comes back") {
   ForwardingNodes nodes;
-  nodes.receiver.set_run([](const manage::AdminRequest& request, const ResultHandler& answer) {
+  nodes.receiver.set_run([](const manage::OperationRequest& request, const ResultHandler& answer) {
     answer(manage::JsonValue(request.operation + " on " + request.node));
   });
   nodes.forward({"ping", {}, "w2"}, nodes.far.peers->port());

@@ -18,7 +18,7 @@ Response cluster(int running, int missing) {
 
 TEST_CASE("memory, version and log file come from the status") {
   FakeNode node;
-  node.respond = [](const AdminRequest&) {
+  node.respond = [](const OperationRequest&) {
     return Response(AdminResult(JsonValue(JsonMap{{"rabbitmq_version", "3.13.7"},
                                                   {"log_files", JsonList{"/var/log/a.log"}},
                                                   {"memory", JsonMap{{"total", 3'000'000}, {"rss", 4'000'000}}}})));
@@ -34,7 +34,7 @@ TEST_CASE("memory, version and log file come from the status") {
 TEST_CASE("the log is followed from its end for the requested time") {
   FakeNode node;
   node.responses = {log_part("old", 4), log_part("", 4), log_part("new\nnewer", 14), log_part("", 14)};
-  node.respond = [&node](const AdminRequest&) {
+  node.respond = [&node](const OperationRequest&) {
     Response next = node.responses.front();
     if (node.responses.size() > 1) node.responses.pop_front();
     return next;
@@ -54,13 +54,13 @@ TEST_CASE("a node is spare if the cluster and its queues have a majority without
   CHECK(node.requests.size() == 4);
   node.responses = {cluster(1, 1), spare};
   CHECK(run_line(node, "await_online_quorum_plus_one").code == 0);
-  node.respond = [](const AdminRequest&) { return cluster(2, 1); };
+  node.respond = [](const OperationRequest&) { return cluster(2, 1); };
   CHECK(run_line(node, "await_online_quorum_plus_one -t 1").code == 69);
 }
 
 TEST_CASE("a report has the status and the listings of all virtual hosts") {
   FakeNode node;
-  node.respond = [](const AdminRequest&) { return Response(AdminResult(JsonValue(JsonList{}))); };
+  node.respond = [](const OperationRequest&) { return Response(AdminResult(JsonValue(JsonList{}))); };
   const ToolOutput printed = run_line(node, "report");
   CHECK(printed.code == 0);
   CHECK(printed.out.find("Status of node a@h ...\n") != std::string::npos);

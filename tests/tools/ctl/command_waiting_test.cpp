@@ -20,7 +20,7 @@ Response status_response(bool running) { return AdminResult(JsonValue(JsonMap{{"
 TEST_CASE("add_member waits while the node catches up, but not for a node that is down") {
   FakeNode node;
   std::string_view state = "catching up";
-  node.respond = [&](const AdminRequest&) -> Response {
+  node.respond = [&](const OperationRequest&) -> Response {
     const char* membership = node.now_ms < 60'000 ? "joining" : "member";
     return AdminResult(JsonValue(JsonList{JsonMap{{"node", "b@h"}, {"membership", membership}, {"state", state}}}));
   };
@@ -86,7 +86,7 @@ TEST_CASE("await_startup waits silently until the broker runs") {
   CHECK(printed.code == 0);
   CHECK(printed.out.empty());
   CHECK(node.requests.size() == 3);
-  node.respond = [](const AdminRequest&) { return status_response(false); };
+  node.respond = [](const OperationRequest&) { return status_response(false); };
   CHECK(run_line(node, "await_startup -t 2").code == 75);
   node.respond = nullptr;
   CHECK(run_line(node, "await_startup").code == 69);
@@ -144,7 +144,7 @@ TEST_CASE("await_online_nodes waits until there are enough nodes") {
   const ToolOutput printed = run_line(node, "await_online_nodes 3");
   CHECK(printed.code == 0);
   CHECK(printed.out == "Will wait for at least 3 nodes to join the cluster of a@h. Timeout: 300 seconds.\n");
-  node.respond = [](const AdminRequest&) { return running_nodes(2); };
+  node.respond = [](const OperationRequest&) { return running_nodes(2); };
   const ToolOutput late = run_line(node, "await_online_nodes 3 -t 5");
   CHECK(late.code == 70);
   CHECK(late.err == "Error: timed out while waiting. Not enough nodes joined a@h's cluster.\n");
@@ -193,7 +193,7 @@ TEST_CASE("await_online_synchronized_mirror waits until the node is no longer cr
   CHECK(printed.code == 0);
   CHECK(printed.out ==
         "Will wait for a synchronised mirror be online for all classic mirrored queues, timeout: 60 seconds...\n");
-  node.respond = [&](const AdminRequest&) { return critical; };
+  node.respond = [&](const OperationRequest&) { return critical; };
   const ToolOutput late = run_line(node, "await_online_synchronized_mirror -t 2");
   CHECK(late.code == 69);
   CHECK(late.err.find("time is up") != std::string::npos);

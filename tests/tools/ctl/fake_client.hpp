@@ -14,20 +14,20 @@
 namespace warren::ctl::testing {
 
 using manage::AdminError;
-using manage::AdminRequest;
 using manage::AdminResult;
 using manage::JsonList;
 using manage::JsonMap;
 using manage::JsonValue;
+using manage::OperationRequest;
 using Response = Result<AdminResult, ConnectError>;
 
 struct FakeNode {
   std::string name = "a@h";
   std::string program = "warrenctl";
-  std::string url = {};                                  // "USER at HOST:PORT", if the node was reached by URL
-  std::function<Response(const AdminRequest&)> respond;  // null: `responses`, in order
+  std::string url = {};                                      // "USER at HOST:PORT", if the node was reached by URL
+  std::function<Response(const OperationRequest&)> respond;  // null: `responses`, in order
   std::deque<Response> responses;
-  std::vector<AdminRequest> requests;
+  std::vector<OperationRequest> requests;
   std::optional<std::int64_t> pid = 4242;
   std::int64_t exits_at_ms = 0;                   // end of the process
   std::int64_t now_ms = 0;                        // advanced by pauses
@@ -42,7 +42,7 @@ class FakeNodeClient : public NodeClient {
   explicit FakeNodeClient(FakeNode& node) : node_(node) {}
 
   const std::string& name() const override { return node_.name; }
-  Response send_request(const AdminRequest& request, std::int64_t) override {
+  Response send_request(const OperationRequest& request, std::int64_t) override {
     node_.requests.push_back(request);
     if (node_.respond) return node_.respond(request);
     if (node_.responses.empty()) return ConnectError{ConnectError::Kind::unreachable, "DIAGNOSTICS\n"};

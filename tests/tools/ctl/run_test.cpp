@@ -97,7 +97,7 @@ TEST_CASE("invalid arguments are reported before any request is sent") {
 
 TEST_CASE("a node that the user may not reach is not reported as stopped") {
   FakeNode node;
-  node.respond = [](const AdminRequest&) { return Response(ConnectError{ConnectError::Kind::denied, "denied\n"}); };
+  node.respond = [](const OperationRequest&) { return Response(ConnectError{ConnectError::Kind::denied, "denied\n"}); };
   for (const char* line : {"status -q", "ping -q", "stop --idempotent -q"}) {
     const ToolOutput printed = run_line(node, line);
     CHECK(printed.code == 69);
@@ -108,7 +108,7 @@ TEST_CASE("a node that the user may not reach is not reported as stopped") {
 
 TEST_CASE("an error is an Erlang term only for that formatter, and under the names of RabbitMQ's tools") {
   FakeNode node;
-  node.respond = [](const AdminRequest&) {
+  node.respond = [](const OperationRequest&) {
     return Response(AdminResult(AdminError{"{:some_tag, 'It\\'s wrong.'}", 69, "some_tag", {}}));
   };
   const std::string term = "Error:\n{:some_tag, 'It\\'s wrong.'}\n";
@@ -120,7 +120,7 @@ TEST_CASE("an error is an Erlang term only for that formatter, and under the nam
 
 TEST_CASE("browse_queue shows properties as JSON, unless the formatter asks for Erlang terms") {
   FakeNode node;
-  node.respond = [](const AdminRequest&) {
+  node.respond = [](const OperationRequest&) {
     return Response(AdminResult(*manage::read_json(R"({"messages": [{"properties": {"headers": {"a": "b"}}}]})")));
   };
   CHECK(run_line(node, "browse_queue q -s").out == "{\"headers\":{\"a\":\"b\"}}\n");
@@ -129,7 +129,7 @@ TEST_CASE("browse_queue shows properties as JSON, unless the formatter asks for 
 
 TEST_CASE("the progress of a job is not part of the output, and --quiet hides it") {
   FakeNode node;
-  node.respond = [&](const AdminRequest& request) {
+  node.respond = [&](const OperationRequest& request) {
     const char* state = node.now_ms < 3000 ? "running" : "finished";
     JsonValue job = JsonMap{{"id", 1}, {"state", state}, {"message", state}};
     if (request.operation != "list_message_jobs") return Response(AdminResult(std::move(job)));

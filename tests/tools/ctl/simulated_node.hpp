@@ -16,7 +16,7 @@ namespace warren::ctl::testing {
 class SimulatedNode {
  public:
   SimulatedNode() {
-    node_.respond = [this](const AdminRequest& request) { return Response(run_request(request)); };
+    node_.respond = [this](const OperationRequest& request) { return Response(run_request(request)); };
   }
 
   ToolOutput run(std::string_view line, std::optional<std::string> password = std::nullopt) {
@@ -28,7 +28,7 @@ class SimulatedNode {
   manage::NodeReply command_reply = Done{};  // reply to all other commands
 
  private:
-  AdminResult run_request(const AdminRequest& request) {
+  AdminResult run_request(const OperationRequest& request) {
     const manage::AdminContext facts{fixture.catalog, "a@h", app_running, 1};
     manage::RequestStep step = manage::first_step(request, facts);
     while (auto* query = std::get_if<manage::ShardQueryStep>(&step)) {

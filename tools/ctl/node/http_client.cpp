@@ -167,7 +167,7 @@ Result<HttpReply, ConnectError> send_http(const NodeUrl& url, std::string_view p
 
 HttpNodeClient::HttpNodeClient(NodeUrl url) : url_(std::move(url)), name_(fmt::format("{}:{}", url_.host, url_.port)) {}
 
-Result<manage::AdminResult, ConnectError> HttpNodeClient::send_request(const manage::AdminRequest& request,
+Result<manage::AdminResult, ConnectError> HttpNodeClient::send_request(const manage::OperationRequest& request,
                                                                        std::int64_t timeout_ms) {
   const auto response = send_http(url_, manage::kOperationsPath, manage::encode_request(request), timeout_ms);
   if (!response) return about_node(name_, response.error());

@@ -37,7 +37,7 @@ class HttpNodeClient : public NodeClient {
 
   // HOST:PORT.
   const std::string& name() const override { return name_; }
-  Result<manage::AdminResult, ConnectError> send_request(const manage::AdminRequest& request,
+  Result<manage::AdminResult, ConnectError> send_request(const manage::OperationRequest& request,
                                                          std::int64_t timeout_ms) override;
   // Processes of other machines are unknown.
   std::optional<std::int64_t> pid() override { return std::nullopt; }

@@ -27,7 +27,7 @@ class NodeClient {
 
   virtual const std::string& name() const = 0;
   // A negative timeout means none.
-  virtual Result<manage::AdminResult, ConnectError> send_request(const manage::AdminRequest& request,
+  virtual Result<manage::AdminResult, ConnectError> send_request(const manage::OperationRequest& request,
                                                                  std::int64_t timeout_ms) = 0;
   // Returns the pid of the node; nullopt: unknown.
   virtual std::optional<std::int64_t> pid() = 0;

@@ -93,7 +93,7 @@ Result<std::optional<std::string>, ConnectError> read_line(NodeClient& clock, in
 
 }  // namespace
 
-Result<AdminResult, ConnectError> SocketNodeClient::send_request(const manage::AdminRequest& request,
+Result<AdminResult, ConnectError> SocketNodeClient::send_request(const manage::OperationRequest& request,
                                                                  std::int64_t timeout_ms) {
   if (find_run_directory(node_, directories_).empty())
     if (auto answer = send_through_others(request, timeout_ms)) return *std::move(answer);
@@ -135,7 +135,7 @@ Result<AdminResult, ConnectError> SocketNodeClient::send_request(const manage::A
   }
 }
 
-std::optional<Result<AdminResult, ConnectError>> SocketNodeClient::send_through_others(manage::AdminRequest request,
+std::optional<Result<AdminResult, ConnectError>> SocketNodeClient::send_through_others(manage::OperationRequest request,
                                                                                        std::int64_t timeout_ms) {
   request.node = node_;
   std::string reasons;

@@ -16,7 +16,7 @@ class SocketNodeClient : public NodeClient {
   const std::string& name() const override { return node_; }
   // Waits up to ten seconds for a running process without a socket, because the node is restarting. A node of another
   // machine is reached through one of this machine.
-  Result<manage::AdminResult, ConnectError> send_request(const manage::AdminRequest& request,
+  Result<manage::AdminResult, ConnectError> send_request(const manage::OperationRequest& request,
                                                          std::int64_t timeout_ms) override;
   std::optional<std::int64_t> pid() override;
   std::optional<std::int64_t> read_pid(const std::string& file) override;
@@ -26,7 +26,7 @@ class SocketNodeClient : public NodeClient {
 
  private:
   // Sends the request through nodes of this machine; nullopt: none runs.
-  std::optional<Result<manage::AdminResult, ConnectError>> send_through_others(manage::AdminRequest request,
+  std::optional<Result<manage::AdminResult, ConnectError>> send_through_others(manage::OperationRequest request,
                                                                                std::int64_t timeout_ms);
 
   std::string node_;

@@ -16,7 +16,7 @@ std::string candidates_of(FakeNode& node, const char* line) {
 }
 
 void respond_with_json(FakeNode& node, const char* json) {
-  node.respond = [json](const AdminRequest&) { return Response(AdminResult(*manage::read_json(json))); };
+  node.respond = [json](const OperationRequest&) { return Response(AdminResult(*manage::read_json(json))); };
 }
 
 }  // namespace

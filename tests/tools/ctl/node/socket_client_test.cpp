@@ -27,7 +27,7 @@ TEST_CASE("a node without a socket and a pid file is unreachable at once") {
 }
 
 TEST_CASE("a node of another machine is reached through a node of this one") {
-  RunningSocket node([](const manage::AdminRequest& request, const ResultHandler& answer) {
+  RunningSocket node([](const manage::OperationRequest& request, const ResultHandler& answer) {
     if (request.node == "far@h") return answer(manage::JsonValue("from far@h"));
     answer(manage::AdminError{"no route", manage::kUnavailable, manage::kNotForwarded, {}});
   });
@@ -41,7 +41,7 @@ TEST_CASE("a node of another machine is reached through a node of this one") {
 }
 
 TEST_CASE("the client waits for a running node without a socket") {
-  RunningSocket node([](manage::AdminRequest, ResultHandler) {});
+  RunningSocket node([](manage::OperationRequest, ResultHandler) {});
   std::ofstream(manage::pid_path(node.folder(), "b@h")) << ::getpid();
   SocketNodeClient node_client("b@h", {node.folder()});
   const std::int64_t began_ms = node_client.now_ms();
@@ -53,7 +53,7 @@ TEST_CASE("the client waits for a running node without a socket") {
 }
 
 TEST_CASE("the request is sent again to a node that replaces its socket before it reads it") {
-  RunningSocket node([](manage::AdminRequest, ResultHandler) {});
+  RunningSocket node([](manage::OperationRequest, ResultHandler) {});
   std::ofstream(manage::pid_path(node.folder(), "b@h")) << ::getpid();
   const std::string path = manage::socket_path(node.folder(), "b@h");
   const int listener = ::socket(AF_UNIX, SOCK_STREAM, 0);
@@ -80,7 +80,7 @@ TEST_CASE("the request is sent again to a node that replaces its socket before i
 
 TEST_CASE("a long response arrives completely") {
   RunningSocket node(
-      [](manage::AdminRequest, ResultHandler answer) { answer(manage::JsonValue(std::string(3 << 20, 'x'))); });
+      [](manage::OperationRequest, ResultHandler answer) { answer(manage::JsonValue(std::string(3 << 20, 'x'))); });
   auto result = node.client().send_request({"big", {}}, 20'000);
   REQUIRE(result.ok());
   CHECK((*result)->if_string()->size() == 3u << 20);
