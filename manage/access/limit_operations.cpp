@@ -5,11 +5,11 @@
 #include <optional>
 #include <utility>
 
+#include "manage/access/access_rows.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/topology/exchange_rows.hpp"
 
 namespace warren::manage {
 namespace {

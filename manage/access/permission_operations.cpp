@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "manage/access/access_rows.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/topology/exchange_rows.hpp"
 
 namespace warren::manage {
 namespace {

@@ -9,12 +9,12 @@
 #include "base/base64.hpp"
 #include "base/limits.hpp"
 #include "base/password.hpp"
+#include "manage/access/access_rows.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/rates.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/topology/exchange_rows.hpp"
 
 namespace warren::manage {
 namespace {

@@ -5,12 +5,12 @@
 
 #include "base/limits.hpp"
 #include "broker/catalog/checks.hpp"
+#include "manage/access/access_rows.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/definitions/object_reader.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/topology/exchange_rows.hpp"
 
 namespace warren::manage {
 namespace {

@@ -15,6 +15,8 @@
 
 namespace warren::manage {
 
+using ColumnNames = std::vector<std::string>;
+
 // Computes the value of one column.
 template <class Listing>
 struct Column {

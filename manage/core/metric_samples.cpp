@@ -44,9 +44,8 @@ std::vector<CertificateStats> certificate_files(const ProcessStatus& process) {
 MetricSamples::MetricSamples(ScrapeRequest request) : request_(std::move(request)) {
   const bool is_detailed = request_.registry == MetricRegistry::detailed;
   for (const Metric& metric : info_metrics()) select(metric);
-  for (const std::span<const Metric> table : {metrics(), member_metrics(), delayed_metrics(), link_metrics()})
-    for (const Metric& metric : table)
-      if (!is_detailed || request_.wants_family(metric.family)) select(metric);
+  for (const Metric& metric : metrics())
+    if (!is_detailed || request_.wants_family(metric.family)) select(metric);
   for (const Metric& metric : cluster_metrics())
     if (is_detailed && request_.wants_family(metric.family)) select(metric);
 }

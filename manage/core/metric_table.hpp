@@ -1,10 +1,12 @@
-// The metrics for Prometheus, with RabbitMQ's names. Every registry is written from this table.
+// The metrics for Prometheus, with RabbitMQ's names. Every registry is written from this table, which joins
+// the rows in the files *_metrics.cpp of the subjects.
 #pragma once
 
 #include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <variant>
 
 #include "manage/core/metric_objects.hpp"
@@ -46,10 +48,79 @@ struct Metric {
 
 // A metric of several families has a row in each.
 std::span<const Metric> info_metrics();     // in every registry
-std::span<const Metric> metrics();          // of this node and its objects
-std::span<const Metric> member_metrics();   // likewise, of queues with members
-std::span<const Metric> delayed_metrics();  // likewise, of delayed exchanges
-std::span<const Metric> link_metrics();     // likewise, of shovels and links
+std::span<const Metric> metrics();          // of this node and its objects, in the order of a scrape
 std::span<const Metric> cluster_metrics();  // of definitions, in /metrics/detailed only
+
+// ---- the groups of rows that metrics() joins, by folder ----
+
+// access/
+std::span<const Metric> login_metrics();
+std::span<const Metric> admission_metrics();
+
+// clients/
+std::span<const Metric> object_count_metrics();
+std::span<const Metric> churn_metrics();
+std::span<const Metric> connection_metrics();
+std::span<const Metric> channel_metrics();
+
+// messages/
+std::span<const Metric> message_metrics();
+std::span<const Metric> removal_metrics();
+std::span<const Metric> delayed_metrics();
+
+// nodes/
+std::span<const Metric> health_metrics();
+std::span<const Metric> peer_metrics();
+std::span<const Metric> process_metrics();
+std::span<const Metric> raft_metrics();
+
+// queues/
+std::span<const Metric> queue_column_metrics();
+std::span<const Metric> queue_traffic_metrics();
+
+// registry/
+std::span<const Metric> registry_metrics();
+
+// replication/
+std::span<const Metric> damage_metrics();
+std::span<const Metric> member_metrics();
+
+// shovels/
+std::span<const Metric> link_metrics();
+
+// ---- values for the rows of several subjects ----
+
+// `Get`: a lambda without captures that takes the object and returns a number.
+template <class Object, class Get>
+constexpr MetricSource metric_source(Get) {
+  static_assert(std::is_empty_v<Get>, "a pointer to a function would be lost");
+  return MetricValue<Object>([](const Object& object) { return static_cast<double>(Get{}(object)); });
+}
+
+// Each reads one member of the status of the process, or of the counters of the node.
+template <auto Member>
+double process_value(const NodeStats& node) {
+  return static_cast<double>(node.process.*Member);
+}
+
+template <auto Member>
+double message_counter(const NodeStats& node) {
+  return static_cast<double>(node.traffic.messages.*Member);
+}
+
+template <auto Member>
+double churn_counter(const NodeStats& node) {
+  return static_cast<double>(node.traffic.churn.*Member);
+}
+
+template <auto Member>
+double queue_host_counter(const NodeStats& node) {
+  return static_cast<double>(node.traffic.queues.*Member);
+}
+
+// 0 if `counts` is null.
+inline double counter_in(const broker::Tracked<broker::MessageCounts>* counts, broker::MessageCounter counter) {
+  return counts == nullptr ? 0 : static_cast<double>(counts->now.*counter);
+}
 
 }  // namespace warren::manage

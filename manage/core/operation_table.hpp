@@ -1,4 +1,4 @@
-// The table of all administrative operations. Each file of this folder has some handlers, followed by their rows.
+// The table of all administrative operations. Each file *_operations.cpp has some handlers, followed by their rows.
 #pragma once
 
 #include <span>
@@ -25,35 +25,61 @@ inline constexpr Option kVhostPatternOption{
 inline constexpr Option kQueuePatternOption{
     .name = "queue_pattern", .value = "pattern", .meaning = "only queues of these names (.*)"};
 
-// The rows of each file.
-std::span<const Operation> cluster_operations();
-std::span<const Operation> health_operations();
-std::span<const Operation> node_check_operations();
+// ---- the rows of each file, by folder ----
+
+// access/
+std::span<const Operation> limit_operations();
+std::span<const Operation> permission_operations();
 std::span<const Operation> user_operations();
 std::span<const Operation> vhost_operations();
-std::span<const Operation> permission_operations();
-std::span<const Operation> limit_operations();
-std::span<const Operation> policy_operations();
-std::span<const Operation> definition_operations();
-std::span<const Operation> mirror_operations();
-std::span<const Operation> member_operations();
-std::span<const Operation> member_status_operations();
-std::span<const Operation> critical_node_operations();
-std::span<const Operation> partition_operations();
-std::span<const Operation> rebalance_operations();
-std::span<const Operation> listing_operations();
+std::span<const Operation> web_operations();
+
+// clients/
 std::span<const Operation> client_operations();
-std::span<const Operation> topology_operations();
-std::span<const Operation> message_operations();
-std::span<const Operation> inspection_operations();
+
+// core/
+std::span<const Operation> tool_operations();
+
+// definitions/
+std::span<const Operation> definition_operations();
+
+// messages/
 std::span<const Operation> delayed_operations();
-std::span<const Operation> link_operations();
-std::span<const Operation> registry_operations();
-std::span<const Operation> care_operations();
+std::span<const Operation> inspection_operations();
+std::span<const Operation> message_operations();
+
+// nodes/
+std::span<const Operation> backup_operations();
+std::span<const Operation> cluster_operations();
+std::span<const Operation> doctor_operations();
+std::span<const Operation> feature_operations();
+std::span<const Operation> health_operations();
+std::span<const Operation> node_check_operations();
 std::span<const Operation> process_operations();
 std::span<const Operation> statistics_operations();
-std::span<const Operation> feature_operations();
-std::span<const Operation> tool_operations();
-std::span<const Operation> web_operations();
+
+// partitioned/
+std::span<const Operation> partition_operations();
+
+// queues/
+std::span<const Operation> queue_operations();
+
+// registry/
+std::span<const Operation> registry_operations();
+
+// replication/
+std::span<const Operation> critical_node_operations();
+std::span<const Operation> member_operations();
+std::span<const Operation> member_status_operations();
+std::span<const Operation> mirror_operations();
+std::span<const Operation> rebalance_operations();
+
+// shovels/
+std::span<const Operation> link_operations();
+
+// topology/
+std::span<const Operation> exchange_operations();
+std::span<const Operation> policy_operations();
+std::span<const Operation> topology_operations();
 
 }  // namespace warren::manage

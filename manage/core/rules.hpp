@@ -1,4 +1,5 @@
-// The rules that find problems. Each group runs where its data is.
+// The rules that find problems. They are in the files *_rules.cpp of the subjects, and each group runs where its data
+// is.
 #pragma once
 
 #include "broker/catalog/catalog.hpp"
@@ -62,6 +63,9 @@ void find_registry_gaps(const ClusterStatus& cluster, ProblemList& problems);
 void find_health_problems(const MemberStatus& member, ProblemList& problems);
 void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems);
 void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems);
+// find_vhost_problems() calls this one for each policy.
+void find_policy_problems(const broker::Catalog& catalog, const std::string& vhost,
+                          const broker::PolicyDefinition& policy, ProblemList& problems);
 void find_exchange_problems(const broker::Catalog& catalog, const broker::Exchange& exchange, ProblemList& problems);
 void find_member_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, ProblemList& problems);
 void find_user_problems(const broker::Catalog& catalog, ProblemList& problems);

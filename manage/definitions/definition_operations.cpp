@@ -15,7 +15,6 @@
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/names.hpp"
-#include "manage/topology/exchange_rows.hpp"
 #include "shovel/definitions/definitions.hpp"
 
 namespace warren::manage {

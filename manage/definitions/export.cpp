@@ -11,14 +11,15 @@
 #include "amqp/emulated_release.hpp"
 #include "base/password.hpp"
 #include "broker/queue/queue_types.hpp"
+#include "manage/access/access_rows.hpp"
 #include "manage/core/catalog_slices.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/sorted_runs.hpp"
 #include "manage/protocol/names.hpp"
 #include "manage/registry/registry_export.hpp"
-#include "manage/topology/exchange_rows.hpp"
 #include "manage/topology/policy_rows.hpp"
 #include "registry/node/registry.hpp"
+#include "shovel/definitions/definitions.hpp"
 
 namespace warren::manage {
 namespace {
@@ -384,6 +385,31 @@ class Exporter final : public TextSource {
 
 std::shared_ptr<TextSource> export_source(const Catalog& catalog, std::string vhost) {
   return std::make_shared<Exporter>(catalog, std::move(vhost));
+}
+
+JsonList parameter_rows(const Catalog& catalog, VhostId vhost) {
+  JsonList rows;
+  if (!vhost && !catalog.cluster_name().empty())
+    rows.emplace_back(JsonMap{{"name", "cluster_name"}, {"value", to_json(JsonValue(catalog.cluster_name()))}});
+  const auto add = [&rows](std::string_view component, std::string_view name, const JsonMap& value) {
+    rows.emplace_back(JsonMap{{"component", component}, {"name", name}, {"value", to_json(value)}});
+  };
+  if (const broker::VhostDefinition* found = vhost ? catalog.vhost(vhost) : nullptr) {
+    if (found->limits != broker::VhostLimits{}) add(names::kVhostLimits, names::kLimits, limits_map(found->limits));
+    catalog.for_each_policy(vhost, [&add](const broker::PolicyDefinition& policy) {
+      if (policy.kind == broker::PolicyKind::operators) add(names::kOperatorPolicy, policy.name, policy_map(policy));
+    });
+  }
+  for (const auto& [key, parameter] : catalog.parameters(vhost)) {
+    if (parameter.component == shovel::kMigrationComponent) continue;
+    JsonMap row;
+    if (vhost) row["component"] = parameter.component;
+    row["name"] = parameter.name;
+    row["value"] = parameter.value;
+    if (shovel::has_restricted_author(parameter, catalog)) row["author"] = parameter.author;
+    rows.emplace_back(std::move(row));
+  }
+  return rows;
 }
 
 }  // namespace warren::manage

@@ -6,6 +6,7 @@
 
 #include "broker/catalog/catalog.hpp"
 #include "manage/core/text_source.hpp"
+#include "manage/protocol/json.hpp"
 
 namespace warren::manage {
 
@@ -15,5 +16,9 @@ namespace warren::manage {
 // If a vhost is named, the text has only its parameters, policies, queues, exchanges and bindings, without its name, so
 // that the file can be imported into another vhost.
 std::shared_ptr<TextSource> export_source(const broker::Catalog& catalog, std::string vhost = {});
+
+// The global parameters for VhostId(), without a component; otherwise those of a vhost, which in RabbitMQ include its
+// limits and operator policies. The values are JSON text.
+JsonList parameter_rows(const broker::Catalog& catalog, VhostId vhost);
 
 }  // namespace warren::manage

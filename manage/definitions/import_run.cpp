@@ -9,7 +9,6 @@
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/session/checks/placement.hpp"
-#include "manage/definitions/warnings.hpp"
 
 namespace warren::manage {
 
@@ -83,6 +82,14 @@ bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) 
     return catalog.find_binding(*bind) == nullptr;
   }
   return true;
+}
+
+// The value may have passwords.
+std::string warning_about(const broker::Command& command) {
+  const auto* parameter = std::get_if<broker::SetParameter>(&command);
+  if (parameter == nullptr || parameter->component.empty() || parameter->id != 0) return {};
+  return fmt::format("the {} '{}' in vhost '{}' is stored, but has no effect: Warren has no such component",
+                     parameter->component, parameter->name, parameter->vhost);
 }
 
 }  // namespace warren::manage

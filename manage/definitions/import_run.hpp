@@ -45,7 +45,7 @@ class ImportRun {
   bool is_finished() const { return pending_ == 0 && next_ == commands_.size(); }
   // Why the import stopped; empty: no error. The commands before it stay in effect.
   const std::string& error() const { return error_; }
-  // About the commands so far (warnings.hpp). Beyond a limit, the last one counts the rest.
+  // About the commands so far (see warning_about()). Beyond a limit, the last one counts the rest.
   const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
@@ -64,5 +64,9 @@ class ImportRun {
   std::vector<std::string> warnings_;
   std::size_t warning_count_ = 0;
 };
+
+// Some definitions are stored for the tools that read them, but Warren does not run them. Returns a sentence for the
+// operator if the command stores such a definition; otherwise an empty text.
+std::string warning_about(const broker::Command& command);
 
 }  // namespace warren::manage

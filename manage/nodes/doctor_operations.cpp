@@ -1,4 +1,4 @@
-// Operations that diagnose, back up and restore a node.
+// Operations that diagnose a cluster (docs/doctor.md).
 #include <memory>
 #include <utility>
 
@@ -60,17 +60,7 @@ RequestStep report_cluster(const JsonMap&, const AdminContext&) {
   return ShardQueryStep{.query = {QueryKind::timeline, {}, {}}, .local_only = true, .next_step = report_with_timeline};
 }
 
-// The node creates the folder with its own rights, which users of the HTTP API do not have.
-RequestStep backup(const JsonMap& arguments, const AdminContext& context) {
-  if (!context.user.empty())
-    return AdminResult(
-        AdminError{"backups are made on the node's host, not over HTTP", kUnavailable, "not_authorised", {}});
-  const std::string folder = text_in(arguments, "directory");
-  if (!folder.starts_with('/')) return AdminResult(invalid_argument("the directory must be an absolute path"));
-  return NodeCommandStep{WriteBackup{folder}};
-}
-
-const Operation kCareOperations[] = {
+const Operation kDoctorOperations[] = {
     {.name = "doctor",
      .meaning = "Lists the problems of the cluster with the commands that repair them; fails unless all are notices",
      .app = AppState::any,
@@ -87,23 +77,10 @@ const Operation kCareOperations[] = {
      .run = report_cluster,
      .required_tag = RequiredTag::monitoring,
      .routes = {{"GET", "/api/cluster"}}},
-    {.name = "backup",
-     .meaning = "Lets the node copy its definitions and persistent messages to a new directory, as of one instant",
-     .arguments = {{"directory"}},
-     .app = AppState::any,
-     .shape = ResultShape::report,
-     .banner = "Backing up node {node} to {directory} ...",
-     .run = backup},
-    {.name = "restore",
-     .meaning = "Checks a backup and copies it to the empty data directory of a stopped node; without one, only checks",
-     .arguments = {{"directory"}, {"data_directory", Presence::optional}},
-     .app = AppState::any,
-     .shape = ResultShape::text,
-     .run = kRunByTool},
 };
 
 }  // namespace
 
-std::span<const Operation> care_operations() { return kCareOperations; }
+std::span<const Operation> doctor_operations() { return kDoctorOperations; }
 
 }  // namespace warren::manage

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/catalog/policies/mirror_keys.hpp"
@@ -18,21 +17,6 @@ namespace {
 constexpr std::uint64_t kBacklogMin = 1000;
 constexpr broker::StatsInterval kStalledIntervals = 6;
 constexpr std::uint64_t kLoopRequeuesMin = 10;
-
-Remedy remedy_for(const ExaminedReplay& replay) {
-  if (replay.is_delayed) return {"Make sure that the exchange exists, has a majority, and is below its limit."};
-  switch (replay.obstacle) {
-    case ReplayObstacle::owner_away: return {"Start the queue's owner, or repair the link to it."};
-    case ReplayObstacle::rejected: return {"The queue rejects them. Add consumers, or raise its length limit."};
-    case ReplayObstacle::no_queue:
-      return {"Let the application declare the queue, so that it has its arguments. Or declare it without any.",
-              {ctl_command({"declare_queue", "-p", replay.vhost}, {replay.queue})}};
-    case ReplayObstacle::no_vhost:
-      return {"Add the vhost. The node then declares the queue.", {ctl_command({"add_vhost"}, {replay.vhost})}};
-    case ReplayObstacle::none: break;
-  }
-  return {"Wait, and do not reset or remove the node: no other node has these messages."};
-}
 
 class QueueRules {
  public:
@@ -225,57 +209,10 @@ class QueueRules {
 
 }  // namespace
 
-std::string exact_pattern(std::string_view name) {
-  std::string pattern = "^";
-  for (const char c : name) {
-    if (std::ispunct(static_cast<unsigned char>(c)) != 0 && c != '_' && c != '-') pattern += '\\';
-    pattern += c;
-  }
-  return pattern + '$';
-}
-
-broker::PolicyDefinition own_policy(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
-                                    std::string_view purpose) {
-  broker::PolicyDefinition policy;
-  policy.name = fmt::format("{}-{}", purpose, queue.ref.id.value);
-  policy.pattern = exact_pattern(queue.name);
-  // An import keeps the names of policies but not the ids of queues, so the name may be that of another queue's policy.
-  for (std::size_t suffix = 2;; ++suffix) {
-    const auto* named = catalog.find_policy(queue.vhost, broker::PolicyKind::user, policy.name);
-    if (named == nullptr || named->pattern == policy.pattern) break;
-    policy.name = fmt::format("{}-{}-{}", purpose, queue.ref.id.value, suffix);
-  }
-  policy.apply_to = broker::ApplyTo::queues;
-  const auto effective = catalog.policy_of(queue.ref.id);
-  if (const auto* present =
-          effective ? catalog.find_policy(queue.vhost, broker::PolicyKind::user, effective->user) : nullptr) {
-    policy.definition = present->definition;
-    policy.priority = present->priority + (present->priority < INT64_MAX && present->name != policy.name ? 1 : 0);
-  }
-  return policy;
-}
-
 Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Problem problem) {
   problem.text = fmt::format("{} {}", subject_of(catalog, queue), problem.text);
   problem.vhost = vhost_name(catalog, queue.vhost);
   return problem;
-}
-
-void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems) {
-  problems.add("divergent_messages", Severity::warning, [&] {
-    Problem problem{fmt::format("Node {} has {} messages for {} '{}' in vhost '{}' from the losing side of a "
-                                "partition, which it has not republished yet.",
-                                examined.node, examined.messages, examined.is_delayed ? "delayed exchange" : "queue",
-                                examined.queue, examined.vhost),
-                    {remedy_for(examined)},
-                    std::string(examined.vhost)};
-    if (examined.is_delayed) return problem;
-    if (examined.obstacle == ReplayObstacle::owner_away || examined.obstacle == ReplayObstacle::rejected)
-      problem.remedies.push_back({"If no message is needed, delete the queue.",
-                                  {ctl_command({"delete_queue", "-p", examined.vhost}, {examined.queue})},
-                                  "these messages, and the queue with its own"});
-    return problem;
-  });
 }
 
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {

@@ -6,12 +6,12 @@
 #include <memory>
 #include <utility>
 
+#include "manage/core/columns.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/limits.hpp"
 #include "manage/registry/registry_rows.hpp"
-#include "manage/topology/exchange_rows.hpp"
 #include "registry/node/registry.hpp"
 
 namespace warren::manage {

@@ -1,36 +1,15 @@
-// Listings from the catalog alone, sorted by name.
+// The rows of exchanges and bindings.
 #pragma once
 
-#include <string>
-#include <string_view>
-#include <vector>
+#include <cstdint>
 
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "manage/core/columns.hpp"
 #include "manage/core/shard_query.hpp"
 #include "manage/protocol/json.hpp"
 
 namespace warren::manage {
-
-using ColumnNames = std::vector<std::string>;
-
-JsonMap user_cells(const broker::UserDefinition& user, const ColumnNames& columns);
-JsonMap vhost_cells(const broker::Catalog& catalog, const broker::VhostDefinition& vhost, const ColumnNames& columns);
-// Empty if the vhost does not exist.
-JsonList permission_rows(const broker::Catalog& catalog, std::string_view vhost);
-JsonList user_permission_rows(const broker::Catalog& catalog, std::string_view user);
-JsonList topic_permission_rows(const broker::Catalog& catalog, std::string_view vhost);
-JsonList user_topic_permission_rows(const broker::Catalog& catalog, std::string_view user);
-// The limits that are set, by names such as "max-queues".
-JsonMap limits_map(const broker::VhostLimits& limits);
-JsonMap limits_map(const broker::UserLimits& limits);
-// Only vhosts with limits; the limits are JSON text.
-JsonList vhost_limit_rows(const broker::Catalog& catalog);
-// Only users with limits; the limits are JSON text.
-JsonList user_limit_rows(const broker::Catalog& catalog);
-// The global parameters for VhostId(), without a component; otherwise those of a vhost, which in RabbitMQ include its
-// limits and operator policies. The values are JSON text.
-JsonList parameter_rows(const broker::Catalog& catalog, VhostId vhost);
 
 // The keys of these rows sort by vhost, and then by name or by source, destination and routing key.
 Row exchange_row(const broker::Catalog& catalog, const broker::Exchange& exchange, const ColumnNames& columns);

@@ -11,7 +11,6 @@
 #include "cluster/controller/status/alarm_text.hpp"
 #include "cluster/membership/restored_member.hpp"
 #include "manage/core/errors.hpp"
-#include "manage/definitions/warnings.hpp"
 #include "manage/nodes/cluster_status.hpp"
 #include "persist/disk/backup.hpp"
 #include "server/admin/offload.hpp"

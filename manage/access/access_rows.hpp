@@ -1,0 +1,27 @@
+// The rows of users, vhosts, permissions and limits. Lists are sorted by name.
+#pragma once
+
+#include <string_view>
+
+#include "broker/catalog/catalog.hpp"
+#include "manage/core/columns.hpp"
+#include "manage/protocol/json.hpp"
+
+namespace warren::manage {
+
+JsonMap user_cells(const broker::UserDefinition& user, const ColumnNames& columns);
+JsonMap vhost_cells(const broker::Catalog& catalog, const broker::VhostDefinition& vhost, const ColumnNames& columns);
+// Empty if the vhost does not exist.
+JsonList permission_rows(const broker::Catalog& catalog, std::string_view vhost);
+JsonList user_permission_rows(const broker::Catalog& catalog, std::string_view user);
+JsonList topic_permission_rows(const broker::Catalog& catalog, std::string_view vhost);
+JsonList user_topic_permission_rows(const broker::Catalog& catalog, std::string_view user);
+// The limits that are set, by names such as "max-queues".
+JsonMap limits_map(const broker::VhostLimits& limits);
+JsonMap limits_map(const broker::UserLimits& limits);
+// Only vhosts with limits; the limits are JSON text.
+JsonList vhost_limit_rows(const broker::Catalog& catalog);
+// Only users with limits; the limits are JSON text.
+JsonList user_limit_rows(const broker::Catalog& catalog);
+
+}  // namespace warren::manage

@@ -1,0 +1,158 @@
+// The metrics of the node: its identity, its health, its resources, and its part in the cluster.
+#include <algorithm>
+#include <iterator>
+
+#include "amqp/emulated_release.hpp"
+#include "manage/core/metric_labels.hpp"
+#include "manage/core/metric_table.hpp"
+
+namespace warren::manage {
+namespace {
+
+std::string identity_labels(const NodeStats& node) {
+  std::string labels;
+  LabelWriter(labels)
+      .add("rabbitmq_node", node.process.node)
+      .add("rabbitmq_cluster", node.cluster_name)
+      .add("rabbitmq_cluster_permanent_id", node.cluster_id)
+      .add("rabbitmq_endpoint", node.endpoint);
+  return labels;
+}
+
+std::string build_labels(const NodeStats& node) {
+  std::string labels;
+  LabelWriter(labels)
+      .add("rabbitmq_version", kEmulatedRelease)
+      .add("prometheus_plugin_version", kEmulatedRelease)
+      .add("prometheus_client_version", "not used")
+      .add("erlang_version", "not used")
+      .add("product_name", "Warren")
+      .add("product_version", node.process.version);
+  return labels;
+}
+
+template <auto Member>
+double controller_value(const NodeStats& node) {
+  return static_cast<double>(node.controller.*Member);
+}
+
+double last_index(const NodeStats& node) { return static_cast<double>(node.controller.last.index); }
+
+double commit_latency_s(const NodeStats& node) { return static_cast<double>(node.controller.commit_latency_ms) / 1000; }
+
+bool has_alarm(const NodeStats& node, std::string_view alarm) {
+  return std::ranges::find(node.process.alarms, alarm) != node.process.alarms.end();
+}
+
+double sync_latency_s(const NodeStats& node) { return static_cast<double>(node.process.sync_latency_us) / 1'000'000; }
+
+double health_level(const NodeStats& node) {
+  return static_cast<double>(std::ranges::find(kHealthNames, node.process.health) - std::begin(kHealthNames));
+}
+
+}  // namespace
+
+std::span<const Metric> info_metrics() {
+  using enum MetricType;
+  using enum MetricLabels;
+  static constexpr Metric kRows[] = {
+      {"", "build_info", untyped, "Versions of this node", none, build_labels},
+      {"", "identity_info", untyped, "Names of this node and its cluster", none, identity_labels},
+  };
+  return kRows;
+}
+
+std::span<const Metric> health_metrics() {
+  using enum MetricType;
+  using enum MetricLabels;
+  static constexpr Metric kRows[] = {
+      {"node_persister_metrics", "msg_store_read_total", counter, "Messages read from disk", none,
+       queue_host_counter<&broker::QueueHostCounts::disk_reads>},
+      {"node_persister_metrics", "msg_store_write_total", counter, "Messages written to disk", none,
+       queue_host_counter<&broker::QueueHostCounts::disk_writes>},
+
+      {"", "alarms_memory_used_watermark", untyped, "1: the memory alarm of this node is in effect", none,
+       metric_source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "memory"); })},
+      {"", "alarms_free_disk_space_watermark", untyped, "1: the disk alarm of this node is in effect", none,
+       metric_source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "disk"); })},
+      {"", "alarms_file_descriptor_limit", untyped, "1: no file descriptors are left for new clients", none,
+       metric_source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "file_descriptor_limit"); })},
+      {"", "alarms_disk_failure", untyped, "1: the writes of this node fail or hang", none,
+       metric_source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "disk_failure"); })},
+      {"", "node_health", gauge, "0 healthy, 1 partly reachable, 2 slow disk, 3 failed disk", none, health_level},
+      {"", "disk_sync_latency_seconds", gauge, "Median time of the recent small syncs of the WAL; 0: there were none",
+       none, sync_latency_s},
+  };
+  return kRows;
+}
+
+std::span<const Metric> peer_metrics() {
+  using enum MetricType;
+  using enum MetricLabels;
+  static constexpr Metric kRows[] = {
+      {"", "unreachable_cluster_peers_count", gauge, "Nodes of the cluster that this node does not reach", none,
+       metric_source<NodeStats>(
+           [](const NodeStats& node) { return std::ranges::count(node.peers, false, &PeerStats::is_reachable); })},
+      {"", "erlang_vm_dist_node_state", gauge, "State of the link to another node: 1 pending, 3 up", always,
+       metric_source<PeerStats>([](const PeerStats& peer) { return peer.is_reachable ? 3 : 1; })},
+  };
+  return kRows;
+}
+
+std::span<const Metric> process_metrics() {
+  using enum MetricType;
+  using enum MetricLabels;
+  static constexpr Metric kRows[] = {
+      {"node_coarse_metrics", "process_open_fds", gauge, "Open file descriptors", none,
+       process_value<&ProcessStatus::descriptors_used>},
+      {"node_coarse_metrics", "process_open_tcp_sockets", gauge, "Sockets of clients", none,
+       process_value<&ProcessStatus::connections>},
+      {"node_coarse_metrics", "process_resident_memory_bytes", gauge, "Resident memory of the process", none,
+       process_value<&ProcessStatus::memory_resident_bytes>},
+      {"node_coarse_metrics", "disk_space_available_bytes", gauge, "Free disk space for messages", none,
+       process_value<&ProcessStatus::disk_free_bytes>},
+      {"node_metrics", "process_max_fds", gauge, "Limit of file descriptors", none,
+       process_value<&ProcessStatus::descriptors_limit>},
+      {"node_metrics", "process_max_tcp_sockets", gauge, "Limit of sockets", none,
+       process_value<&ProcessStatus::descriptors_limit>},
+      {"node_metrics", "resident_memory_limit_bytes", gauge, "Memory watermark, above which publishers are blocked",
+       none, process_value<&ProcessStatus::memory_limit_bytes>},
+      {"node_metrics", "disk_space_available_limit_bytes", gauge,
+       "Limit of free disk space, below which publishers are blocked", none,
+       process_value<&ProcessStatus::disk_free_limit_bytes>},
+      {"node_metrics", "erlang_uptime_seconds", gauge, "Time since the start of the node", none,
+       process_value<&ProcessStatus::uptime_s>},
+  };
+  return kRows;
+}
+
+std::span<const Metric> raft_metrics() {
+  using enum MetricType;
+  using enum MetricLabels;
+  static constexpr Metric kRows[] = {
+      // The Raft group that replicates the definitions, under the names of the releases 3.x and 4.x.
+      {"ra_metrics", "raft_term_total", counter, "Current Raft term", none, controller_value<&raft::Status::term>},
+      {"ra_metrics", "raft_log_commit_index", gauge, "Last committed entry of the Raft log", none,
+       controller_value<&raft::Status::commit>},
+      {"ra_metrics", "raft_log_last_applied_index", gauge, "Last applied entry of the Raft log", none,
+       controller_value<&raft::Status::applied>},
+      {"ra_metrics", "raft_log_last_written_index", gauge, "Last entry of the Raft log", none, last_index},
+      {"ra_metrics", "raft_log_snapshot_index", gauge, "Last entry of the Raft log that the snapshot contains", none,
+       controller_value<&raft::Status::snapshot>},
+      {"ra_metrics", "raft_entry_commit_latency_seconds", gauge, "Time in which a recent entry was committed", none,
+       commit_latency_s},
+      {"ra_metrics", "raft_term", gauge, "Current Raft term", none, controller_value<&raft::Status::term>},
+      {"ra_metrics", "raft_commit_index", gauge, "Last committed entry of the Raft log", none,
+       controller_value<&raft::Status::commit>},
+      {"ra_metrics", "raft_last_applied", gauge, "Last applied entry of the Raft log", none,
+       controller_value<&raft::Status::applied>},
+      {"ra_metrics", "raft_last_written_index", gauge, "Last entry of the Raft log", none, last_index},
+      {"ra_metrics", "raft_snapshot_index", gauge, "Last entry of the Raft log that the snapshot contains", none,
+       controller_value<&raft::Status::snapshot>},
+      {"ra_metrics", "raft_commit_latency_seconds", gauge, "Time in which a recent entry was committed", none,
+       commit_latency_s},
+  };
+  return kRows;
+}
+
+}  // namespace warren::manage

@@ -1,0 +1,113 @@
+// Listings of exchanges and bindings.
+#include <algorithm>
+#include <utility>
+
+#include "manage/core/catalog_scan.hpp"
+#include "manage/core/operation_table.hpp"
+#include "manage/http/lists/binding_list.hpp"
+#include "manage/http/lists/list_columns.hpp"
+#include "manage/http/responses.hpp"
+#include "manage/http/routes.hpp"
+#include "manage/protocol/names.hpp"
+#include "manage/topology/exchange_rows.hpp"
+
+namespace warren::manage {
+namespace {
+
+// With the flag "global", every row names its vhost.
+ColumnNames listed_columns(const JsonMap& arguments) {
+  ColumnNames columns = columns_in(arguments);
+  if (flag_of(arguments, "global") && std::ranges::count(columns, "vhost") == 0) columns.emplace_back("vhost");
+  return columns;
+}
+
+RequestStep list_exchanges(const JsonMap& arguments, const AdminContext& context) {
+  CatalogScan scan{.exchanges = exchanges_in(context.catalog, queried_vhost(arguments))};
+  scan.on_exchange = [columns = listed_columns(arguments)](CatalogScan& self, const broker::Exchange& exchange,
+                                                           const AdminContext& now) {
+    self.rows.push_back(exchange_row(now.catalog, exchange, columns));
+  };
+  return run_scan(std::move(scan), context);
+}
+
+RequestStep list_bindings(const JsonMap& arguments, const AdminContext& context) {
+  return run_scan(binding_scan(context.catalog, queried_vhost(arguments), listed_columns(arguments)), context);
+}
+
+// The catalog does not keep who declared an exchange. These are RabbitMQ's words for both cases.
+JsonValue author_of_exchange(const JsonValue& name) {
+  return name.get_string().empty() || names::is_reserved(name.get_string()) ? "rmq-internal" : "unknown";
+}
+
+const Operation kExchangeOperations[] = {
+    {.name = "list_exchanges",
+     .meaning = "Lists exchanges",
+     .arguments = {{"columns", Presence::rest}},
+     .options = {{.name = "global", .meaning = "of all virtual hosts"}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Listing exchanges for vhost {vhost} ...",
+     .columns = {"name", "type", "durable", "auto_delete", "internal", "arguments", unless_null("policy"), "vhost",
+                 api_only("message_stats"), api_only(unless_null("messages_delayed")),
+                 api_only(unless_null("overdue_ms")),
+                 api_only({"name", "user_who_performed_action", author_of_exchange})},
+     .shown = {"name", "type"},
+     .run = list_exchanges,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/exchanges", respond_list},
+                {"GET", "/api/exchanges/{vhost}", respond_list},
+                {"GET", "/api/exchanges/{vhost}/{name}", respond_exchange}}},
+    {.name = "list_bindings",
+     .meaning = "Lists bindings",
+     .arguments = {{"columns", Presence::rest}},
+     .options = {{.name = "global", .meaning = "of all virtual hosts"}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Listing bindings for vhost {vhost}...",
+     .columns = kBindingColumns,
+     .shown = {"source_name", "source_kind", "destination_name", "destination_kind", "routing_key", "arguments"},
+     .run = list_bindings,
+     .required_tag = RequiredTag::management,
+     .routes =
+         {{.method = "GET", .path = "/api/bindings", .respond = respond_bindings, .list = all_bindings_step},
+          {.method = "GET", .path = "/api/bindings/{vhost}", .respond = respond_bindings, .list = all_bindings_step},
+          {.method = "GET",
+           .path = "/api/exchanges/{vhost}/{source}/bindings/source",
+           .respond = respond_plain_list,
+           .list = bindings_step,
+           .without_vhost = empty_list},
+          {.method = "GET",
+           .path = "/api/exchanges/{vhost}/{destination}/bindings/destination",
+           .respond = respond_plain_list,
+           .list = bindings_step,
+           .without_vhost = empty_list},
+          {.method = "GET",
+           .path = "/api/queues/{vhost}/{destination}/bindings",
+           .respond = respond_plain_list,
+           .list = bindings_step,
+           .without_vhost = empty_list},
+          {.method = "GET",
+           .path = "/api/bindings/{vhost}/e/{source}/q/{destination}",
+           .respond = respond_plain_list,
+           .list = bindings_step,
+           .without_vhost = empty_list},
+          {.method = "GET",
+           .path = "/api/bindings/{vhost}/e/{source}/e/{destination}",
+           .respond = respond_plain_list,
+           .list = bindings_step,
+           .without_vhost = empty_list},
+          {.method = "GET",
+           .path = "/api/bindings/{vhost}/e/{source}/q/{destination}/{properties_key}",
+           .respond = respond_object,
+           .list = bindings_step},
+          {.method = "GET",
+           .path = "/api/bindings/{vhost}/e/{source}/e/{destination}/{properties_key}",
+           .respond = respond_object,
+           .list = bindings_step}}},
+};
+
+}  // namespace
+
+std::span<const Operation> exchange_operations() { return kExchangeOperations; }
+
+}  // namespace warren::manage
