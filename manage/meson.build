@@ -89,6 +89,7 @@ manage_sources = files(
   'partitioned/partition_operations.cpp',
   'partitioned/partition_rows.cpp',
   'partitioned/partition_rules.cpp',
+  'queues/queue_columns.cpp',
   'queues/queue_metrics.cpp',
   'queues/queue_operations.cpp',
   'queues/queue_rows.cpp',

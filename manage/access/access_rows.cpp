@@ -7,6 +7,60 @@ namespace {
 
 using broker::Catalog;
 
+constexpr Column<broker::UserDefinition> kUserColumns[] = {
+    {{"user", "name"}, [](const broker::UserDefinition& user) { return user.name; }},
+    {api_only("password_hash"), [](const broker::UserDefinition& user) { return user.password_hash; }},
+    {api_only("hashing_algorithm"),
+     [](const broker::UserDefinition& user) {
+       return user.password_hash.empty() ? kPasswordSha256 : hashing_algorithm(user.password_hash);
+     }},
+    {"tags", [](const broker::UserDefinition& user) { return JsonList(user.tags.begin(), user.tags.end()); }},
+    {api_only("limits"), [](const broker::UserDefinition& user) { return limits_map(user.limits); }},
+};
+
+struct VhostListing {
+  const Catalog& catalog;
+  const broker::VhostDefinition& vhost;
+};
+
+JsonValue vhost_tags(const VhostListing& listing) {
+  JsonList tags;
+  for (const std::string& tag : listing.vhost.metadata.tags) tags.emplace_back(tag);
+  return tags;
+}
+
+// A vhost runs on every running node.
+JsonValue vhost_state_by_node(const VhostListing& listing) {
+  JsonMap states;
+  listing.catalog.for_each_node(
+      [&](const broker::NodeDefinition& node) { states[node.name] = node.running ? "running" : "nodedown"; });
+  return states;
+}
+
+JsonValue type_or_undefined(const JsonValue& type) { return type == JsonValue("") ? JsonValue("undefined") : type; }
+JsonValue type_or_null(const JsonValue& type) { return type == JsonValue("") ? JsonValue() : type; }
+
+constexpr Column<VhostListing> kVhostColumns[] = {
+    {"name", [](const VhostListing& listing) { return listing.vhost.name; }},
+    {"description", [](const VhostListing& listing) { return listing.vhost.metadata.description; }},
+    {"tags", vhost_tags},
+    {{"default_queue_type", "default_queue_type", type_or_undefined},
+     [](const VhostListing& listing) { return listing.vhost.metadata.default_queue_type; }},
+    {"tracing", [](const VhostListing& listing) { return listing.vhost.metadata.tracing; }},
+    {"cluster_state", vhost_state_by_node},
+    // Further fields from the cells above.
+    {api_only(unless_null({"default_queue_type", "metadata.default_queue_type", type_or_null})), {}},
+    {api_only({"description", "metadata.description"}), {}},
+    {api_only({"tags", "metadata.tags"}), {}},
+    // The route adds these counters from a query to the shards.
+    {api_only("messages"), {}},
+    {api_only("messages_ready"), {}},
+    {api_only("messages_unacknowledged"), {}},
+    {api_only("recv_oct"), {}},
+    {api_only("send_oct"), {}},
+    {api_only("message_stats"), {}},
+};
+
 JsonMap permission_cells(std::string_view first, std::string_view name,
                          const broker::PermissionDefinition& permission) {
   return JsonMap{
@@ -21,40 +75,15 @@ JsonMap topic_permission_cells(std::string_view first, std::string_view name,
 
 }  // namespace
 
+ColumnSpecs user_column_specs() { return column_specs<kUserColumns>(); }
+ColumnSpecs vhost_column_specs() { return column_specs<kVhostColumns>(); }
+
 JsonMap user_cells(const broker::UserDefinition& listed, const ColumnNames& columns) {
-  static const Column<broker::UserDefinition> kCells[] = {
-      {"user", [](const broker::UserDefinition& user) { return user.name; }},
-      {"tags", [](const broker::UserDefinition& user) { return JsonList(user.tags.begin(), user.tags.end()); }},
-      {"password_hash", [](const broker::UserDefinition& user) { return user.password_hash; }},
-      {"hashing_algorithm",
-       [](const broker::UserDefinition& user) {
-         return user.password_hash.empty() ? kPasswordSha256 : hashing_algorithm(user.password_hash);
-       }},
-      {"limits", [](const broker::UserDefinition& user) { return limits_map(user.limits); }},
-  };
-  return select_columns(std::span<const Column<broker::UserDefinition>>(kCells), columns, listed);
+  return select_columns(kUserColumns, columns, listed);
 }
 
 JsonMap vhost_cells(const Catalog& catalog, const broker::VhostDefinition& listed, const ColumnNames& columns) {
-  static const Column<broker::VhostDefinition> kCells[] = {
-      {"name", [](const broker::VhostDefinition& vhost) { return vhost.name; }},
-      {"description", [](const broker::VhostDefinition& vhost) { return vhost.metadata.description; }},
-      {"tags",
-       [](const broker::VhostDefinition& vhost) {
-         JsonList tags;
-         for (const std::string& tag : vhost.metadata.tags) tags.emplace_back(tag);
-         return tags;
-       }},
-      {"default_queue_type", [](const broker::VhostDefinition& vhost) { return vhost.metadata.default_queue_type; }},
-      {"tracing", [](const broker::VhostDefinition& vhost) { return vhost.metadata.tracing; }},
-  };
-  JsonMap cells = select_columns(std::span<const Column<broker::VhostDefinition>>(kCells), columns, listed);
-  if (JsonValue* cell = cells.if_contains("cluster_state")) {
-    JsonMap& states = cell->emplace_object();
-    catalog.for_each_node(
-        [&](const broker::NodeDefinition& node) { states[node.name] = node.running ? "running" : "nodedown"; });
-  }
-  return cells;
+  return select_columns(kVhostColumns, columns, {catalog, listed});
 }
 
 JsonList permission_rows(const Catalog& catalog, std::string_view vhost) {

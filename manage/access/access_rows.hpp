@@ -9,6 +9,9 @@
 
 namespace warren::manage {
 
+// The columns of list_users and list_vhosts, and the requested cells of one row.
+ColumnSpecs user_column_specs();
+ColumnSpecs vhost_column_specs();
 JsonMap user_cells(const broker::UserDefinition& user, const ColumnNames& columns);
 JsonMap vhost_cells(const broker::Catalog& catalog, const broker::VhostDefinition& vhost, const ColumnNames& columns);
 // Empty if the vhost does not exist.

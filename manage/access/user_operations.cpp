@@ -177,9 +177,6 @@ RequestStep get_password_hash(const JsonMap& arguments, const AdminContext& cont
   return AdminResult(JsonValue(JsonMap{{"ok", hash_password(text_of(arguments, "password"), context.salt)}}));
 }
 
-const ColumnSpecs kUserColumns = {
-    {"user", "name"}, api_only("password_hash"), api_only("hashing_algorithm"), "tags", api_only("limits")};
-
 const Operation kUserOperations[] = {
     {.name = "add_user",
      .meaning = "Creates a user; reads a missing password from standard input",
@@ -236,14 +233,14 @@ const Operation kUserOperations[] = {
      .meaning = "Lists users and their tags",
      .shape = ResultShape::rows,
      .banner = "Listing users ...",
-     .columns = kUserColumns,
+     .columns = user_column_specs(),
      .run = list_users,
      .routes = {{"GET", "/api/users", respond_list}, {"GET", "/api/users/{name}", respond_object}}},
     {.name = "list_users_without_permissions",
      .meaning = "Lists the users that have no permissions in any virtual host",
      .is_command = false,
      .shape = ResultShape::rows,
-     .columns = kUserColumns,
+     .columns = user_column_specs(),
      .run = list_users_without_permissions,
      .routes = {{"GET", "/api/users/without-permissions", respond_plain_list}}},
     {.name = "whoami",

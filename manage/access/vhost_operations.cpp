@@ -118,18 +118,6 @@ const std::initializer_list<Option> kVhostMetadata = {
      .value = "type",
      .meaning = "of queues declared without x-queue-type: classic, quorum or stream"}};
 
-JsonValue type_or_undefined(const JsonValue& type) { return type == JsonValue("") ? JsonValue("undefined") : type; }
-JsonValue type_or_null(const JsonValue& type) { return type == JsonValue("") ? JsonValue() : type; }
-
-// clang-format off
-const ColumnSpecs kVhostColumns = {
-    "name", "description", "tags", {"default_queue_type", "default_queue_type", type_or_undefined}, "tracing",
-    "cluster_state", api_only(unless_null({"default_queue_type", "metadata.default_queue_type", type_or_null})),
-    api_only({"description", "metadata.description"}), api_only({"tags", "metadata.tags"}),
-    api_only("messages"), api_only("messages_ready"), api_only("messages_unacknowledged"),
-    api_only("recv_oct"), api_only("send_oct"), api_only("message_stats")};
-// clang-format on
-
 const Operation kVhostOperations[] = {
     {.name = "add_vhost",
      .meaning = "Creates a virtual host",
@@ -194,7 +182,7 @@ const Operation kVhostOperations[] = {
      .arguments = {{"columns", Presence::rest}},
      .shape = ResultShape::rows,
      .banner = "Listing vhosts ...",
-     .columns = kVhostColumns,
+     .columns = vhost_column_specs(),
      .shown = {"name"},
      .run = list_vhosts,
      .required_tag = RequiredTag::management,

@@ -8,11 +8,9 @@
 #include <utility>
 
 #include "manage/clients/session_rows.hpp"
-#include "manage/core/erlang_cells.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/api_rows.hpp"
-#include "manage/http/lists/list_columns.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 
@@ -63,7 +61,7 @@ RequestStep add_consumers(const Rows& rows, const JsonMap& arguments, const Admi
   const std::string_view name = text_of(arguments, "name");
   for (const Row& row : rows) {
     if (text_of(row.cells, "name") != name) continue;
-    ShardQuery query{QueryKind::consumers, {}, columns_of(kConsumerColumns)};
+    ShardQuery query{QueryKind::consumers, {}, columns_of(consumer_column_specs())};
     query.name = connection_of(name);
     return consumers_step(std::move(query), row.cells);
   }
@@ -195,57 +193,13 @@ RequestStep query_queues(Rows rows, const JsonMap& arguments, const AdminContext
       });
 }
 
-// ---- columns ----
-
-// Commands print a tuple.
-JsonValue protocol_name(const JsonValue&) { return "AMQP 0-9-1"; }
-
-JsonValue connection_type(const JsonValue&) { return "network"; }
-
-// The name that the client gives its connection; null: none.
-JsonValue provided_name(const JsonValue& client_properties) {
-  const JsonMap* const properties = client_properties.if_object();
-  const JsonValue* const name = properties == nullptr ? nullptr : properties->if_contains("connection_name");
-  return name == nullptr ? JsonValue() : *name;
-}
-
-JsonValue always_zero(const JsonValue&) { return 0; }
-
-JsonValue no_garbage_collection(const JsonValue&) { return garbage_collection_cell(); }
-
-JsonValue text_or_null(const JsonValue& text) { return text == JsonValue("") ? JsonValue() : text; }
-
-constexpr ColumnSpec tls_column(std::string_view name) { return {name, name, text_or_null}; }
-
-// clang-format off
-const ColumnSpecs kConnectionColumns = {
-    command_only("pid"), "name", "node", "port", "host", "peer_port", "peer_host",
-    "ssl", tls_column("ssl_protocol"), tls_column("ssl_key_exchange"), tls_column("ssl_cipher"), tls_column("ssl_hash"),
-    tls_column("peer_cert_subject"), tls_column("peer_cert_issuer"), tls_column("peer_cert_validity"),
-    "state", "channels", {"protocol", "protocol", protocol_name}, "auth_mechanism", "user", "vhost",
-    "timeout", "frame_max", "channel_max", "client_properties", "connected_at",
-    "recv_oct", "recv_cnt", "send_oct", "send_cnt", "send_pend",
-    api_only({"name", "type", connection_type}), api_only({"user", "user_who_performed_action"}),
-    api_only({"name", "reductions", always_zero}), api_only({"name", "garbage_collection", no_garbage_collection}),
-    api_only(unless_null({"client_properties", "user_provided_name", provided_name}))};
-
-const ColumnSpecs kChannelColumns = {
-    command_only("pid"), command_only("connection"), {"connection_name", "connection_details.name"},
-    {"peer_host", "connection_details.peer_host"}, {"peer_port", "connection_details.peer_port"},
-    "name", "node", "state", unless_null("idle_since"), "number", "user", "vhost", "transactional", "confirm", "consumer_count",
-    "messages_unacknowledged", "messages_uncommitted", "acks_uncommitted", "messages_unconfirmed",
-    "prefetch_count", "global_prefetch_count", "message_stats", api_only({"user", "user_who_performed_action"}),
-    api_only({"name", "pending_raft_commands", always_zero}),
-    api_only({"name", "reductions", always_zero}), api_only({"name", "garbage_collection", no_garbage_collection})};
-// clang-format on
-
 const Operation kClientOperations[] = {
     {.name = "list_connections",
      .meaning = "Lists connections of clients",
      .arguments = {{"columns", Presence::rest}},
      .shape = ResultShape::rows,
      .banner = "Listing connections ...",
-     .columns = kConnectionColumns,
+     .columns = connection_column_specs(),
      .shown = {"user", "peer_host", "peer_port", "state"},
      .run = list_connections,
      .required_tag = RequiredTag::management,
@@ -257,7 +211,7 @@ const Operation kClientOperations[] = {
      .arguments = {{"name"}},
      .is_command = false,
      .shape = ResultShape::rows,
-     .columns = kConnectionColumns,
+     .columns = connection_column_specs(),
      .run = get_connection,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/connections/{name}", respond_connection}}},
@@ -266,7 +220,7 @@ const Operation kClientOperations[] = {
      .arguments = {{"columns", Presence::rest}},
      .shape = ResultShape::rows,
      .banner = "Listing channels ...",
-     .columns = kChannelColumns,
+     .columns = channel_column_specs(),
      .shown = {"pid", "user", "consumer_count", "messages_unacknowledged"},
      .run = list_channels,
      .required_tag = RequiredTag::management,
@@ -278,7 +232,7 @@ const Operation kClientOperations[] = {
      .arguments = {{"name"}},
      .is_command = false,
      .shape = ResultShape::rows,
-     .columns = kChannelColumns,
+     .columns = channel_column_specs(),
      .run = get_channel,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/channels/{name}", respond_channel}}},
@@ -289,7 +243,7 @@ const Operation kClientOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing consumers in vhost {vhost} ...",
-     .columns = kConsumerColumns,
+     .columns = consumer_column_specs(),
      .shown = {"queue_name", "channel_pid", "consumer_tag", "ack_required", "prefetch_count", "active", "arguments"},
      .run = list_consumers,
      .required_tag = RequiredTag::management,
@@ -304,7 +258,7 @@ const Operation kClientOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing unacked messages of queue '{queue}' in vhost '{vhost}' ...",
-     .columns = {"age_ms", "delivery_tag", "consumer_tag", "channel_name", "connection_name", "user"},
+     .columns = unacked_column_specs(),
      .shown = {"age_ms", "delivery_tag", "consumer_tag", "channel_name"},
      .run = list_unacked,
      .required_tag = RequiredTag::management,

@@ -1,4 +1,4 @@
-// The columns of connections, channels and consumers.
+// The columns of connections, channels, consumers and unacked messages.
 #include <fmt/core.h>
 
 #include <charconv>
@@ -6,6 +6,7 @@
 #include "broker/session/checks/consumer_timeout.hpp"
 #include "manage/clients/session_rows.hpp"
 #include "manage/core/count_cells.hpp"
+#include "manage/core/erlang_cells.hpp"
 #include "manage/partitioned/partition_rows.hpp"
 
 namespace warren::manage {
@@ -15,6 +16,28 @@ using broker::session::ChannelMode;
 using broker::session::ClientCertificate;
 using broker::session::ClientTls;
 using broker::session::SessionState;
+
+// ---- fields of the HTTP API that differ from their cells ----
+
+// Commands print a tuple.
+JsonValue protocol_name(const JsonValue&) { return "AMQP 0-9-1"; }
+
+JsonValue connection_type(const JsonValue&) { return "network"; }
+
+// The name that the client gives its connection; null: none.
+JsonValue provided_name(const JsonValue& client_properties) {
+  const JsonMap* const properties = client_properties.if_object();
+  const JsonValue* const name = properties == nullptr ? nullptr : properties->if_contains("connection_name");
+  return name == nullptr ? JsonValue() : *name;
+}
+
+JsonValue always_zero(const JsonValue&) { return 0; }
+
+JsonValue no_garbage_collection(const JsonValue&) { return garbage_collection_cell(); }
+
+JsonValue text_or_null(const JsonValue& text) { return text == JsonValue("") ? JsonValue() : text; }
+
+constexpr ColumnSpec tls_column(std::string_view name) { return {name, name, text_or_null}; }
 
 // ---- connections ----
 
@@ -95,8 +118,8 @@ JsonValue client_properties(const SessionListing& listing) {
   return table ? value_of(*table) : JsonValue(JsonMap());
 }
 
-const Column<SessionListing> kConnectionRows[] = {
-    {"pid", connection_pid<SessionListing>},
+constexpr Column<SessionListing> kConnectionColumns[] = {
+    {command_only("pid"), connection_pid<SessionListing>},
     {"name", [](const SessionListing& listing) { return session_state(listing).client.name; }},
     {"node", node<SessionListing>},
     {"port", [](const SessionListing& listing) { return address_in(session_state(listing).client.name, false).port; }},
@@ -106,16 +129,16 @@ const Column<SessionListing> kConnectionRows[] = {
     {"peer_host",
      [](const SessionListing& listing) { return address_in(session_state(listing).client.name, true).host; }},
     {"ssl", [](const SessionListing& listing) { return session_state(listing).client.tls != nullptr; }},
-    {"ssl_protocol", tls_text<&ClientTls::protocol>},
-    {"ssl_key_exchange", tls_text<&ClientTls::key_exchange>},
-    {"ssl_cipher", tls_text<&ClientTls::cipher>},
-    {"ssl_hash", tls_text<&ClientTls::hash>},
-    {"peer_cert_subject", certificate_text<&ClientCertificate::subject>},
-    {"peer_cert_issuer", certificate_text<&ClientCertificate::issuer>},
-    {"peer_cert_validity", certificate_text<&ClientCertificate::validity>},
+    {tls_column("ssl_protocol"), tls_text<&ClientTls::protocol>},
+    {tls_column("ssl_key_exchange"), tls_text<&ClientTls::key_exchange>},
+    {tls_column("ssl_cipher"), tls_text<&ClientTls::cipher>},
+    {tls_column("ssl_hash"), tls_text<&ClientTls::hash>},
+    {tls_column("peer_cert_subject"), certificate_text<&ClientCertificate::subject>},
+    {tls_column("peer_cert_issuer"), certificate_text<&ClientCertificate::issuer>},
+    {tls_column("peer_cert_validity"), certificate_text<&ClientCertificate::validity>},
     {"state", state},
     {"channels", [](const SessionListing& listing) { return listing.session.channels(); }},
-    {"protocol", [](const SessionListing&) { return "{0,9,1}"; }},
+    {{"protocol", "protocol", protocol_name}, [](const SessionListing&) { return "{0,9,1}"; }},
     {"auth_mechanism", [](const SessionListing& listing) { return session_state(listing).mechanism; }},
     {"user", user<SessionListing>},
     {"vhost", vhost<SessionListing>},
@@ -129,6 +152,12 @@ const Column<SessionListing> kConnectionRows[] = {
     {"send_oct", socket_counter<&broker::SocketCounts::send_oct>},
     {"send_cnt", [](const SessionListing& listing) { return session_state(listing).sockets.now.send_cnt; }},
     {"send_pend", [](const SessionListing& listing) { return session_state(listing).pending_output_bytes(); }},
+    // Further fields from the cells above.
+    {api_only({"name", "type", connection_type}), {}},
+    {api_only({"user", "user_who_performed_action"}), {}},
+    {api_only({"name", "reductions", always_zero}), {}},
+    {api_only({"name", "garbage_collection", no_garbage_collection}), {}},
+    {api_only(unless_null({"client_properties", "user_provided_name", provided_name})), {}},
 };
 
 // ---- channels ----
@@ -165,16 +194,16 @@ JsonValue channel_idle_since(const ChannelListing& listing) {
   return idle_since({channel.counts == nullptr ? channel.opened_in : channel.counts->interval(), listing.now});
 }
 
-const Column<ChannelListing> kChannelRows[] = {
-    {"pid", channel_pid<ChannelListing>},
-    {"connection", connection_pid<ChannelListing>},
-    {"connection_name", connection_name<ChannelListing>},
-    {"peer_host", peer_host<ChannelListing>},
-    {"peer_port", peer_port<ChannelListing>},
+constexpr Column<ChannelListing> kChannelColumns[] = {
+    {command_only("pid"), channel_pid<ChannelListing>},
+    {command_only("connection"), connection_pid<ChannelListing>},
+    {{"connection_name", "connection_details.name"}, connection_name<ChannelListing>},
+    {{"peer_host", "connection_details.peer_host"}, peer_host<ChannelListing>},
+    {{"peer_port", "connection_details.peer_port"}, peer_port<ChannelListing>},
     {"name", channel_name<ChannelListing>},
     {"node", node<ChannelListing>},
     {"state", [](const ChannelListing& listing) { return listing.channel.closing ? "closing" : "running"; }},
-    {"idle_since", channel_idle_since},
+    {unless_null("idle_since"), channel_idle_since},
     {"number", [](const ChannelListing& listing) { return listing.channel.ref.number; }},
     {"user", user<ChannelListing>},
     {"vhost", vhost<ChannelListing>},
@@ -191,6 +220,11 @@ const Column<ChannelListing> kChannelRows[] = {
      [](const ChannelListing& listing) {
        return client_counts(values_at(listing.channel.counts.get(), listing.samples.msg_rates));
      }},
+    // Further fields from the cells above.
+    {api_only({"user", "user_who_performed_action"}), {}},
+    {api_only({"name", "pending_raft_commands", always_zero}), {}},
+    {api_only({"name", "reductions", always_zero}), {}},
+    {api_only({"name", "garbage_collection", no_garbage_collection}), {}},
 };
 
 // ---- consumers ----
@@ -216,12 +250,12 @@ const broker::Shares* shares_of(const ConsumerListing& listing) {
 
 bool is_standby(const ConsumerListing& listing) { return listing.consumer.first && shares_of(listing)->is_standby(); }
 
-const Column<ConsumerListing> kConsumerRows[] = {
-    {"queue_name",
+constexpr Column<ConsumerListing> kConsumerColumns[] = {
+    {{"queue_name", "queue.name"},
      [](const ConsumerListing& listing) {
        return queue_of(listing) == nullptr ? JsonValue() : JsonValue(queue_of(listing)->name);
      }},
-    {"channel_pid", channel_pid<ConsumerListing>},
+    {command_only("channel_pid"), channel_pid<ConsumerListing>},
     {"consumer_tag", [](const ConsumerListing& listing) { return listing.consumer.tag; }},
     {"ack_required", [](const ConsumerListing& listing) { return !listing.consumer.no_ack; }},
     {"prefetch_count", [](const ConsumerListing& listing) { return listing.consumer.prefetch; }},
@@ -233,33 +267,34 @@ const Column<ConsumerListing> kConsumerRows[] = {
      [](const ConsumerListing& listing) {
        return has_single_active_consumer(listing) ? JsonValue() : JsonValue(is_standby(listing) ? "waiting" : "up");
      }},
-    {kConsumerIdentity,
-     [](const ConsumerListing& listing) {
-       return listing.consumer.first ? JsonValue(std::to_string(shares_of(listing)->self())) : JsonValue();
-     }},
-    {kSingleActiveQueue,
-     [](const ConsumerListing& listing) {
-       return has_single_active_consumer(listing) ? JsonValue(listing.consumer.queue.id.value) : JsonValue();
-     }},
     {"exclusive", [](const ConsumerListing& listing) { return listing.consumer.exclusive; }},
     {"consumer_timeout",
      [](const ConsumerListing& listing) {
        return broker::session::ack_limit_ms(listing.consumer.queue.id, listing.catalog, listing.consumer_timeout_ms);
      }},
     {"arguments", [](const ConsumerListing& listing) { return value_of(listing.consumer.arguments); }},
-    {"vhost", vhost<ConsumerListing>},
-    {"channel_number", [](const ConsumerListing& listing) { return listing.channel.ref.number; }},
-    {"peer_host", peer_host<ConsumerListing>},
-    {"peer_port", peer_port<ConsumerListing>},
-    {"channel_name", channel_name<ConsumerListing>},
-    {"connection_name", connection_name<ConsumerListing>},
-    {"user", user<ConsumerListing>},
-    {"node", node<ConsumerListing>},
+    {{"vhost", "queue.vhost"}, vhost<ConsumerListing>},
+    {{"channel_name", "channel_details.name"}, channel_name<ConsumerListing>},
+    {{"channel_number", "channel_details.number"},
+     [](const ConsumerListing& listing) { return listing.channel.ref.number; }},
+    {{"peer_host", "channel_details.peer_host"}, peer_host<ConsumerListing>},
+    {{"peer_port", "channel_details.peer_port"}, peer_port<ConsumerListing>},
+    {{"connection_name", "channel_details.connection_name"}, connection_name<ConsumerListing>},
+    {{"user", "channel_details.user"}, user<ConsumerListing>},
+    {{"node", "channel_details.node"}, node<ConsumerListing>},
+    {internal_column(kConsumerIdentity),
+     [](const ConsumerListing& listing) {
+       return listing.consumer.first ? JsonValue(std::to_string(shares_of(listing)->self())) : JsonValue();
+     }},
+    {internal_column(kSingleActiveQueue),
+     [](const ConsumerListing& listing) {
+       return has_single_active_consumer(listing) ? JsonValue(listing.consumer.queue.id.value) : JsonValue();
+     }},
 };
 
 // ---- unacked messages ----
 
-const Column<UnackedListing> kUnackedRows[] = {
+constexpr Column<UnackedListing> kUnackedColumns[] = {
     {"age_ms", [](const UnackedListing& listing) { return listing.age_ms; }},
     {"delivery_tag", [](const UnackedListing& listing) { return listing.delivery.tag; }},
     {"consumer_tag",
@@ -285,9 +320,14 @@ std::size_t uncommitted_acks(const broker::session::Channel& channel) {
   return tags;
 }
 
-std::span<const Column<SessionListing>> connection_columns() { return kConnectionRows; }
-std::span<const Column<ChannelListing>> channel_columns() { return kChannelRows; }
-std::span<const Column<ConsumerListing>> consumer_columns() { return kConsumerRows; }
-std::span<const Column<UnackedListing>> unacked_columns() { return kUnackedRows; }
+std::span<const Column<SessionListing>> connection_columns() { return kConnectionColumns; }
+std::span<const Column<ChannelListing>> channel_columns() { return kChannelColumns; }
+std::span<const Column<ConsumerListing>> consumer_columns() { return kConsumerColumns; }
+std::span<const Column<UnackedListing>> unacked_columns() { return kUnackedColumns; }
+
+ColumnSpecs connection_column_specs() { return column_specs<kConnectionColumns>(); }
+ColumnSpecs channel_column_specs() { return column_specs<kChannelColumns>(); }
+ColumnSpecs consumer_column_specs() { return column_specs<kConsumerColumns>(); }
+ColumnSpecs unacked_column_specs() { return column_specs<kUnackedColumns>(); }
 
 }  // namespace warren::manage

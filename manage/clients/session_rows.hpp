@@ -56,10 +56,15 @@ std::string consumer_key(const SessionRef& session, ChannelNumber channel, broke
 std::size_t uncommitted_publishes(const broker::session::Channel& channel);
 std::size_t uncommitted_acks(const broker::session::Channel& channel);
 
+// The tables of session_columns.cpp, and their names and fields.
 std::span<const Column<SessionListing>> connection_columns();
 std::span<const Column<ChannelListing>> channel_columns();
 std::span<const Column<ConsumerListing>> consumer_columns();
 std::span<const Column<UnackedListing>> unacked_columns();
+ColumnSpecs connection_column_specs();
+ColumnSpecs channel_column_specs();
+ColumnSpecs consumer_column_specs();
+ColumnSpecs unacked_column_specs();
 
 // Whether the session counts as a connection: it is a client's, and its handshake has opened a vhost.
 bool is_listed(const broker::session::SessionState& session);

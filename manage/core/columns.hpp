@@ -1,48 +1,93 @@
-// Builds rows from the requested columns only.
+// Tables of columns. A row of such a table is the only definition of its column: the command, the HTTP API and the
+// references take their names from column_specs(), and select_columns() computes the cells.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
+#include <ranges>
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "amqp/table.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "manage/protocol/json.hpp"
+#include "manage/protocol/operation.hpp"
 
 namespace warren::manage {
 
 using ColumnNames = std::vector<std::string>;
 
-// Computes the value of one column.
+// The function that computes the cell of one column from the listed object.
 template <class Listing>
-struct Column {
+class CellValue {
+ public:
+  // Without a function the cell is null.
+  constexpr CellValue() = default;
+  constexpr CellValue(JsonValue (*get)(const Listing&)) : get_(get) {}
   // `Get`: a lambda without captures that takes the listing and returns something that a JsonValue can hold.
   template <class Get>
-  constexpr Column(std::string_view column, Get)
-      : name(column), value([](const Listing& listing) { return JsonValue(Get{}(listing)); }) {}
-  constexpr Column(std::string_view column, JsonValue (*get)(const Listing&)) : name(column), value(get) {}
+  requires std::is_empty_v<Get>
+  constexpr CellValue(Get) : get_([](const Listing& listing) { return JsonValue(Get{}(listing)); }) {}
 
-  std::string_view name;
-  JsonValue (*value)(const Listing&);
+  JsonValue operator()(const Listing& listing) const { return get_ == nullptr ? JsonValue() : get_(listing); }
+
+ private:
+  JsonValue (*get_)(const Listing&) = nullptr;
 };
 
-// The requested cells in their order. Unknown names give empty cells. Counts against the work budgets of the thread.
+// A row of a table of columns. The order of the rows is that of the help, and of the fields in the HTTP API.
 template <class Listing>
-JsonMap select_columns(std::span<const Column<Listing>> columns, const std::vector<std::string>& wanted,
-                       const Listing& listing) {
+struct Column {
+  using Object = Listing;
+
+  ColumnSpec spec;
+  // Empty if the row only shows the cell of an earlier row in another field, or if a later step fills the cell.
+  CellValue<Listing> value;
+};
+
+// A column that only handlers ask shards for. Neither a command nor the HTTP API offers it.
+constexpr ColumnSpec internal_column(std::string_view name) { return api_only(command_only(name)); }
+
+// Returns the first row of the table with this name; null if there is none.
+template <class Table>
+const std::ranges::range_value_t<Table>* find_column(const Table& table, std::string_view name) {
+  for (const auto& column : table)
+    if (column.spec.name == name) return &column;
+  return nullptr;
+}
+
+// The requested cells in their order. Unknown names give empty cells. Counts against the work budgets of the thread.
+template <class Table>
+JsonMap select_columns(const Table& table, const ColumnNames& wanted,
+                       const typename std::ranges::range_value_t<Table>::Object& listing) {
   constexpr std::uint64_t kRowUnits = 50;
   constexpr std::uint64_t kCellUnits = 15;
   WorkBudget::spend_from_all(kRowUnits + kCellUnits * wanted.size());
   JsonMap cells(wanted.size());
   for (const std::string& name : wanted) {
-    const auto found = std::ranges::find(columns, std::string_view(name), &Column<Listing>::name);
-    cells[name] = found == columns.end() ? JsonValue() : found->value(listing);
+    const auto* column = find_column(table, name);
+    cells[name] = column == nullptr ? JsonValue() : column->value(listing);
   }
   return cells;
+}
+
+template <const auto& kTable, std::size_t... kRow>
+ColumnSpecs column_specs(std::index_sequence<kRow...>) {
+  static const ColumnSpecs kSpecs = {kTable[kRow].spec...};
+  return kSpecs;
+}
+
+// Returns the names and fields of a table, for Operation::columns. They are valid until the process ends. Requires: the
+// table is a constexpr array, because the rows of operations call this before main().
+template <const auto& kTable>
+ColumnSpecs column_specs() {
+  return column_specs<kTable>(std::make_index_sequence<std::size(kTable)>());
 }
 
 // Converts an AMQP table to JSON; timestamps become numbers and byte arrays text.

@@ -80,9 +80,7 @@ JsonMap exchange_counts(const std::vector<MessageCounts>& values) {
 }
 
 void add_depth(JsonMap& cells, const std::vector<broker::QueueDepth>& values) {
-  cells["messages"] = counter_cell(values, messages_of);
-  cells["messages_ready"] = counter_cell(values, ready_of);
-  cells["messages_unacknowledged"] = counter_cell(values, unacked_of);
+  for (const DepthCounter& depth : kDepthCounters) cells[depth.name] = counter_cell(values, depth.get);
 }
 
 JsonMap shard_counts(const std::vector<MessageCounts>& clients, const std::vector<QueueHostCounts>& queues) {

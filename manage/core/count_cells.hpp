@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "base/work_budget.hpp"
@@ -28,11 +29,19 @@ inline std::uint64_t ready_of(const broker::QueueDepth& depth) { return depth.re
 inline std::uint64_t unacked_of(const broker::QueueDepth& depth) { return depth.unacked; }
 inline std::uint64_t messages_of(const broker::QueueDepth& depth) { return depth.ready + depth.unacked; }
 
+// A number of messages that has samples, and that vhosts and the overview show as the sum of their queues.
+struct DepthCounter {
+  std::string_view name;
+  std::uint64_t (*get)(const broker::QueueDepth&);
+};
+inline constexpr DepthCounter kDepthCounters[] = {
+    {"messages", messages_of}, {"messages_ready", ready_of}, {"messages_unacknowledged", unacked_of}};
+
 // `message_stats` of queues; of channels and vhosts; and of exchanges.
 JsonMap queue_counts(const std::vector<broker::MessageCounts>& values);
 JsonMap client_counts(const std::vector<broker::MessageCounts>& values);
 JsonMap exchange_counts(const std::vector<broker::MessageCounts>& values);
-// "messages", "messages_ready" and "messages_unacknowledged".
+// Adds a cell for each of kDepthCounters.
 void add_depth(JsonMap& cells, const std::vector<broker::QueueDepth>& values);
 
 // ---- of a shard ----

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "manage/core/count_cells.hpp"
 #include "manage/core/erlang_cells.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/responses.hpp"
@@ -27,25 +28,16 @@ constexpr RangeKind kKinds[] = {{"lengths", &SampleRanges::lengths},
                                 {"data_rates", &SampleRanges::data_rates},
                                 {"node_stats", &SampleRanges::node_stats}};
 
-// Counters in an object, and objects that have only counters.
-constexpr RangeKind kCounters[] = {{"messages", &SampleRanges::lengths},
-                                   {"messages_ready", &SampleRanges::lengths},
-                                   {"messages_unacknowledged", &SampleRanges::lengths},
-                                   {"recv_oct", &SampleRanges::data_rates},
-                                   {"send_oct", &SampleRanges::data_rates},
-                                   {"mem_used", &SampleRanges::node_stats},
-                                   {"disk_free", &SampleRanges::node_stats},
-                                   {"sockets_used", &SampleRanges::node_stats},
-                                   {"fd_used", &SampleRanges::node_stats},
-                                   {"proc_used", &SampleRanges::node_stats},
-                                   {"reductions", &SampleRanges::data_rates},
-                                   {"connection_created", &SampleRanges::msg_rates},
-                                   {"connection_closed", &SampleRanges::msg_rates},
-                                   {"channel_created", &SampleRanges::msg_rates},
-                                   {"channel_closed", &SampleRanges::msg_rates},
-                                   {"queue_declared", &SampleRanges::msg_rates},
-                                   {"queue_created", &SampleRanges::msg_rates},
-                                   {"queue_deleted", &SampleRanges::msg_rates}};
+// Counters in an object beside kDepthCounters, and objects that have only counters.
+constexpr RangeKind kCounters[] = {
+    {"recv_oct", &SampleRanges::data_rates},          {"send_oct", &SampleRanges::data_rates},
+    {"mem_used", &SampleRanges::node_stats},          {"disk_free", &SampleRanges::node_stats},
+    {"sockets_used", &SampleRanges::node_stats},      {"fd_used", &SampleRanges::node_stats},
+    {"proc_used", &SampleRanges::node_stats},         {"reductions", &SampleRanges::data_rates},
+    {"connection_created", &SampleRanges::msg_rates}, {"connection_closed", &SampleRanges::msg_rates},
+    {"channel_created", &SampleRanges::msg_rates},    {"channel_closed", &SampleRanges::msg_rates},
+    {"queue_declared", &SampleRanges::msg_rates},     {"queue_created", &SampleRanges::msg_rates},
+    {"queue_deleted", &SampleRanges::msg_rates}};
 constexpr RangeKind kCounterObjects[] = {{"queue_totals", &SampleRanges::lengths},
                                          {"message_stats", &SampleRanges::msg_rates},
                                          {"churn_rates", &SampleRanges::msg_rates}};
@@ -126,8 +118,9 @@ CounterDetails::CounterDetails(const ApiRequest& request) {
 void CounterDetails::add(JsonMap& object, bool constants_too) const {
   // A channel has only the present number of its unacked messages.
   const bool is_channel = object.contains("connection_details");
-  for (const RangeKind& counter : kCounters)
-    if (!is_channel || counter.times != &SampleRanges::lengths) add(object, counter.name, counter.times, constants_too);
+  if (!is_channel)
+    for (const DepthCounter& depth : kDepthCounters) add(object, depth.name, &SampleRanges::lengths, constants_too);
+  for (const RangeKind& counter : kCounters) add(object, counter.name, counter.times, constants_too);
   if (object.contains(kErlangNodeCounters[0]))
     for (const std::string_view name : kErlangNodeCounters) add(object, name, &SampleRanges::node_stats, constants_too);
   for (const RangeKind& group : kCounterObjects) {

@@ -5,11 +5,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "manage/clients/session_rows.hpp"
 #include "manage/http/api_rows.hpp"
-#include "manage/http/lists/list_columns.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/url_encoding.hpp"
+#include "manage/queues/queue_rows.hpp"
 
 namespace warren::manage {
 namespace {
@@ -35,7 +36,8 @@ template <class IsWanted>
 JsonList consumer_details(const JsonMap& row, IsWanted&& is_wanted) {
   JsonList objects;
   for (const JsonValue& consumer : list_of(row, kConsumerDetails))
-    if (is_wanted(*consumer.if_object())) objects.emplace_back(api_object(kConsumerColumns, *consumer.if_object()));
+    if (is_wanted(*consumer.if_object()))
+      objects.emplace_back(api_object(consumer_column_specs(), *consumer.if_object()));
   return objects;
 }
 

@@ -106,17 +106,17 @@ RequestStep add_totals(const Rows& rows, const JsonMap& arguments, const AdminCo
     context.catalog.for_each_exchange(vhost.id, [&](const broker::Exchange&) { ++exchanges; });
     queues += context.catalog.queue_count(vhost.id);
   });
-  const auto selected = [&sums](std::initializer_list<std::string_view> names) {
-    JsonMap cells;
-    for (const std::string_view name : names)
-      if (const JsonValue* value = sums.if_contains(name)) cells[name] = *value;
-    return cells;
+  const auto copy_sum = [&sums](std::string_view name, JsonMap& cells) {
+    if (const JsonValue* value = sums.if_contains(name)) cells[name] = *value;
   };
   JsonMap with_totals = arguments;
   for (const std::string_view name : {"message_stats", "churn_rates"}) with_totals[name] = map_of(sums, name);
   with_totals["rates_mode"] = text_of(sums, "rates_mode");
-  with_totals["queue_totals"] = selected({"messages", "messages_ready", "messages_unacknowledged"});
-  JsonMap objects = selected({"channels", "connections", "consumers"});
+  JsonMap lengths;
+  for (const DepthCounter& depth : kDepthCounters) copy_sum(depth.name, lengths);
+  with_totals["queue_totals"] = std::move(lengths);
+  JsonMap objects;
+  for (const std::string_view name : {"channels", "connections", "consumers"}) copy_sum(name, objects);
   objects["exchanges"] = exchanges;
   objects["queues"] = queues;
   with_totals["object_totals"] = std::move(objects);

@@ -86,8 +86,7 @@ JsonMap partition_cells(const broker::Catalog& catalog, const QueueDefinition& f
   cells["mirrors"] = node_names(catalog, partition.mirrors);
   cells["synchronised_mirrors"] = node_names(catalog, partition.in_sync);
   if (owners_row == nullptr) return cells;
-  for (const std::string_view name : {"messages", "messages_ready", "messages_unacknowledged"})
-    cells[name] = integer_of(*owners_row, name).value_or(0);
+  for (const DepthCounter& depth : kDepthCounters) cells[depth.name] = integer_of(*owners_row, depth.name).value_or(0);
   cells["publish_rate"] = rate_of(*owners_row, "publish");
   cells["deliver_rate"] = rate_of(*owners_row, "deliver_get");
   for (const Row& consumer : consumers) {
@@ -120,7 +119,8 @@ RequestStep partition_list(const Rows& rows, const Rows& consumers, const JsonMa
 RequestStep query_owners(Rows consumers, const JsonMap& arguments, const AdminContext& context) {
   const auto queue = find_partitioned(arguments, context);
   if (!queue) return AdminResult(queue.error());
-  ShardQuery query{QueryKind::queues, {}, {"messages", "messages_ready", "messages_unacknowledged", "message_stats"}};
+  ShardQuery query{QueryKind::queues, {}, {"message_stats"}};
+  for (const DepthCounter& depth : kDepthCounters) query.columns.emplace_back(depth.name);
   for (const std::string_view column : {kPartitionedQueue, kConsumerIdentity, kPartitionWaits})
     query.columns.emplace_back(column);
   query.only = {(*queue)->ref.id};

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/partitions/partition.hpp"
+#include "manage/queues/queue_columns.hpp"
 
 namespace warren::manage {
 namespace {
@@ -26,10 +27,6 @@ std::string_view wait_text(broker::HandOvers::Wait wait) {
   return "the controller";
 }
 
-bool is_summed(std::string_view column) {
-  return column.starts_with("message") || column.starts_with("disk_") || column == "memory";
-}
-
 // A partition that has had no message has a zero in place of samples.
 void add_counts(JsonValue& sum, const JsonValue& more) {
   if (const JsonMap* map = more.if_object(); map != nullptr && sum.is_object()) {
@@ -39,21 +36,29 @@ void add_counts(JsonValue& sum, const JsonValue& more) {
   }
 }
 
-void add_partition(JsonMap& sum, const JsonMap& partition) {
-  for (const auto& [name, value] : partition) {
-    JsonValue& cell = sum[name];
-    if (is_summed(name)) {
-      add_counts(cell, value);
-    } else if (name.starts_with("consumer") && value.is_number() && cell.is_number()) {
-      if (value.to_number<double>() > cell.to_number<double>()) cell = value;
-    } else if (name == "state" && (value == JsonValue("minority")) != (cell == JsonValue("minority"))) {
-      cell = "degraded";
-    } else if (name == "idle_since" && !cell.is_null()) {
-      if (value.is_null() || value.get_string() > cell.get_string()) cell = value;
-    } else if (name == "head_message_timestamp" && !value.is_null()) {
-      if (cell.is_null() || value.to_number<double>() < cell.to_number<double>()) cell = value;
-    }
+// Merges the cell of one more partition into `cell`.
+void merge_cell(PartitionMerge merge, JsonValue& cell, const JsonValue& more) {
+  switch (merge) {
+    case PartitionMerge::first: break;
+    case PartitionMerge::sum: add_counts(cell, more); break;
+    case PartitionMerge::minimum:
+      if (!more.is_null() && (cell.is_null() || more.to_number<double>() < cell.to_number<double>())) cell = more;
+      break;
+    case PartitionMerge::maximum:
+      if (more.is_number() && cell.is_number() && more.to_number<double>() > cell.to_number<double>()) cell = more;
+      break;
+    case PartitionMerge::idle_since:
+      if (!cell.is_null() && (more.is_null() || more.get_string() > cell.get_string())) cell = more;
+      break;
+    case PartitionMerge::state:
+      if ((more == JsonValue("minority")) != (cell == JsonValue("minority"))) cell = "degraded";
+      break;
   }
+}
+
+void add_partition(JsonMap& sum, const JsonMap& partition) {
+  for (const auto& [name, value] : partition)
+    if (const QueueColumn* column = find_column(queue_columns(), name)) merge_cell(column->merge, sum[name], value);
 }
 
 std::int64_t partition_of(const Row& row) { return integer_of(row.cells, kPartitionNumber).value_or(0); }

@@ -5,10 +5,10 @@
 
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/operation_table.hpp"
-#include "manage/http/lists/list_columns.hpp"
 #include "manage/http/lists/queue_list.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
+#include "manage/queues/queue_columns.hpp"
 #include "manage/queues/queue_rows.hpp"
 
 namespace warren::manage {
@@ -60,7 +60,7 @@ const Operation kQueueOperations[] = {
      .shape = ResultShape::rows,
      .banner = "Timeout: {timeout_s}.0 seconds ...\nListing queues for vhost {vhost} ...",
      .timeout_s = 60,
-     .columns = kQueueColumns,
+     .columns = queue_column_specs(),
      .shown = {"name", "messages"},
      .run = list_queues,
      .required_tag = RequiredTag::management,

@@ -1,9 +1,8 @@
-// The rows of list_queues.
+// The rows of list_queues. Their columns are defined in queue_columns.cpp.
 #pragma once
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,13 +39,14 @@ struct QueueListing {
   std::vector<CopyProgress> copies = {};  // for the column kMemberProgress; the owner comes first
 };
 
-std::span<const Column<QueueListing>> queue_columns();
+// In the row of one exclusive queue in the HTTP API: its connection.
+inline constexpr std::string_view kOwnerDetails = "owner_pid_details";
 
 // Whether only the queue's owner knows the column; the catalog has the values of other columns.
-bool needs_stats(std::string_view column);
+bool needs_stats(std::string_view name);
 
 // Whether one of the columns needs a visit of all unacked messages.
-bool needs_breakdown(const std::vector<std::string>& columns);
+bool needs_breakdown(const ColumnNames& names);
 
 // Whether the query includes this queue.
 bool matches_query(const ShardQuery& query, const QueueListing& listing);

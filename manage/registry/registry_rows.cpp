@@ -67,28 +67,33 @@ constexpr Column<HistoryEntry> kHistoryColumns[] = {
 
 }  // namespace
 
+ColumnSpecs service_column_specs() { return column_specs<kServiceColumns>(); }
+ColumnSpecs instance_column_specs() { return column_specs<kInstanceColumns>(); }
+ColumnSpecs config_column_specs() { return column_specs<kConfigColumns>(); }
+ColumnSpecs history_column_specs() { return column_specs<kHistoryColumns>(); }
+
 JsonMap registry_row(const std::vector<std::string>& columns, const ServiceSummary& service) {
-  return select_columns<ServiceSummary>(kServiceColumns, columns, service);
+  return select_columns(kServiceColumns, columns, service);
 }
 
 JsonMap registry_row(const std::vector<std::string>& columns, const registry::ValuePtr& value) {
-  return select_columns<registry::Value>(kConfigColumns, columns, *value);
+  return select_columns(kConfigColumns, columns, *value);
 }
 
 JsonMap registry_row(const std::vector<std::string>& columns, const registry::HistoryPtr& entry) {
-  return select_columns<HistoryEntry>(kHistoryColumns, columns, *entry);
+  return select_columns(kHistoryColumns, columns, *entry);
 }
 
 JsonList instance_rows(const std::vector<std::string>& columns, const registry::InstanceList& list) {
   JsonList rows;
   for (const auto& instance : list.instances)
-    rows.emplace_back(select_columns<InstanceListing>(kInstanceColumns, columns, {*instance, list.is_persistent}));
+    rows.emplace_back(select_columns(kInstanceColumns, columns, {*instance, list.is_persistent}));
   return rows;
 }
 
 JsonMap config_object(const registry::ValuePtr& value) {
   JsonMap object;
-  for (const Column<registry::Value>& column : kConfigColumns) object[column.name] = column.value(*value);
+  for (const Column<registry::Value>& column : kConfigColumns) object[column.spec.name] = column.value(*value);
   object["content"] = value->content;
   return object;
 }

@@ -5,9 +5,16 @@
 #include <vector>
 
 #include "manage/protocol/json.hpp"
+#include "manage/protocol/operation.hpp"
 #include "registry/requests.hpp"
 
 namespace warren::manage {
+
+// The columns of list_services, list_instances, list_configs and config_history.
+ColumnSpecs service_column_specs();
+ColumnSpecs instance_column_specs();
+ColumnSpecs config_column_specs();
+ColumnSpecs history_column_specs();
 
 // Each returns the cells of these columns. Times are text in UTC: "2026-01-31T09:05:00Z".
 JsonMap registry_row(const std::vector<std::string>& columns, const registry::ServiceSummary& service);

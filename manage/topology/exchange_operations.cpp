@@ -5,10 +5,8 @@
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/lists/binding_list.hpp"
-#include "manage/http/lists/list_columns.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/protocol/names.hpp"
 #include "manage/topology/exchange_rows.hpp"
 
 namespace warren::manage {
@@ -34,11 +32,6 @@ RequestStep list_bindings(const JsonMap& arguments, const AdminContext& context)
   return run_scan(binding_scan(context.catalog, queried_vhost(arguments), listed_columns(arguments)), context);
 }
 
-// The catalog does not keep who declared an exchange. These are RabbitMQ's words for both cases.
-JsonValue author_of_exchange(const JsonValue& name) {
-  return name.get_string().empty() || names::is_reserved(name.get_string()) ? "rmq-internal" : "unknown";
-}
-
 const Operation kExchangeOperations[] = {
     {.name = "list_exchanges",
      .meaning = "Lists exchanges",
@@ -47,10 +40,7 @@ const Operation kExchangeOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing exchanges for vhost {vhost} ...",
-     .columns = {"name", "type", "durable", "auto_delete", "internal", "arguments", unless_null("policy"), "vhost",
-                 api_only("message_stats"), api_only(unless_null("messages_delayed")),
-                 api_only(unless_null("overdue_ms")),
-                 api_only({"name", "user_who_performed_action", author_of_exchange})},
+     .columns = exchange_column_specs(),
      .shown = {"name", "type"},
      .run = list_exchanges,
      .required_tag = RequiredTag::management,
@@ -64,7 +54,7 @@ const Operation kExchangeOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing bindings for vhost {vhost}...",
-     .columns = kBindingColumns,
+     .columns = binding_column_specs(),
      .shown = {"source_name", "source_kind", "destination_name", "destination_kind", "routing_key", "arguments"},
      .run = list_bindings,
      .required_tag = RequiredTag::management,

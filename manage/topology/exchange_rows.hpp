@@ -11,6 +11,10 @@
 
 namespace warren::manage {
 
+// The columns of list_exchanges and list_bindings.
+ColumnSpecs exchange_column_specs();
+ColumnSpecs binding_column_specs();
+
 // The keys of these rows sort by vhost, and then by name or by source, destination and routing key.
 Row exchange_row(const broker::Catalog& catalog, const broker::Exchange& exchange, const ColumnNames& columns);
 Row binding_row(const broker::Catalog& catalog, const broker::Binding& binding, const ColumnNames& columns);

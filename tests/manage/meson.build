@@ -54,6 +54,7 @@ manage_tests = files(
   'nodes/node_check_operations_test.cpp',
   'nodes/process_operations_test.cpp',
   'nodes/process_rules_test.cpp',
+  'partitioned/partition_rows_test.cpp',
   'protocol/amqp_values_test.cpp',
   'protocol/json_test.cpp',
   'protocol/request_test.cpp',

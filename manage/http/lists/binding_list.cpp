@@ -11,7 +11,6 @@
 #include "manage/core/sorted_runs.hpp"
 #include "manage/core/text_source.hpp"
 #include "manage/http/api_rows.hpp"
-#include "manage/http/lists/list_columns.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/protocol/url_encoding.hpp"
@@ -123,7 +122,7 @@ class BindingList final : public TextSource {
   }
 
   const ApiRequest request_;
-  const ColumnNames columns_ = columns_of(kBindingColumns);
+  const ColumnNames columns_ = columns_of(binding_column_specs());
   std::vector<std::string> vhosts_;
   std::size_t vhost_ = 0;                // being written
   std::optional<CatalogSlices> slices_;  // of its queues
@@ -145,7 +144,7 @@ RequestStep bindings_step(const ApiRequest& request, const AdminContext& context
     const std::string_view text = text_of(request.path, name);
     return context.catalog.find_exchange(vhost->id, text == kDefaultExchangeName ? std::string_view() : text);
   };
-  const ColumnNames columns = columns_of(kBindingColumns);
+  const ColumnNames columns = columns_of(binding_column_specs());
   const std::string_view path = request.route->path;
   const auto missing = [] { return AdminResult(JsonList{}); };
   CatalogScan scan;
@@ -175,7 +174,8 @@ RequestStep bindings_step(const ApiRequest& request, const AdminContext& context
 
 RequestStep all_bindings_step(const ApiRequest& request, const AdminContext& context) {
   if (parameter(request.query, "sort").empty()) return TextStep{std::make_shared<BindingList>(request, context)};
-  return run_scan(binding_scan(context.catalog, text_of(request.path, "vhost"), columns_of(kBindingColumns)), context);
+  return run_scan(binding_scan(context.catalog, text_of(request.path, "vhost"), columns_of(binding_column_specs())),
+                  context);
 }
 
 HttpResponse respond_bindings(const ApiRequest& request, const AdminResult& result) {

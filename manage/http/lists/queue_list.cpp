@@ -7,10 +7,11 @@
 #include <tuple>
 #include <utility>
 
+#include "manage/clients/session_rows.hpp"
 #include "manage/core/arguments.hpp"
-#include "manage/http/lists/list_columns.hpp"
 #include "manage/http/rates.hpp"
 #include "manage/partitioned/partition_rows.hpp"
+#include "manage/queues/queue_columns.hpp"
 #include "manage/queues/queue_rows.hpp"
 
 namespace warren::manage {
@@ -45,9 +46,8 @@ bool needs_field(std::string_view path, std::string_view field) {
 template <class IsWanted>
 std::vector<std::string> columns_with(IsWanted&& is_wanted) {
   std::vector<std::string> columns;
-  for (const ColumnSpec& column : kQueueColumns)
-    if (!column.field.empty() && is_wanted(column) && std::ranges::find(columns, column.name) == columns.end())
-      columns.emplace_back(column.name);
+  for (const QueueColumn& column : queue_columns())
+    if (!column.spec.field.empty() && is_wanted(column)) columns.emplace_back(column.spec.name);
   return columns;
 }
 
@@ -56,15 +56,13 @@ std::vector<std::string> response_columns(const QueryParameters& query, bool is_
   const bool without_stats = parameter(query, "disable_stats") == "true";
   const bool with_totals = parameter(query, "enable_queue_totals") == "true";
   const JsonList names = split_list(wanted);
-  return columns_with([&](const ColumnSpec& column) {
-    const bool is_total =
-        column.field == "messages" || column.field == "messages_ready" || column.field == "messages_unacknowledged";
-    if (without_stats && needs_stats(column.name) && column.field != "state" && !(with_totals && is_total))
+  return columns_with([&](const QueueColumn& column) {
+    const std::string_view field = column.spec.field;
+    const bool is_total = std::ranges::count(kDepthCounters, field, &DepthCounter::name) != 0;
+    if (without_stats && column.source != CellSource::catalog && field != "state" && !(with_totals && is_total))
       return false;
-    if (wanted.empty())
-      return is_detailed || (column.field != "garbage_collection" && column.field != "recoverable_slaves");
-    return std::ranges::any_of(names,
-                               [&](const JsonValue& name) { return needs_field(*name.if_string(), column.field); });
+    if (wanted.empty()) return is_detailed || !column.is_detail;
+    return std::ranges::any_of(names, [&](const JsonValue& name) { return needs_field(*name.if_string(), field); });
   });
 }
 
@@ -91,7 +89,7 @@ ShardQuery query_for(const ApiRequest& request, std::vector<std::string> columns
 
 // Adds the consumers, and the connection of an exclusive queue. The sort key of the row is the queue's id.
 RequestStep with_clients(const Row& row, const broker::Catalog& catalog) {
-  ShardQuery consumers{QueryKind::consumers, {}, columns_of(kConsumerColumns)};
+  ShardQuery consumers{QueryKind::consumers, {}, columns_of(consumer_column_specs())};
   consumers.queue = QueueId(std::strtoull(row.sort_key.c_str(), nullptr, 10));
   const broker::QueueDefinition* queue = catalog.queue(consumers.queue);
   if (queue == nullptr || !queue->exclusive()) return consumers_step(std::move(consumers), row.cells);
@@ -143,7 +141,7 @@ QueueList::QueueList(ApiRequest request, std::optional<Page> page, NameFilter fi
       filter_(std::move(filter)),
       sort_(parameter(request_.query, "sort")),
       sort_columns_(columns_with(
-          [this](const ColumnSpec& column) { return !sort_.empty() && needs_field(sort_, column.field); })),
+          [this](const QueueColumn& column) { return !sort_.empty() && needs_field(sort_, column.spec.field); })),
       columns_(response_columns(request_.query, request_.route->path.ends_with("/detailed"))),
       vhosts_(visible_vhosts(request_, context.catalog)),
       samples_(sample_ranges(request_)->most()),
@@ -240,8 +238,8 @@ void QueueList::add_keys(const Rows& rows, const AdminContext& context) {
     const auto row = found.find(std::to_string(queried_[i].value));
     const broker::QueueDefinition* queue = context.catalog.queue(queried_[i]);
     if (row == found.end() && queue == nullptr) continue;
-    JsonMap object =
-        api_object(kQueueColumns, row == found.end() ? catalog_cells(query, *queue, context.catalog) : *row->second);
+    JsonMap object = api_object(queue_column_specs(),
+                                row == found.end() ? catalog_cells(query, *queue, context.catalog) : *row->second);
     details.add(object);
     if (const JsonValue* key = find_at(object, sort_)) unsorted_[i].key = *key;
   }

@@ -1,11 +1,8 @@
 #include <doctest/doctest.h>
 
-#include <algorithm>
-
 #include "manage/clients/session_rows.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/core/shard_query.hpp"
-#include "manage/partitioned/partition_rows.hpp"
 #include "tests/manage/core/surroundings.hpp"
 
 namespace warren::manage::testing {
@@ -23,10 +20,7 @@ std::string single_row(const AdminFixture& fixture, const ShardQuery& question) 
 TEST_CASE("every offered column of connections, channels and consumers has a value") {
   CHECK(names_of(connection_columns()) == command_columns(*find_operation("list_connections")));
   CHECK(names_of(channel_columns()) == command_columns(*find_operation("list_channels")));
-  std::vector<std::string_view> names = names_of(consumer_columns());
-  // These only join consumers with their queues.
-  for (const std::string_view name : {kSingleActiveQueue, kConsumerIdentity}) std::erase(names, name);
-  CHECK(std::ranges::is_permutation(names, command_columns(*find_operation("list_consumers"))));
+  CHECK(names_of(consumer_columns()) == command_columns(*find_operation("list_consumers")));
 }
 
 TEST_CASE("a connection row has both addresses and the negotiated settings") {

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "manage/http/api_rows.hpp"
 #include "tests/manage/core/surroundings.hpp"
 
 namespace warren::manage::testing {
@@ -11,6 +12,25 @@ TEST_CASE("columns have the requested order, and unknown ones are empty") {
                                          {"whole", [](const int& number) -> JsonValue { return number; }}};
   const std::span<const Column<int>> columns(kColumns);
   CHECK(to_json(select_columns(columns, {"whole", "bogus", "half"}, 6)) == R"({"whole":6,"bogus":null,"half":3})");
+}
+
+namespace {
+
+constexpr Column<int> kNumberColumns[] = {
+    {{"half", "parts.half"}, [](const int& number) { return number / 2; }},
+    {internal_column("twice"), [](const int& number) { return number * 2; }},
+    {api_only({"half", "same"}), {}},
+    {api_only("later"), {}},
+};
+
+}  // namespace
+
+TEST_CASE("one table gives the cells, the columns of the command and the fields of the HTTP API") {
+  const JsonMap row = select_columns(kNumberColumns, {"half", "twice", "later"}, 6);
+  CHECK(to_json(row) == R"({"half":3,"twice":12,"later":null})");
+  const Operation listing{.name = "list", .meaning = "", .columns = column_specs<kNumberColumns>(), .run = kRunByTool};
+  CHECK(command_columns(listing) == std::vector<std::string_view>{"half"});
+  CHECK(to_json(api_object(listing.columns, row)) == R"({"parts":{"half":3},"same":3,"later":null})");
 }
 
 TEST_CASE("AMQP arguments are converted to JSON") {

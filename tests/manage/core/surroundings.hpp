@@ -75,11 +75,12 @@ inline void add_session_rows(const ShardQuery& query, const SessionListing& list
 // The cells of a row, for comparison.
 inline std::string cells_text(const Row& row) { return to_json(row.cells); }
 
-// One column per name, in the same order.
+// The names of a table's columns in their order, without those that only the HTTP API or a handler reads.
 template <class Columns>
 std::vector<std::string_view> names_of(const Columns& columns) {
   std::vector<std::string_view> names;
-  for (const auto& column : columns) names.push_back(column.name);
+  for (const auto& column : columns)
+    if (column.spec.is_in_command) names.push_back(column.spec.name);
   return names;
 }
 

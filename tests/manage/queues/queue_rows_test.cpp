@@ -2,22 +2,29 @@
 
 #include <doctest/doctest.h>
 
-#include <algorithm>
-
 #include "manage/core/operation_table.hpp"
 #include "manage/core/shard_query.hpp"
-#include "manage/partitioned/partition_rows.hpp"
-#include "manage/replication/member_rows.hpp"
+#include "manage/queues/queue_columns.hpp"
 #include "tests/manage/core/surroundings.hpp"
 
 namespace warren::manage::testing {
 
 TEST_CASE("every offered column of queues has a value") {
-  std::vector<std::string_view> names = names_of(queue_columns());
-  // These only join consumers, partitions and members with their queues.
-  for (const std::string_view name : {kActiveConsumer, kConsumerIdentity, kPartitionWaits, kMemberProgress})
-    std::erase(names, name);
-  CHECK(std::ranges::is_permutation(names, names_of(find_operation("list_queues")->columns)));
+  CHECK(names_of(queue_columns()) == command_columns(*find_operation("list_queues")));
+  for (const QueueColumn& column : queue_columns()) CHECK(find_column(queue_columns(), column.spec.name) == &column);
+}
+
+TEST_CASE("a column from the catalog has the same cell without the owner, and one with a metric is a number") {
+  AdminFixture fixture;
+  fixture.declare_on(NodeId(1), "q");
+  const broker::QueueStats stats{3, 2, 1, 300, 5000};
+  for (const QueueColumn& column : queue_columns()) {
+    CAPTURE(column.spec.name);
+    const JsonValue cell = column.value({fixture.catalog, fixture.queue("q"), &stats});
+    if (column.source == CellSource::catalog)
+      CHECK(to_json(cell) == to_json(column.value({fixture.catalog, fixture.queue("q"), nullptr})));
+    if (!column.metric.name.empty()) CHECK(cell.is_number());
+  }
 }
 
 TEST_CASE("a queue row has the definition and the counts") {

@@ -1,0 +1,416 @@
+#include "manage/queues/queue_columns.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <map>
+#include <ranges>
+#include <utility>
+#include <vector>
+
+#include "amqp/properties.hpp"
+#include "broker/queue/arguments.hpp"
+#include "broker/queue/queue_types.hpp"
+#include "broker/queue/state/consumers.hpp"
+#include "manage/clients/session_rows.hpp"
+#include "manage/core/count_cells.hpp"
+#include "manage/core/erlang_cells.hpp"
+#include "manage/partitioned/partition_rows.hpp"
+#include "manage/replication/member_rows.hpp"
+#include "manage/topology/policy_rows.hpp"
+
+namespace warren::manage {
+namespace {
+
+// Null if the queue's node is down.
+template <auto Member>
+JsonValue count(const QueueListing& listing) {
+  return listing.stats == nullptr ? JsonValue() : JsonValue(listing.stats->*Member);
+}
+
+template <std::uint64_t (*Get)(const broker::QueueDepth&)>
+JsonValue depth(const QueueListing& listing) {
+  if (listing.stats == nullptr) return {};
+  const broker::QueueDepth now{listing.stats->ready, listing.stats->unacked};
+  if (listing.traffic == nullptr || listing.samples.lengths.count == 0) return Get(now);
+  std::vector<broker::QueueDepth> values = values_at(&listing.traffic->depth, listing.samples.lengths);
+  values.front() = now;
+  return counter_cell(values, Get);
+}
+
+// Null while the first message is paged out, too.
+JsonValue head_timestamp(const QueueListing& listing) {
+  const broker::Message* const message = listing.queue == nullptr ? nullptr : listing.queue->next_message();
+  amqp::PropertiesView properties;
+  if (message == nullptr || !amqp::scan_properties(message->properties(), properties) ||
+      !properties.has(amqp::Property::timestamp))
+    return {};
+  return properties.timestamp;
+}
+
+// A row with this value needs CellSource::breakdown, and so do rows with the next four.
+template <std::uint64_t broker::MessageBreakdown::*member>
+JsonValue breakdown(const QueueListing& listing) {
+  return listing.queue == nullptr ? JsonValue() : JsonValue(listing.breakdown.*member);
+}
+
+JsonValue message_bytes(const QueueListing& listing) {
+  if (listing.queue == nullptr || listing.stats == nullptr) return {};
+  return listing.stats->ready_body_bytes + listing.breakdown.unacked_body_bytes;
+}
+
+JsonValue messages_in_memory(const QueueListing& listing) {
+  if (listing.queue == nullptr) return {};
+  return listing.breakdown.ready_in_memory + listing.breakdown.unacked_in_memory;
+}
+
+JsonValue messages_paged_out(const QueueListing& listing) {
+  if (listing.queue == nullptr || listing.stats == nullptr) return {};
+  const std::uint64_t all = listing.stats->ready + listing.stats->unacked - listing.stats->unconfirmed_dead;
+  return all - std::min(all, listing.breakdown.ready_in_memory + listing.breakdown.unacked_in_memory);
+}
+
+// An estimate from the average size, because counting these bytes would cost time for every message. It is exact if
+// all messages or none count.
+template <JsonValue (*kMessages)(const QueueListing&)>
+JsonValue bytes_of_messages(const QueueListing& listing) {
+  if (listing.queue == nullptr || listing.stats == nullptr) return {};
+  const std::uint64_t all = listing.stats->ready + listing.stats->unacked - listing.stats->unconfirmed_dead;
+  const double share = all == 0 ? 0 : kMessages(listing).to_number<double>() / static_cast<double>(all);
+  return static_cast<std::uint64_t>(share * message_bytes(listing).to_number<double>());
+}
+
+// RabbitMQ shows the share of time in which the queue can deliver at once. This is its value at this moment.
+JsonValue consumer_capacity(const QueueListing& listing) {
+  return listing.queue == nullptr ? JsonValue() : JsonValue(listing.queue->can_deliver() ? 1.0 : 0.0);
+}
+
+JsonValue active_consumer(const QueueListing& listing) {
+  const broker::QueueConsumer* const active = listing.queue == nullptr ? nullptr : listing.queue->active_consumer();
+  return active == nullptr ? JsonValue() : JsonValue(consumer_key(active->session, active->channel.number, active->id));
+}
+
+template <broker::MessageCounter counter>
+JsonValue counter_of(const QueueListing& listing) {
+  if (listing.stats == nullptr) return {};
+  return listing.traffic == nullptr ? 0 : listing.traffic->counts.now.*counter;
+}
+
+JsonValue message_stats(const QueueListing& listing) {
+  using Counts = std::vector<broker::MessageCounts>;
+  return queue_counts(listing.traffic == nullptr ? Counts(1)
+                                                 : values_at(&listing.traffic->counts, listing.samples.msg_rates));
+}
+
+JsonValue pid_on(const QueueListing& listing, NodeId node) {
+  return JsonValue(opaque_pid(node_name(listing.catalog, node), listing.definition.ref.id.value, 0));
+}
+
+JsonValue pid(const QueueListing& listing) { return pid_on(listing, listing.definition.owner); }
+
+bool is_mirrored_classic(const QueueListing& listing) {
+  return !listing.definition.has_members() && listing.catalog.has_mirror_policy(listing.definition.ref.id);
+}
+
+// The mirrors, the oldest first; an empty string if the queue is not mirrored.
+JsonValue mirrors(const QueueListing& listing) {
+  if (!is_mirrored_classic(listing)) return "";
+  JsonList pids;
+  for (const NodeId node : listing.definition.mirrors) pids.push_back(pid_on(listing, node));
+  return pids;
+}
+
+// The in-sync mirrors, the newest first.
+JsonValue in_sync_mirrors(const QueueListing& listing) {
+  if (!is_mirrored_classic(listing)) return "";
+  JsonList pids;
+  for (const NodeId node : std::views::reverse(listing.definition.in_sync)) pids.push_back(pid_on(listing, node));
+  return pids;
+}
+
+// Null if the queue is not mirrored.
+template <std::vector<NodeId> broker::QueueDefinition::*nodes>
+JsonValue node_names(const QueueListing& listing) {
+  if (!is_mirrored_classic(listing)) return {};
+  JsonList names;
+  for (const NodeId node : listing.definition.*nodes) names.emplace_back(node_name(listing.catalog, node));
+  return names;
+}
+
+// The connection of an exclusive queue, with the same opaque pid as in list_connections.
+JsonValue owner_pid(const QueueListing& listing) {
+  const SessionRef& owner = listing.definition.exclusive_owner;
+  if (!listing.definition.exclusive()) return {};
+  return JsonValue(session_pid(node_name(listing.catalog, owner.node), owner.id));
+}
+
+JsonValue state(const QueueListing& listing) {
+  if (is_in_minority(listing)) return "minority";
+  if (listing.stats == nullptr) return listing.unreachable ? "unreachable" : "down";
+  if (!broker::is_supported(listing.definition.type)) return "unavailable";
+  if (listing.definition.ref.epoch > broker::kLastEpochWithPositions) return "exhausted";
+  return listing.synced_messages && !listing.definition.has_members()
+             ? JsonValue(fmt::format("{{syncing, {}}}", *listing.synced_messages))
+             : JsonValue("running");
+}
+
+broker::PolicyList::EffectivePolicyPtr effective_policy(const QueueListing& listing) {
+  return listing.catalog.policy_of(listing.definition.ref.id);
+}
+
+// Null if the queue is not partitioned.
+JsonValue partitions(const QueueListing& listing) {
+  const broker::QueueDefinition* first = listing.catalog.queue(listing.definition.partitioning->first);
+  return first == nullptr ? JsonValue() : JsonValue(first->partitioning->count);
+}
+
+// Only quorum queues have it.
+JsonValue unconfirmed_dead(const QueueListing& listing) {
+  if (listing.definition.type != broker::QueueType::quorum) return {};
+  return count<&broker::QueueStats::unconfirmed_dead>(listing);
+}
+
+// The limit that argument and policies give; null: there is none.
+JsonValue delivery_limit(const QueueListing& listing) {
+  if (listing.definition.type != broker::QueueType::quorum) return {};
+  const auto policy = effective_policy(listing);
+  const auto quorum = broker::settings_of(listing.definition, policy ? &policy->settings : nullptr).quorum;
+  return quorum && quorum->delivery_limit >= 0 ? JsonValue(quorum->delivery_limit) : JsonValue();
+}
+
+// The field is left out if the cell is an empty text.
+constexpr ColumnSpec unless_empty(const char* name) {
+  return unless_null({name, name, [](const JsonValue& cell) { return cell == JsonValue("") ? JsonValue() : cell; }});
+}
+
+// ---- the table ----
+
+constexpr QueueColumn kQueueColumns[] = {
+    {.spec = "name",
+     .value = [](const QueueListing& listing) { return listing.definition.name; },
+     .source = CellSource::catalog},
+    {.spec = "durable",
+     .value = [](const QueueListing& listing) { return listing.definition.durable; },
+     .source = CellSource::catalog},
+    {.spec = "auto_delete",
+     .value = [](const QueueListing& listing) { return listing.definition.auto_delete; },
+     .source = CellSource::catalog},
+    {.spec = "arguments",
+     .value = [](const QueueListing& listing) { return value_of(listing.definition.arguments); },
+     .source = CellSource::catalog},
+    {.spec = "policy",
+     .value =
+         [](const QueueListing& listing) { return policy_name(effective_policy(listing), broker::PolicyKind::user); },
+     .source = CellSource::catalog},
+    {.spec = "operator_policy",
+     .value =
+         [](const QueueListing& listing) {
+           return policy_name(effective_policy(listing), broker::PolicyKind::operators);
+         },
+     .source = CellSource::catalog},
+    {.spec = "effective_policy_definition",
+     .value = [](const QueueListing& listing) { return policy_settings(effective_policy(listing)); },
+     .source = CellSource::catalog},
+    {.spec = command_only("pid"), .value = pid, .source = CellSource::catalog},
+    {.spec = command_only("owner_pid"), .value = owner_pid, .source = CellSource::catalog},
+    {.spec = "exclusive",
+     .value = [](const QueueListing& listing) { return listing.definition.exclusive(); },
+     .source = CellSource::catalog},
+    {.spec = "messages_ready",
+     .value = depth<ready_of>,
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_coarse_metrics",
+                .name = "queue_messages_ready",
+                .help = "Messages that are ready for delivery",
+                .rank = 1}},
+    {.spec = "messages_unacknowledged",
+     .value = depth<unacked_of>,
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_coarse_metrics",
+                .name = "queue_messages_unacked",
+                .help = "Messages that were delivered and not acknowledged yet",
+                .rank = 2}},
+    {.spec = "messages",
+     .value = depth<messages_of>,
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_coarse_metrics",
+                .name = "queue_messages",
+                .help = "Ready and unacknowledged messages",
+                .rank = 3}},
+    {.spec = "messages_ready_ram",
+     .value = breakdown<&broker::MessageBreakdown::ready_in_memory>,
+     .source = CellSource::breakdown,
+     .merge = PartitionMerge::sum},
+    {.spec = "messages_unacknowledged_ram",
+     .value = breakdown<&broker::MessageBreakdown::unacked_in_memory>,
+     .source = CellSource::breakdown,
+     .merge = PartitionMerge::sum},
+    {.spec = "messages_ram",
+     .value = messages_in_memory,
+     .source = CellSource::breakdown,
+     .merge = PartitionMerge::sum},
+    {.spec = "messages_persistent",
+     .value = breakdown<&broker::MessageBreakdown::persistent>,
+     .source = CellSource::breakdown,
+     .merge = PartitionMerge::sum},
+    {.spec = "message_bytes", .value = message_bytes, .source = CellSource::breakdown, .merge = PartitionMerge::sum},
+    {.spec = "message_bytes_ready",
+     .value = count<&broker::QueueStats::ready_body_bytes>,
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics",
+                .name = "queue_messages_ready_bytes",
+                .help = "Size of the bodies that are ready for delivery"}},
+    {.spec = "message_bytes_unacknowledged",
+     .value = breakdown<&broker::MessageBreakdown::unacked_body_bytes>,
+     .source = CellSource::breakdown,
+     .merge = PartitionMerge::sum},
+    {.spec = "head_message_timestamp", .value = head_timestamp, .merge = PartitionMerge::minimum},
+    {.spec = command_only("disk_reads"),
+     .value = counter_of<&broker::MessageCounts::disk_reads>,
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics",
+                .name = "queue_disk_reads_total",
+                .help = "Messages of the queue read from disk",
+                .type = MetricType::counter,
+                .total = queue_host_counter<&broker::QueueHostCounts::disk_reads>}},
+    {.spec = command_only("disk_writes"),
+     .value = counter_of<&broker::MessageCounts::disk_writes>,
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics",
+                .name = "queue_disk_writes_total",
+                .help = "Messages of the queue written to disk",
+                .type = MetricType::counter,
+                .total = queue_host_counter<&broker::QueueHostCounts::disk_writes>}},
+    {.spec = "message_stats", .value = message_stats, .merge = PartitionMerge::sum},
+    {.spec = "consumers",
+     .value = count<&broker::QueueStats::consumers>,
+     .merge = PartitionMerge::maximum,
+     .metric = {.family = "queue_consumer_count",
+                .name = "queue_consumers",
+                .help = "Consumers of the queue",
+                .second_family = "queue_metrics",
+                .rank = 4}},
+    {.spec = "consumer_utilisation", .value = consumer_capacity, .merge = PartitionMerge::maximum},
+    {.spec = "consumer_capacity", .value = consumer_capacity, .merge = PartitionMerge::maximum},
+    {.spec = "memory",
+     .value = count<&broker::QueueStats::footprint_bytes>,
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics",
+                .name = "queue_process_memory_bytes",
+                .help = "Memory of the queue and its messages",
+                .rank = 5}},
+    {.spec = "state", .value = state, .merge = PartitionMerge::state},
+    {.spec = "type",
+     .value = [](const QueueListing& listing) { return JsonValue(broker::queue_type_name(listing.definition.type)); },
+     .source = CellSource::catalog},
+    {.spec = api_only(unless_null("idle_since")),
+     .value = [](const QueueListing& listing) { return idle_since(listing.use); },
+     .merge = PartitionMerge::idle_since},
+    {.spec = api_only("reductions"), .value = [](const QueueListing&) { return 0; }},
+    {.spec = api_only("garbage_collection"),
+     .value = [](const QueueListing&) { return garbage_collection_cell(); },
+     .is_detail = true},
+    {.spec = api_only("recoverable_slaves"),
+     .value = [](const QueueListing&) { return JsonValue(); },
+     .is_detail = true},
+    {.spec = api_only("storage_version"), .value = [](const QueueListing&) { return 1; }},
+    {.spec = "messages_paged_out",
+     .value = messages_paged_out,
+     .source = CellSource::breakdown,
+     .merge = PartitionMerge::sum},
+    {.spec = "message_bytes_paged_out",
+     .value = bytes_of_messages<messages_paged_out>,
+     .source = CellSource::breakdown,
+     .merge = PartitionMerge::sum},
+    {.spec = "message_bytes_ram",
+     .value = bytes_of_messages<messages_in_memory>,
+     .source = CellSource::breakdown,
+     .merge = PartitionMerge::sum},
+    {.spec = "message_bytes_persistent",
+     .value = bytes_of_messages<breakdown<&broker::MessageBreakdown::persistent>>,
+     .source = CellSource::breakdown,
+     .merge = PartitionMerge::sum},
+    {.spec = unless_empty("leader"), .value = leader_cell, .source = CellSource::catalog},
+    {.spec = unless_empty("members"), .value = members_cell, .source = CellSource::catalog},
+    {.spec = unless_empty("online"), .value = online_cell, .source = CellSource::catalog},
+    {.spec = unless_null("messages_dlx"), .value = unconfirmed_dead, .merge = PartitionMerge::sum},
+    {.spec = unless_null("delivery_limit"), .value = delivery_limit},
+    {.spec = unless_null("first_offset"), .value = first_offset_cell},
+    {.spec = unless_null("committed_offset"), .value = committed_offset_cell},
+    {.spec = unless_null("segments"), .value = segments_cell},
+    {.spec = unless_null("readers"), .value = readers_cell},
+    {.spec = command_only("slave_pids"), .value = mirrors, .source = CellSource::catalog},
+    {.spec = command_only("synchronised_slave_pids"), .value = in_sync_mirrors, .source = CellSource::catalog},
+    {.spec = unless_null("partitions"), .value = partitions, .source = CellSource::catalog},
+    {.spec = unless_null("slave_nodes"),
+     .value = node_names<&broker::QueueDefinition::mirrors>,
+     .source = CellSource::catalog},
+    {.spec = unless_null("synchronised_slave_nodes"),
+     .value = node_names<&broker::QueueDefinition::in_sync>,
+     .source = CellSource::catalog},
+    {.spec = "vhost",
+     .value = [](const QueueListing& listing) { return vhost_name(listing.catalog, listing.definition.vhost); },
+     .source = CellSource::catalog},
+    {.spec = "node",
+     .value = [](const QueueListing& listing) { return node_name(listing.catalog, listing.definition.owner); },
+     .source = CellSource::catalog},
+    // These join consumers, partitions and members with their queues.
+    {.spec = internal_column(kActiveConsumer), .value = active_consumer},
+    {.spec = internal_column(kConsumerIdentity), .value = active_identity},
+    {.spec = internal_column(kPartitionWaits), .value = partition_waits},
+    {.spec = internal_column(kMemberProgress), .value = member_progress},
+};
+static_assert(std::size(kQueueColumns) <= limits::kColumnsMax, "a query must be able to name all columns");
+
+// ---- metrics from the table ----
+
+double number_or_zero(const JsonValue& cell) { return cell.is_number() ? cell.to_number<double>() : 0; }
+
+template <std::size_t kRow>
+double cell_as_metric(const QueueListing& listing) {
+  return number_or_zero(kQueueColumns[kRow].value(listing));
+}
+
+// The value of a metric is a plain function, so each row needs one of its own.
+template <std::size_t... kRow>
+constexpr std::array<MetricValue<QueueListing>, sizeof...(kRow)> cells_as_metrics(std::index_sequence<kRow...>) {
+  return {cell_as_metric<kRow>...};
+}
+
+std::vector<Metric> metrics_of_columns() {
+  constexpr auto kValues = cells_as_metrics(std::make_index_sequence<std::size(kQueueColumns)>());
+  std::multimap<int, std::size_t> rows_by_rank;
+  for (std::size_t row = 0; row < std::size(kQueueColumns); ++row)
+    if (!kQueueColumns[row].metric.name.empty()) rows_by_rank.emplace(kQueueColumns[row].metric.rank, row);
+  std::vector<Metric> all;
+  for (const auto& [rank, row] : rows_by_rank) {
+    const ColumnMetric& described = kQueueColumns[row].metric;
+    Metric metric{.family = described.family,
+                  .name = described.name,
+                  .type = described.type,
+                  .help = described.help,
+                  .labels = MetricLabels::object,
+                  .source = kValues[row],
+                  .total = described.total};
+    all.push_back(metric);
+    if (described.second_family.empty()) continue;
+    metric.family = described.second_family;
+    all.push_back(metric);
+  }
+  return all;
+}
+
+}  // namespace
+
+std::span<const QueueColumn> queue_columns() { return kQueueColumns; }
+
+ColumnSpecs queue_column_specs() { return column_specs<kQueueColumns>(); }
+
+std::span<const Metric> queue_column_metrics() {
+  static const std::vector<Metric> kAll = metrics_of_columns();
+  return kAll;
+}
+
+}  // namespace warren::manage
