@@ -1,5 +1,6 @@
 // The row that describes an administrative operation: its command, routes, permission, columns and handler. The rows
-// are in manage/operations. warrenctl gets a generated copy without handlers and routes, so it links none of them.
+// are in the files *_operations.cpp of manage/. warrenctl gets a generated copy without handlers and routes, so it
+// links none of them.
 #pragma once
 
 #include <initializer_list>
@@ -65,7 +66,8 @@ struct Option {
   std::string_view api_name = {};  // in the HTTP API, if it differs
 };
 
-// A column of a listing, and the field that shows it in the objects of the HTTP API.
+// A column of a listing, and the field that shows it in the objects of the HTTP API. If a table computes the cells,
+// this is a part of its rows (manage/core/columns.hpp).
 struct ColumnSpec {
   using Convert = JsonValue (*)(const JsonValue& cell);
 

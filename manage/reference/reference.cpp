@@ -13,7 +13,7 @@ namespace warren::manage {
 namespace {
 
 constexpr std::string_view kGenerated =
-    "<!-- Generated from manage/operations by describe-operations. Do not edit. -->";
+    "<!-- Generated from the operations in manage/ by describe-operations. Do not edit. -->";
 
 constexpr std::string_view kCommandsIntroduction = R"(# Commands
 
@@ -160,7 +160,7 @@ std::vector<ReferencePage> reference_pages() {
 
 std::string command_table_source() {
   std::string text =
-      "// Generated from manage/operations by describe-operations.\n#include \"tools/ctl/commands.hpp\"\n\n"
+      "// Generated from the operations in manage/ by describe-operations.\n#include \"tools/ctl/commands.hpp\"\n\n"
       "namespace warren::manage {\nconst Operation kNodeCommands[] = {\n";
   for (const Operation& operation : operations())
     if (operation.is_command) text += row_source(operation);

@@ -8,7 +8,7 @@
 
 namespace warren::ctl {
 
-// The rows of manage/operations without their handlers and routes. The build generates the definition.
+// The operations of manage/ without their handlers and routes. The build generates the definition.
 std::span<const manage::Operation> node_commands();
 
 // All names have equal commands, but rabbitmq-plugins also has those on plugins, as the first ones.
