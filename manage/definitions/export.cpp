@@ -11,14 +11,15 @@
 #include "amqp/emulated_release.hpp"
 #include "base/password.hpp"
 #include "broker/queue/queue_types.hpp"
-#include "manage/listings/catalog_rows.hpp"
-#include "manage/listings/columns.hpp"
-#include "manage/listings/parts.hpp"
-#include "manage/listings/policy_rows.hpp"
+#include "manage/access/access_rows.hpp"
+#include "manage/core/catalog_slices.hpp"
+#include "manage/core/columns.hpp"
+#include "manage/core/sorted_runs.hpp"
 #include "manage/protocol/names.hpp"
 #include "manage/registry/registry_export.hpp"
-#include "manage/service/sorted_runs.hpp"
+#include "manage/topology/policy_rows.hpp"
 #include "registry/node/registry.hpp"
+#include "shovel/definitions/definitions.hpp"
 
 namespace warren::manage {
 namespace {
@@ -163,23 +164,23 @@ class Exporter final : public TextSource {
     std::vector<Entry> found;
     const VhostDefinition* vhost = vhost_ < vhosts_.size() ? catalog_->find_vhost(vhosts_[vhost_]) : nullptr;
     if (vhost != nullptr) {
-      if (!parts_) parts_.emplace(catalog_->queue_count(vhost->id) + catalog_->exchange_count(), kCollectedPerStep);
+      if (!slices_) slices_.emplace(catalog_->queue_count(vhost->id) + catalog_->exchange_count(), kCollectedPerStep);
       if (section_ != Section::exchanges)
         catalog_->for_each_queue(vhost->id, [&](const broker::QueueDefinition& queue) {
-          if (!parts_->contains(queue)) return;
+          if (!slices_->contains(queue)) return;
           if (section_ == Section::queues) return found.push_back({vhost_, 0, queue.name});
           for (const broker::Binding& binding : catalog_->bindings_of(queue.ref.id)) collect_binding(binding, found);
         });
       if (section_ != Section::queues)
         catalog_->for_each_exchange(vhost->id, [&](const broker::Exchange& exchange) {
-          if (!parts_->contains(exchange)) return;
+          if (!slices_->contains(exchange)) return;
           if (section_ == Section::exchanges) return found.push_back({vhost_, 0, exchange.definition.name});
           for (const broker::Binding& binding : exchange.incoming) collect_binding(binding, found);
         });
     }
     entries_.add(std::move(found), SIZE_MAX);
-    if (vhost != nullptr && parts_->advance()) return;
-    parts_.reset();
+    if (vhost != nullptr && slices_->advance()) return;
+    slices_.reset();
     is_collected_ = ++vhost_ >= vhosts_.size();
     if (!is_collected_) return;
     vhost_ = 0;
@@ -368,11 +369,11 @@ class Exporter final : public TextSource {
   const Catalog* catalog_ = nullptr;  // during a step
   std::string* out_ = nullptr;        // during a step
   Section section_ = Section::start;
-  std::size_t next_name_ = 0;   // in users_ or vhosts_, for write_by_name()
-  std::size_t written_ = 0;     // definitions so far
-  bool is_collected_ = false;   // the entries of the current section
-  std::size_t vhost_ = 0;       // being collected
-  std::optional<Parts> parts_;  // of that vhost; none: not begun
+  std::size_t next_name_ = 0;            // in users_ or vhosts_, for write_by_name()
+  std::size_t written_ = 0;              // definitions so far
+  bool is_collected_ = false;            // the entries of the current section
+  std::size_t vhost_ = 0;                // being collected
+  std::optional<CatalogSlices> slices_;  // of that vhost; none: not begun
   SortedRuns<Entry, std::less<>> entries_{std::less<>()};
   const registry::Store* store_ = nullptr;  // null: there is none
   RegistryExport registry_;
@@ -384,6 +385,31 @@ class Exporter final : public TextSource {
 
 std::shared_ptr<TextSource> export_source(const Catalog& catalog, std::string vhost) {
   return std::make_shared<Exporter>(catalog, std::move(vhost));
+}
+
+JsonList parameter_rows(const Catalog& catalog, VhostId vhost) {
+  JsonList rows;
+  if (!vhost && !catalog.cluster_name().empty())
+    rows.emplace_back(JsonMap{{"name", "cluster_name"}, {"value", to_json(JsonValue(catalog.cluster_name()))}});
+  const auto add = [&rows](std::string_view component, std::string_view name, const JsonMap& value) {
+    rows.emplace_back(JsonMap{{"component", component}, {"name", name}, {"value", to_json(value)}});
+  };
+  if (const broker::VhostDefinition* found = vhost ? catalog.vhost(vhost) : nullptr) {
+    if (found->limits != broker::VhostLimits{}) add(names::kVhostLimits, names::kLimits, limits_map(found->limits));
+    catalog.for_each_policy(vhost, [&add](const broker::PolicyDefinition& policy) {
+      if (policy.kind == broker::PolicyKind::operators) add(names::kOperatorPolicy, policy.name, policy_map(policy));
+    });
+  }
+  for (const auto& [key, parameter] : catalog.parameters(vhost)) {
+    if (parameter.component == shovel::kMigrationComponent) continue;
+    JsonMap row;
+    if (vhost) row["component"] = parameter.component;
+    row["name"] = parameter.name;
+    row["value"] = parameter.value;
+    if (shovel::has_restricted_author(parameter, catalog)) row["author"] = parameter.author;
+    rows.emplace_back(std::move(row));
+  }
+  return rows;
 }
 
 }  // namespace warren::manage

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "broker/catalog/catalog.hpp"
+#include "manage/core/request_step.hpp"
 #include "manage/http/api_request.hpp"
 #include "manage/http/http_response.hpp"
 #include "manage/protocol/operation.hpp"
-#include "manage/service/request_step.hpp"
 
 namespace warren::manage {
 
@@ -55,7 +55,7 @@ VhostId vhost_in_path(const JsonMap& path, const broker::Catalog& catalog);
 bool node_exists(const JsonMap& path, const broker::Catalog& catalog);
 
 // Returns the command that another node must run for the request; none: this one, named `self`, runs it.
-std::optional<AdminRequest> forwarded_command(const ApiRequest& request, std::string_view self);
+std::optional<OperationRequest> forwarded_command(const ApiRequest& request, std::string_view self);
 
 // The tag that a user needs for the route.
 RequiredTag required_tag(const Route& route);

@@ -1,5 +1,6 @@
 // The row that describes an administrative operation: its command, routes, permission, columns and handler. The rows
-// are in manage/operations. warrenctl gets a generated copy without handlers and routes, so it links none of them.
+// are in the files *_operations.cpp of manage/. warrenctl gets a generated copy without handlers and routes, so it
+// links none of them.
 #pragma once
 
 #include <initializer_list>
@@ -65,7 +66,8 @@ struct Option {
   std::string_view api_name = {};  // in the HTTP API, if it differs
 };
 
-// A column of a listing, and the field that shows it in the objects of the HTTP API.
+// A column of a listing, and the field that shows it in the objects of the HTTP API. If a table computes the cells,
+// this is a part of its rows (manage/core/columns.hpp).
 struct ColumnSpec {
   using Convert = JsonValue (*)(const JsonValue& cell);
 
@@ -91,7 +93,7 @@ constexpr ColumnSpec unless_null(ColumnSpec column) {
   return column;
 }
 
-// Only nodes need these types: see manage/service/request_step.hpp and manage/http/routes.hpp.
+// Only nodes need these types: see manage/core/request_step.hpp and manage/http/routes.hpp.
 struct AdminContext;
 struct ShardQueryStep;
 struct NodeCommandStep;
@@ -106,7 +108,7 @@ using RequestStep =
 
 // Returns the first step of an operation. Requires: the required arguments are present, and all have their declared
 // types; those of a listing include "columns". It runs on the thread of a shard, so it visits queues, exchanges and
-// bindings with a CatalogScan (manage/service/catalog_scan.hpp).
+// bindings with a CatalogScan (manage/core/catalog_scan.hpp).
 using Handler = RequestStep (*)(const JsonMap& arguments, const AdminContext& context);
 // In place of a handler: warrenctl runs the command itself, or with other operations.
 inline constexpr Handler kRunByTool = nullptr;

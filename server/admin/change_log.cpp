@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
+#include "manage/core/arguments.hpp"
+#include "manage/core/operation_table.hpp"
 #include "manage/http/http_format.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/operations/table.hpp"
-#include "manage/service/arguments.hpp"
 
 namespace warren::server {
 namespace {
@@ -59,7 +59,7 @@ Change change_of_command(std::string_view name, const manage::JsonMap& arguments
 
 }  // namespace
 
-Change change_of(const manage::AdminRequest& request, std::string_view author) {
+Change change_of(const manage::OperationRequest& request, std::string_view author) {
   return change_of_command(request.operation, request.arguments, std::string(author));
 }
 

@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
+#include "manage/core/shard_query.hpp"
 #include "manage/http/api_request.hpp"
 #include "manage/protocol/request.hpp"
-#include "manage/service/shard_query.hpp"
 
 namespace warren::server {
 
@@ -21,7 +21,7 @@ struct Change {
   std::string author;  // "user 'guest'", or one of those above
 };
 
-Change change_of(const manage::AdminRequest& request, std::string_view author);
+Change change_of(const manage::OperationRequest& request, std::string_view author);
 // A command of warrenctl over HTTP counts as that command. Requires: authorize() permits the request.
 Change change_of(const manage::ApiRequest& request);
 

@@ -10,9 +10,8 @@
 
 #include "cluster/controller/status/alarm_text.hpp"
 #include "cluster/membership/restored_member.hpp"
-#include "manage/definitions/warnings.hpp"
-#include "manage/listings/cluster_status.hpp"
-#include "manage/service/errors.hpp"
+#include "manage/core/errors.hpp"
+#include "manage/nodes/cluster_status.hpp"
 #include "persist/disk/backup.hpp"
 #include "server/admin/offload.hpp"
 #include "server/admin/task_connection.hpp"
@@ -93,7 +92,7 @@ void NodeAdmin::run(manage::AmqpTask task, std::string user, std::string vhost,
            std::move(done));
 }
 
-void NodeAdmin::forward(const manage::AdminRequest& request, ResultHandler answer) {
+void NodeAdmin::forward(const manage::OperationRequest& request, ResultHandler answer) {
   const broker::NodeDefinition* member = catalog().find_node(request.node);
   forwarder_.forward(request,
                      member == nullptr ? resolve_seed(request.node, run_dir_, default_seed_port(settings_.cluster))

@@ -15,10 +15,10 @@
 #include "cluster/membership/formation_service.hpp"
 #include "cluster/membership/membership_check.hpp"
 #include "cluster/membership/membership_operations.hpp"
+#include "manage/core/node_command.hpp"
+#include "manage/core/request_step.hpp"
+#include "manage/core/shard_query.hpp"
 #include "manage/definitions/import_run.hpp"
-#include "manage/service/node_command.hpp"
-#include "manage/service/request_step.hpp"
-#include "manage/service/shard_query.hpp"
 #include "server/admin/password_hasher.hpp"
 #include "server/admin/registry_calls.hpp"
 #include "server/admin/request_forwarder.hpp"
@@ -66,7 +66,7 @@ class NodeAdmin {
   // Collects rows from this node only.
   void run_local(const manage::ShardQuery& query, RowsHandler found);
   // Runs the request on the node that it names.
-  void forward(const manage::AdminRequest& request, ResultHandler answer);
+  void forward(const manage::OperationRequest& request, ResultHandler answer);
   // Runs requests that other nodes pass on.
   void set_run(RequestForwarder::RunHandler run) { forwarder_.set_run(std::move(run)); }
   // For all threads of the node.

@@ -6,16 +6,15 @@
 #include <utility>
 #include <vector>
 
+#include "manage/core/catalog_scan.hpp"
+#include "manage/core/catalog_slices.hpp"
+#include "manage/core/sorted_runs.hpp"
+#include "manage/core/text_source.hpp"
 #include "manage/http/api_rows.hpp"
-#include "manage/http/lists/list_columns.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/responses.hpp"
-#include "manage/listings/catalog_rows.hpp"
-#include "manage/listings/parts.hpp"
 #include "manage/protocol/url_encoding.hpp"
-#include "manage/service/catalog_scan.hpp"
-#include "manage/service/sorted_runs.hpp"
-#include "manage/service/text_source.hpp"
+#include "manage/topology/exchange_rows.hpp"
 
 namespace warren::manage {
 namespace {
@@ -56,7 +55,7 @@ class BindingList final : public TextSource {
       queue_.clear();
       exchanges_.clear();
       cursor_ = {};
-      parts_.reset();
+      slices_.reset();
       is_collected_ = false;
       ++vhost_;
     }
@@ -98,13 +97,13 @@ class BindingList final : public TextSource {
   }
 
   void collect(const broker::VhostDefinition& vhost, const broker::Catalog& catalog) {
-    if (!parts_) parts_.emplace(catalog.queue_count(vhost.id), kQueueNamesPerStep);
+    if (!slices_) slices_.emplace(catalog.queue_count(vhost.id), kQueueNamesPerStep);
     std::vector<std::string> names;
     catalog.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
-      if (parts_->contains(queue)) names.push_back(queue.name);
+      if (slices_->contains(queue)) names.push_back(queue.name);
     });
     names_.add(std::move(names), SIZE_MAX);
-    is_collected_ = !parts_->advance();
+    is_collected_ = !slices_->advance();
     if (!is_collected_) return;
     catalog.for_each_exchange(vhost.id, [this](const broker::Exchange& exchange) {
       if (exchange.incoming_count != 0) exchanges_.push_back(exchange.definition.id);
@@ -123,10 +122,10 @@ class BindingList final : public TextSource {
   }
 
   const ApiRequest request_;
-  const ColumnNames columns_ = columns_of(kBindingColumns);
+  const ColumnNames columns_ = columns_of(binding_column_specs());
   std::vector<std::string> vhosts_;
-  std::size_t vhost_ = 0;       // being written
-  std::optional<Parts> parts_;  // of its queues
+  std::size_t vhost_ = 0;                // being written
+  std::optional<CatalogSlices> slices_;  // of its queues
   SortedRuns<std::string, std::less<>> names_{std::less<>()};
   std::string queue_;                  // taken from names_, and being written; empty: none
   std::vector<ExchangeId> exchanges_;  // follow the queues
@@ -145,7 +144,7 @@ RequestStep bindings_step(const ApiRequest& request, const AdminContext& context
     const std::string_view text = text_of(request.path, name);
     return context.catalog.find_exchange(vhost->id, text == kDefaultExchangeName ? std::string_view() : text);
   };
-  const ColumnNames columns = columns_of(kBindingColumns);
+  const ColumnNames columns = columns_of(binding_column_specs());
   const std::string_view path = request.route->path;
   const auto missing = [] { return AdminResult(JsonList{}); };
   CatalogScan scan;
@@ -175,7 +174,8 @@ RequestStep bindings_step(const ApiRequest& request, const AdminContext& context
 
 RequestStep all_bindings_step(const ApiRequest& request, const AdminContext& context) {
   if (parameter(request.query, "sort").empty()) return TextStep{std::make_shared<BindingList>(request, context)};
-  return run_scan(binding_scan(context.catalog, text_of(request.path, "vhost"), columns_of(kBindingColumns)), context);
+  return run_scan(binding_scan(context.catalog, text_of(request.path, "vhost"), columns_of(binding_column_specs())),
+                  context);
 }
 
 HttpResponse respond_bindings(const ApiRequest& request, const AdminResult& result) {

@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "manage/listings/queue_rows.hpp"
-#include "manage/listings/session_rows.hpp"
-#include "manage/operations/table.hpp"
-#include "tests/manage/listings/surroundings.hpp"
+#include "manage/clients/session_rows.hpp"
+#include "manage/core/operation_table.hpp"
+#include "manage/queues/queue_rows.hpp"
+#include "tests/manage/core/surroundings.hpp"
 #include "tests/tools/ctl/fake_client.hpp"
 
 namespace warren::ctl::testing {
@@ -16,7 +16,7 @@ namespace warren::ctl::testing {
 class SimulatedNode {
  public:
   SimulatedNode() {
-    node_.respond = [this](const AdminRequest& request) { return Response(run_request(request)); };
+    node_.respond = [this](const OperationRequest& request) { return Response(run_request(request)); };
   }
 
   ToolOutput run(std::string_view line, std::optional<std::string> password = std::nullopt) {
@@ -28,7 +28,7 @@ class SimulatedNode {
   manage::NodeReply command_reply = Done{};  // reply to all other commands
 
  private:
-  AdminResult run_request(const AdminRequest& request) {
+  AdminResult run_request(const OperationRequest& request) {
     const manage::AdminContext facts{fixture.catalog, "a@h", app_running, 1};
     manage::RequestStep step = manage::first_step(request, facts);
     while (auto* query = std::get_if<manage::ShardQueryStep>(&step)) {

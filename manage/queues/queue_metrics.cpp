@@ -1,0 +1,44 @@
+// The metrics of the counters in `message_stats` of a queue. A metric that shows a column is defined in the row of that
+// column, in queue_columns.cpp.
+#include "manage/core/metric_table.hpp"
+
+namespace warren::manage {
+namespace {
+
+using broker::MessageCounts;
+
+template <auto Member>
+double queue_count(const QueueListing& queue) {
+  return queue.traffic == nullptr ? 0 : counter_in(&queue.traffic->counts, Member);
+}
+
+}  // namespace
+
+std::span<const Metric> queue_traffic_metrics() {
+  using enum MetricType;
+  using enum MetricLabels;
+  static constexpr Metric kRows[] = {
+      {"queue_delivery_metrics", "queue_get_ack_total", counter,
+       "Messages fetched with basic.get, with acknowledgement", object, queue_count<&MessageCounts::get>,
+       message_counter<&MessageCounts::get>},
+      {"queue_delivery_metrics", "queue_get_total", counter, "Messages fetched with basic.get, without acknowledgement",
+       object, queue_count<&MessageCounts::get_no_ack>, message_counter<&MessageCounts::get_no_ack>},
+      {"queue_delivery_metrics", "queue_messages_delivered_ack_total", counter,
+       "Messages sent to consumers that acknowledge", object, queue_count<&MessageCounts::deliver>,
+       message_counter<&MessageCounts::deliver>},
+      {"queue_delivery_metrics", "queue_messages_delivered_total", counter,
+       "Messages sent to consumers that do not acknowledge", object, queue_count<&MessageCounts::deliver_no_ack>,
+       message_counter<&MessageCounts::deliver_no_ack>},
+      {"queue_delivery_metrics", "queue_messages_redelivered_total", counter, "Messages sent to clients again", object,
+       queue_count<&MessageCounts::redeliver>, message_counter<&MessageCounts::redeliver>},
+      {"queue_delivery_metrics", "queue_messages_acked_total", counter, "Messages acknowledged by clients", object,
+       queue_count<&MessageCounts::ack>, message_counter<&MessageCounts::ack>},
+      {"queue_delivery_metrics", "queue_get_empty_total", counter, "Calls of basic.get for an empty queue", object,
+       queue_count<&MessageCounts::get_empty>, message_counter<&MessageCounts::get_empty>},
+      {"channel_queue_exchange_metrics", "queue_messages_published_total", counter, "Messages sent to the queue",
+       object, queue_count<&MessageCounts::publish>, message_counter<&MessageCounts::routed>},
+  };
+  return kRows;
+}
+
+}  // namespace warren::manage
