@@ -15,3 +15,7 @@ amqp_sources = files(
 )
 amqp_lib = static_library('amqp', amqp_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: base_dep)
 amqp_dep = declare_dependency(link_with: amqp_lib, dependencies: base_dep)
+
+# Apart from the codec, which does not depend on Boost.JSON.
+amqp_json_lib = static_library('amqp-json', 'json_values.cpp', override_options: lightly_optimised, dependencies: [amqp_dep, text_dep])
+amqp_json_dep = declare_dependency(link_with: amqp_json_lib, dependencies: [amqp_dep, text_dep])

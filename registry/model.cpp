@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "base/utf8.hpp"
+#include "base/text/utf8.hpp"
 
 namespace warren::registry {
 namespace {

@@ -16,5 +16,5 @@ shovel_sources = files(
   'status.cpp',
   'supervisor.cpp',
 )
-shovel_lib = static_library('shovel', shovel_sources, override_options: lightly_optimised, dependencies: [cluster_dep, manage_protocol_dep])
-shovel_dep = declare_dependency(link_with: shovel_lib, dependencies: [cluster_dep, manage_protocol_dep])
+shovel_lib = static_library('shovel', shovel_sources, override_options: lightly_optimised, dependencies: [cluster_dep, amqp_json_dep])
+shovel_dep = declare_dependency(link_with: shovel_lib, dependencies: [cluster_dep, amqp_json_dep])

@@ -13,8 +13,6 @@ namespace warren::shovel {
 namespace {
 
 using broker::ParameterDefinition;
-using manage::JsonMap;
-using manage::JsonValue;
 
 constexpr std::uint64_t kObjectUnits = 10;
 constexpr std::uint64_t kPlanUnits = 500;
@@ -30,7 +28,7 @@ std::string unchecked_reason(const ParameterDefinition& parameter) {
 
 JsonValue value_of(const ParameterDefinition& parameter) {
   WorkBudget::spend_from_all(parameter.value.size());
-  Result<JsonValue, std::string> value = manage::read_json(parameter.value);
+  Result<JsonValue, std::string> value = read_json(parameter.value);
   return value ? std::move(*value) : JsonValue();
 }
 
@@ -233,7 +231,7 @@ void Planner::plan_federation(const Plan& object, const broker::EffectivePolicy*
     entries.emplace_array().emplace_back(JsonMap{{"upstream", *name}});
   } else if (pattern != nullptr || (set_name != nullptr && *set_name == "all")) {
     const Result<Regex, std::string> wanted = Regex::compile(pattern == nullptr ? "" : *pattern);
-    manage::JsonList& list = entries.emplace_array();
+    JsonList& list = entries.emplace_array();
     for (const std::string& one : names_of(kUpstreamComponent))
       if (wanted && wanted->matches(one, kUpstreamSearchUnitsMax)) list.emplace_back(JsonMap{{"upstream", one}});
   } else if (set_name != nullptr && (set = parameter(kUpstreamSetComponent, *set_name)) != nullptr) {
@@ -249,7 +247,7 @@ void Planner::plan_federation(const Plan& object, const broker::EffectivePolicy*
 }
 
 void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefinition* set) {
-  plan.key.upstream = manage::text_of(entry, "upstream");
+  plan.key.upstream = text_of(entry, "upstream");
   const ParameterDefinition* found = parameter(kUpstreamComponent, plan.key.upstream);
   if (found == nullptr) return;
   JsonValue value = value_of(*found);
@@ -257,7 +255,7 @@ void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefi
   const bool is_set_restricted = entry.size() > 1 && has_restricted_author(*set, catalog_);
   const ParameterDefinition& decisive = is_set_restricted || (entry.size() > 1 && set->id == 0) ? *set : *found;
   if (value.is_object()) value = with_overrides(std::move(value.get_object()), entry);
-  plan.version = broker::hash_text(manage::to_json(value), plan.version);
+  plan.version = broker::hash_text(to_json(value), plan.version);
   define(plan, decisive, read_upstream(value, vhost_name_, decisive.author));
   if (found->id == 0) plan.definition = unchecked_reason(*found);
   if (is_set_restricted && has_restricted_author(*found, catalog_) && set->author != found->author)

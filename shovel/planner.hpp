@@ -37,7 +37,7 @@ class Planner {
   // `object`: has the kind, name, version and preferred node.
   void plan_federation(const Plan& object, const broker::EffectivePolicy* policy);
   // `set`: the parameter that has `entry`; null: none.
-  void plan_upstream(Plan plan, const manage::JsonMap& entry, const broker::ParameterDefinition* set);
+  void plan_upstream(Plan plan, const JsonMap& entry, const broker::ParameterDefinition* set);
   // Keeps the node of the plan if that can run it.
   void place(Plan plan);
 

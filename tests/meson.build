@@ -33,7 +33,7 @@ each_test = {
 
 # One program per row: its name, sources and the code that it tests.
 foreach row : [
-  ['base', base_tests + amqp_tests, amqp_dep],
+  ['base', base_tests + amqp_tests, amqp_json_dep],
   ['broker', broker_tests + mirror_tests, shard_dep],
   ['cluster', cluster_tests + raft_sim_sources, shard_dep],
   ['manage', manage_tests + registry_tests, [manage_reference_dep, nacos_dep, manage_socket_dep, mirror_dep]],

@@ -33,7 +33,7 @@ int main(int argc, char** argv) {
   if (!plan) return report_error(plan.error(), kUsage);
   try {
     const warren::perf::RunResult outcome = warren::perf::run(*plan);
-    fmt::print("{}\n", warren::manage::to_json(outcome.result));
+    fmt::print("{}\n", warren::to_json(outcome.result));
     if (!outcome.intact) return report_error("messages were lost, repeated, reordered or corrupted", kNotIntact);
   } catch (const std::exception& error) { return report_error(error.what(), kUnavailable); }
   return 0;

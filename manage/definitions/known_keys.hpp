@@ -2,7 +2,7 @@
 // tables.
 #pragma once
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::manage {
 

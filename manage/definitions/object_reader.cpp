@@ -5,8 +5,8 @@
 #include <charconv>
 #include <limits>
 
+#include "amqp/json_values.hpp"
 #include "base/regex.hpp"
-#include "manage/protocol/amqp_values.hpp"
 
 namespace warren::manage {
 namespace {

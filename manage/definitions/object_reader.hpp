@@ -9,9 +9,9 @@
 
 #include "amqp/table.hpp"
 #include "base/limits.hpp"
+#include "base/text/json.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/client_error.hpp"
-#include "manage/protocol/json.hpp"
 
 namespace warren::manage {
 

@@ -6,7 +6,7 @@
 #include <cctype>
 #include <span>
 
-#include "manage/protocol/utf8.hpp"
+#include "base/text/utf8.hpp"
 
 namespace warren::manage {
 namespace {
@@ -28,9 +28,9 @@ std::string shell_word(std::string_view word) {
 }
 
 std::string advice_text(const JsonMap& remedy) {
-  std::string text = fmt::format("  - {}\n", utf8::printable_text(text_of(remedy, "text")));
+  std::string text = fmt::format("  - {}\n", printable_text(text_of(remedy, "text")));
   if (const auto loss = text_of(remedy, "loss"); !loss.empty())
-    text += fmt::format("    THIS DESTROYS {}.\n", utf8::printable_text(loss));
+    text += fmt::format("    THIS DESTROYS {}.\n", printable_text(loss));
   if (const auto node = text_of(remedy, "node"); !node.empty()) text += fmt::format("    On the host of {}:\n", node);
   return text;
 }
@@ -40,7 +40,7 @@ std::string group_text(std::span<const JsonMap> problems) {
   std::string text = fmt::format("[{}] {}:", text_of(problems.front(), "severity"), text_of(problems.front(), "rule"));
   std::vector<std::pair<std::string, std::string>> remedies;  // advice and commands
   for (const JsonMap& problem : problems) {
-    text += (problems.size() == 1 ? " " : "\n  ") + utf8::printable_text(text_of(problem, "text"));
+    text += (problems.size() == 1 ? " " : "\n  ") + printable_text(text_of(problem, "text"));
     for (const JsonValue& remedy : list_of(problem, "remedies")) {
       if (!remedy.is_object()) continue;
       const std::string advice = advice_text(remedy.get_object());

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/url.hpp"
 #include "manage/http/multipart.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/limits.hpp"
-#include "manage/protocol/url_encoding.hpp"
 #include "manage/service/arguments.hpp"
 
 namespace warren::manage {

@@ -10,7 +10,7 @@
 #include "manage/http/rates.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/binding_keys.hpp"
-#include "manage/protocol/url_encoding.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::manage {
 namespace {

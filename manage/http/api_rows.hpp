@@ -3,9 +3,9 @@
 
 #include <string_view>
 
+#include "base/text/json.hpp"
 #include "manage/http/api_request.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/protocol/json.hpp"
 
 namespace warren::manage {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::manage {
 

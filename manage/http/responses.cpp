@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/url.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/lists/list_columns.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/protocol/url_encoding.hpp"
 
 namespace warren::manage {
 namespace {
@@ -75,7 +75,7 @@ const JsonMap& row_in(const AdminResult& result) {
 }  // namespace
 
 HttpResponse json_response(JsonValue value) {
-  if (!value.is_array() || !is_long(value)) return {200, to_json(value)};
+  if (!value.is_array() || !is_long_json(value)) return {200, to_json(value)};
   return {.long_list = std::make_shared<JsonList>(std::move(value.get_array()))};
 }
 

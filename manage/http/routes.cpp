@@ -9,13 +9,14 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/url.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/rates.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/listings/count_cells.hpp"
 #include "manage/operations/table.hpp"
-#include "manage/protocol/url_encoding.hpp"
+#include "manage/protocol/names.hpp"
 #include "manage/web/assets.hpp"
 
 namespace warren::manage {

@@ -7,8 +7,8 @@
 #include <cstdint>
 
 #include "base/base64.hpp"
+#include "base/text/url.hpp"
 #include "manage/listings/erlang_hash.hpp"
-#include "manage/protocol/url_encoding.hpp"
 
 namespace warren::manage {
 namespace {

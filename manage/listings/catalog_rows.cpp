@@ -3,10 +3,10 @@
 #include <fmt/core.h>
 
 #include "base/password.hpp"
+#include "base/text/json.hpp"
 #include "manage/listings/binding_keys.hpp"
 #include "manage/listings/columns.hpp"
 #include "manage/listings/policy_rows.hpp"
-#include "manage/protocol/json.hpp"
 #include "manage/protocol/names.hpp"
 #include "shovel/definitions/definitions.hpp"
 

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include "base/text/json.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "manage/protocol/json.hpp"
 #include "manage/service/shard_query.hpp"
 
 namespace warren::manage {

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "amqp/table.hpp"
+#include "base/text/json.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "manage/protocol/json.hpp"
 
 namespace warren::manage {
 

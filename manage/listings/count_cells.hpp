@@ -6,10 +6,10 @@
 #include <span>
 #include <vector>
 
+#include "base/text/json.hpp"
 #include "base/work_budget.hpp"
 #include "broker/counts/counts.hpp"
 #include "broker/counts/history.hpp"
-#include "manage/protocol/json.hpp"
 
 namespace warren::manage {
 

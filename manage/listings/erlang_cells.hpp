@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::manage {
 

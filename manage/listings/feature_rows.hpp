@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/text/json.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "manage/protocol/json.hpp"
 #include "manage/protocol/request.hpp"
 
 namespace warren::manage {

@@ -4,11 +4,11 @@
 
 #include <optional>
 
+#include "amqp/json_values.hpp"
 #include "amqp/wire/utf8.hpp"
 #include "base/base64.hpp"
 #include "base/limits.hpp"
 #include "manage/listings/columns.hpp"
-#include "manage/protocol/amqp_values.hpp"
 #include "manage/service/arguments.hpp"
 
 namespace warren::manage {

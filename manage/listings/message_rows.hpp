@@ -7,9 +7,9 @@
 
 #include "amqp/properties.hpp"
 #include "base/result.hpp"
+#include "base/text/json.hpp"
 #include "broker/message.hpp"
 #include "manage/client/amqp_task.hpp"
-#include "manage/protocol/json.hpp"
 
 namespace warren::manage {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "manage/protocol/status.hpp"
 
 namespace warren::manage {

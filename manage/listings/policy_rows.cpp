@@ -2,8 +2,8 @@
 
 #include <string>
 
+#include "base/text/json.hpp"
 #include "manage/listings/columns.hpp"
-#include "manage/protocol/json.hpp"
 
 namespace warren::manage {
 

@@ -3,8 +3,8 @@
 
 #include <string_view>
 
+#include "base/text/json.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "manage/protocol/json.hpp"
 
 namespace warren::manage {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "manage/protocol/amqp_values.hpp"
+#include "amqp/json_values.hpp"
 #include "manage/service/errors.hpp"
 
 namespace warren::manage {

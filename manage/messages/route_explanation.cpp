@@ -6,9 +6,9 @@
 #include <set>
 
 #include "amqp/properties.hpp"
+#include "base/text/utf8.hpp"
 #include "broker/exchange/exchange_type.hpp"
 #include "manage/listings/columns.hpp"
-#include "manage/protocol/utf8.hpp"
 
 namespace warren::manage {
 namespace {
@@ -79,7 +79,7 @@ class RouteExplainer {
     for (const broker::Binding& binding : exchange.outgoing)
       add(binding, std::ranges::binary_search(matched, &binding));
     if (exchange.outgoing.empty())
-      text_ += utf8::printable_text(fmt::format("Exchange '{}' has no bindings.", exchange.definition.name)) + '\n';
+      text_ += printable_text(fmt::format("Exchange '{}' has no bindings.", exchange.definition.name)) + '\n';
     const std::string* name = matched.empty() ? catalog_.alternate_of(exchange) : nullptr;
     if (name == nullptr) return;
     const broker::Exchange* alternate = catalog_.find_exchange(exchange.definition.vhost, *name);
@@ -111,9 +111,9 @@ class RouteExplainer {
                                {"arguments", value_of(edge.arguments)},
                                {"matches", matches},
                                {"reason", reason}});
-    text_ += utf8::printable_text(fmt::format("{:<9}'{}' -> {} '{}' with key '{}'{}{}", matches ? "match" : "no match",
-                                              source.definition.name, type, edge.destination, edge.routing_key,
-                                              reason.empty() ? "" : ": ", reason)) +
+    text_ += printable_text(fmt::format("{:<9}'{}' -> {} '{}' with key '{}'{}{}", matches ? "match" : "no match",
+                                        source.definition.name, type, edge.destination, edge.routing_key,
+                                        reason.empty() ? "" : ": ", reason)) +
              '\n';
   }
 

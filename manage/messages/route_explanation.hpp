@@ -4,8 +4,8 @@
 #include <optional>
 #include <string_view>
 
+#include "base/text/json.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "manage/protocol/json.hpp"
 
 namespace warren::manage {
 

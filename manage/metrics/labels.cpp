@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/utf8.hpp"
+#include "base/text/utf8.hpp"
 #include "broker/queue/queue_types.hpp"
-#include "manage/protocol/utf8.hpp"
 #include "shovel/status.hpp"
 
 namespace warren::manage {
@@ -19,7 +18,7 @@ std::size_t write_special(std::string_view text, std::string& out) {
   const char c = text.front();
   const std::size_t bytes = utf8_sequence_bytes(text);
   if (bytes == 0)
-    out += utf8::kReplacement;
+    out += kUtf8Replacement;
   else if (c == '\n')
     out += "\\n";
   else if (c == '"' || c == '\\')

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "manage/protocol/url_encoding.hpp"
+#include "base/text/url.hpp"
 
 namespace warren::manage {
 namespace {

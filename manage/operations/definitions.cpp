@@ -69,7 +69,7 @@ RequestStep set_parameter(const JsonMap& arguments, const AdminContext& context)
                                .author = std::string(context.user)};
   JsonValue value = arguments.at("value");
   if (value.is_string()) value = parsed_value(value);  // rabbitmqadmin sends JSON in a text
-  if (is_long(value)) return AdminResult(admin_error(broker::validation_failed("the value is too long")));
+  if (is_long_json(value)) return AdminResult(admin_error(broker::validation_failed("the value is too long")));
   if (const std::string error = shovel::prepare_parameter(command, value, context.catalog, context.salt);
       !error.empty())
     return AdminResult(admin_error(broker::validation_failed(error)));

@@ -14,7 +14,7 @@
 #include "manage/messages/partition_results.hpp"
 #include "manage/messages/route_explanation.hpp"
 #include "manage/operations/table.hpp"
-#include "manage/protocol/url_encoding.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::manage {
 namespace {

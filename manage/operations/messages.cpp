@@ -9,7 +9,7 @@
 #include "manage/http/routes.hpp"
 #include "manage/listings/message_rows.hpp"
 #include "manage/operations/table.hpp"
-#include "manage/protocol/url_encoding.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::manage {
 namespace {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "amqp/json_values.hpp"
 #include "base/regex.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/policies/erlang_terms.hpp"
@@ -20,7 +21,6 @@
 #include "manage/listings/policy_rows.hpp"
 #include "manage/members/member_changes.hpp"
 #include "manage/operations/table.hpp"
-#include "manage/protocol/amqp_values.hpp"
 #include "manage/service/arguments.hpp"
 #include "manage/service/catalog_scan.hpp"
 

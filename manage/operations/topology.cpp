@@ -3,13 +3,13 @@
 
 #include <utility>
 
+#include "amqp/json_values.hpp"
 #include "broker/session/checks/placement.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/listings/binding_keys.hpp"
 #include "manage/operations/table.hpp"
-#include "manage/protocol/amqp_values.hpp"
-#include "manage/protocol/url_encoding.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::manage {
 namespace {

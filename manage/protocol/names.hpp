@@ -3,6 +3,13 @@
 
 #include <string_view>
 
+namespace warren::manage {
+
+// The default exchange in paths: it has no name.
+inline constexpr std::string_view kDefaultExchangeName = "amq.default";
+
+}  // namespace warren::manage
+
 namespace warren::manage::names {
 
 // Components of parameters that Warren keeps as policies and limits.

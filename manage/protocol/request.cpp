@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "manage/protocol/limits.hpp"
 
 namespace warren::manage {

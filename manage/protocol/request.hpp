@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "base/text/json.hpp"
 #include "manage/protocol/exit_codes.hpp"
-#include "manage/protocol/json.hpp"
 
 namespace warren::manage {
 
@@ -28,7 +28,7 @@ struct AdminError {
 
 using AdminResult = Result<JsonValue, AdminError>;
 
-inline bool is_long(const AdminResult& result) { return is_long(result ? *result : result.error().details); }
+inline bool is_long(const AdminResult& result) { return is_long_json(result ? *result : result.error().details); }
 
 // The most bytes that a request may have whose line begins like this. The lines of import_definitions and set_config
 // may be longer than others.

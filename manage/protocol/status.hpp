@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/log_line.hpp"
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::manage {
 

@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "base/text/json.hpp"
 #include "base/work_budget.hpp"
-#include "manage/protocol/json.hpp"
 #include "registry/store/store.hpp"
 
 namespace warren::manage {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "registry/requests.hpp"
 
 namespace warren::manage {

@@ -10,9 +10,9 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
+#include "base/text/json.hpp"
 #include "broker/counts/history.hpp"
 #include "broker/queue/browse/message_filter.hpp"
-#include "manage/protocol/json.hpp"
 #include "manage/protocol/limits.hpp"
 
 namespace warren::manage {

@@ -41,7 +41,7 @@ double number_of(const JsonMap& fields, std::string_view name, double by_default
   const JsonValue* value = fields.if_contains(name);
   if (value == nullptr || value->is_null()) return by_default;
   if (value->is_number()) return value->to_number<double>();
-  const std::string_view text = manage::text_of(fields, name);
+  const std::string_view text = text_of(fields, name);
   double number = std::numeric_limits<double>::quiet_NaN();
   const bool is_whole =
       std::from_chars(text.data(), text.data() + text.size(), number).ptr == text.data() + text.size();
@@ -61,17 +61,17 @@ std::string hosts_json(const InstanceList& list, const std::vector<const Instanc
   std::string json;
   for (const Instance* instance : listed) {
     if (!json.empty()) json += ',';
-    manage::write_json(JsonMap{{"instanceId", instance_id(list.service, instance->address)},
-                               {"ip", instance->address.host},
-                               {"port", instance->address.port},
-                               {"weight", instance->weight.value()},
-                               {"healthy", all_are_healthy || !instance->is_unhealthy},
-                               {"enabled", true},
-                               {"ephemeral", !list.is_persistent},
-                               {"clusterName", instance->address.cluster},
-                               {"serviceName", service},
-                               {"metadata", metadata_json(instance->metadata)}},
-                       json);
+    write_json(JsonMap{{"instanceId", instance_id(list.service, instance->address)},
+                       {"ip", instance->address.host},
+                       {"port", instance->address.port},
+                       {"weight", instance->weight.value()},
+                       {"healthy", all_are_healthy || !instance->is_unhealthy},
+                       {"enabled", true},
+                       {"ephemeral", !list.is_persistent},
+                       {"clusterName", instance->address.cluster},
+                       {"serviceName", service},
+                       {"metadata", metadata_json(instance->metadata)}},
+               json);
   }
   return json;
 }
@@ -128,7 +128,7 @@ std::vector<std::string_view> Spellings::of(const Name& value) const {
 Result<JsonMap, Error> read_object(std::string_view text) {
   if (text.size() > kJsonValuesMax && count_values(text) > kJsonValuesMax)
     return invalid(fmt::format("the JSON has more than {} values", kJsonValuesMax));
-  Result<JsonValue, std::string> value = manage::read_json(text);
+  Result<JsonValue, std::string> value = read_json(text);
   if (!value) return invalid("invalid JSON: " + value.error());
   if (!value->is_object()) return invalid("the JSON must be an object");
   return std::move(value->get_object());
@@ -137,7 +137,7 @@ Result<JsonMap, Error> read_object(std::string_view text) {
 bool has_selector(std::string_view json) {
   if (json.empty() || json == "null") return false;
   const Result<JsonMap, Error> fields = read_object(json);
-  return !fields || manage::text_of(*fields, "type") != "none";
+  return !fields || text_of(*fields, "type") != "none";
 }
 
 Result<Metadata, Error> read_metadata(const JsonMap& labels) {
@@ -145,7 +145,7 @@ Result<Metadata, Error> read_metadata(const JsonMap& labels) {
   Metadata metadata;
   for (const auto& [key, value] : labels)
     if (!value.is_null())
-      metadata.push_back({key, value.is_string() ? std::string(value.get_string()) : manage::to_json(value)});
+      metadata.push_back({key, value.is_string() ? std::string(value.get_string()) : to_json(value)});
   return metadata;
 }
 
@@ -153,11 +153,11 @@ Result<Instance, Error> read_instance(const JsonMap& fields) {
   const double port = number_of(fields, "port", -1);
   if (!(port >= 0 && port <= std::numeric_limits<std::uint16_t>::max()) || port != std::floor(port))
     return invalid("the port must be from 0 to 65535");
-  Result<Metadata, Error> metadata = read_metadata(manage::map_of(fields, "metadata"));
+  Result<Metadata, Error> metadata = read_metadata(map_of(fields, "metadata"));
   if (!metadata) return metadata.error();
-  std::string_view cluster = manage::text_of(fields, "clusterName");
-  if (cluster.empty()) cluster = manage::text_of(fields, "cluster");
-  return Instance{{std::string(manage::text_of(fields, "ip")), static_cast<std::uint16_t>(port),
+  std::string_view cluster = text_of(fields, "clusterName");
+  if (cluster.empty()) cluster = text_of(fields, "cluster");
+  return Instance{{std::string(text_of(fields, "ip")), static_cast<std::uint16_t>(port),
                    std::string(cluster.empty() ? kDefaultCluster : cluster)},
                   Real::of(number_of(fields, "weight", 1)),
                   is_false(fields, "enabled"),
@@ -189,15 +189,15 @@ Text service_info(const InstanceList& list, const ListFormat& format) {
       list.settings && !listed.empty() && !format.is_healthy_only &&
       static_cast<double>(healthy) / static_cast<double>(listed.size()) <= list.settings->protect_threshold.value();
   const std::string filter = listed.size() == enabled ? "" : (format.is_healthy_only ? "h" : "a") + format.clusters;
-  Text text{manage::to_json(JsonMap{{"name", format.has_grouped_name ? grouped_name(list.service) : list.service.name},
-                                    {"groupName", list.service.group},
-                                    {"clusters", format.clusters},
-                                    {"cacheMillis", kCache_ms},
-                                    {"lastRefTime", list.time_ms},
-                                    {"checksum", ""},
-                                    {"allIPs", false},
-                                    {"reachProtectionThreshold", is_protected},
-                                    {"valid", true}}),
+  Text text{to_json(JsonMap{{"name", format.has_grouped_name ? grouped_name(list.service) : list.service.name},
+                            {"groupName", list.service.group},
+                            {"clusters", format.clusters},
+                            {"cacheMillis", kCache_ms},
+                            {"lastRefTime", list.time_ms},
+                            {"checksum", ""},
+                            {"allIPs", false},
+                            {"reachProtectionThreshold", is_protected},
+                            {"valid", true}}),
             nullptr, "]}"};
   text.head.back() = ',';
   text.head += R"("hosts":[)";

@@ -7,14 +7,10 @@
 #include <string_view>
 
 #include "base/result.hpp"
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "registry/requests.hpp"
 
 namespace warren::registry::nacos {
-
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
 
 // Limits a gRPC message and the body of an HTTP request, as in Nacos.
 inline constexpr std::size_t kMessageBytesMax = 10 << 20;

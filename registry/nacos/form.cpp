@@ -6,7 +6,7 @@
 #include <charconv>
 #include <utility>
 
-#include "manage/protocol/url_encoding.hpp"
+#include "base/text/url.hpp"
 #include "registry/nacos/documents.hpp"
 
 namespace warren::registry::nacos {
@@ -28,7 +28,7 @@ void Form::parse(std::string_view text) {
     if (count == kParametersMax) return fail(fmt::format("the request has more than {} parameters", kParametersMax));
     std::string_view value = take_until(text, '&');
     const std::string_view name = take_until(value, '=');
-    add(manage::decode_form(name), manage::decode_form(value));
+    add(decode_form(name), decode_form(value));
   }
 }
 

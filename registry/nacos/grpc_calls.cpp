@@ -8,9 +8,6 @@
 namespace warren::registry::nacos {
 namespace {
 
-using manage::flag_of;
-using manage::text_of;
-
 constexpr std::string_view kOnlyWholeValues = "gray and tagged releases and encryption are not supported";
 
 // Another type than text must not be taken for the default namespace.
@@ -37,7 +34,7 @@ WriteFields repeat_type(std::string_view type) {
 GrpcCall change_instance(const JsonMap& request, Lifetime lifetime) {
   constexpr std::string_view kResponse = "InstanceResponse", kAdd = "registerInstance", kRemove = "deregisterInstance";
   const std::string_view type = text_of(request, "type");
-  Result<Instance, Error> instance = read_instance(manage::map_of(request, "instance"));
+  Result<Instance, Error> instance = read_instance(map_of(request, "instance"));
   if (type == kRemove && lifetime == Lifetime::connection)
     return {kResponse, Call(Deregister{service_of(request)}), repeat_type(kRemove)};
   if (!instance) return {kResponse, instance.error()};
@@ -51,7 +48,7 @@ GrpcCall register_batch(const JsonMap& request) {
   constexpr std::string_view kResponse = "BatchInstanceResponse", kType = "batchRegisterInstance";
   if (text_of(request, "type") != kType) return {kResponse, invalid("the type must be batchRegisterInstance")};
   Registration registration{0, service_of(request)};
-  for (const JsonValue& fields : manage::list_of(request, "instances")) {
+  for (const JsonValue& fields : list_of(request, "instances")) {
     Result<Instance, Error> instance =
         fields.is_object() ? read_instance(fields.get_object()) : invalid("an instance must be an object");
     if (!instance) return {kResponse, instance.error()};
@@ -73,8 +70,8 @@ GrpcCall list_services(const JsonMap& request) {
   if (has_selector(text_of(request, "selector")))
     return {"ServiceListResponse", invalid("selectors are not supported")};
   Name all = service_of(request);
-  const PageRange range = page_range(manage::integer_of(request, "pageNo").value_or(1),
-                                     manage::integer_of(request, "pageSize").value_or(0));
+  const PageRange range =
+      page_range(integer_of(request, "pageNo").value_or(1), integer_of(request, "pageSize").value_or(0));
   const auto write = [](const Answer& answer, ValueCache&) {
     const auto& page = std::get<Page<ServiceSummary>>(answer);
     JsonList names;
@@ -99,7 +96,7 @@ Text value_fields(const Answer& answer, ValueCache& cache) {
 
 GrpcCall publish(const JsonMap& request) {
   constexpr std::string_view kResponse = "ConfigPublishResponse";
-  const JsonMap& more = manage::map_of(request, "additionMap");
+  const JsonMap& more = map_of(request, "additionMap");
   for (const std::string_view key : {"tag", "betaIps", "grayName", "encryptedDataKey"})
     if (!text_of(more, key).empty()) return {kResponse, invalid(std::string(kOnlyWholeValues))};
   Value value = make_value(value_of(request), std::string(text_of(request, "content")), text_of(more, "type"));
@@ -117,7 +114,7 @@ GrpcCall listen(const JsonMap& request, Spellings& spellings) {
   const JsonValue* on = request.if_contains("listen");
   Listen call{{}, on == nullptr || *on != false};
   std::vector<Name> as_sent;
-  for (const JsonValue& context : manage::list_of(request, "configListenContexts")) {
+  for (const JsonValue& context : list_of(request, "configListenContexts")) {
     const JsonMap* fields = context.if_object();
     if (fields == nullptr) return {kResponse, invalid("a listened value must be an object")};
     spellings.add(text_of(*fields, "tenant"));
@@ -140,7 +137,7 @@ std::shared_ptr<const std::string> ValueCache::json_of(const ValuePtr& value) {
   if (const auto found = texts_.find(value); found != texts_.end() && !found->second.expired())
     return found->second.lock();
   std::erase_if(texts_, [](const auto& text) { return text.second.expired(); });
-  texts_[value] = last_ = std::make_shared<const std::string>(manage::to_json(JsonValue(value->content)));
+  texts_[value] = last_ = std::make_shared<const std::string>(to_json(JsonValue(value->content)));
   return last_;
 }
 
@@ -166,7 +163,7 @@ std::optional<GrpcCall> read_grpc_call(std::string_view type, const JsonMap& req
 // ---- responses ----
 
 Text fields_of(const JsonMap& object) {
-  Text text{manage::to_json(object)};
+  Text text{to_json(object)};
   text.head.front() = ',';
   text.head.pop_back();
   return text;
@@ -186,7 +183,7 @@ Text success_response(std::string_view type, Text fields) {
 
 Text error_response(std::string_view type, int code, std::string_view why) {
   return write_payload(
-      type, {manage::to_json(JsonMap{{"resultCode", 500}, {"errorCode", code}, {"success", false}, {"message", why}})});
+      type, {to_json(JsonMap{{"resultCode", 500}, {"errorCode", code}, {"success", false}, {"message", why}})});
 }
 
 Text error_response(std::string_view type, const Error& error) {

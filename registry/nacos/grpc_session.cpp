@@ -66,7 +66,7 @@ bool GrpcSession::on_request(const GrpcStreams::Message& message, const Payload&
   if (subscription != nullptr && !subscription->on && !ends_last_filter(*subscription, read->clusters))
     call = GetInstances{subscription->service};
   const std::string_view token =
-      payload.token.empty() ? manage::text_of(manage::map_of(*request, "headers"), "accessToken") : payload.token;
+      payload.token.empty() ? text_of(map_of(*request, "headers"), "accessToken") : payload.token;
   inputs.emplace_back(Request{client_, ++last_request_, {std::string(token)}, address_, std::move(call)});
   pending_.emplace(last_request_, Pending{message.stream, message.bytes.size() + records, *std::move(read)});
   return true;

@@ -26,7 +26,7 @@ nghttp2_nv header(std::string_view name, std::string_view value) {
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
 }
 
-std::string_view text_of(const std::uint8_t* bytes, std::size_t size) {
+std::string_view as_text(const std::uint8_t* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
 
@@ -52,14 +52,14 @@ struct GrpcStreams::Callbacks {
   static int on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name, std::size_t name_size,
                        const std::uint8_t* value, std::size_t value_size, std::uint8_t, void* self) {
     Stream* stream = find(self, frame->hd.stream_id);
-    if (stream == nullptr || text_of(name, name_size) != ":path" || stream->kind != Kind::unknown) return 0;
-    if (text_of(value, value_size) == "/Request/request") stream->kind = Kind::unary;
-    if (text_of(value, value_size) == "/BiRequestStream/requestBiStream") stream->kind = Kind::push;
+    if (stream == nullptr || as_text(name, name_size) != ":path" || stream->kind != Kind::unknown) return 0;
+    if (as_text(value, value_size) == "/Request/request") stream->kind = Kind::unary;
+    if (as_text(value, value_size) == "/BiRequestStream/requestBiStream") stream->kind = Kind::push;
     return 0;
   }
   static int on_data(nghttp2_session*, std::uint8_t, StreamId id, const std::uint8_t* data, std::size_t size,
                      void* self) {
-    if (Stream* stream = find(self, id)) of(self).on_data(id, *stream, text_of(data, size));
+    if (Stream* stream = find(self, id)) of(self).on_data(id, *stream, as_text(data, size));
     return 0;
   }
   static int on_frame(nghttp2_session*, const nghttp2_frame* frame, void* self) {
@@ -242,7 +242,7 @@ void GrpcStreams::write(std::string& out, std::size_t bytes, Instant now) {
     const ssize_t size = nghttp2_session_mem_send(session_.get(), &frame);
     has_failed_ = size < 0;
     if (size <= 0) return;
-    out += text_of(frame, static_cast<std::size_t>(size));
+    out += as_text(frame, static_cast<std::size_t>(size));
   }
 }
 

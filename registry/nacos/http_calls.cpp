@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "manage/protocol/url_encoding.hpp"
+#include "base/text/url.hpp"
 
 namespace warren::registry::nacos {
 namespace {
@@ -15,9 +15,7 @@ constexpr std::size_t kPolledValuesMax = 10'000;
 // A page of values with their content ends after this size.
 constexpr std::size_t kPageBytesMax = 8 << 20;
 
-HttpReply json_reply(const JsonValue& value) {
-  return {200, {manage::to_json(value)}, "application/json;charset=UTF-8"};
-}
+HttpReply json_reply(const JsonValue& value) { return {200, {to_json(value)}, "application/json;charset=UTF-8"}; }
 HttpReply reply_ok(const Answer&) { return {200, {"ok"}}; }
 HttpReply reply_true(const Answer&) { return json_reply(true); }
 
@@ -243,7 +241,7 @@ HttpCall get_history(Form& form) {
 std::string changed_record(const Name& value, std::string_view tenant) {
   std::string record = value.name + kFieldEnd + value.group;
   if (!tenant.empty()) (record += kFieldEnd) += tenant;
-  return manage::encode_percent(record + kRecordEnd);
+  return encode_percent(record + kRecordEnd);
 }
 
 HttpCall poll_values(Form& form) {

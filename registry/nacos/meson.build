@@ -7,6 +7,6 @@ nacos_sources = files(
   'http_calls.cpp',
   'payload.cpp',
 )
-nacos_needs = [registry_dep, manage_protocol_dep, nghttp2]
+nacos_needs = [registry_dep, text_dep, nghttp2]
 nacos_lib = static_library('nacos', nacos_sources, override_options: lightly_optimised, dependencies: nacos_needs)
 nacos_dep = declare_dependency(link_with: nacos_lib, dependencies: nacos_needs)

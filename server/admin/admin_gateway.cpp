@@ -31,7 +31,7 @@ static_assert(kRequestTimeout > std::chrono::milliseconds(manage::limits::kVerif
 void collect(std::string text, TextReader rest, ResultHandler answer) {
   if (text.size() > manage::limits::kResponseBytesMax)
     return answer(manage::AdminError{"the result is too long", manage::kUnavailable, "too_long", {}});
-  if (!rest) return answer(manage::JsonValue(text));
+  if (!rest) return answer(JsonValue(text));
   const TextReader& next = rest;
   next([text = std::move(text), rest, answer = std::move(answer)](TextPart part) mutable {
     if (part.is_broken)
@@ -165,10 +165,10 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
       const auto request = pending_.find(id);
       if (request == pending_.end()) return;
       request->second.unanswered = text->unanswered;
-      if (is_last) return run_step(id, manage::AdminResult(manage::JsonValue(*part)));
+      if (is_last) return run_step(id, manage::AdminResult(JsonValue(*part)));
       const HttpResultHandler answer = std::move(request->second.answer);
       pending_.erase(request);
-      answer({.result = manage::JsonValue(*part),
+      answer({.result = JsonValue(*part),
               .rest = reader_of(text),
               .unanswered = {text->unanswered.begin(), text->unanswered.end()}});
     });

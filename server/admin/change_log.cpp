@@ -34,23 +34,23 @@ std::string quoted_name(std::string_view name) {
 // `find`: returns the value of an argument, or null.
 template <class Find>
 std::string describe_object(const manage::Operation& operation, const Find& find) {
-  const manage::JsonValue default_vhost = "/";
+  const JsonValue default_vhost = "/";
   std::string text;
   for (const manage::Parameter& parameter : manage::parameters_of(operation)) {
     if (std::ranges::find(kLoggedArguments, parameter.name) == std::end(kLoggedArguments)) continue;
-    const manage::JsonValue* value = find(parameter.name);
+    const JsonValue* value = find(parameter.name);
     if (value == nullptr && !parameter.api_name.empty()) value = find(parameter.api_name);
     if (value == nullptr && parameter.name == "vhost" && operation.takes_vhost && find("global") == nullptr)
       value = &default_vhost;
     if (value == nullptr) continue;
     const auto* word = value->if_string();
     text += fmt::format("{}{} {}", text.empty() ? "" : ", ", parameter.name,
-                        word != nullptr ? quoted_name(*word) : manage::to_json(*value));
+                        word != nullptr ? quoted_name(*word) : to_json(*value));
   }
   return text;
 }
 
-Change change_of_command(std::string_view name, const manage::JsonMap& arguments, std::string author) {
+Change change_of_command(std::string_view name, const JsonMap& arguments, std::string author) {
   const manage::Operation* operation = manage::find_operation(name);
   if (operation == nullptr) return {};
   const auto find = [&arguments](std::string_view argument) { return arguments.if_contains(argument); };
@@ -69,11 +69,11 @@ Change change_of(const manage::ApiRequest& request) {
   if (request.route->path == manage::kOperationsPath) {
     const auto arguments = manage::arguments_of(request);
     if (!arguments) return {};
-    return change_of_command(manage::text_of(*arguments, "operation"), manage::map_of(*arguments, "arguments"), author);
+    return change_of_command(text_of(*arguments, "operation"), map_of(*arguments, "arguments"), author);
   }
   // As in arguments_of(), which would copy long texts.
   const auto find = [&request](std::string_view argument) {
-    const manage::JsonValue* in_path = request.path.if_contains(argument);
+    const JsonValue* in_path = request.path.if_contains(argument);
     return in_path != nullptr ? in_path : request.body.if_contains(argument);
   };
   return {std::string(operation.name), describe_object(operation, find), std::move(author)};

@@ -40,7 +40,7 @@ manage::NodeReply import_reply(const manage::ImportRun& run) {
   if (!run.error().empty()) return manage::AdminError{run.error(), manage::kUnavailable, "import_failed", {}};
   const std::vector<std::string>& warnings = run.warnings();
   if (warnings.empty()) return Done{};
-  return manage::JsonReply{manage::JsonMap{{manage::kWarnings, manage::JsonList(warnings.begin(), warnings.end())}}};
+  return manage::JsonReply{JsonMap{{manage::kWarnings, JsonList(warnings.begin(), warnings.end())}}};
 }
 
 }  // namespace
@@ -136,13 +136,13 @@ void NodeAdmin::on(manage::ChangeCatalog& request, Requester& from) {
 
 void NodeAdmin::on(manage::ChangeCatalogTogether& request, Requester& from) {
   // Null until the reply.
-  const auto errors = std::make_shared<manage::JsonList>(request.commands.size());
+  const auto errors = std::make_shared<JsonList>(request.commands.size());
   if (errors->empty()) return from.answer(manage::JsonReply{*errors});
   for (std::size_t i = 0; i < request.commands.size(); ++i) {
     const auto on_reply = [errors, i, answer = from.answer](const manage::NodeReply& reply) {
       const auto* error = std::get_if<broker::ClientError>(&reply);
       (*errors)[i] = error == nullptr ? std::string() : error->text;
-      if (std::ranges::none_of(*errors, &manage::JsonValue::is_null)) answer(manage::JsonReply{*errors});
+      if (std::ranges::none_of(*errors, &JsonValue::is_null)) answer(manage::JsonReply{*errors});
     };
     propose(hold({from.user, on_reply}), std::move(request.commands[i]));
   }

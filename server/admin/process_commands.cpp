@@ -22,10 +22,6 @@
 namespace warren::server {
 namespace {
 
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
-
 JsonMap named_value(std::string_view name, std::string_view value) { return {{"name", name}, {"value", value}}; }
 
 JsonValue settings_rows(const Settings& settings) {

@@ -33,6 +33,6 @@ class ProcessCommands {
 };
 
 // Returns the end of a log file, as ReadLog describes it.
-Result<manage::JsonMap, std::string> read_log(const std::string& path, const manage::ReadLog& wanted);
+Result<JsonMap, std::string> read_log(const std::string& path, const manage::ReadLog& wanted);
 
 }  // namespace warren::server

@@ -108,7 +108,7 @@ manage::AdminResult StartupSocket::result_without_shards(const manage::RequestSt
   if (rows == nullptr || rows->query.kind != manage::QueryKind::problems) return waiting_error(name_, status.waits_for);
   manage::ProblemList problems;
   manage::find_node_problems(status, catalog_, problems);
-  return manage::JsonValue(problems.report([](std::string_view) { return true; }));
+  return JsonValue(problems.report([](std::string_view) { return true; }));
 }
 
 NodeReply StartupSocket::reply_to(const manage::NodeCommand& request) {

@@ -83,7 +83,7 @@ void BackupRunner::start(std::string folder, const Shards& shards, std::function
     if (!bytes)
       return answer(manage::AdminError{
           "the node has written no backup: " + bytes.error().message, manage::kUnavailable, "backup_failed", {}});
-    answer(manage::JsonReply{manage::JsonMap{
+    answer(manage::JsonReply{JsonMap{
         {"bytes", *bytes}, {"message", fmt::format("The backup in {} is complete: {} bytes.", folder, *bytes)}}});
   });
 }

@@ -35,13 +35,13 @@ manage::HttpResponse too_long(std::size_t bytes_max) {
 }
 
 // Writes the list in parts, and frees what it has written.
-TextReader list_reader(std::shared_ptr<manage::JsonList> list) {
+TextReader list_reader(std::shared_ptr<JsonList> list) {
   return [list = std::move(list), next = std::make_shared<std::size_t>(0)](const TextPartHandler& on_part) {
     constexpr std::size_t kListPartBytes = 64 << 10;
     TextPart part;
     for (; *next < list->size() && part.text.size() < kListPartBytes; ++*next) {
       part.text += *next == 0 ? '[' : ',';
-      manage::write_json(std::exchange((*list)[*next], nullptr), part.text);
+      write_json(std::exchange((*list)[*next], nullptr), part.text);
     }
     part.is_last = *next == list->size();
     if (part.is_last) part.text += ']';

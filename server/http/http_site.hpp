@@ -27,9 +27,9 @@ using TextReader = std::function<void(TextPartHandler)>;
 
 struct HttpResult {
   HttpAuth login = HttpAuth::authenticated;
-  manage::AdminResult result = manage::JsonValue();  // used only if the client is authenticated
-  TextReader rest = nullptr;                         // follows the text in `result`; null: nothing
-  std::vector<std::string> unanswered = {};          // nodes whose rows are missing from the result
+  manage::AdminResult result = JsonValue();  // used only if the client is authenticated
+  TextReader rest = nullptr;                 // follows the text in `result`; null: nothing
+  std::vector<std::string> unanswered = {};  // nodes whose rows are missing from the result
 };
 // Callable from any thread. Only the first call has an effect.
 using HttpResultHandler = std::function<void(HttpResult)>;

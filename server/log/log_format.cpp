@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::server {
 namespace {
@@ -67,14 +67,14 @@ std::string text_line(const LogLine& line, LogTime time) {
 std::string json_line(const LogLine& line, LogTime time, std::string_view node) {
   std::string domain = "rabbitmq";
   if (line.category != LogCategory::general) domain.append(".").append(name_of(line.category));
-  manage::JsonMap map{{"time", time_text(time)},
-                      {"level", name_of(line.level)},
-                      {"msg", printable(line.text)},
-                      {"domain", domain},
-                      {"node", node},
-                      {"pid", pid_of(line)}};
+  JsonMap map{{"time", time_text(time)},
+              {"level", name_of(line.level)},
+              {"msg", printable(line.text)},
+              {"domain", domain},
+              {"node", node},
+              {"pid", pid_of(line)}};
   if (!line.connection.empty()) map["connection"] = printable(line.connection);
-  return manage::to_json(std::move(map)) + "\n";
+  return to_json(std::move(map)) + "\n";
 }
 
 }  // namespace warren::server

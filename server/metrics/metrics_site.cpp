@@ -46,7 +46,7 @@ class MetricsResponder {
 
   void respond(const manage::ApiRequest& request, const HttpResultHandler& answer) const {
     std::optional<manage::ScrapeRequest> scrape =
-        manage::read_scrape_request(manage::text_of(request.path, "registry"), request.query_text, by_default_);
+        manage::read_scrape_request(text_of(request.path, "registry"), request.query_text, by_default_);
     if (!scrape) return answer({.result = manage::AdminError{"Unknown Registry", manage::kNoUser, "not_found", {}}});
     if (slots_.use_count() > kScrapesMax)
       return answer({.result = manage::AdminError{"too many scrapes are in progress", manage::kTemporary, "busy", {}}});

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "manage/protocol/utf8.hpp"
+#include "base/text/utf8.hpp"
 #include "registry/settings.hpp"
 #include "server/admin/open_listeners.hpp"
 #include "server/clocks.hpp"
@@ -216,7 +216,7 @@ void RegistryServer::deliver(std::vector<registry::Output> outputs) {
 void RegistryServer::on(registry::Response& response) {
   // Many clients show their users only that they have failed.
   if (!response.outcome && response.outcome.error().status == registry::Status::forbidden)
-    log({"registry: access denied: " + manage::utf8::printable_text(response.outcome.error().text), LogLevel::warning,
+    log({"registry: access denied: " + printable_text(response.outcome.error().text), LogLevel::warning,
          LogCategory::connection});
   if (RegistryClient* client = find(response.client)) client->on(std::move(response));
 }

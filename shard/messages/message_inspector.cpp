@@ -19,7 +19,7 @@ constexpr std::size_t kBrowsedBytesMax = 1 << 20;
 constexpr std::size_t kJobsPerUserMax = 8;
 constexpr std::size_t kEndedJobsMax = broker::kPartitionsMax;
 
-manage::JsonMap query_error(std::string_view text) { return {{manage::kQueryError, text}}; }
+JsonMap query_error(std::string_view text) { return {{manage::kQueryError, text}}; }
 
 const broker::Queue* queue_in_epoch(const QueueHost& queues, QueueRef ref) {
   return queues.has(ref.id) && queues.queue(ref.id).messages().ref() == ref ? &queues.queue(ref.id) : nullptr;
@@ -35,13 +35,13 @@ broker::ScanCursor browsing_start(const manage::MessageQuery& query, const broke
 }
 
 // The offset and arrival of a stream's message; empty for other queues. None: the query does not want the message.
-std::optional<manage::JsonMap> stream_cells(const manage::MessageQuery& query, const broker::Queue& queue,
-                                            const broker::FoundMessage& found, const Now& now) {
-  if (queue.stream() == nullptr) return manage::JsonMap();
+std::optional<JsonMap> stream_cells(const manage::MessageQuery& query, const broker::Queue& queue,
+                                    const broker::FoundMessage& found, const Now& now) {
+  if (queue.stream() == nullptr) return JsonMap();
   const std::optional<broker::Offset> offset = queue.stream()->log().offsets().offset_of(found.place.position);
   const WallMs arrival = broker::arrival_of(std::min(to_wall(found.deadline, now), found.stored_deadline));
   if (!offset || arrival < arrived_since(query)) return std::nullopt;
-  return manage::JsonMap{{"offset", *offset}, {"arrived_ms", arrival}};
+  return JsonMap{{"offset", *offset}, {"arrived_ms", arrival}};
 }
 
 WallMs due_time(const broker::FoundMessage& found, const broker::Queue& delayed, const Now& now) {
@@ -97,7 +97,7 @@ void MessageInspector::start(const RunQuery& input, const broker::Catalog& catal
 void MessageInspector::step(const JobContext& context) {
   std::list<Browsing> answered;
   take_turns(browsings_, answered, [&](Browsing& browsing, WorkBudget& work) {
-    std::optional<manage::JsonMap> result = step(browsing, context, work);
+    std::optional<JsonMap> result = step(browsing, context, work);
     if (result) results_.push_back({browsing.query_id, {{{}, *std::move(result)}}});
     return result.has_value();
   });
@@ -153,22 +153,22 @@ void MessageInspector::start_browsing(const RunQuery& input, const broker::Queue
                         {id, queue, query.filter, after}});
 }
 
-std::optional<manage::JsonMap> MessageInspector::step(Browsing& browsing, const JobContext& context, WorkBudget& work) {
+std::optional<JsonMap> MessageInspector::step(Browsing& browsing, const JobContext& context, WorkBudget& work) {
   const broker::Queue* queue = queue_in_epoch(context.queues, browsing.queue);
   if (queue == nullptr) return query_error("the queue was deleted or has a new owner; try again");
   const broker::QueueDefinition* definition = context.catalog.queue(browsing.queue.id);
   broker::MessageScan& scan = browsing.scan;
   if (context.now.instant_ms >= browsing.deadline_ms)
     return query_error(fmt::format("the search timed out after {} messages", scan.scanned()));
-  const auto result = [&](const manage::JsonValue& next) {
-    return manage::JsonMap{{"messages", std::move(browsing.messages)}, {"scanned", scan.scanned()}, {"next", next}};
+  const auto result = [&](const JsonValue& next) {
+    return JsonMap{{"messages", std::move(browsing.messages)}, {"scanned", scan.scanned()}, {"next", next}};
   };
   for (std::optional<broker::FoundMessage> found; !work.spent() && (found = scan.take());) {
-    const std::optional<manage::JsonMap> of_stream = stream_cells(browsing.query, *queue, *found, context.now);
+    const std::optional<JsonMap> of_stream = stream_cells(browsing.query, *queue, *found, context.now);
     if (!of_stream) continue;
     const broker::Message& message = *found->message;
-    const manage::JsonValue cursor(fmt::format("{}.{}", found->place.level, found->place.position));
-    manage::JsonMap cells = manage::message_cells(message, found->redelivered, browsing.query.payload_bytes);
+    const JsonValue cursor(fmt::format("{}.{}", found->place.level, found->place.position));
+    JsonMap cells = manage::message_cells(message, found->redelivered, browsing.query.payload_bytes);
     cells.insert(of_stream->begin(), of_stream->end());
     cells["cursor"] = cursor;
     if (definition != nullptr && definition->is_delayed()) cells["due_at_ms"] = due_time(*found, *queue, context.now);
@@ -184,8 +184,8 @@ std::optional<manage::JsonMap> MessageInspector::step(Browsing& browsing, const 
 
 // ---- jobs ----
 
-manage::JsonMap MessageInspector::start_job(const manage::ShardQuery& query, std::string_view name,
-                                            const broker::Queue& queue, const Now& now) {
+JsonMap MessageInspector::start_job(const manage::ShardQuery& query, std::string_view name, const broker::Queue& queue,
+                                    const Now& now) {
   const auto is_same_queue = is_job_of(queue.messages().ref().id);
   if (std::ranges::any_of(running_, is_same_queue))
     return query_error("the queue has a running job; cancel_message_job stops it");
@@ -193,7 +193,7 @@ manage::JsonMap MessageInspector::start_job(const manage::ShardQuery& query, std
   return running_.emplace_back(next_id(now), queue, query.messages, query.user, now.instant_ms).cells(name);
 }
 
-manage::JsonMap MessageInspector::cancel_job(QueueId queue, std::string_view name) {
+JsonMap MessageInspector::cancel_job(QueueId queue, std::string_view name) {
   const auto job = std::ranges::find_if(running_, is_job_of(queue));
   if (job == running_.end()) return query_error("the queue has no running job");
   job->cancel();

@@ -34,17 +34,16 @@ class MessageInspector {
     manage::MessageQuery query;
     Instant deadline_ms;
     broker::MessageScan scan;
-    manage::JsonList messages = {};
+    JsonList messages = {};
     std::size_t bytes = 0;  // of `messages`
   };
 
   std::uint64_t next_id(const Now& now);
   void start_browsing(const RunQuery& input, const broker::Queue& queue, const Now& now);
   // Returns the result when there is one.
-  static std::optional<manage::JsonMap> step(Browsing& browsing, const JobContext& context, WorkBudget& work);
-  manage::JsonMap start_job(const manage::ShardQuery& query, std::string_view name, const broker::Queue& queue,
-                            const Now& now);
-  manage::JsonMap cancel_job(QueueId queue, std::string_view name);
+  static std::optional<JsonMap> step(Browsing& browsing, const JobContext& context, WorkBudget& work);
+  JsonMap start_job(const manage::ShardQuery& query, std::string_view name, const broker::Queue& queue, const Now& now);
+  JsonMap cancel_job(QueueId queue, std::string_view name);
   manage::Rows job_rows(const manage::ShardQuery& query, const broker::Catalog& catalog) const;
 
   std::list<Browsing> browsings_;

@@ -6,7 +6,7 @@
 
 #include "broker/partitions/partitions.hpp"
 #include "broker/queue/dead_letter.hpp"
-#include "manage/protocol/url_encoding.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::shard {
 namespace {
@@ -163,7 +163,7 @@ std::string_view MessageJob::state() const {
   return is_cancelled_ ? "cancelled" : "finished";
 }
 
-manage::JsonMap MessageJob::cells(std::string_view queue_name) const {
+JsonMap MessageJob::cells(std::string_view queue_name) const {
   constexpr std::pair<const char*, const char*> kWords[] = {
       {"move", "moved"}, {"redrive", "redriven"}, {"purge", "purged"}};
   const auto [action, result] = kWords[static_cast<std::size_t>(query_.action)];

@@ -48,7 +48,7 @@ class MessageJob {
   // Requires: is_running().
   broker::MessageScan& scan() { return *scan_; }
   // The row of list_message_jobs.
-  manage::JsonMap cells(std::string_view queue_name) const;
+  JsonMap cells(std::string_view queue_name) const;
 
  private:
   struct Selected {

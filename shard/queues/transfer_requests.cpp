@@ -28,7 +28,7 @@ std::vector<TransferRequests::Finished> TransferRequests::take_finished(const Qu
     Finished& finished = ended.emplace_back(Finished{one.query_id, {}});
     for (const QueueTransfer& move : one.transfers) {
       const broker::QueueDefinition* queue = catalog.queue(move.queue);
-      manage::JsonMap cells;
+      JsonMap cells;
       cells[manage::kTransferredQueue] = move.queue.value;
       cells[manage::kTransferTarget] = move.to.value;
       cells[manage::kWasTransferred] = queue != nullptr && queue->owner == move.to;

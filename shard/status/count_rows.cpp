@@ -11,12 +11,12 @@ namespace {
 
 using manage::counter_cell;
 
-void add_bytes(manage::JsonMap& cells, const std::vector<broker::SocketCounts>& values) {
+void add_bytes(JsonMap& cells, const std::vector<broker::SocketCounts>& values) {
   cells["recv_oct"] = counter_cell(values, [](const broker::SocketCounts& counts) { return counts.recv_oct; });
   cells["send_oct"] = counter_cell(values, [](const broker::SocketCounts& counts) { return counts.send_oct; });
 }
 
-void add_objects(manage::JsonMap& cells, const SessionHost& sessions) {
+void add_objects(JsonMap& cells, const SessionHost& sessions) {
   std::size_t consumers = 0;
   std::size_t connections = 0;
   std::size_t channels = 0;
@@ -38,17 +38,16 @@ manage::Row totals_row(const manage::SampleRanges& samples, const QueueHost& que
   const broker::ChurnCounts& churn = clients.all_churn().now;
   const broker::SocketCounts& sockets = clients.all_sockets().now;
   const std::vector<broker::QueueHostCounts> of_queues = values_at(&queues.statistics().counts(), samples.msg_rates);
-  manage::JsonMap cells{
-      {"node", sessions.node_name()},
-      {"rates_mode", clients.interval() == 0 ? "none" : "basic"},
-      {"message_stats", manage::shard_counts(clients.messages(samples.msg_rates), of_queues)},
-      {"churn_rates", manage::churn_counts(values_at(&clients.all_churn(), samples.msg_rates), of_queues)},
-      {"dead_letters", manage::dead_letter_counts(of_queues.front())},
-      {"auth_attempts_succeeded", churn.logins_accepted},
-      {"auth_attempts_failed", churn.logins_refused},
-      {"message_sizes", manage::size_counts(clients.sizes)},
-      {"recv_cnt", sockets.recv_cnt},
-      {"send_cnt", sockets.send_cnt}};
+  JsonMap cells{{"node", sessions.node_name()},
+                {"rates_mode", clients.interval() == 0 ? "none" : "basic"},
+                {"message_stats", manage::shard_counts(clients.messages(samples.msg_rates), of_queues)},
+                {"churn_rates", manage::churn_counts(values_at(&clients.all_churn(), samples.msg_rates), of_queues)},
+                {"dead_letters", manage::dead_letter_counts(of_queues.front())},
+                {"auth_attempts_succeeded", churn.logins_accepted},
+                {"auth_attempts_failed", churn.logins_refused},
+                {"message_sizes", manage::size_counts(clients.sizes)},
+                {"recv_cnt", sockets.recv_cnt},
+                {"send_cnt", sockets.send_cnt}};
   add_bytes(cells, values_at(&clients.all_sockets(), samples.data_rates));
   manage::add_depth(cells, values_at(&queues.statistics().depth(), samples.lengths));
   add_objects(cells, sessions);
@@ -78,7 +77,7 @@ manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catal
     ++connections;
     channels += session.channels();
   });
-  manage::JsonMap cells{{"message_stats", manage::client_counts(messages)}};
+  JsonMap cells{{"message_stats", manage::client_counts(messages)}};
   manage::add_depth(cells, depths);
   cells["rates_mode"] = sessions.counts().interval() == 0 ? "none" : "basic";
   cells["consumers"] = consumers;
@@ -87,7 +86,7 @@ manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catal
   return {{}, std::move(cells)};
 }
 
-manage::JsonMap usage_cells(const manage::SampleRanges& samples, const broker::Tracked<NodeUsage>& usage) {
+JsonMap usage_cells(const manage::SampleRanges& samples, const broker::Tracked<NodeUsage>& usage) {
   const std::vector<NodeUsage> values = values_at(&usage, samples.node_stats);
   return {{"mem_used", counter_cell(values, [](const NodeUsage& one) { return one.memory_bytes; })},
           {"disk_free", counter_cell(values, [](const NodeUsage& one) { return one.disk_free_bytes; })},
@@ -99,8 +98,7 @@ manage::Row vhost_count_row(const manage::SampleRanges& samples, const broker::V
   const broker::VhostTraffic* traffic = sessions.counts().find(vhost.id);
   const broker::Tracked<broker::MessageCounts>* messages = traffic == nullptr ? nullptr : &traffic->messages;
   const broker::Tracked<broker::SocketCounts>* sockets = traffic == nullptr ? nullptr : &traffic->sockets;
-  manage::JsonMap cells{{"name", vhost.name},
-                        {"message_stats", manage::client_counts(values_at(messages, samples.msg_rates))}};
+  JsonMap cells{{"name", vhost.name}, {"message_stats", manage::client_counts(values_at(messages, samples.msg_rates))}};
   add_bytes(cells, values_at(sockets, samples.data_rates));
   manage::add_depth(cells, values_at(queues.statistics().depth(vhost.id), samples.lengths));
   return {vhost.name, std::move(cells)};

@@ -24,7 +24,7 @@ manage::Row totals_row(const manage::SampleRanges& samples, const QueueHost& que
 manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catalog& catalog, const QueueHost& queues,
                             const SessionHost& sessions);
 // "mem_used", "disk_free" and "sockets_used".
-manage::JsonMap usage_cells(const manage::SampleRanges& samples, const broker::Tracked<NodeUsage>& usage);
+JsonMap usage_cells(const manage::SampleRanges& samples, const broker::Tracked<NodeUsage>& usage);
 manage::Row vhost_count_row(const manage::SampleRanges& samples, const broker::VhostDefinition& vhost,
                             const QueueHost& queues, const SessionHost& sessions);
 // The counters of an exchange, without its names. `counts`: null for a row whose counters are 0.

@@ -4,15 +4,12 @@
 
 #include <algorithm>
 
+#include "amqp/json_values.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "manage/protocol/amqp_values.hpp"
 #include "shovel/definitions/key_reader.hpp"
 
 namespace warren::shovel {
 namespace {
-
-using manage::JsonMap;
-using manage::JsonValue;
 
 constexpr std::int64_t kSecondsMax = std::int64_t{1} << 32;
 
@@ -69,12 +66,12 @@ JsonMap read_publish_properties(KeyReader& keys) {
   JsonMap wanted = keys.object(key);
   for (const auto& entry : wanted) {
     const std::string_view name = entry.key();
-    const bool is_text = std::ranges::count(manage::kTextProperties, name, &manage::TextProperty::name) != 0;
+    const bool is_text = std::ranges::count(kTextProperties, name, &TextProperty::name) != 0;
     if (!is_text && name != "delivery_mode" && name != "priority" && name != "timestamp")
       keys.fail(fmt::format("{} cannot set {:.100}", key, name));
   }
   amqp::Properties properties;
-  if (const std::string error = manage::overwrite_properties(wanted, properties); !error.empty())
+  if (const std::string error = overwrite_properties(wanted, properties); !error.empty())
     keys.fail(fmt::format("{} has an invalid value ({})", key, error));
   return wanted;
 }
@@ -188,7 +185,7 @@ std::string prepare_parameter(broker::SetParameter& command, const JsonValue& va
   if (command.component == kUpstreamComponent) return check_upstream(value);
   if (!value.is_array()) return "an upstream set must be a list";
   for (const JsonValue& entry : value.get_array()) {
-    if (!entry.is_object() || manage::text_of(entry.get_object(), "upstream").empty())
+    if (!entry.is_object() || text_of(entry.get_object(), "upstream").empty())
       return "each entry of an upstream set needs the key upstream";
     // The upstream may be defined later.
     if (std::string error = check_upstream(with_overrides({{"uri", "amqp://host"}}, entry.get_object()));

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "amqp/table.hpp"
+#include "base/text/json.hpp"
 #include "broker/catalog/commands.hpp"
-#include "manage/protocol/json.hpp"
 #include "shovel/definitions/uri.hpp"
 
 namespace warren::broker {
@@ -53,7 +53,7 @@ struct ShovelDefinition : LinkSettings {
   std::optional<std::int64_t> delete_after;  // messages
   bool deletes_after_queue_length = false;
   std::optional<std::int64_t> delete_after_s;
-  manage::JsonMap properties;  // valid for overwrite_properties()
+  JsonMap properties;  // valid for overwrite_properties()
   bool adds_forward_headers = false;
   bool adds_timestamp = false;
 };
@@ -78,12 +78,11 @@ struct MigrationDefinition : LinkSettings {
 };
 
 // `author`: as in ParameterDefinition. Errors are texts for that user.
-Result<ShovelDefinition, std::string> read_shovel(const manage::JsonValue& value, std::string_view author);
-Result<Upstream, std::string> read_upstream(const manage::JsonValue& value, std::string_view vhost,
-                                            std::string_view author);
-Result<MigrationDefinition, std::string> read_migration(const manage::JsonValue& value, std::string_view vhost);
+Result<ShovelDefinition, std::string> read_shovel(const JsonValue& value, std::string_view author);
+Result<Upstream, std::string> read_upstream(const JsonValue& value, std::string_view vhost, std::string_view author);
+Result<MigrationDefinition, std::string> read_migration(const JsonValue& value, std::string_view vhost);
 // Returns the keys of an upstream, overridden by those of an entry of a set.
-manage::JsonMap with_overrides(manage::JsonMap upstream, const manage::JsonMap& entry);
+JsonMap with_overrides(JsonMap upstream, const JsonMap& entry);
 
 // Whether users may set parameters of this component.
 inline bool is_link_component(std::string_view name) {
@@ -94,7 +93,7 @@ bool has_restricted_author(const broker::ParameterDefinition& parameter, const b
 
 // Checks the value, and its author's access to local vhosts, and gives the command an id from `random`. Returns an
 // error text; empty: none. Requires: is_link_component().
-std::string prepare_parameter(broker::SetParameter& command, const manage::JsonValue& value,
-                              const broker::Catalog& catalog, std::uint32_t random);
+std::string prepare_parameter(broker::SetParameter& command, const JsonValue& value, const broker::Catalog& catalog,
+                              std::uint32_t random);
 
 }  // namespace warren::shovel

@@ -4,12 +4,10 @@
 
 #include <span>
 
+#include "amqp/json_values.hpp"
 #include "base/limits.hpp"
-#include "manage/protocol/amqp_values.hpp"
 
 namespace warren::shovel {
-
-using manage::JsonValue;
 
 KeyReader::KeyReader(const JsonValue& value) : keys_(value.if_object()) {
   if (keys_ == nullptr) fail("the definition must be a JSON object");
@@ -40,7 +38,7 @@ std::optional<std::string> KeyReader::name(std::string_view key) {
 std::optional<std::int64_t> KeyReader::number(std::string_view key, std::int64_t most) {
   const JsonValue* value = find(key);
   if (value == nullptr) return std::nullopt;
-  if (const auto number = manage::integer_in(*value); number >= 0 && number <= most) return number;
+  if (const auto number = integer_in(*value); number >= 0 && number <= most) return number;
   fail(fmt::format("{} should be a whole number from 0 to {}", key, most));
   return std::nullopt;
 }
@@ -60,16 +58,16 @@ std::size_t KeyReader::choice(std::string_view key, std::initializer_list<std::s
   return 0;
 }
 
-manage::JsonMap KeyReader::object(std::string_view key) {
+JsonMap KeyReader::object(std::string_view key) {
   const JsonValue* value = find(key);
   if (value != nullptr && value->is_object()) return value->get_object();
   // RabbitMQ exports an empty object as a list.
-  if (value != nullptr && *value != manage::JsonList()) fail(fmt::format("{} should be an object", key));
+  if (value != nullptr && *value != JsonList()) fail(fmt::format("{} should be an object", key));
   return {};
 }
 
 amqp::Table KeyReader::table(std::string_view key) {
-  amqp::Table table = manage::amqp_table(object(key));
+  amqp::Table table = amqp_table(object(key));
   if (!amqp::is_encodable(table)) fail(fmt::format("{} is nested too deep, or has a name that is too long", key));
   return table;
 }

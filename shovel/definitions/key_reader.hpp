@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "amqp/table.hpp"
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "shovel/definitions/uri.hpp"
 
 namespace warren::shovel {
@@ -18,11 +18,11 @@ namespace warren::shovel {
 class KeyReader {
  public:
   // Requires: the value outlives the reader.
-  explicit KeyReader(const manage::JsonValue& value);
+  explicit KeyReader(const JsonValue& value);
 
   // Returns `key`, or its older name if only that is present.
   std::string_view either(std::string_view key, std::string_view older);
-  const manage::JsonValue* find(std::string_view key);
+  const JsonValue* find(std::string_view key);
   // Has at most 255 bytes.
   std::optional<std::string> name(std::string_view key);
   // Is at least 0.
@@ -30,7 +30,7 @@ class KeyReader {
   bool flag(std::string_view key);
   // Returns the index of the word. The first one is the default.
   std::size_t choice(std::string_view key, std::initializer_list<std::string_view> words);
-  manage::JsonMap object(std::string_view key);
+  JsonMap object(std::string_view key);
   amqp::Table table(std::string_view key);
   // The key is required.
   std::vector<Uri> uris(std::string_view key, std::string_view default_vhost);
@@ -41,7 +41,7 @@ class KeyReader {
   std::string finish();
 
  private:
-  const manage::JsonMap* keys_;  // null: the value is no object
+  const JsonMap* keys_;  // null: the value is no object
   std::set<std::string_view> known_;
   std::string error_;
 };

@@ -4,7 +4,7 @@
 #include <charconv>
 
 #include "base/limits.hpp"
-#include "manage/protocol/url_encoding.hpp"
+#include "base/text/url.hpp"
 
 namespace warren::shovel {
 namespace {
@@ -29,8 +29,8 @@ bool read_digits(std::string_view text, Number& number) {
 }
 
 bool read_login(std::string_view text, Uri& uri) {
-  const std::optional<std::string> password = manage::decode_percent(split_off(text, ':').value_or("guest"));
-  const std::optional<std::string> user = manage::decode_percent(text);
+  const std::optional<std::string> password = decode_percent(split_off(text, ':').value_or("guest"));
+  const std::optional<std::string> user = decode_percent(text);
   if (!user || !password) return false;
   uri.user = *user;
   uri.password = *password;
@@ -100,7 +100,7 @@ Result<Uri, std::string> read_uri(std::string_view text, std::string_view defaul
     return std::string("its host or port is invalid; characters such as / ? @ in a password must be written as %XX");
   if (!read_login(at != text.npos ? text.substr(0, at) : uri.is_local() ? "" : "guest", uri))
     return std::string("its login has an incomplete %XX");
-  const std::optional<std::string> vhost = manage::decode_percent(path.value_or(""));
+  const std::optional<std::string> vhost = decode_percent(path.value_or(""));
   if (!vhost || vhost->size() > limits::kShortStringBytesMax || path.value_or("").find('/') != text.npos)
     return std::string("its vhost is invalid; a slash in it must be written as %2f");
   uri.vhost = vhost->empty() ? std::string(default_vhost) : *vhost;
@@ -110,7 +110,7 @@ Result<Uri, std::string> read_uri(std::string_view text, std::string_view defaul
   for (int number = 1; query && !query->empty(); ++number) {
     std::string_view name = *query;
     query = split_off(name, '&');
-    const std::optional<std::string> value = manage::decode_percent(split_off(name, '=').value_or(""));
+    const std::optional<std::string> value = decode_percent(split_off(name, '=').value_or(""));
     if (!value || !read_option(name, *value, uri))
       return "its option number " + std::to_string(number) + " is unknown, has an invalid value, or needs amqps://";
   }
@@ -118,7 +118,7 @@ Result<Uri, std::string> read_uri(std::string_view text, std::string_view defaul
 }
 
 Uri local_uri(std::string_view vhost, std::string_view user) {
-  return {.shown = "amqp:///" + manage::encode_percent(vhost), .user = std::string(user), .vhost = std::string(vhost)};
+  return {.shown = "amqp:///" + encode_percent(vhost), .user = std::string(user), .vhost = std::string(vhost)};
 }
 
 }  // namespace warren::shovel

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "manage/protocol/amqp_values.hpp"
+#include "amqp/json_values.hpp"
 #include "shovel/links/headers.hpp"
 #include "shovel/links/links.hpp"
 
@@ -90,7 +90,7 @@ class ShovelLink final : public Link {
     const bool has_copies = shovel_.destination.queue && find_header(delivered, "CC");
     if (has_copies || shovel_.adds_forward_headers || shovel_.adds_timestamp || !shovel_.properties.empty()) {
       amqp::Properties properties = properties_of(delivered);
-      manage::overwrite_properties(shovel_.properties, properties);
+      overwrite_properties(shovel_.properties, properties);
       if (has_copies) rename_carbon_copies(properties.headers);
       if (shovel_.adds_forward_headers) prepend_hop(properties.headers, "x-shovelled", forward_header());
       if (shovel_.adds_timestamp) properties.headers.set("x-shovelled-timestamp", environment().now.wall_s);

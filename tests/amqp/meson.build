@@ -3,6 +3,7 @@ amqp_tests = files(
   'codec_test.cpp',
   'frame_reader_test.cpp',
   'frame_writer_test.cpp',
+  'json_values_test.cpp',
   'methods_test.cpp',
   'properties_test.cpp',
   'reply_codes_test.cpp',

@@ -13,4 +13,6 @@ base_tests = files(
   'ring_test.cpp',
   'rng_test.cpp',
   'secret_test.cpp',
+  'text/json_test.cpp',
+  'text/url_test.cpp',
 )

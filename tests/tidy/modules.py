@@ -54,9 +54,9 @@ MAY_INCLUDE = {
     "manage/http": {"manage", "broker", "base"},
     "manage/operations": {"manage", "broker", "cluster", "registry", "amqp", "base"},
     "manage/reference": {"manage", "base"},
-    "registry/nacos": {"registry", "manage/protocol", "base"},
+    "registry/nacos": {"registry", "base"},
     "registry": {"registry", "broker", "base"},
-    "shovel": {"shovel", "manage/protocol", "cluster", "broker", "amqp", "base"},
+    "shovel": {"shovel", "cluster", "broker", "amqp", "base"},
     "base": {"base"},
     "amqp": {"amqp", "base"},
     "mirror": {"mirror", "broker", "amqp", "base"},
@@ -106,7 +106,7 @@ PURE_LIBRARIES = {
     "base/base64": "openssl/",
     "base/password": "openssl/",
     "base/regex": "pcre2.h",
-    "manage/protocol/json": "boost/json/",
+    "base/text/json": "boost/json/",
 }
 PURE_LIBRARIES["broker/partitions/slots"] = "boost/crc.hpp"
 PURE_LIBRARIES["persist/crc32c"] = "isa-l/"

@@ -55,7 +55,7 @@ class TestIncludes:
         )
         self.check("base/password.cpp", "#include <openssl/evp.h>")
         self.check("base/pool.cpp", "#include <openssl/evp.h>", "io")
-        self.check("manage/protocol/json.hpp", "#include <boost/json/value.hpp>")
+        self.check("base/text/json.hpp", "#include <boost/json/value.hpp>")
 
     def test_a_violation_has_the_line_of_the_include(self):
         found = list(modules.check(Source("base/a.cpp", '// one\n\n#include "shard/shard.hpp"\n')))

@@ -9,8 +9,8 @@ namespace {
 
 // "0.4", "1GB bytes", "1.5 times the total RAM"
 std::string limit_text(const Invocation& invocation) {
-  const std::string limit(manage::text_of(invocation.arguments, "limit"));
-  const std::string amount(manage::text_of(invocation.arguments, "amount"));
+  const std::string limit(text_of(invocation.arguments, "limit"));
+  const std::string amount(text_of(invocation.arguments, "amount"));
   if (limit == "mem_relative") return amount + " times the total RAM";
   if (limit == "absolute") return amount + " bytes";
   return invocation.operation->name == "set_disk_free_limit" ? limit + " bytes" : limit;
@@ -23,9 +23,9 @@ std::string placeholder_value(std::string_view name, const Invocation& invocatio
   if (name == "timeout") return fmt::format("{}", values.timeout_ms);
   if (name == "timeout_s") return fmt::format("{}", values.timeout_ms / kMillisecondsPerSecond);
   if (name == "limit_in_words") return limit_text(invocation);
-  const manage::JsonValue* value = invocation.arguments.if_contains(name);
+  const JsonValue* value = invocation.arguments.if_contains(name);
   if (value != nullptr) return cell(*value);
-  if (name == "vhost") return manage::flag_of(invocation.arguments, "global") ? "(all)" : "/";
+  if (name == "vhost") return flag_of(invocation.arguments, "global") ? "(all)" : "/";
   return "[]";
 }
 

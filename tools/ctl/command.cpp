@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "tools/ctl/banner.hpp"
 #include "tools/ctl/migrate/migrate.hpp"
 #include "tools/ctl/print/cells.hpp"
@@ -17,8 +17,6 @@ namespace {
 
 using manage::AdminError;
 using manage::AdminRequest;
-using manage::JsonMap;
-using manage::JsonValue;
 using manage::ResultShape;
 
 constexpr std::int64_t kMillisecondsPerSecond = 1000;
@@ -30,7 +28,7 @@ std::string field(const JsonMap& map, std::string_view name) {
 }
 
 // Lists the queues that would be lost, and the option that confirms the loss.
-std::string lost_queues_text(const manage::JsonList& queues) {
+std::string lost_queues_text(const JsonList& queues) {
   std::string text;
   for (const JsonValue& queue : queues) {
     const JsonMap* map = queue.if_object();
@@ -116,19 +114,19 @@ int CommandRun::request_and_print(JsonMap arguments) {
   print_warnings(**answer);
   print(**answer);
   const JsonMap* report = invocation_.operation->shape == ResultShape::report ? (*answer)->if_object() : nullptr;
-  return report != nullptr && manage::flag_of(*report, "failed") ? manage::kUnavailable : manage::kOk;
+  return report != nullptr && flag_of(*report, "failed") ? manage::kUnavailable : manage::kOk;
 }
 
 void CommandRun::accept_incomplete(manage::AdminResult& result) {
   if (result || result.error().kind != manage::kIncomplete || !result.error().details.is_object()) return;
   environment_.err(fmt::format("Warning: {}\n", result.error().message));
-  result = JsonValue(manage::list_of(result.error().details.get_object(), "rows"));
+  result = JsonValue(list_of(result.error().details.get_object(), "rows"));
 }
 
 void CommandRun::print_warnings(JsonValue& result) {
   const JsonMap* map = result.if_object();
   if (map == nullptr || map->size() != 1 || !map->contains(manage::kWarnings)) return;
-  for (const JsonValue& warning : manage::list_of(*map, manage::kWarnings))
+  for (const JsonValue& warning : list_of(*map, manage::kWarnings))
     environment_.err(fmt::format("Warning: {}\n", cell(warning)));
   result = JsonValue();
 }
@@ -152,7 +150,7 @@ void CommandRun::print(const JsonValue& value) {
   if (invocation_.operation->shape == ResultShape::rows) {
     // A result that is not a list is printed as JSON.
     if (const auto* rows = value.if_array()) return print_table(*rows);
-    return environment_.out(manage::to_json(value) + '\n');
+    return environment_.out(to_json(value) + '\n');
   }
   if (invocation_.operation->shape == ResultShape::tables && common.format != Format::json) return print_tables(value);
   if (common.format == Format::erlang && value.is_object()) {
@@ -160,10 +158,10 @@ void CommandRun::print(const JsonValue& value) {
     return environment_.out((is_cluster ? erlang_cluster_status(value.get_object()) : erlang_term(value)) + '\n');
   }
   if (common.format != Format::json) return print_plain(value);
-  environment_.out(manage::to_json(value.if_object() != nullptr ? value : JsonValue(JsonMap{{"result", "ok"}})) + '\n');
+  environment_.out(to_json(value.if_object() != nullptr ? value : JsonValue(JsonMap{{"result", "ok"}})) + '\n');
 }
 
-void CommandRun::print_table(const manage::JsonList& rows) {
+void CommandRun::print_table(const JsonList& rows) {
   const CommonOptions& common = invocation_.common;
   // rabbitmqctl does not have these commands, so no script expects its terms.
   const bool has_messages = is("browse_queue") || is("browse_delayed") || is("get_messages");
@@ -184,10 +182,10 @@ void CommandRun::print_plain(const JsonValue& value) {
   const ResultShape shape = invocation_.operation->shape;
   if (shape == ResultShape::cluster_status && map != nullptr) return environment_.out(print_cluster_status(*map));
   if (shape == ResultShape::status && map != nullptr)
-    return environment_.out(print_status(*map, manage::text_of(invocation_.arguments, "unit")));
+    return environment_.out(print_status(*map, text_of(invocation_.arguments, "unit")));
   if ((shape == ResultShape::report || shape == ResultShape::job) && map != nullptr)
-    return environment_.out(std::string(manage::text_of(*map, "message")) + '\n');
-  if (is("get_config") && map != nullptr) return environment_.out(manage::text_of(*map, "content"));
+    return environment_.out(std::string(text_of(*map, "message")) + '\n');
+  if (is("get_config") && map != nullptr) return environment_.out(text_of(*map, "content"));
   if (const auto* text = value.if_string()) environment_.out(std::string(*text) + '\n');
 }
 
@@ -202,7 +200,7 @@ int CommandRun::print_error(AdminError failure) {
   JsonMap error{{"result", "error"}, {"message", failure.message}};
   if (const JsonMap* details = failure.details.if_object())
     for (const auto& [name, value] : *details) error[name] = value;
-  environment_.err(manage::to_json(error) + '\n');
+  environment_.err(to_json(error) + '\n');
   return failure.code;
 }
 

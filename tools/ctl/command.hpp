@@ -19,7 +19,7 @@ class CommandRun {
 
  private:
   int request_and_print() { return request_and_print(invocation_.arguments); }
-  int request_and_print(manage::JsonMap arguments);
+  int request_and_print(JsonMap arguments);
   int stop();
   int await_startup();
   int wait_for_process();
@@ -31,7 +31,7 @@ class CommandRun {
   int await_in_sync_mirrors();
   int change_members();
   // The arguments that name a queue or a partition.
-  manage::JsonMap queue_arguments() const;
+  JsonMap queue_arguments() const;
   int sync_queue();
   int run_job();
   int check_port_connectivity();
@@ -52,16 +52,16 @@ class CommandRun {
   // Replaces the error of a listing that some nodes did not answer with the other rows, and prints a warning.
   void accept_incomplete(manage::AdminResult& result);
   // Prints the warnings of a result that has nothing else, and removes them.
-  void print_warnings(manage::JsonValue& result);
+  void print_warnings(JsonValue& result);
   void print_banner();
   // Prints a progress line, unless --quiet is set.
   void print_progress(std::string_view line);
   // Tells a terminal what the command waits for, if that takes long. The next output removes the text.
   void show_waiting(std::string_view text);
-  void print(const manage::JsonValue& value);
-  void print_table(const manage::JsonList& rows);
-  void print_tables(const manage::JsonValue& value);
-  void print_plain(const manage::JsonValue& value);
+  void print(const JsonValue& value);
+  void print_table(const JsonList& rows);
+  void print_tables(const JsonValue& value);
+  void print_plain(const JsonValue& value);
   int print_error(manage::AdminError failure);
   int print_error(const ConnectError& error);
   int print_error(std::string_view line, int code);
@@ -72,7 +72,7 @@ class CommandRun {
     return invocation_.common.format == Format::json || invocation_.common.format == Format::csv;
   }
   bool is(std::string_view name) const { return invocation_.operation->name == name; }
-  bool flag(std::string_view name) const { return manage::flag_of(invocation_.arguments, name); }
+  bool flag(std::string_view name) const { return flag_of(invocation_.arguments, name); }
   // Timeout of the whole command; negative: none.
   std::int64_t timeout_ms() const;
   std::int64_t remaining_ms() const;  // negative: no timeout

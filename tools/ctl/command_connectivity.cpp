@@ -6,15 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "tools/ctl/command.hpp"
 
 namespace warren::ctl {
 namespace {
-
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
 
 // Without the brackets of an IPv6 address; empty: all addresses of the node.
 std::string address_of(std::string_view interface) {
@@ -23,9 +19,9 @@ std::string address_of(std::string_view interface) {
 }
 
 std::string describe(const JsonMap& listener) {
-  return fmt::format("\nInterface: {}, port: {}, protocol: {}, purpose: {}", manage::text_of(listener, "interface"),
-                     manage::integer_of(listener, "port").value_or(0), manage::text_of(listener, "protocol"),
-                     manage::text_of(listener, "purpose"));
+  return fmt::format("\nInterface: {}, port: {}, protocol: {}, purpose: {}", text_of(listener, "interface"),
+                     integer_of(listener, "port").value_or(0), text_of(listener, "protocol"),
+                     text_of(listener, "purpose"));
 }
 
 }  // namespace
@@ -36,16 +32,16 @@ int CommandRun::check_port_connectivity() {
   if (!*answer) return print_error(answer->error());
   const JsonMap* status = (**answer).if_object();
   const JsonList none;
-  const JsonList& listeners = status == nullptr ? none : manage::list_of(*status, "listeners");
-  std::string host(manage::text_of(invocation_.arguments, "address"));
+  const JsonList& listeners = status == nullptr ? none : list_of(*status, "listeners");
+  std::string host(text_of(invocation_.arguments, "address"));
   if (host.empty() && !invocation_.common.url.empty()) host = read_url(invocation_.common.url)->host;
   std::vector<std::int64_t> ports;
   std::string failed_text;
   JsonList failures;
   for (const JsonValue& listener : listeners) {
     const JsonMap& map = *listener.if_object();
-    const std::int64_t port = manage::integer_of(map, "port").value_or(0);
-    const std::string own = address_of(manage::text_of(map, "interface"));
+    const std::int64_t port = integer_of(map, "port").value_or(0);
+    const std::string own = address_of(text_of(map, "interface"));
     const std::string& target = !host.empty() ? host : own;
     const std::string error = environment_.try_connection(target.empty() ? "localhost" : target,
                                                           static_cast<std::uint16_t>(port), remaining_ms());

@@ -1,14 +1,14 @@
 // Commands that read or write files: definitions, configuration values and backups.
 #include <fmt/core.h>
 
-#include "base/utf8.hpp"
+#include "base/text/utf8.hpp"
 #include "tools/ctl/command.hpp"
 
 namespace warren::ctl {
 
 int CommandRun::export_definitions() {
-  manage::JsonMap arguments = invocation_.arguments;
-  const std::string file(manage::text_of(arguments, "file"));
+  JsonMap arguments = invocation_.arguments;
+  const std::string file(text_of(arguments, "file"));
   arguments.erase("file");
   const bool to_file = !file.empty() && file != "-";
   if (to_file) print_progress(fmt::format("Exporting definitions in JSON to a file at \"{}\" ...", file));
@@ -24,8 +24,8 @@ int CommandRun::export_definitions() {
 }
 
 int CommandRun::import_definitions() {
-  manage::JsonMap arguments = invocation_.arguments;
-  const std::string file(manage::text_of(arguments, "definitions"));
+  JsonMap arguments = invocation_.arguments;
+  const std::string file(text_of(arguments, "definitions"));
   const bool from_file = !file.empty() && file != "-";
   print_progress(from_file ? fmt::format("Importing definitions in JSON from a file at \"{}\" ...", file)
                            : "Importing definitions in JSON from standard input ...");
@@ -41,28 +41,28 @@ int CommandRun::import_definitions() {
 }
 
 int CommandRun::check_definitions() {
-  const std::string file(manage::text_of(invocation_.arguments, "definitions"));
+  const std::string file(text_of(invocation_.arguments, "definitions"));
   const std::optional<std::string> text = environment_.read_file(file.empty() ? "-" : file);
   if (!text) return print_error(fmt::format("Error:\nfile '{}' cannot be read", file), manage::kDataError);
   return request_and_print({{"definitions", *text}});
 }
 
 int CommandRun::set_config() {
-  manage::JsonMap arguments = invocation_.arguments;
-  if (!arguments.contains("content") || manage::text_of(arguments, "content") == "-") {
+  JsonMap arguments = invocation_.arguments;
+  if (!arguments.contains("content") || text_of(arguments, "content") == "-") {
     const std::optional<std::string> text = environment_.read_file("-");
     if (!text) return print_error("Error:\nstandard input cannot be read", manage::kDataError);
     arguments["content"] = *text;
   }
   // The JSON of the request would replace invalid bytes, and the node would store another text.
-  if (!is_utf8(manage::text_of(arguments, "content")))
+  if (!is_utf8(text_of(arguments, "content")))
     return print_error(manage::AdminError{"the content must be UTF-8", manage::kDataError, "bad_argument", {}});
   return request_and_print(std::move(arguments));
 }
 
 // The node resolves the path. On this host it may still see other folders than the tool, as a service or container.
 int CommandRun::backup() {
-  const std::string folder(manage::text_of(invocation_.arguments, "directory"));
+  const std::string folder(text_of(invocation_.arguments, "directory"));
   const bool is_on_this_host = client_.pid().has_value();
   const auto sees_backup = [&] { return environment_.read_file(folder + "/manifest").has_value(); };
   if (is_on_this_host && sees_backup())

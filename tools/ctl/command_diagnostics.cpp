@@ -13,10 +13,6 @@
 namespace warren::ctl {
 namespace {
 
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
-
 constexpr std::int64_t kLogPollInterval_ms = 200;
 constexpr std::int64_t kPerSecond_ms = 1000;
 
@@ -26,15 +22,15 @@ bool has_option(const manage::Operation& operation, std::string_view name) {
 
 // Clusters of one or two nodes continue without a majority.
 bool has_majority_without_one(const JsonMap& cluster) {
-  const std::size_t running = manage::list_of(cluster, "running_nodes").size();
-  const std::size_t all = running + manage::list_of(cluster, "missing_nodes").size();
+  const std::size_t running = list_of(cluster, "running_nodes").size();
+  const std::size_t all = running + list_of(cluster, "missing_nodes").size();
   return all <= 2 || running > all / 2 + 1;
 }
 
 std::string memory_lines(const JsonMap& status, std::string_view unit) {
-  const JsonMap& memory = manage::map_of(status, "memory");
-  const std::int64_t total = std::max<std::int64_t>(1, manage::integer_of(memory, "rss").value_or(0));
-  const std::int64_t allocated = std::min(total, manage::integer_of(memory, "total").value_or(0));
+  const JsonMap& memory = map_of(status, "memory");
+  const std::int64_t total = std::max<std::int64_t>(1, integer_of(memory, "rss").value_or(0));
+  const std::int64_t allocated = std::min(total, integer_of(memory, "total").value_or(0));
   const auto line = [&](std::string_view component, std::int64_t bytes) {
     return fmt::format("{}: {} ({:.2f}%)\n", component, size_text(bytes, unit),
                        100.0 * static_cast<double>(bytes) / static_cast<double>(total));
@@ -64,18 +60,18 @@ int CommandRun::print_from_status() {
   if (status == nullptr) return print_error("Error:\nthe node sent no status", manage::kUnavailable);
   const bool as_json = invocation_.common.format == Format::json;
   if (is("memory_breakdown")) {
-    if (as_json) return environment_.out(manage::to_json(manage::map_of(*status, "memory")) + '\n'), manage::kOk;
-    environment_.out(memory_lines(*status, manage::text_of(invocation_.arguments, "unit")));
+    if (as_json) return environment_.out(to_json(map_of(*status, "memory")) + '\n'), manage::kOk;
+    environment_.out(memory_lines(*status, text_of(invocation_.arguments, "unit")));
   } else if (is("is_booting")) {
-    const std::string_view waits_for = manage::text_of(*status, "waits_for");
-    environment_.out(waits_for.empty() || manage::flag_of(*status, "app_running")
+    const std::string_view waits_for = text_of(*status, "waits_for");
+    environment_.out(waits_for.empty() || flag_of(*status, "app_running")
                          ? fmt::format("RabbitMQ on node {} is not booting\n", client_.name())
                          : fmt::format("RabbitMQ on node {} is booting: it waits for {}\n", client_.name(), waits_for));
   } else if (is("server_version")) {
-    environment_.out(fmt::format("{}\n", manage::text_of(*status, "rabbitmq_version")));
+    environment_.out(fmt::format("{}\n", text_of(*status, "rabbitmq_version")));
   } else {
-    if (as_json) return environment_.out(manage::to_json(manage::list_of(*status, "log_files")) + '\n'), manage::kOk;
-    for (const JsonValue& file : manage::list_of(*status, "log_files")) environment_.out(cell(file) + '\n');
+    if (as_json) return environment_.out(to_json(list_of(*status, "log_files")) + '\n'), manage::kOk;
+    for (const JsonValue& file : list_of(*status, "log_files")) environment_.out(cell(file) + '\n');
   }
   return manage::kOk;
 }
@@ -88,7 +84,7 @@ int CommandRun::eval() {
     lost = answer.error();
     return manage::AdminError{lost->why, manage::kUnavailable, "unreachable", {}};
   };
-  const manage::AdminResult term = evaluate(manage::text_of(invocation_.arguments, "expression"), run_command);
+  const manage::AdminResult term = evaluate(text_of(invocation_.arguments, "expression"), run_command);
   if (lost) return print_error(*lost);
   if (!term) return print_error(term.error());
   print_plain(*term);
@@ -96,7 +92,7 @@ int CommandRun::eval() {
 }
 
 int CommandRun::stream_log() {
-  const std::string_view duration = manage::text_of(invocation_.arguments, "duration");
+  const std::string_view duration = text_of(invocation_.arguments, "duration");
   std::int64_t seconds = 0;
   std::from_chars(duration.data(), duration.data() + duration.size(), seconds);
   const std::int64_t end_ms = duration.empty() ? -1 : client_.now_ms() + seconds * kPerSecond_ms;
@@ -108,9 +104,9 @@ int CommandRun::stream_log() {
     const JsonMap* lines = (*answer)->if_object();
     if (lines == nullptr) return print_error("Error:\nthe node sent no log", manage::kUnavailable);
     // The first response only finds the end of the file.
-    if (const std::string_view text = manage::text_of(*lines, "message"); !first && !text.empty())
+    if (const std::string_view text = text_of(*lines, "message"); !first && !text.empty())
       environment_.out(fmt::format("{}\n", text));
-    position = {{"offset", fmt::format("{}", manage::integer_of(*lines, "offset").value_or(0))}};
+    position = {{"offset", fmt::format("{}", integer_of(*lines, "offset").value_or(0))}};
     if (end_ms >= 0 && client_.now_ms() >= end_ms) return manage::kOk;
     client_.pause_ms(kLogPollInterval_ms);
   }

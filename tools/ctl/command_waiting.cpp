@@ -11,7 +11,6 @@ namespace warren::ctl {
 namespace {
 
 using manage::AdminRequest;
-using manage::JsonMap;
 
 constexpr std::int64_t kPollInterval_ms = 200;
 // A node that does not respond within this time may have ended.
@@ -25,12 +24,12 @@ struct MemberWait {
 };
 
 // `members`: the rows of list_members. `node`: empty for any.
-MemberWait member_wait(const manage::JsonList& members, std::string_view node) {
+MemberWait member_wait(const JsonList& members, std::string_view node) {
   MemberWait wait;
   bool catches_up = false;
   bool is_owner_down = false;
-  for (const manage::JsonValue& member : members) {
-    const auto cell = [&](std::string_view name) { return manage::text_of(member.as_object(), name); };
+  for (const JsonValue& member : members) {
+    const auto cell = [&](std::string_view name) { return text_of(member.as_object(), name); };
     wait.is_pending |= cell("membership") != "member" && (node.empty() || cell("node") == node);
     catches_up |= cell("state") == "catching up";
     if (cell("state") != "down" || is_owner_down) continue;
@@ -44,7 +43,7 @@ MemberWait member_wait(const manage::JsonList& members, std::string_view node) {
 }  // namespace
 
 int CommandRun::stop() {
-  const std::string pid_file(manage::text_of(invocation_.arguments, "pid_file"));
+  const std::string pid_file(text_of(invocation_.arguments, "pid_file"));
   process_ = pid_file.empty() ? client_.pid() : client_.read_pid(pid_file);
   print_banner();
   auto answer = client_.send_request({"stop", {}}, timeout_ms());
@@ -90,21 +89,21 @@ int CommandRun::await_startup() {
     if (!answer) return fail([&] { return print_error(answer.error()); });
     if (!*answer) return print_error(answer->error());
     const JsonMap* cells = (*answer)->if_object();
-    if (cells != nullptr && manage::flag_of(*cells, "app_running")) return manage::kOk;
-    if (cells != nullptr) waits_for = manage::text_of(*cells, "waits_for");
+    if (cells != nullptr && flag_of(*cells, "app_running")) return manage::kOk;
+    if (cells != nullptr) waits_for = text_of(*cells, "waits_for");
     if (is_timed_out()) return fail([&] { return print_timeout(); });
     client_.pause_ms(kPollInterval_ms);
   }
 }
 
 int CommandRun::wait_for_process() {
-  const std::string pid_file(manage::text_of(invocation_.arguments, "pid_file"));
+  const std::string pid_file(text_of(invocation_.arguments, "pid_file"));
   if (!pid_file.empty()) {
     print_progress(fmt::format("Waiting for pid file '{}' to appear", pid_file));
     if (const std::optional<int> code = await_pid(pid_file)) return *code;
     print_progress(fmt::format("pid is {}", *process_));
   } else {
-    const std::string_view pid = manage::text_of(invocation_.arguments, "pid");
+    const std::string_view pid = text_of(invocation_.arguments, "pid");
     std::int64_t process = 0;
     std::from_chars(pid.data(), pid.data() + pid.size(), process);
     process_ = process;
@@ -133,7 +132,7 @@ int CommandRun::await_broker_of(std::int64_t process) {
     if (cells != nullptr && !std::exchange(answered, true))
       print_progress(
           fmt::format("Waiting for applications 'rabbit_and_plugins' to start on node '{}'", client_.name()));
-    if (cells != nullptr && manage::flag_of(*cells, "app_running")) break;
+    if (cells != nullptr && flag_of(*cells, "app_running")) break;
     if (is_timed_out()) return print_timeout();
     client_.pause_ms(kPollInterval_ms);
   }
@@ -142,7 +141,7 @@ int CommandRun::await_broker_of(std::int64_t process) {
 }
 
 int CommandRun::await_online_nodes() {
-  const std::string_view text = manage::text_of(invocation_.arguments, "count");
+  const std::string_view text = text_of(invocation_.arguments, "count");
   std::size_t wanted = 0;
   std::from_chars(text.data(), text.data() + text.size(), wanted);
   show_waiting(fmt::format("Waiting for {} nodes", wanted));
@@ -151,7 +150,7 @@ int CommandRun::await_online_nodes() {
     if (!answer && answer.error().kind != ConnectError::Kind::timed_out) return print_error(answer.error());
     // A node whose broker has not started returns an error, but may still start.
     const JsonMap* cells = answer && *answer ? (*answer)->if_object() : nullptr;
-    if (cells != nullptr && manage::list_of(*cells, "running_nodes").size() >= wanted) return manage::kOk;
+    if (cells != nullptr && list_of(*cells, "running_nodes").size() >= wanted) return manage::kOk;
     if (is_timed_out())
       return print_error(
           fmt::format("Error: timed out while waiting. Not enough nodes joined {}'s cluster.", client_.name()),
@@ -180,7 +179,7 @@ int CommandRun::await_in_sync_mirrors() {
 JsonMap CommandRun::queue_arguments() const {
   JsonMap queue;
   for (const char* name : {"queue", "vhost", "partition"})
-    if (const manage::JsonValue* value = invocation_.arguments.if_contains(name)) queue[name] = *value;
+    if (const JsonValue* value = invocation_.arguments.if_contains(name)) queue[name] = *value;
   return queue;
 }
 
@@ -190,12 +189,12 @@ int CommandRun::change_members() {
       client_.send_request({std::string(invocation_.operation->name), invocation_.arguments}, remaining_ms());
   if (!started) return print_error(started.error());
   if (!*started) return print_error(started->error());
-  const bool waits = !flag("no_wait") && manage::text_of(invocation_.arguments, "type") != "classic";
+  const bool waits = !flag("no_wait") && text_of(invocation_.arguments, "type") != "classic";
   for (std::int64_t unblocked_at_ms = client_.now_ms(); waits; client_.pause_ms(kPollInterval_ms)) {
     auto answer = client_.send_request({"list_members", queue_arguments()}, remaining_ms());
     if (!answer) return print_error(answer.error());
     if (!*answer) return print_error(answer->error());
-    const MemberWait wait = member_wait((*answer)->as_array(), manage::text_of(invocation_.arguments, "member"));
+    const MemberWait wait = member_wait((*answer)->as_array(), text_of(invocation_.arguments, "member"));
     if (!wait.is_pending) break;
     show_waiting("Waiting for the members to be in sync");
     if (wait.blocked_by.empty()) unblocked_at_ms = client_.now_ms();
@@ -220,13 +219,12 @@ int CommandRun::sync_queue() {
     if (!*answer) return print_error(answer->error());
     const auto* rows = (*answer)->if_array();
     const JsonMap* row = rows == nullptr || rows->empty() ? nullptr : rows->front().if_object();
-    const manage::JsonValue* mirrors = row == nullptr ? nullptr : row->if_contains("mirrors");
-    const manage::JsonValue* synchronised = row == nullptr ? nullptr : row->if_contains("synchronised");
+    const JsonValue* mirrors = row == nullptr ? nullptr : row->if_contains("mirrors");
+    const JsonValue* synchronised = row == nullptr ? nullptr : row->if_contains("synchronised");
     if (mirrors == nullptr || synchronised == nullptr || *mirrors == *synchronised) break;
-    if (!manage::flag_of(*row, "syncing"))
+    if (!flag_of(*row, "syncing"))
       return print_error("Error:\nthe synchronisation was cancelled", manage::kUnavailable);
-    show_waiting(
-        fmt::format("{} of {} mirrors are in sync", manage::to_json(*synchronised), manage::to_json(*mirrors)));
+    show_waiting(fmt::format("{} of {} mirrors are in sync", to_json(*synchronised), to_json(*mirrors)));
     if (is_timed_out()) return print_timeout();
     client_.pause_ms(kPollInterval_ms);
   }
@@ -243,25 +241,24 @@ int CommandRun::run_job() {
   JsonMap job = (*started)->as_object();
   JsonMap queue;
   for (const char* name : {"queue", "vhost"})
-    if (const manage::JsonValue* value = invocation_.arguments.if_contains(name)) queue[name] = *value;
-  for (int polls = 0; !flag("no_wait") && manage::text_of(job, "state") == "running"; ++polls) {
+    if (const JsonValue* value = invocation_.arguments.if_contains(name)) queue[name] = *value;
+  for (int polls = 0; !flag("no_wait") && text_of(job, "state") == "running"; ++polls) {
     if (is_timed_out()) return print_timeout();
-    show_waiting(manage::text_of(job, "message"));
+    show_waiting(text_of(job, "message"));
     if (polls != 0) client_.pause_ms(kPollInterval_ms);
     auto answer = client_.send_request({"list_message_jobs", queue}, remaining_ms());
     if (!answer) return print_error(answer.error());
     accept_incomplete(*answer);
     if (!*answer) return print_error(answer->error());
-    const manage::JsonList& jobs = (*answer)->as_array();
-    const auto found =
-        std::ranges::find_if(jobs, [&](const manage::JsonValue& one) { return one.at("id") == job["id"]; });
+    const JsonList& jobs = (*answer)->as_array();
+    const auto found = std::ranges::find_if(jobs, [&](const JsonValue& one) { return one.at("id") == job["id"]; });
     if (found == jobs.end())
       return print_error("Error:\nthe queue or its node is gone; when it is back, the same command continues the job",
                          manage::kUnavailable);
     job = found->as_object();
   }
   print(job);
-  return flag("no_wait") || manage::text_of(job, "state") == "finished" ? manage::kOk : manage::kUnavailable;
+  return flag("no_wait") || text_of(job, "state") == "finished" ? manage::kOk : manage::kUnavailable;
 }
 
 }  // namespace warren::ctl

@@ -13,11 +13,6 @@ namespace warren::ctl {
 namespace {
 
 using manage::AdminResult;
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
-using manage::list_of;
-using manage::text_of;
 
 // An expression without white space and final dot, in which each binary is replaced with "Text".
 struct Expression {
@@ -94,7 +89,7 @@ AdminResult of_cluster(const Expression&, const RunCommand& run_command) {
 }
 
 std::string node_term(const JsonMap& status) { return erlang_atom(text_of(status, "node")); }
-std::string running_term(const JsonMap& status) { return erlang_boolean(manage::flag_of(status, "app_running")); }
+std::string running_term(const JsonMap& status) { return erlang_boolean(flag_of(status, "app_running")); }
 std::string version_term(const JsonMap& status) { return fmt::format("\"{}\"", text_of(status, "rabbitmq_version")); }
 std::string name_term(const JsonMap& status) { return erlang_term(JsonValue(text_of(status, "cluster_name"))); }
 std::string members_term(const JsonMap& status) { return erlang_atoms(list_of(status, "running_nodes")); }

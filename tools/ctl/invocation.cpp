@@ -72,7 +72,7 @@ class CommandLineParser {
  private:
   // Columns may also be separated by commas.
   void fill_rest(std::string_view name, std::size_t next) {
-    manage::JsonList list;
+    JsonList list;
     for (; next < positional_.size(); ++next) {
       std::string_view left = positional_[next];
       while (name == "columns" && left.find(',') != std::string_view::npos) {
@@ -107,7 +107,7 @@ class CommandLineParser {
       return invalid(fmt::format("{} is given twice{}", name,
                                  option.name == "headers" ? "; several headers need a JSON object" : ""),
                      manage::kUsage, false);
-    invocation_.arguments[option.name] = option.value.empty() ? manage::JsonValue(true) : manage::JsonValue(value);
+    invocation_.arguments[option.name] = option.value.empty() ? JsonValue(true) : JsonValue(value);
     return std::nullopt;
   }
 
@@ -131,26 +131,26 @@ class CommandLineParser {
   }
 
   std::optional<UsageError> check_values() {
-    const manage::JsonMap& arguments = invocation_.arguments;
+    const JsonMap& arguments = invocation_.arguments;
     const std::string_view name = invocation_.operation->name;
-    const std::string_view kind = manage::text_of(arguments, "kind");
+    const std::string_view kind = text_of(arguments, "kind");
     const bool bad_kind = name == "change_cluster_node_type" && kind != "disc" && kind != "disk" && kind != "ram";
-    const bool both_kinds = manage::flag_of(arguments, "disc") && manage::flag_of(arguments, "ram");
+    const bool both_kinds = flag_of(arguments, "disc") && flag_of(arguments, "ram");
     if (bad_kind || both_kinds)
       return invalid(fmt::format("Bad argument: {}", manage::kBadNodeKind), manage::kDataError, false);
-    if (name == "await_online_nodes" && !is_positive(manage::text_of(arguments, "count")))
+    if (name == "await_online_nodes" && !is_positive(text_of(arguments, "count")))
       return invalid("Bad argument: Argument must be a positive integer", manage::kDataError, false);
     if ((name == "status" || name == "memory_breakdown") && arguments.contains("unit") &&
-        !is_size_unit(manage::text_of(arguments, "unit")))
+        !is_size_unit(text_of(arguments, "unit")))
       return invalid("Bad argument: the unit must be bytes, kb, mb, gb or tb", manage::kDataError, false);
-    if (name == "check_port_listener" && !is_positive(manage::text_of(arguments, "port")))
+    if (name == "check_port_listener" && !is_positive(text_of(arguments, "port")))
       return invalid("Bad argument: Argument must be a positive integer", manage::kDataError, false);
     if (name == "wait") {
       const bool by_file = arguments.if_contains("pid_file") != nullptr;
-      const manage::JsonValue* pid = arguments.if_contains("pid");
+      const JsonValue* pid = arguments.if_contains("pid");
       if (by_file && pid != nullptr) return invalid("Cannot specify both pid and pidfile", manage::kUsage, true);
       if (!by_file && pid == nullptr) return invalid("No pid or pidfile specified", manage::kUsage, true);
-      if (!by_file && !is_positive(manage::text_of(arguments, "pid")))
+      if (!by_file && !is_positive(text_of(arguments, "pid")))
         return invalid("Bad argument: Argument must be a positive integer", manage::kDataError, false);
     }
     if (auto error = manage::check_arguments(*invocation_.operation, arguments))

@@ -30,7 +30,7 @@ struct CommonOptions {
 
 struct Invocation {
   const manage::Operation* operation = nullptr;
-  manage::JsonMap arguments;
+  JsonMap arguments;
   CommonOptions common;
 };
 

@@ -21,7 +21,6 @@
 namespace warren::ctl {
 namespace {
 
-using manage::text_of;
 using TextOrError = Result<std::string, UsageError>;
 
 UsageError bad_argument(std::string_view why) { return {fmt::format("Error:\n{}\n", why), manage::kDataError}; }
@@ -77,7 +76,7 @@ TextOrError completion(const Invocation& invocation) {
 }
 
 std::string autocomplete(const Invocation& invocation, const ToolEnvironment& environment) {
-  if (manage::flag_of(invocation.arguments, "line"))
+  if (flag_of(invocation.arguments, "line"))
     return completion_candidates(environment.read_file("-").value_or(""), environment);
   return commands_with_prefix(environment.program, text_of(invocation.arguments, "prefix"));
 }

@@ -13,10 +13,6 @@
 namespace warren::ctl {
 namespace {
 
-using manage::flag_of;
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
 using manage::Operation;
 using manage::Option;
 using manage::Presence;
@@ -49,7 +45,7 @@ class PluginCommand {
  public:
   PluginCommand(const Invocation& invocation, const ToolEnvironment& environment)
       : invocation_(invocation), environment_(environment) {
-    for (const JsonValue& name : manage::list_of(invocation.arguments, "plugins")) named_.emplace(*name.if_string());
+    for (const JsonValue& name : list_of(invocation.arguments, "plugins")) named_.emplace(*name.if_string());
     enabled_ = read_names(environment.read_file(environment.plugins_file).value_or(""));
   }
 
@@ -65,7 +61,7 @@ class PluginCommand {
 
  private:
   int list() {
-    const std::string_view text = manage::text_of(invocation_.arguments, "pattern");
+    const std::string_view text = text_of(invocation_.arguments, "pattern");
     const auto pattern = Regex::parse(text.empty() ? ".*" : text);
     if (!pattern) return fail(fmt::format("'{}' is no regular expression: {}", text, pattern.error()));
     const bool minimal = flag("minimal");
@@ -77,14 +73,14 @@ class PluginCommand {
                                   {"running", true},
                                   {"version", kEmulatedRelease}});
     if (invocation_.common.format == Format::json) {
-      environment_.out(manage::to_json(JsonMap{{"status", "running"}, {"plugins", std::move(rows)}}) + '\n');
+      environment_.out(to_json(JsonMap{{"status", "running"}, {"plugins", std::move(rows)}}) + '\n');
       return manage::kOk;
     }
     if (!invocation_.common.quiet && !minimal)
       environment_.out("Listing plugins with pattern \"" + std::string(text.empty() ? ".*" : text) +
                        "\" ...\n Configured: E = explicitly enabled; e = built in\n | Status: * = running\n |/\n");
     for (const JsonValue& row : rows) {
-      const std::string_view plugin = manage::text_of(*row.if_object(), "name");
+      const std::string_view plugin = text_of(*row.if_object(), "name");
       environment_.out(
           minimal ? fmt::format("{}\n", plugin)
                   : fmt::format("[{}*] {:<33} {}\n", enabled_.contains(plugin) ? 'E' : 'e', plugin, kEmulatedRelease));

@@ -86,7 +86,7 @@ int run(const std::vector<std::string>& words, const ToolEnvironment& environmen
   auto invocation = read_invocation(environment.program, *operation, words, environment.read_password);
   if (!invocation) return environment.err(invocation.error().text), invocation.error().code;
   // The node has another working directory.
-  if (const std::string_view folder = manage::text_of(invocation->arguments, "directory"); !folder.empty())
+  if (const std::string_view folder = text_of(invocation->arguments, "directory"); !folder.empty())
     invocation->arguments["directory"] = std::filesystem::absolute(folder).string();
   return invocation->common.file.empty() ? run_command(*invocation, environment)
                                          : run_to_file(*invocation, environment);

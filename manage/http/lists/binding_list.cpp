@@ -12,7 +12,7 @@
 #include "manage/http/responses.hpp"
 #include "manage/listings/catalog_rows.hpp"
 #include "manage/listings/parts.hpp"
-#include "manage/protocol/url_encoding.hpp"
+#include "manage/protocol/names.hpp"
 #include "manage/service/catalog_scan.hpp"
 #include "manage/service/sorted_runs.hpp"
 #include "manage/service/text_source.hpp"

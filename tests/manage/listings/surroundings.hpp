@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "amqp/frame_writer.hpp"
+#include "base/text/json.hpp"
 #include "broker/session/session.hpp"
 #include "manage/listings/session_rows.hpp"
-#include "manage/protocol/json.hpp"
 #include "manage/service/shard_query.hpp"
 #include "tests/broker/session/method_reader.hpp"
 #include "tests/broker/session/surroundings.hpp"

@@ -7,14 +7,12 @@
 namespace warren::registry_definitions_test {
 
 using namespace registry::testing;
-using manage::JsonList;
-using manage::JsonMap;
 using registry::Lifetime;
 
 // Returns the first error, or runs the calls and returns their number.
 std::string import_into(Rig& rig, const JsonList& entries) {
   manage::RegistryImport import(rig.catalog, &rig.registry);
-  for (const manage::JsonValue& entry : entries) {
+  for (const JsonValue& entry : entries) {
     manage::ObjectReader object(entry, "entry");
     import.read(object, "/");
     if (!object.error().empty()) return object.error();
@@ -24,9 +22,7 @@ std::string import_into(Rig& rig, const JsonList& entries) {
   return std::to_string(calls.size());
 }
 
-std::string import_text(Rig& rig, std::string_view json) {
-  return import_into(rig, manage::read_json(json)->as_array());
-}
+std::string import_text(Rig& rig, std::string_view json) { return import_into(rig, read_json(json)->as_array()); }
 
 JsonList export_from(const Rig& rig) {
   JsonList entries;

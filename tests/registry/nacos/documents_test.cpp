@@ -25,7 +25,7 @@ Ports listed_ports(const InstanceList& list, const ListFormat& format) {
   const Text text = service_info(list, format);
   const JsonMap info = *read_object(text.head + std::string(text.middle()) + text.tail);
   Ports ports;
-  for (const JsonValue& host : manage::list_of(info, "hosts"))
+  for (const JsonValue& host : list_of(info, "hosts"))
     ports.push_back(host.at("port").to_number<int>() * (host.at("healthy") == true ? 1 : -1));
   return ports;
 }

@@ -10,9 +10,7 @@
 namespace warren::server::testing {
 namespace {
 
-void answer_with_name(manage::AdminRequest request, ResultHandler answer) {
-  answer(manage::JsonValue(request.operation));
-}
+void answer_with_name(manage::AdminRequest request, ResultHandler answer) { answer(JsonValue(request.operation)); }
 
 }  // namespace
 
@@ -45,19 +43,19 @@ TEST_CASE("a line without an end is read only up to the limit") {
 
 TEST_CASE("a request with definitions may be longer than others") {
   RunningSocket node([](manage::AdminRequest request, ResultHandler answer) {
-    answer(manage::JsonValue(manage::text_of(request.arguments, "definitions").size()));
+    answer(JsonValue(text_of(request.arguments, "definitions").size()));
   });
   const std::string text(manage::limits::kRequestBytesMax * 2, 'x');
   const auto answer = node.client().send_request({"import_definitions", {{"definitions", text}}}, 60000);
   REQUIRE(answer.ok());
   REQUIRE(answer->ok());
-  CHECK(manage::integer_in(**answer) == static_cast<std::int64_t>(text.size()));
+  CHECK(integer_in(**answer) == static_cast<std::int64_t>(text.size()));
 }
 
 TEST_CASE("a client may disconnect while its request runs") {
   std::promise<ResultHandler> kept;
   RunningSocket node([&](manage::AdminRequest request, ResultHandler answer) {
-    if (request.operation == "ping") return answer(manage::JsonValue(1));
+    if (request.operation == "ping") return answer(JsonValue(1));
     kept.set_value(std::move(answer));
   });
   {
@@ -66,7 +64,7 @@ TEST_CASE("a client may disconnect while its request runs") {
     CHECK(node.client().send_request({"ping", {}}, 5000).ok());
   }
   CHECK(node.client().send_request({"ping", {}}, 5000).ok());
-  kept.get_future().get()(manage::JsonValue(1));
+  kept.get_future().get()(JsonValue(1));
   CHECK(node.client().send_request({"ping", {}}, 5000).ok());
 }
 

@@ -15,11 +15,11 @@ namespace warren::server::testing {
 TEST_CASE("a request gets its response") {
   RunningSocket node([](manage::AdminRequest request, ResultHandler answer) {
     CHECK(request.operation == "ping");
-    answer(manage::JsonValue("Ping succeeded"));
+    answer(JsonValue("Ping succeeded"));
   });
   auto result = node.client().send_request({"ping", {}}, 5000);
   REQUIRE(result.ok());
-  CHECK(**result == manage::JsonValue("Ping succeeded"));
+  CHECK(**result == JsonValue("Ping succeeded"));
 }
 
 TEST_CASE("only the owner can use the socket, and socket and pid file disappear with the node") {
@@ -62,13 +62,13 @@ TEST_CASE("a slow response does not delay other clients") {
     if (request.operation == "slow")
       slow.set_value(std::move(answer));
     else
-      answer(manage::JsonValue(1));
+      answer(JsonValue(1));
   });
   CHECK(node.client().send_request({"slow", {}}, 50).error().kind == ctl::ConnectError::Kind::timed_out);
   CHECK(node.client().send_request({"fast", {}}, 5000).ok());
   const ResultHandler answer = slow.get_future().get();
-  answer(manage::JsonValue(2));  // the client has disconnected
-  answer(manage::JsonValue(3));
+  answer(JsonValue(2));  // the client has disconnected
+  answer(JsonValue(3));
   CHECK(node.client().send_request({"fast", {}}, 5000).ok());
 }
 

@@ -13,7 +13,7 @@ namespace {
 std::string text_of_log(const std::string& path, const manage::ReadLog& wanted) {
   const auto read = read_log(path, wanted);
   REQUIRE(read.ok());
-  return std::string(manage::text_of(*read, "message"));
+  return std::string(text_of(*read, "message"));
 }
 
 }  // namespace
@@ -25,7 +25,7 @@ TEST_CASE("the last lines of a log are read, without an incomplete one") {
   CHECK(text_of_log(path, {2}) == "two\nthree");
   CHECK(text_of_log(path, {3}) == "one\ntwo\nthree");
   CHECK(text_of_log(path, {100}) == "one\ntwo\nthree");
-  CHECK(manage::integer_of(*read_log(path, {1}), "offset") == 14);
+  CHECK(integer_of(*read_log(path, {1}), "offset") == 14);
   CHECK_FALSE(read_log(folder.name("missing"), {1}).ok());
 }
 
@@ -71,7 +71,7 @@ TEST_CASE("log levels change until the process ends, and unknown ones are reject
   CHECK(std::holds_alternative<manage::AdminError>(commands.run(manage::SetLogLevel{"", "loud"})));
   CHECK(std::holds_alternative<Done>(commands.run(manage::RotateLogs{})));
   const auto info = commands.run(manage::GetProcessInfo{manage::ProcessInfo::settings});
-  CHECK(manage::to_json(std::get<manage::JsonReply>(info).value).find(R"("log.default.level","value":"warning")") !=
+  CHECK(to_json(std::get<manage::JsonReply>(info).value).find(R"("log.default.level","value":"warning")") !=
         std::string::npos);
 }
 

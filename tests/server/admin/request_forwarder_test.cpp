@@ -29,11 +29,11 @@ struct ForwardingNodes : PeersFixture {
 TEST_CASE("another node runs a request, and its result comes back") {
   ForwardingNodes nodes;
   nodes.receiver.set_run([](const manage::AdminRequest& request, const ResultHandler& answer) {
-    answer(manage::JsonValue(request.operation + " on " + request.node));
+    answer(JsonValue(request.operation + " on " + request.node));
   });
   nodes.forward({"ping", {}, "w2"}, nodes.far.peers->port());
   REQUIRE(nodes.result->ok());
-  CHECK(**nodes.result == manage::JsonValue("ping on w2"));
+  CHECK(**nodes.result == JsonValue("ping on w2"));
 }
 
 TEST_CASE("a node that cannot be reached or is starting is reported") {

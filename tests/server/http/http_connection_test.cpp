@@ -34,7 +34,7 @@ TEST_CASE("a connection closes after its last request") {
 
 TEST_CASE("long responses are compressed for clients that accept it") {
   RunningListener listener([](const HttpCaller&, const ApiRequestPtr&, const HttpResultHandler& answer) {
-    answer({HttpAuth::authenticated, manage::JsonValue(std::string(5000, 'x'))});
+    answer({HttpAuth::authenticated, JsonValue(std::string(5000, 'x'))});
   });
   CHECK(listener.send_request(request("GET /api/whoami", "Connection: close\r\n")).size() > 5000);
   const std::string packed =

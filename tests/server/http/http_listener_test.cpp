@@ -32,7 +32,7 @@ TEST_CASE("HttpNodeClient and HttpListener understand each other") {
   ctl::HttpNodeClient tool({"127.0.0.1", listener.port(), "guest", "let me in"});
   auto result = tool.send_request({"list_queues", {}}, 5000);
   REQUIRE(result.ok());
-  CHECK(**result == manage::JsonValue("list_queues"));
+  CHECK(**result == JsonValue("list_queues"));
 }
 
 TEST_CASE("open() reports a port in use and an invalid address") {
@@ -50,12 +50,12 @@ TEST_CASE("a response may come after the client has disconnected") {
     if (operation_of(*request) == "slow")
       pending.set_value(std::move(answer));
     else
-      answer({HttpAuth::authenticated, manage::JsonValue(1)});
+      answer({HttpAuth::authenticated, JsonValue(1)});
   });
   ctl::HttpNodeClient tool({"127.0.0.1", listener.port(), "guest", "x"});
   CHECK(tool.send_request({"slow", {}}, 100).error().kind == ctl::ConnectError::Kind::timed_out);
   // The response must come before the listener is destroyed.
-  pending.get_future().get()({HttpAuth::authenticated, manage::JsonValue(2)});
+  pending.get_future().get()({HttpAuth::authenticated, JsonValue(2)});
   CHECK(tool.send_request({"fast", {}}, 5000).ok());
 }
 
@@ -90,7 +90,7 @@ TEST_CASE("missing or wrong credentials get status 401") {
 TEST_CASE("a user who may not do this gets the response for it") {
   RunningListener listener([](const HttpCaller&, const ApiRequestPtr& request, const HttpResultHandler& answer) {
     request->refusal = manage::not_authorised("Not administrator user");
-    answer({HttpAuth::refused, manage::JsonValue("secret")});
+    answer({HttpAuth::refused, JsonValue("secret")});
   });
   const std::string answer = listener.send_request(post("/api/operations", login("x"), kPing));
   CHECK(has_status(answer, 401));
@@ -115,7 +115,7 @@ TEST_CASE("an invalid request gets an error status, and the listener keeps worki
 TEST_CASE("a long text is sent in chunks, and its next part is produced when the client has taken the previous one") {
   const HttpRequestHandler count = [](const HttpCaller&, const ApiRequestPtr&, const HttpResultHandler& answer) {
     const auto number = std::make_shared<int>(0);
-    answer({HttpAuth::authenticated, manage::JsonValue("0"), [number](const TextPartHandler& on_part) {
+    answer({HttpAuth::authenticated, JsonValue("0"), [number](const TextPartHandler& on_part) {
               on_part({std::to_string(++*number), *number == 3, false});
             }});
   };
@@ -133,7 +133,7 @@ TEST_CASE("a long text is sent in chunks, and its next part is produced when the
 
 TEST_CASE("a text whose rest is missing does not look complete") {
   RunningListener listener([](const HttpCaller&, const ApiRequestPtr&, const HttpResultHandler& answer) {
-    answer({HttpAuth::authenticated, manage::JsonValue("x"),
+    answer({HttpAuth::authenticated, JsonValue("x"),
             [](const TextPartHandler& on_part) { on_part({.text = {}, .is_broken = true}); }});
   });
   const std::string answer =
@@ -144,8 +144,8 @@ TEST_CASE("a text whose rest is missing does not look complete") {
 TEST_CASE("a path names an operation, and a result without a value has no body") {
   RunningListener listener([](const HttpCaller&, const ApiRequestPtr& request, const auto& answer) {
     CHECK(request->route->operation->name == "delete_vhost");
-    CHECK(manage::text_of(request->path, "name") == "a/b");
-    answer({HttpAuth::authenticated, manage::JsonValue()});
+    CHECK(text_of(request->path, "name") == "a/b");
+    answer({HttpAuth::authenticated, JsonValue()});
   });
   const std::string answer =
       listener.send_request("DELETE /api/vhosts/a%2Fb HTTP/1.1\r\nHost: h\r\n" + login("x") + "\r\n");

@@ -73,13 +73,13 @@ using ApiRequestPtr = std::shared_ptr<manage::ApiRequest>;
 
 // The operation that warrenctl names in the body.
 inline std::string operation_of(const manage::ApiRequest& request) {
-  return std::string(manage::text_of(request.body, "operation"));
+  return std::string(text_of(request.body, "operation"));
 }
 
 // Admits clients with the password "let me in", and responds with the name of the operation.
 inline void echo(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer) {
   const bool known = caller.credentials.password == "let me in" && caller.origin.loopback;
-  answer({known ? HttpAuth::authenticated : HttpAuth::unknown, manage::JsonValue(operation_of(*request))});
+  answer({known ? HttpAuth::authenticated : HttpAuth::unknown, JsonValue(operation_of(*request))});
 }
 
 }  // namespace warren::server::testing

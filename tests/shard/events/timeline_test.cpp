@@ -17,7 +17,7 @@ TEST_CASE_FIXTURE(MirroredHostFixture, "the timeline joins simultaneous moves an
   timeline.add(catalog, {{move, move, broker::OwnerChanged{QueueId(2), kPeerNode, kPeerNode}}}, now);
   const manage::Rows rows = timeline.rows();
   CHECK(rows.size() == Timeline::kEntriesMax);
-  CHECK(manage::text_of(rows.front().cells, "text") == "2 queues moved from a@h to b@h");
+  CHECK(text_of(rows.front().cells, "text") == "2 queues moved from a@h to b@h");
 }
 
 }  // namespace warren::timeline_test

@@ -21,7 +21,7 @@ struct InspectorFixture : warren::shard::testing::MirroredHostFixture {
       inspector.step({catalog, host, {}, now, false, effects}), end_batch();
   }
 
-  manage::JsonMap ask(manage::QueryKind kind, manage::MessageQuery messages = {}) {
+  JsonMap ask(manage::QueryKind kind, manage::MessageQuery messages = {}) {
     inspector.start({1,
                      {.kind = kind,
                       .vhost = "/",
@@ -43,7 +43,7 @@ struct InspectorFixture : warren::shard::testing::MirroredHostFixture {
     run_due_steps();
   }
 
-  std::string job_state() { return std::string(manage::text_of(ask(manage::QueryKind::jobs), "state")); }
+  std::string job_state() { return std::string(text_of(ask(manage::QueryKind::jobs), "state")); }
   std::uint64_t left() const { return host.queue(source).depth().ready; }
 
   std::string user;

@@ -11,9 +11,9 @@ using namespace warren::shard::testing;
 using enum manage::QueryKind;
 
 TEST_CASE_FIXTURE(InspectorFixture, "browsing returns a cursor while more messages may follow") {
-  CHECK(manage::text_of(ask(browsing, {.count = 2}), "next") == "0.2");
-  const manage::JsonMap rest = ask(browsing, {.count = 2, .after_position = 2});
-  CHECK(manage::list_of(rest, "messages").size() == 1);
+  CHECK(text_of(ask(browsing, {.count = 2}), "next") == "0.2");
+  const JsonMap rest = ask(browsing, {.count = 2, .after_position = 2});
+  CHECK(list_of(rest, "messages").size() == 1);
   CHECK(rest.at("next").is_null());
   CHECK(left() == 3);
 }

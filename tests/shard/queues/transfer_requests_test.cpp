@@ -44,9 +44,9 @@ TEST_CASE("a queue moves when the mirror has everything and the transfer is comm
   REQUIRE(ended.size() == 1);
   CHECK(ended.front().query_id == 5);
   REQUIRE(ended.front().rows.size() == 1);
-  const manage::JsonMap& cells = ended.front().rows.front().cells;
-  CHECK(manage::flag_of(cells, manage::kWasTransferred));
-  CHECK(*cells.if_contains(manage::kTransferTarget) == manage::JsonValue(2));
+  const JsonMap& cells = ended.front().rows.front().cells;
+  CHECK(flag_of(cells, manage::kWasTransferred));
+  CHECK(*cells.if_contains(manage::kTransferTarget) == JsonValue(2));
   CHECK(world.transfers.idle());
 }
 
@@ -65,7 +65,7 @@ TEST_CASE("commands wait during a transfer, and are delivered again if the queue
   CHECK(world.requeued_commands.size() == 1);
   const auto ended = world.take_finished();
   REQUIRE(ended.size() == 1);
-  CHECK_FALSE(manage::flag_of(ended.front().rows.front().cells, manage::kWasTransferred));
+  CHECK_FALSE(flag_of(ended.front().rows.front().cells, manage::kWasTransferred));
 }
 
 TEST_CASE("a node without an in-sync mirror, or in maintenance, takes over no queue") {

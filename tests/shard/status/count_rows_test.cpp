@@ -38,16 +38,16 @@ TEST_CASE("the totals count messages, clients and queues") {
   const SessionId client = lone.connect();
   lone.publish(client, "near", "a");
   lone.publish(client, "nowhere", "b");
-  const manage::JsonMap totals = rows_of(lone, manage::QueryKind::totals).front().cells;
-  const manage::JsonMap& messages = manage::map_of(totals, "message_stats");
-  CHECK(messages.at("publish") == manage::JsonValue(2));
-  CHECK(messages.at("confirm") == manage::JsonValue(2));
-  CHECK(messages.at("routed") == manage::JsonValue(1));
-  CHECK(messages.at("drop_unroutable") == manage::JsonValue(1));
-  CHECK(totals.at("messages_ready") == manage::JsonValue(1));
-  CHECK(manage::map_of(totals, "churn_rates").at("connection_created") == manage::JsonValue(1));
-  CHECK(totals.at("connections") == manage::JsonValue(1));
-  CHECK(totals.at("auth_attempts_succeeded") == manage::JsonValue(1));
+  const JsonMap totals = rows_of(lone, manage::QueryKind::totals).front().cells;
+  const JsonMap& messages = map_of(totals, "message_stats");
+  CHECK(messages.at("publish") == JsonValue(2));
+  CHECK(messages.at("confirm") == JsonValue(2));
+  CHECK(messages.at("routed") == JsonValue(1));
+  CHECK(messages.at("drop_unroutable") == JsonValue(1));
+  CHECK(totals.at("messages_ready") == JsonValue(1));
+  CHECK(map_of(totals, "churn_rates").at("connection_created") == JsonValue(1));
+  CHECK(totals.at("connections") == JsonValue(1));
+  CHECK(totals.at("auth_attempts_succeeded") == JsonValue(1));
 }
 
 TEST_CASE("the memory of a node is that of its process, also while no message is in memory") {
@@ -56,8 +56,8 @@ TEST_CASE("the memory of a node is that of its process, also while no message is
   usage.disk_free_bytes = 5;
   usage.memory_used_bytes = 7;
   lone.step(usage);
-  const manage::JsonMap totals = rows_of(lone, manage::QueryKind::totals).front().cells;
-  CHECK(manage::map_of(totals, "usage").at("mem_used") == manage::JsonValue(7));
+  const JsonMap totals = rows_of(lone, manage::QueryKind::totals).front().cells;
+  CHECK(map_of(totals, "usage").at("mem_used") == JsonValue(7));
 }
 
 TEST_CASE("with samples a counter is a list, and a reset makes its past values equal") {
@@ -70,7 +70,7 @@ TEST_CASE("with samples a counter is a list, and a reset makes its past values e
   const broker::SampleTimes times{static_cast<std::uint64_t>(lone.now.wall_s), 5, 3};
   const auto published = [&] {
     const manage::Rows rows = rows_of(lone, manage::QueryKind::totals, times);
-    return manage::to_json(manage::map_of(rows.front().cells, "message_stats").at("publish"));
+    return to_json(map_of(rows.front().cells, "message_stats").at("publish"));
   };
   CHECK(published() == "[2,2,1,0]");
   rows_of(lone, manage::QueryKind::history_reset);
@@ -83,12 +83,12 @@ TEST_CASE("vhosts and exchanges have counters of their own") {
   const manage::Rows vhosts = rows_of(lone, manage::QueryKind::vhost_counts);
   REQUIRE(vhosts.size() == 1);
   CHECK(vhosts.front().cells.at("name") == "/");
-  CHECK(manage::map_of(vhosts.front().cells, "message_stats").at("publish") == manage::JsonValue(1));
+  CHECK(map_of(vhosts.front().cells, "message_stats").at("publish") == JsonValue(1));
   const manage::Rows exchanges = rows_of(lone, manage::QueryKind::exchange_counts);
   REQUIRE(exchanges.size() == 2);
-  CHECK(manage::map_of(exchanges[0].cells, "message_stats").at("publish_in") == manage::JsonValue(0));
+  CHECK(map_of(exchanges[0].cells, "message_stats").at("publish_in") == JsonValue(0));
   CHECK(exchanges[1].cells.at("name") == "");
-  CHECK(manage::map_of(exchanges[1].cells, "message_stats").at("publish_in") == manage::JsonValue(1));
+  CHECK(map_of(exchanges[1].cells, "message_stats").at("publish_in") == JsonValue(1));
 }
 
 }  // namespace warren::count_rows_test

@@ -29,12 +29,13 @@ TEST_CASE("the error about an invalid URI quotes no part of it") {
 }
 
 TEST_CASE("the error about a shovel names the key") {
-  const manage::JsonMap invalid{
-      {"src-exchange", "x"},      {"dest-queue", std::string(256, 'q')}, {"prefetch-count", 65536},
-      {"delete-after", -1},       {"dest-uri", manage::JsonList()},      {"publish-properties", {{"headers", 1}}},
-      {"src-protocol", "amqp10"}, {"add-forward-headers", "yes"},        {"colour", "red"}};
+  const JsonMap invalid{{"src-exchange", "x"},      {"dest-queue", std::string(256, 'q')},
+                        {"prefetch-count", 65536},  {"delete-after", -1},
+                        {"dest-uri", JsonList()},   {"publish-properties", {{"headers", 1}}},
+                        {"src-protocol", "amqp10"}, {"add-forward-headers", "yes"},
+                        {"colour", "red"}};
   for (const auto& entry : invalid) {
-    manage::JsonMap keys{{"src-uri", "amqp://"}, {"src-queue", "q"}, {"dest-uri", "amqp://"}};
+    JsonMap keys{{"src-uri", "amqp://"}, {"src-queue", "q"}, {"dest-uri", "amqp://"}};
     keys[entry.key()] = entry.value();
     const auto shovel = read_shovel(keys, {});
     REQUIRE_FALSE(shovel.ok());
@@ -43,7 +44,7 @@ TEST_CASE("the error about a shovel names the key") {
 }
 
 TEST_CASE("a local upstream has the permissions of its author, whichever user its URI names") {
-  const manage::JsonValue keys{{"uri", "amqp://admin@"}};
+  const JsonValue keys{{"uri", "amqp://admin@"}};
   CHECK(read_upstream(keys, "v", "author")->sources[0].user == "author");
   CHECK(read_upstream(keys, "v", {})->sources[0].user == "admin");
   CHECK(read_upstream(keys, "v", {})->sources[0].vhost == "v");

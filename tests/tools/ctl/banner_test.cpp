@@ -7,7 +7,7 @@
 namespace warren::ctl {
 namespace {
 
-std::string banner_of(std::string_view operation, manage::JsonMap arguments, BannerValues values = {"a@h", 7, 5000}) {
+std::string banner_of(std::string_view operation, JsonMap arguments, BannerValues values = {"a@h", 7, 5000}) {
   return banner({find_command("warrenctl", operation), std::move(arguments), {}}, values);
 }
 
@@ -15,11 +15,11 @@ std::string banner_of(std::string_view operation, manage::JsonMap arguments, Ban
 
 TEST_CASE("the default vhost is '/'") {
   CHECK(banner_of("list_permissions", {}) == "Listing permissions for vhost \"/\" ...");
-  CHECK(banner_of("list_bindings", manage::JsonMap{{"vhost", "v"}}) == "Listing bindings for vhost v...");
+  CHECK(banner_of("list_bindings", JsonMap{{"vhost", "v"}}) == "Listing bindings for vhost v...");
 }
 
 TEST_CASE("placeholders in argument values are not replaced") {
-  CHECK(banner_of("add_user", manage::JsonMap{{"username", "{node}"}}) == "Adding user \"{node}\" ...");
+  CHECK(banner_of("add_user", JsonMap{{"username", "{node}"}}) == "Adding user \"{node}\" ...");
 }
 
 }  // namespace warren::ctl

@@ -48,7 +48,7 @@ TEST_CASE("the log is followed from its end for the requested time") {
 TEST_CASE("a node is spare if the cluster and its queues have a majority without it") {
   FakeNode node;
   const AdminResult critical = manage::AdminError{"q", manage::kUnavailable, "quorum_critical", {}};
-  const AdminResult spare = manage::JsonValue("none");
+  const AdminResult spare = JsonValue("none");
   node.responses = {cluster(2, 1), cluster(3, 0), critical, spare};
   CHECK(run_line(node, "await_online_quorum_plus_one").code == 0);
   CHECK(node.requests.size() == 4);

@@ -26,7 +26,7 @@ TEST_CASE("eval checks a password in both notations of binaries") {
                     AdminResult(JsonList{JsonMap{{"user", "u"}, {"tags", JsonList{"monitoring"}}}}),
                     failure_of_kind("not_authenticated"), failure_of_kind("app_not_running")};
   CHECK(run_arguments(node, {"eval", line}).out.starts_with(R"({ok,{user,<<"u">>,[monitoring],)"));
-  CHECK(manage::text_of(node.requests.front().arguments, "password") == R"(a "b\)");
+  CHECK(text_of(node.requests.front().arguments, "password") == R"(a "b\)");
   CHECK(run_arguments(node, {"eval", line}).out.starts_with(R"({refused,<<"u">>,)"));
   CHECK(run_arguments(node, {"eval", line}).code == manage::kUnavailable);
 }

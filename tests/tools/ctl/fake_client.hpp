@@ -16,9 +16,6 @@ namespace warren::ctl::testing {
 using manage::AdminError;
 using manage::AdminRequest;
 using manage::AdminResult;
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
 using Response = Result<AdminResult, ConnectError>;
 
 struct FakeNode {

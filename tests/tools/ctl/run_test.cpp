@@ -49,7 +49,7 @@ TEST_CASE("an unknown command is reported with a suggestion") {
 
 TEST_CASE("a node can be reached by URL, and an invalid URL is rejected") {
   FakeNode node;
-  node.responses = {Response(manage::AdminResult(manage::JsonValue("Ping succeeded")))};
+  node.responses = {Response(manage::AdminResult(JsonValue("Ping succeeded")))};
   CHECK(run_line(node, "--url http://boss:x@far:81 ping").code == 0);
   CHECK(node.url == "boss at far:81");
   const ToolOutput printed = run_line(node, "ping --url=ftp://h");
@@ -59,7 +59,7 @@ TEST_CASE("a node can be reached by URL, and an invalid URL is rejected") {
 
 TEST_CASE("output can go to a file, and a dry run only says what it would do") {
   FakeNode node;
-  node.responses = {Response(manage::AdminResult(manage::JsonValue("Ping succeeded")))};
+  node.responses = {Response(manage::AdminResult(JsonValue("Ping succeeded")))};
   const ToolOutput printed = run_line(node, "ping -q --printer file --file out.txt");
   CHECK(printed.code == 0);
   CHECK(printed.out.empty());
@@ -121,7 +121,7 @@ TEST_CASE("an error is an Erlang term only for that formatter, and under the nam
 TEST_CASE("browse_queue shows properties as JSON, unless the formatter asks for Erlang terms") {
   FakeNode node;
   node.respond = [](const AdminRequest&) {
-    return Response(AdminResult(*manage::read_json(R"({"messages": [{"properties": {"headers": {"a": "b"}}}]})")));
+    return Response(AdminResult(*read_json(R"({"messages": [{"properties": {"headers": {"a": "b"}}}]})")));
   };
   CHECK(run_line(node, "browse_queue q -s").out == "{\"headers\":{\"a\":\"b\"}}\n");
   CHECK(run_line(node, "browse_queue q -s --formatter erlang").out == "[[{properties,[{headers,[{a,<<\"b\">>}]}]}]]\n");

@@ -101,33 +101,33 @@ class CandidateSearch {
   void add_nodes() {
     if (environment_.local_nodes)
       for (const std::string& node : environment_.local_nodes()) found_.insert(node);
-    const manage::JsonValue status = result_of({"cluster_status"});
+    const JsonValue status = result_of({"cluster_status"});
     if (!status.is_object()) return;
     for (const char* kind : {"running_nodes", "missing_nodes"})
-      for (const manage::JsonValue& node : manage::list_of(status.get_object(), kind))
+      for (const JsonValue& node : list_of(status.get_object(), kind))
         if (const auto* text = node.if_string()) found_.emplace(text->data(), text->size());
   }
 
   void add_listed(const char* listing, const char* column) {
     std::vector<std::string> words{listing};
     if (words.front() != "list_users") words.emplace_back(column);  // it has no choice of columns
-    const manage::JsonValue rows = result_of(std::move(words));
+    const JsonValue rows = result_of(std::move(words));
     if (!rows.is_array()) return;
-    for (const manage::JsonValue& row : rows.get_array())
-      if (row.is_object()) found_.emplace(manage::text_of(row.get_object(), column));
+    for (const JsonValue& row : rows.get_array())
+      if (row.is_object()) found_.emplace(text_of(row.get_object(), column));
   }
 
   // Runs a command of the tool. Null: it has failed.
-  manage::JsonValue result_of(std::vector<std::string> words) const {
+  JsonValue result_of(std::vector<std::string> words) const {
     for (const char* option : {"--formatter=json", "--timeout=2", "--quiet"}) words.emplace_back(option);
     words.insert(words.end(), target_.begin(), target_.end());
     std::string printed;
     ToolEnvironment captured = environment_;
     captured.out = [&printed](std::string_view text) { printed += text; };
     captured.err = [](std::string_view) {};
-    if (run(words, captured) != manage::kOk) return manage::JsonValue();
-    auto value = manage::read_json(printed);
-    if (!value) return manage::JsonValue();
+    if (run(words, captured) != manage::kOk) return JsonValue();
+    auto value = read_json(printed);
+    if (!value) return JsonValue();
     return std::move(*value);
   }
 

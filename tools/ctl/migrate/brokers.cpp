@@ -2,15 +2,10 @@
 
 #include <fmt/core.h>
 
-#include "manage/protocol/utf8.hpp"
+#include "base/text/utf8.hpp"
 
 namespace warren::ctl {
 namespace {
-
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
-using manage::text_of;
 
 constexpr std::int64_t kRabbitTimeout_ms = 120'000;
 
@@ -19,7 +14,7 @@ JsonList items_of(JsonValue value) { return value.is_array() ? std::move(value.g
 void add_queue(std::string_view vhost, const JsonMap& queue, Usage& usage) {
   if (is_skipped_queue(queue)) return;
   const QueueName name(vhost, text_of(queue, "name"));
-  usage.messages[name] = manage::integer_of(queue, "messages").value_or(0);
+  usage.messages[name] = integer_of(queue, "messages").value_or(0);
   usage.is_stream[name] = text_of(queue, "type") == "stream";
 }
 
@@ -30,8 +25,8 @@ void add_clients(const JsonList& connections, Usage& usage) {
     const bool is_own_link = (label.starts_with("Shovel ") || label.starts_with("Federation link")) &&
                              text_of(one, "host") == text_of(one, "peer_host");
     if (text_of(one, "name").starts_with('<') || label == "Warren migration" || is_own_link) continue;
-    usage.clients.push_back(manage::utf8::printable_text(fmt::format(
-        "{} of user '{}'{}{}", text_of(one, "name"), text_of(one, "user"), label.empty() ? "" : ": ", label)));
+    usage.clients.push_back(printable_text(fmt::format("{} of user '{}'{}{}", text_of(one, "name"),
+                                                       text_of(one, "user"), label.empty() ? "" : ": ", label)));
   }
 }
 
@@ -72,7 +67,7 @@ JsonList Brokers::warren_rows(std::string operation, JsonMap arguments) {
 
 JsonMap Brokers::warren_definitions() {
   const JsonValue text = ask_warren("export_definitions");
-  const auto value = manage::read_json(text.is_string() ? std::string_view(text.get_string()) : "");
+  const auto value = read_json(text.is_string() ? std::string_view(text.get_string()) : "");
   if (!value) fail("the node has sent no definitions");
   return value ? fields_of(*value) : JsonMap();
 }
@@ -85,7 +80,7 @@ Usage Brokers::warren_usage() {
          warren_rows("list_queues", {{"vhost", vhost}, {"columns", JsonList{"name", "type", "exclusive", "messages"}}}))
       add_queue(vhost, fields_of(queue), usage);
     for (const JsonValue& exchange : warren_rows("list_delayed", {{"vhost", vhost}}))
-      if (const std::int64_t count = manage::integer_of(fields_of(exchange), "messages_delayed").value_or(0))
+      if (const std::int64_t count = integer_of(fields_of(exchange), "messages_delayed").value_or(0))
         usage.messages[QueueName(vhost, fmt::format("{}{}", kDelayedPrefix, text_of(fields_of(exchange), "name")))] =
             count;
   }
@@ -108,7 +103,7 @@ JsonValue Brokers::ask_rabbit(const std::string& path, std::string body) {
                    (rabbit_.has_tls ? ", and a private authority needs --cacertfile" : ""));
   if (reply->status == 401)
     return failure(fmt::format("user '{}' has another password, or is no administrator", rabbit_.user));
-  auto value = manage::read_json(reply->body.empty() ? "null" : reply->body);
+  auto value = read_json(reply->body.empty() ? "null" : reply->body);
   if (!value) return failure("this is not its HTTP API, which needs the plugin rabbitmq_management");
   if (reply->status / 100 == 2) return std::move(*value);
   return failure(fmt::format("status {} for {}: {}", reply->status, path,

@@ -33,13 +33,13 @@ class Brokers {
   // Requires: the client outlives this object.
   Brokers(NodeClient& warren, NodeUrl rabbit) : warren_(warren), rabbit_(std::move(rabbit)) {}
 
-  manage::JsonValue ask_warren(std::string operation, manage::JsonMap arguments = {});
-  manage::JsonList warren_rows(std::string operation, manage::JsonMap arguments = {});
-  manage::JsonMap warren_definitions();
+  JsonValue ask_warren(std::string operation, JsonMap arguments = {});
+  JsonList warren_rows(std::string operation, JsonMap arguments = {});
+  JsonMap warren_definitions();
   Usage warren_usage();
 
   // A body makes it a POST.
-  manage::JsonValue ask_rabbit(const std::string& path, std::string body = {});
+  JsonValue ask_rabbit(const std::string& path, std::string body = {});
   Survey survey();
   Usage rabbit_usage();
   const NodeUrl& rabbit() const { return rabbit_; }

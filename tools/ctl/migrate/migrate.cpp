@@ -7,20 +7,14 @@
 #include <set>
 #include <sstream>
 
-#include "manage/protocol/url_encoding.hpp"
-#include "manage/protocol/utf8.hpp"
+#include "base/text/url.hpp"
+#include "base/text/utf8.hpp"
 #include "tools/ctl/migrate/brokers.hpp"
 #include "tools/ctl/migrate/progress.hpp"
 #include "tools/ctl/migrate/quorum_ttl.hpp"
 
 namespace warren::ctl {
 namespace {
-
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
-using manage::list_of;
-using manage::text_of;
 
 constexpr std::int64_t kWatchEach_ms = 250;
 constexpr std::int64_t kUsageEach_ms = 5000;
@@ -53,7 +47,7 @@ class Migration {
   }
 
  private:
-  bool flag(std::string_view name) const { return manage::flag_of(invocation_.arguments, name); }
+  bool flag(std::string_view name) const { return flag_of(invocation_.arguments, name); }
   void say(const std::string& line) {
     if (brokers_.ok()) environment_.out(line + '\n');
     drawn_lines_ = 0;
@@ -86,7 +80,7 @@ class Migration {
   }
 
   JsonList refused_of(const JsonMap& definitions) {
-    return brokers_.warren_rows("check_definitions", {{"definitions", manage::to_json(definitions)}});
+    return brokers_.warren_rows("check_definitions", {{"definitions", to_json(definitions)}});
   }
 
   // `policies`: the export whose policies the moved queues will have.
@@ -122,7 +116,7 @@ class Migration {
     if (is_outbound_) return export_definitions(wanted);
     // The definitions that refer to a refused one are refused in the next round.
     for (JsonList refused; !(refused = refused_of(wanted)).empty();) remove_refused(wanted, refused);
-    brokers_.ask_warren("import_definitions", {{"definitions", manage::to_json(wanted)}});
+    brokers_.ask_warren("import_definitions", {{"definitions", to_json(wanted)}});
   }
 
   // One by one, because RabbitMQ stops at the first that it refuses.
@@ -132,7 +126,7 @@ class Migration {
         if (!brokers_.ok() || list == "global_parameters") break;
         JsonMap file;
         file[list].emplace_array().emplace_back(in_oldest_format(fields_of(one)));
-        brokers_.ask_rabbit("definitions", manage::to_json(file));
+        brokers_.ask_rabbit("definitions", to_json(file));
         if (!brokers_.ok())
           say(fmt::format("problem: Not copied to {}: '{}': {}", std::string_view(list),
                           text_of(fields_of(one), list == "bindings"              ? "source"
@@ -154,17 +148,16 @@ class Migration {
     JsonList uris;
     for (std::string& uri : addresses) {
       if (uri.find('@') == uri.npos && uri.find("://") != uri.npos)
-        uri.insert(uri.find("://") + 3,
-                   manage::encode_percent(url.user) + ':' + manage::encode_percent(url.password) + '@');
+        uri.insert(uri.find("://") + 3, encode_percent(url.user) + ':' + encode_percent(url.password) + '@');
       if (uri.starts_with("amqps") && !url.ca_file.empty())
-        uri += (uri.find('?') == uri.npos ? "?cacertfile=" : "&cacertfile=") + manage::encode_percent(url.ca_file);
+        uri += (uri.find('?') == uri.npos ? "?cacertfile=" : "&cacertfile=") + encode_percent(url.ca_file);
       uris.emplace_back(uri);
     }
     return uris;
   }
 
   void set_migration(std::string_view vhost, std::string_view name, const JsonMap& value) {
-    brokers_.ask_warren("set_migration", {{"vhost", vhost}, {"name", name}, {"value", manage::to_json(value)}});
+    brokers_.ask_warren("set_migration", {{"vhost", vhost}, {"name", name}, {"value", to_json(value)}});
   }
 
   std::vector<std::string> vhosts() const {
@@ -178,7 +171,7 @@ class Migration {
   void start_vhosts(const JsonList& running) {
     std::set<std::string> kept;
     for (const JsonValue& row : running) kept.insert(queue_of(row).first);
-    const bool may_impersonate = manage::to_json(survey_.user["tags"]).find("impersonator") != std::string::npos;
+    const bool may_impersonate = to_json(survey_.user["tags"]).find("impersonator") != std::string::npos;
     const JsonMap value{{"direction", direction()},
                         {"uri", amqp_uris()},
                         {"node", client_.name()},
@@ -312,7 +305,7 @@ class Migration {
       source = source_usage();
       JsonList rows = rows_of(source);
       std::pair<std::size_t, std::int64_t> work{unfinished(source, rows).size(), 0};
-      for (const JsonValue& row : rows) work.second += manage::integer_of(fields_of(row), "left").value_or(0);
+      for (const JsonValue& row : rows) work.second += integer_of(fields_of(row), "left").value_or(0);
       if (work < least) until_ms = client_.now_ms() + kSettle_ms;
       least = std::min(least, work);
       const bool is_done =
@@ -332,13 +325,13 @@ class Migration {
     rows = settle(source);
     Usage destination = is_outbound_ ? brokers_.rabbit_usage() : brokers_.warren_usage();
     std::map<QueueName, std::int64_t> moved;
-    for (const JsonValue& row : rows) moved[queue_of(row)] = manage::integer_of(fields_of(row), "moved").value_or(0);
+    for (const JsonValue& row : rows) moved[queue_of(row)] = integer_of(fields_of(row), "moved").value_or(0);
     const std::map<QueueName, std::string> open = unfinished(source, rows);
     constexpr std::string_view kLine = "{:<12} {:<28} {:>10} {:>10} {:>10}  {}";
     say(fmt::format(kLine, "vhost", "queue", source_name(), "moved", is_outbound_ ? "RabbitMQ" : "Warren", "result"));
     for (const auto& [name, messages] : source.messages)
-      say(fmt::format(kLine, manage::utf8::printable_text(name.first), manage::utf8::printable_text(name.second),
-                      messages, moved[name], destination.messages[name],
+      say(fmt::format(kLine, printable_text(name.first), printable_text(name.second), messages, moved[name],
+                      destination.messages[name],
                       open.contains(name)      ? open.at(name)
                       : source.is_stream[name] ? "copied"
                                                : "ok"));

@@ -6,32 +6,29 @@
 #include <tuple>
 #include <vector>
 
-#include "manage/protocol/utf8.hpp"
+#include "base/text/utf8.hpp"
 #include "tools/ctl/migrate/survey.hpp"
 
 namespace warren::ctl {
 
-std::string MigrationProgress::draw(const manage::JsonList& rows, std::int64_t now_ms) {
-  using manage::text_of;
-  const auto count = [](const manage::JsonMap* row, std::string_view name) {
-    return manage::integer_of(*row, name).value_or(0);
-  };
-  std::vector<const manage::JsonMap*> shown;
+std::string MigrationProgress::draw(const JsonList& rows, std::int64_t now_ms) {
+  const auto count = [](const JsonMap* row, std::string_view name) { return integer_of(*row, name).value_or(0); };
+  std::vector<const JsonMap*> shown;
   std::int64_t moved = 0;
   std::int64_t left = 0;
   std::size_t empty = 0;
-  for (const manage::JsonValue& value : rows) {
-    const manage::JsonMap* row = shown.emplace_back(&fields_of(value));
+  for (const JsonValue& value : rows) {
+    const JsonMap* row = shown.emplace_back(&fields_of(value));
     moved += count(row, "moved");
     left += count(row, "left");
     empty += text_of(*row, "state") == "empty" ? 1 : 0;
   }
-  std::ranges::stable_sort(shown, std::greater(), [&](const manage::JsonMap* row) {
+  std::ranges::stable_sort(shown, std::greater(), [&](const JsonMap* row) {
     return std::tuple(count(row, "left"), !text_of(*row, "reason").empty(), count(row, "moved"));
   });
   shown.resize(std::min(shown.size(), kQueuesShownMax));
   std::string text;
-  for (const manage::JsonMap* row : shown) {
+  for (const JsonMap* row : shown) {
     const std::string_view vhost = text_of(*row, "vhost");
     const std::string name =
         fmt::format("{}{}{}", vhost == "/" ? "" : vhost, vhost == "/" ? "" : ": ", text_of(*row, "queue"));
@@ -54,7 +51,7 @@ std::string MigrationProgress::line(const std::string& name, std::int64_t moved,
   rate.left = left;
   rate.at_ms = now_ms;
   // A long remark gets a line of its own.
-  std::string end = (std::ssize(remark) > kBarWidth ? "\n    " : "") + manage::utf8::printable_text(remark);
+  std::string end = (std::ssize(remark) > kBarWidth ? "\n    " : "") + printable_text(remark);
   if (end.empty() && left == 0) end = "done";
   if (end.empty() && rate.per_s >= 1) {
     const auto seconds = static_cast<std::int64_t>(static_cast<double>(left) / rate.per_s) + 1;
@@ -62,7 +59,7 @@ std::string MigrationProgress::line(const std::string& name, std::int64_t moved,
   }
   const std::int64_t percent =
       left == 0 && remark.empty() ? 100 : 100 * moved / (moved + std::max<std::int64_t>(left, 1));
-  return fmt::format("{:<24.48} [{:.<{}}] {:3}% {:>9} moved {:>9} left  {}\n", manage::utf8::printable_text(name),
+  return fmt::format("{:<24.48} [{:.<{}}] {:3}% {:>9} moved {:>9} left  {}\n", printable_text(name),
                      std::string(static_cast<std::size_t>(percent * kBarWidth / 100), '#'), kBarWidth, percent, moved,
                      left, end);
 }

@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::ctl {
 
@@ -14,7 +14,7 @@ class MigrationProgress {
   static constexpr std::size_t kQueuesShownMax = 12;
 
   // Returns a line for each of the queues with the most work, and one for all. Remaining times come from former calls.
-  std::string draw(const manage::JsonList& rows, std::int64_t now_ms);
+  std::string draw(const JsonList& rows, std::int64_t now_ms);
 
  private:
   // How fast a number of remaining messages falls.

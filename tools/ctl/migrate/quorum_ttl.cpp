@@ -7,12 +7,6 @@
 namespace warren::ctl {
 namespace {
 
-using manage::JsonMap;
-using manage::JsonValue;
-using manage::list_of;
-using manage::map_of;
-using manage::text_of;
-
 bool gives_ttl_to_quorum_queues(const JsonMap& policy) {
   const JsonMap& definition = map_of(policy, "definition");
   const std::string_view apply_to = text_of(policy, "apply-to");

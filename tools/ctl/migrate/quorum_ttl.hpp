@@ -13,7 +13,6 @@ namespace warren::ctl {
 
 // Returns a serious finding for each such policy of the export `policies` that matches a queue of the export `queues`.
 // Their content may be anything. `version`: RabbitMQ's.
-std::vector<Finding> new_quorum_ttls(const manage::JsonMap& queues, const manage::JsonMap& policies,
-                                     std::string_view version);
+std::vector<Finding> new_quorum_ttls(const JsonMap& queues, const JsonMap& policies, std::string_view version);
 
 }  // namespace warren::ctl

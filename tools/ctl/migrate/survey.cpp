@@ -11,14 +11,6 @@
 namespace warren::ctl {
 namespace {
 
-using manage::flag_of;
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
-using manage::list_of;
-using manage::map_of;
-using manage::text_of;
-
 // In the order in which they depend on each other.
 constexpr std::string_view kDefinitionLists[] = {
     "users",    "vhosts",    "permissions", "topic_permissions", "global_parameters", "parameters",
@@ -29,7 +21,7 @@ std::string identity_of(const JsonMap& definition) {
   for (const char* field :
        {"vhost", "name", "user", "exchange", "component", "source", "destination", "destination_type", "routing_key"})
     identity.append(text_of(definition, field)).push_back('\0');
-  return definition.contains("source") ? identity + manage::to_json(map_of(definition, "arguments")) : identity;
+  return definition.contains("source") ? identity + to_json(map_of(definition, "arguments")) : identity;
 }
 
 template <class IsRemoved>
@@ -186,7 +178,7 @@ void remove_link_objects(JsonMap& definitions) {
 void remove_refused(JsonMap& definitions, const JsonList& refused) {
   std::set<std::pair<std::string_view, std::size_t>> places;
   for (const JsonValue& row : refused)
-    places.emplace(text_of(fields_of(row), "list"), manage::integer_of(fields_of(row), "index").value_or(0));
+    places.emplace(text_of(fields_of(row), "list"), integer_of(fields_of(row), "index").value_or(0));
   for (const std::string_view list : kDefinitionLists)
     remove_from(definitions, list, [&](const JsonMap&, std::size_t index) { return places.contains({list, index}); });
 }
@@ -307,7 +299,7 @@ std::vector<std::string> amqp_addresses(const JsonMap& overview, const std::stri
     std::string name = host_of(text_of(listener, "node"));
     if (name == host_of(text_of(overview, "node"))) name = host.find(':') == host.npos ? host : '[' + host + ']';
     found[has_tls].insert(
-        fmt::format("{}://{}:{}", has_tls ? "amqps" : "amqp", name, manage::integer_of(listener, "port").value_or(0)));
+        fmt::format("{}://{}:{}", has_tls ? "amqps" : "amqp", name, integer_of(listener, "port").value_or(0)));
   }
   // A password that was given for TLS is never sent without it.
   const std::set<std::string>& chosen = found[prefers_tls || found[0].empty()];

@@ -16,9 +16,9 @@
 #include <thread>
 #include <utility>
 
+#include "base/text/url.hpp"
 #include "manage/http/http_format.hpp"
 #include "manage/protocol/limits.hpp"
-#include "manage/protocol/url_encoding.hpp"
 
 namespace warren::ctl {
 
@@ -33,9 +33,8 @@ constexpr std::string_view kHttpScheme = "http://";
 
 bool read_login(std::string_view text, NodeUrl& url) {
   const std::size_t colon = text.find(':');
-  const auto user = manage::decode_percent(text.substr(0, colon));
-  const auto password =
-      colon == std::string_view::npos ? std::string("") : manage::decode_percent(text.substr(colon + 1));
+  const auto user = decode_percent(text.substr(0, colon));
+  const auto password = colon == std::string_view::npos ? std::string("") : decode_percent(text.substr(colon + 1));
   if (!user || user->empty() || !password) return false;
   url.user = *user;
   url.password = *password;

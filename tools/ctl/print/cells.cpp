@@ -8,10 +8,6 @@
 namespace warren::ctl {
 namespace {
 
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
-
 std::string escaped(std::string_view text) {
   std::string out;
   for (const char c : text) {

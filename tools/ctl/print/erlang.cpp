@@ -27,11 +27,11 @@ std::string in_erlang_quotes(std::string_view text, char quote) {
   return out += quote;
 }
 
-std::string alarms_of_node(const manage::JsonMap& status, std::string_view node) {
+std::string alarms_of_node(const JsonMap& status, std::string_view node) {
   Terms resources;
-  for (const manage::JsonValue& alarm : manage::list_of(status, "alarms"))
-    if (const manage::JsonMap* map = alarm.if_object(); map != nullptr && manage::text_of(*map, "node") == node)
-      resources.push_back(erlang_atom(manage::text_of(*map, "resource")));
+  for (const JsonValue& alarm : list_of(status, "alarms"))
+    if (const JsonMap* map = alarm.if_object(); map != nullptr && text_of(*map, "node") == node)
+      resources.push_back(erlang_atom(text_of(*map, "resource")));
   return term_pair(node, term_list(resources));
 }
 
@@ -81,42 +81,42 @@ std::string erlang_atom(std::string_view name) {
   return is_bare ? std::string(name) : in_erlang_quotes(name, '\'');
 }
 
-std::string erlang_atoms(const manage::JsonList& names) {
+std::string erlang_atoms(const JsonList& names) {
   Terms atoms;
-  for (const manage::JsonValue& name : names)
+  for (const JsonValue& name : names)
     if (const auto* text = name.if_string()) atoms.push_back(erlang_atom(*text));
   return term_list(atoms);
 }
 
-std::string erlang_term(const manage::JsonValue& value) {
+std::string erlang_term(const JsonValue& value) {
   if (value.is_null()) return "undefined";
   if (const auto* text = value.if_string())
     return text->empty() ? "<<>>" : fmt::format("<<{}>>", in_erlang_quotes(*text, '"'));
   Terms terms;
-  if (const manage::JsonList* list = value.if_array())
-    for (const manage::JsonValue& element : *list) terms.push_back(erlang_term(element));
-  else if (const manage::JsonMap* map = value.if_object())
+  if (const JsonList* list = value.if_array())
+    for (const JsonValue& element : *list) terms.push_back(erlang_term(element));
+  else if (const JsonMap* map = value.if_object())
     for (const auto& [name, element] : *map) terms.push_back(term_pair(name, erlang_term(element)));
   else
-    return manage::to_json(value);
+    return to_json(value);
   return term_list(terms);
 }
 
-std::string erlang_cluster_status(const manage::JsonMap& status) {
+std::string erlang_cluster_status(const JsonMap& status) {
   // To RabbitMQ's tools, a witness is a node without definitions on its disk.
-  manage::JsonList in_memory = manage::list_of(status, "ram_nodes");
-  for (const manage::JsonValue& witness : manage::list_of(status, "witness_nodes")) in_memory.push_back(witness);
-  Terms by_type{term_pair("disc", erlang_atoms(manage::list_of(status, "disk_nodes")))};
+  JsonList in_memory = list_of(status, "ram_nodes");
+  for (const JsonValue& witness : list_of(status, "witness_nodes")) in_memory.push_back(witness);
+  Terms by_type{term_pair("disc", erlang_atoms(list_of(status, "disk_nodes")))};
   if (!in_memory.empty()) by_type.push_back(term_pair("ram", erlang_atoms(in_memory)));
   Terms partitions;
-  for (const auto& [node, others] : manage::map_of(status, "partitions"))
-    if (const manage::JsonList* names = others.if_array()) partitions.push_back(term_pair(node, erlang_atoms(*names)));
-  const manage::JsonList& running = manage::list_of(status, "running_nodes");
+  for (const auto& [node, others] : map_of(status, "partitions"))
+    if (const JsonList* names = others.if_array()) partitions.push_back(term_pair(node, erlang_atoms(*names)));
+  const JsonList& running = list_of(status, "running_nodes");
   Terms alarms;
-  for (const manage::JsonValue& node : running)
+  for (const JsonValue& node : running)
     if (const auto* name = node.if_string()) alarms.push_back(alarms_of_node(status, *name));
   const Terms parts{term_pair("nodes", term_list(by_type)), term_pair("running_nodes", erlang_atoms(running)),
-                    term_pair("cluster_name", erlang_term(manage::JsonValue(manage::text_of(status, "cluster_name")))),
+                    term_pair("cluster_name", erlang_term(JsonValue(text_of(status, "cluster_name")))),
                     term_pair("partitions", term_list(partitions)), term_pair("alarms", term_list(alarms))};
   return fmt::format("[{}]", fmt::join(parts, ",\n "));
 }

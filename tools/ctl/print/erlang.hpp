@@ -4,18 +4,18 @@
 #include <string>
 #include <string_view>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::ctl {
 
 // rabbit@host, or 'rabbit@a-b' if the name needs quotes.
 std::string erlang_atom(std::string_view name);
 // A list of texts as [a,b].
-std::string erlang_atoms(const manage::JsonList& names);
+std::string erlang_atoms(const JsonList& names);
 // A text is a binary, an object a list of {name,Value}, and null is undefined.
-std::string erlang_term(const manage::JsonValue& value);
+std::string erlang_term(const JsonValue& value);
 // The result of cluster_status in the shape that RabbitMQ has kept for scripts since 3.7.
-std::string erlang_cluster_status(const manage::JsonMap& status);
+std::string erlang_cluster_status(const JsonMap& status);
 // Turns an error of RabbitMQ such as "{:not_clustered, 'Text.'}" into "Text. (not_clustered)", a bare atom into
 // a sentence, and binaries into JSON strings. Other texts stay.
 std::string without_error_term(std::string_view message);

@@ -3,16 +3,13 @@
 #include <algorithm>
 #include <vector>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "tools/ctl/print/cells.hpp"
 #include "tools/ctl/print/erlang.hpp"
 
 namespace warren::ctl {
 namespace {
 
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
 using Line = std::vector<std::string>;
 
 std::vector<Line> lines_of(const JsonList& rows, bool headers) {
@@ -61,7 +58,7 @@ std::string json_lines(const JsonList& rows) {
   std::string out = "[\n";
   for (const JsonValue& row : rows) {
     if (&row != &rows.front()) out += ',';
-    manage::write_json(row, out);
+    write_json(row, out);
     out += '\n';
   }
   return out += "]\n";
@@ -118,7 +115,7 @@ JsonList with_json_cells(JsonList rows) {
   for (JsonValue& row : rows)
     if (JsonMap* map = row.if_object())
       for (auto& entry : *map)
-        if (entry.value().is_structured()) entry.value() = JsonValue(manage::to_json(entry.value()));
+        if (entry.value().is_structured()) entry.value() = JsonValue(to_json(entry.value()));
   return rows;
 }
 

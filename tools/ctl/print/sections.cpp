@@ -11,13 +11,6 @@
 namespace warren::ctl {
 namespace {
 
-using manage::flag_of;
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
-using manage::list_of;
-using manage::map_of;
-using manage::text_of;
 using Lines = std::vector<std::string>;
 
 // Titled blocks, separated by empty lines.
@@ -97,7 +90,7 @@ Lines maintenance(const JsonMap& status_of_nodes) {
   return lines;
 }
 
-std::int64_t number_of(const JsonMap& map, std::string_view name) { return manage::integer_of(map, name).value_or(0); }
+std::int64_t number_of(const JsonMap& map, std::string_view name) { return integer_of(map, name).value_or(0); }
 
 std::string sync_latency(const JsonMap& cells) {
   const std::int64_t latency_us = number_of(cells, "sync_latency_us");

@@ -4,12 +4,12 @@
 #include <string>
 #include <string_view>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::ctl {
 
-std::string print_cluster_status(const manage::JsonMap& cells);
+std::string print_cluster_status(const JsonMap& cells);
 // `unit`: of sizes (sizes.hpp).
-std::string print_status(const manage::JsonMap& cells, std::string_view unit = {});
+std::string print_status(const JsonMap& cells, std::string_view unit = {});
 
 }  // namespace warren::ctl

@@ -23,7 +23,7 @@ constexpr std::size_t kInFlightMax = 100;
 void sleep_for(double seconds) { std::this_thread::sleep_for(std::chrono::duration<double>(seconds)); }
 
 // Reports the broker's memory per connection or queue.
-void add_memory(manage::JsonMap& object, const Plan& plan, const ProcessUse& before, const ProcessUse& after,
+void add_memory(JsonMap& object, const Plan& plan, const ProcessUse& before, const ProcessUse& after,
                 std::size_t things) {
   constexpr double kKilobyte = 1 << 10;
   if (plan.pid == 0) return;

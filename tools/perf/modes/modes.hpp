@@ -1,13 +1,13 @@
 // The modes of warren-perf, one function each. They throw BrokerError.
 #pragma once
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "tools/perf/plan.hpp"
 
 namespace warren::perf {
 
 struct RunResult {
-  manage::JsonMap result;
+  JsonMap result;
   bool intact = true;  // nothing was lost, repeated, reordered or corrupted
 };
 

@@ -13,10 +13,10 @@ double rounded(double value, int digits) {
   return std::round(value * scale) / scale;
 }
 
-manage::JsonMap percentiles(const Histogram& ns) {
+JsonMap percentiles(const Histogram& ns) {
   constexpr double kMicrosecond_ns = 1e3;
   const auto us = [](std::uint64_t value) { return static_cast<double>(value) / kMicrosecond_ns; };
-  manage::JsonMap object;
+  JsonMap object;
   object["p50"] = rounded(us(ns.percentile(50)), 1);
   object["p90"] = rounded(us(ns.percentile(90)), 1);
   object["p99"] = rounded(us(ns.percentile(99)), 1);
@@ -25,15 +25,15 @@ manage::JsonMap percentiles(const Histogram& ns) {
   return object;
 }
 
-manage::JsonMap load_report(const Plan& plan, const Counters& counters, const Sample& from, const Sample& to,
-                            std::uint64_t lost, bool drained) {
+JsonMap load_report(const Plan& plan, const Counters& counters, const Sample& from, const Sample& to,
+                    std::uint64_t lost, bool drained) {
   constexpr double kMegabyte = 1 << 20;
   const double seconds = std::max(seconds_between(from.at_ns, to.at_ns), 1e-9);
   const auto rate = [&](std::uint64_t before, std::uint64_t after) {
     return static_cast<double>(after - before) / seconds;
   };
   const IntegrityCounts& found = counters.integrity.counts();
-  manage::JsonMap object;
+  JsonMap object;
   object["mode"] = "load";
   object["label"] = plan.label;
   object["seconds"] = rounded(seconds, 3);

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <cstdint>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "tools/perf/client/counters.hpp"
 #include "tools/perf/histogram.hpp"
 #include "tools/perf/plan.hpp"
@@ -28,10 +28,10 @@ Sample take_sample(const Plan& plan, const Counters& counters, std::uint64_t now
 double rounded(double value, int digits);
 
 // Returns percentiles in microseconds.
-manage::JsonMap percentiles(const Histogram& ns);
+JsonMap percentiles(const Histogram& ns);
 
 // Reports rates between two samples, totals and percentiles. `lost`: messages that did not arrive.
-manage::JsonMap load_report(const Plan& plan, const Counters& counters, const Sample& from, const Sample& to,
-                            std::uint64_t lost, bool drained);
+JsonMap load_report(const Plan& plan, const Counters& counters, const Sample& from, const Sample& to,
+                    std::uint64_t lost, bool drained);
 
 }  // namespace warren::perf

@@ -13,8 +13,8 @@ constexpr Micros kLinkTurn = 25 * kMilli;
 constexpr Micros kDoubledMax = 10 * kSecond;
 constexpr Micros kLinksSettleMax = 120 * kSecond;
 
-manage::JsonMap shovel_value(std::string_view from, std::string_view source, std::string_view to,
-                             std::string_view destination) {
+JsonMap shovel_value(std::string_view from, std::string_view source, std::string_view to,
+                     std::string_view destination) {
   return {{"src-uri", from},           {"src-queue", source},  {"dest-uri", to},
           {"dest-queue", destination}, {"reconnect-delay", 1}, {"src-prefetch-count", 8}};
 }
@@ -30,11 +30,11 @@ void LinkWork::propose(Member& at, broker::Command command) {
   world_.feed(at, shard::AdminProposal{++world_.requests_, "operator", std::move(command)});
 }
 
-void LinkWork::set_parameter(Member& at, std::string_view component, std::string name, const manage::JsonMap& value) {
+void LinkWork::set_parameter(Member& at, std::string_view component, std::string name, const JsonMap& value) {
   propose(at, broker::SetParameter{.vhost = "/",
                                    .component = std::string(component),
                                    .name = std::move(name),
-                                   .value = manage::to_json(value),
+                                   .value = to_json(value),
                                    .id = ++last_number_});
 }
 
@@ -85,7 +85,7 @@ void LinkWork::operate(Member& at) {
     (rng_.one_in(3) ? pipe.is_silent : pipe.is_abandoned) = true;
     ++world_.checks_.counts["connections of links broken"];
   } else if (extra == shovels_.end()) {
-    manage::JsonMap value = shovel_value(kFarUri, "extra", kFarUri, "out");
+    JsonMap value = shovel_value(kFarUri, "extra", kFarUri, "out");
     value["src-delete-after"] = rng_.below(20);
     set_parameter(at, shovel::kShovelComponent, fmt::format("x{}", last_number_), value);
   } else if (rng_.one_in(2)) {

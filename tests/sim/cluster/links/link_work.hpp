@@ -31,7 +31,7 @@ class LinkWork {
 
  private:
   void propose(Member& at, broker::Command command);
-  void set_parameter(Member& at, std::string_view component, std::string name, const manage::JsonMap& value);
+  void set_parameter(Member& at, std::string_view component, std::string name, const JsonMap& value);
   void define_links(Member& at);
   void turn_of(Member& member);
   void publish();

@@ -16,7 +16,7 @@ std::string candidates_of(FakeNode& node, const char* line) {
 }
 
 void respond_with_json(FakeNode& node, const char* json) {
-  node.respond = [json](const AdminRequest&) { return Response(AdminResult(*manage::read_json(json))); };
+  node.respond = [json](const AdminRequest&) { return Response(AdminResult(*read_json(json))); };
 }
 
 }  // namespace
@@ -50,7 +50,7 @@ TEST_CASE("queues are listed at the node and in the virtual host of the line") {
   CHECK(candidates_of(node, "warrenctl -n b@h purge_queue -p shop or") == "orders\n");
   CHECK(node.name == "b@h");
   REQUIRE(node.requests.size() == 1);
-  CHECK(manage::text_of(node.requests.front().arguments, "vhost") == "shop");
+  CHECK(text_of(node.requests.front().arguments, "vhost") == "shop");
 }
 
 TEST_CASE("nodes are those of this machine and the members of the cluster") {

@@ -8,7 +8,7 @@ namespace {
 // The number of findings for one queue "q" of this type.
 std::size_t new_ttl_count(const std::string& type, const std::string& lists, std::string_view version = "3.9.29") {
   const std::string queues = R"("queues":[{"name":"q","arguments":{"x-queue-type":")" + type + R"("}}])";
-  const manage::JsonMap definitions = manage::read_json('{' + queues + ',' + lists + '}')->as_object();
+  const JsonMap definitions = read_json('{' + queues + ',' + lists + '}')->as_object();
   return new_quorum_ttls(definitions, definitions, version).size();
 }
 

@@ -8,15 +8,15 @@
 namespace warren::ctl {
 namespace {
 
-manage::JsonMap surveyed(std::string_view json) { return manage::read_json(json)->as_object(); }
+JsonMap surveyed(std::string_view json) { return read_json(json)->as_object(); }
 
 }  // namespace
 
 TEST_CASE("a resumed migration leaves the definitions alone that Warren has, even if they differ") {
   const auto wanted = surveyed(R"({"users":[{"name":"a","tags":"x"},{"name":"b"}],"queues":[{"name":"amq.gen-1"}]})");
   const auto missing = missing_definitions(wanted, surveyed(R"({"users":[{"name":"a"}]})"));
-  CHECK(manage::to_json(missing.at("users")) == R"([{"name":"b"}])");
-  CHECK(manage::list_of(missing, "queues").empty());
+  CHECK(to_json(missing.at("users")) == R"([{"name":"b"}])");
+  CHECK(list_of(missing, "queues").empty());
 }
 
 TEST_CASE(
@@ -43,7 +43,7 @@ TEST_CASE("a migration over HTTPS uses no listener without TLS") {
 
 TEST_CASE("the remaining time of a queue follows from how fast it has become shorter") {
   MigrationProgress progress;
-  manage::JsonList rows;
+  JsonList rows;
   rows.emplace_back(surveyed(R"({"vhost":"/","queue":"q","moved":0,"left":400})"));
   progress.draw(rows, 0);
   rows[0] = surveyed(R"({"vhost":"/","queue":"q","moved":100,"left":300})");
@@ -72,10 +72,9 @@ TEST_CASE("the objects of shovels and federation links are removed with their bi
                   {"source":"f A","destination":"f","destination_type":"queue"},
                   {"source":"x","destination":"f A","destination_type":"queue"}]})");
   remove_link_objects(definitions);
-  CHECK(manage::to_json(definitions.at("queues")) == R"([{"name":"f A"}])");
-  CHECK(manage::to_json(definitions.at("exchanges")) == R"([{"name":"x"}])");
-  CHECK(manage::to_json(definitions.at("bindings")) ==
-        R"([{"source":"x","destination":"f A","destination_type":"queue"}])");
+  CHECK(to_json(definitions.at("queues")) == R"([{"name":"f A"}])");
+  CHECK(to_json(definitions.at("exchanges")) == R"([{"name":"x"}])");
+  CHECK(to_json(definitions.at("bindings")) == R"([{"source":"x","destination":"f A","destination_type":"queue"}])");
 }
 
 TEST_CASE("a policy with a key that only Warren has is a problem on the way back, until RabbitMQ has a replacement") {

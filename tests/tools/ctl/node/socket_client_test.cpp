@@ -28,12 +28,12 @@ TEST_CASE("a node without a socket and a pid file is unreachable at once") {
 
 TEST_CASE("a node of another machine is reached through a node of this one") {
   RunningSocket node([](const manage::AdminRequest& request, const ResultHandler& answer) {
-    if (request.node == "far@h") return answer(manage::JsonValue("from far@h"));
+    if (request.node == "far@h") return answer(JsonValue("from far@h"));
     answer(manage::AdminError{"no route", manage::kUnavailable, manage::kNotForwarded, {}});
   });
   auto result = SocketNodeClient("far@h", {node.folder()}).send_request({"ping", {}}, 20'000);
   REQUIRE(result.ok());
-  CHECK(**result == manage::JsonValue("from far@h"));
+  CHECK(**result == JsonValue("from far@h"));
   result = SocketNodeClient("lost@h", {node.folder()}).send_request({"ping", {}}, 20'000);
   REQUIRE_FALSE(result.ok());
   CHECK(result.error().kind == ConnectError::Kind::unreachable);
@@ -79,8 +79,7 @@ TEST_CASE("the request is sent again to a node that replaces its socket before i
 }
 
 TEST_CASE("a long response arrives completely") {
-  RunningSocket node(
-      [](manage::AdminRequest, ResultHandler answer) { answer(manage::JsonValue(std::string(3 << 20, 'x'))); });
+  RunningSocket node([](manage::AdminRequest, ResultHandler answer) { answer(JsonValue(std::string(3 << 20, 'x'))); });
   auto result = node.client().send_request({"big", {}}, 20'000);
   REQUIRE(result.ok());
   CHECK((*result)->if_string()->size() == 3u << 20);

@@ -4,10 +4,6 @@
 
 namespace warren::ctl {
 
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
-
 TEST_CASE("cells are written as rabbitmqctl writes them") {
   CHECK(cell(JsonValue()).empty());
   CHECK(cell(true) == "true");

@@ -5,7 +5,7 @@
 namespace warren::ctl {
 
 TEST_CASE("values are printed as Erlang terms without control characters") {
-  const auto value = manage::read_json(R"([{"name":"a\"\n","apply-to":"","n":1,"on":true,"policy":null}])");
+  const auto value = read_json(R"([{"name":"a\"\n","apply-to":"","n":1,"on":true,"policy":null}])");
   CHECK(erlang_term(*value) == R"([[{name,<<"a\"\012">>},{'apply-to',<<>>},{n,1},{on,true},{policy,undefined}]])");
 }
 
@@ -15,7 +15,7 @@ TEST_CASE("the terms in an error become JSON, and their texts stay as they are")
 }
 
 TEST_CASE("the status of a cluster has the Erlang term that Chef reads") {
-  const auto status = manage::read_json(R"({"cluster_name":"c","disk_nodes":["a@h"],"ram_nodes":["b@h-1"],
+  const auto status = read_json(R"({"cluster_name":"c","disk_nodes":["a@h"],"ram_nodes":["b@h-1"],
       "running_nodes":["a@h","b@h-1"],"partitions":{"a@h":["b@h-1"]},"alarms":[{"node":"a@h","resource":"disk"}]})");
   CHECK(erlang_cluster_status(status->as_object()) ==
         "[{nodes,[{disc,[a@h]},{ram,['b@h-1']}]},\n {running_nodes,[a@h,'b@h-1']},\n {cluster_name,<<\"c\">>},\n"

@@ -4,9 +4,6 @@
 
 namespace warren::ctl {
 
-using manage::JsonList;
-using manage::JsonMap;
-
 namespace {
 
 const JsonList kRows{JsonMap{{"name", "a\"b"}, {"messages", 3}}, JsonMap{{"name", "\xc3\xbc"}, {"messages", nullptr}}};

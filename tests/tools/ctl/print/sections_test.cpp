@@ -18,7 +18,7 @@ TEST_CASE("the status of a cluster is printed in sections") {
   facts.members[0].sync_latency_us = 1250;
   facts.members[1].name = "b@h";
   facts.members[1].kind = "ram";
-  const manage::JsonValue value = manage::value_of(facts);
+  const JsonValue value = manage::value_of(facts);
   CHECK(print_cluster_status(*value.if_object()) ==
         "Basics\n\nCluster name: prod\nLeader: a@h\n\n"
         "Disk Nodes\n\na@h\n\n"
@@ -37,7 +37,7 @@ TEST_CASE("a node that waits or has no majority says so in the first section") {
   manage::ClusterStatus facts{"prod", "a@h", "", {}};
   facts.waits_for = "a majority of its cluster";
   facts.no_majority = "1 of its 3 nodes can be reached";
-  const manage::JsonValue value = manage::value_of(facts);
+  const JsonValue value = manage::value_of(facts);
   CHECK(
       print_cluster_status(*value.if_object())
           .starts_with("Basics\n\nCluster name: prod\nLeader: (none)\nThis node waits for: a majority of its cluster\n"
@@ -49,7 +49,7 @@ TEST_CASE("alarms are named") {
   facts.members.resize(1);
   facts.members[0].name = "c@h";
   facts.members[0].alarms = {"memory", "disk"};
-  const manage::JsonValue value = manage::value_of(facts);
+  const JsonValue value = manage::value_of(facts);
   CHECK(print_cluster_status(*value.if_object())
             .find("Alarms\n\nMemory alarm on node c@h\nFree disk space alarm on node c@h\n") != std::string::npos);
 }
@@ -62,7 +62,7 @@ TEST_CASE("the status of a node is printed in sections") {
   facts.data_directory = "/d";
   facts.memory_limit_bytes = 2'500'000'000;
   facts.listeners = {{"[::]", 5672, "amqp", "AMQP 0-9-1"}};
-  const manage::JsonValue value = manage::value_of(facts);
+  const JsonValue value = manage::value_of(facts);
   const std::string text = print_status(*value.if_object());
   CHECK(text.starts_with("Runtime\n\nOS PID: 7\n"));
   CHECK(text.find("Data directory\n\nNode data directory: /d\n") != std::string::npos);

@@ -3,9 +3,9 @@
 
 #include "amqp/properties.hpp"
 #include "amqp/table.hpp"
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
-namespace warren::manage {
+namespace warren {
 
 // Whole numbers become 64-bit integers, other numbers doubles.
 amqp::Value amqp_value(const JsonValue& value);
@@ -29,4 +29,4 @@ inline constexpr TextProperty kTextProperties[] = {{"content_type", &amqp::Prope
 // Sets the properties that the map names, except the headers. Returns an error text; empty: none.
 std::string overwrite_properties(const JsonMap& map, amqp::Properties& properties);
 
-}  // namespace warren::manage
+}  // namespace warren

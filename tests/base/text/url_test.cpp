@@ -1,8 +1,8 @@
-#include "manage/protocol/url_encoding.hpp"
+#include "base/text/url.hpp"
 
 #include <doctest/doctest.h>
 
-namespace warren::manage {
+namespace warren::url_test {
 
 TEST_CASE("percent-encoded bytes are decoded, and incomplete ones are rejected") {
   CHECK(decode_percent("%2F") == "/");
@@ -18,4 +18,4 @@ TEST_CASE("text survives encoding, and a plus is a space only in forms") {
   CHECK(decode_form("%zz") == "%zz");
 }
 
-}  // namespace warren::manage
+}  // namespace warren::url_test

@@ -1,8 +1,8 @@
-#include "manage/protocol/amqp_values.hpp"
+#include "amqp/json_values.hpp"
 
 #include <doctest/doctest.h>
 
-namespace warren::manage {
+namespace warren::json_values_test {
 
 TEST_CASE("JSON values become AMQP values of the widest type") {
   const JsonValue value = *read_json(
@@ -15,4 +15,4 @@ TEST_CASE("JSON values become AMQP values of the widest type") {
   CHECK(amqp::print(*table.find("map")) == "{a=1}");
 }
 
-}  // namespace warren::manage
+}  // namespace warren::json_values_test

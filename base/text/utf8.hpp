@@ -1,11 +1,15 @@
-// The rules of UTF-8 (RFC 3629).
+// UTF-8 (RFC 3629). Names of queues and other objects may have any bytes; most formats accept only valid text.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace warren {
+
+// U+FFFD, which stands for a byte that is not valid.
+inline constexpr std::string_view kUtf8Replacement = "\xef\xbf\xbd";
 
 // Returns the length of the valid sequence at the start of the text, or 0 if it is truncated, overlong, a surrogate or
 // above U+10FFFF. Requires: the text is not empty.
@@ -31,5 +35,8 @@ inline bool is_utf8(std::string_view text) {
   }
   return true;
 }
+
+// Replaces control characters with \xNN, so that names cannot forge lines or control a terminal.
+std::string printable_text(std::string_view text);
 
 }  // namespace warren

@@ -1,4 +1,4 @@
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 #include <doctest/doctest.h>
 
@@ -7,7 +7,7 @@
 #include "base/limits.hpp"
 #include "base/rng.hpp"
 
-namespace warren::manage {
+namespace warren::json_test {
 namespace {
 
 JsonValue read(std::string_view text) {
@@ -119,9 +119,9 @@ TEST_CASE("valid UTF-8 is unchanged, and other bytes become the replacement char
 TEST_CASE("an error names its position") { CHECK(read_json("[1,]2]").error().ends_with("at byte 4")); }
 
 TEST_CASE("a value is long if it has many values or much text, at any depth") {
-  CHECK_FALSE(is_long(JsonList(100, "text")));
-  CHECK(is_long(JsonMap{{"a", JsonList(20'000)}}));
-  CHECK(is_long(JsonMap{{"a", std::string(1 << 20, 'x')}}));
+  CHECK_FALSE(is_long_json(JsonList(100, "text")));
+  CHECK(is_long_json(JsonMap{{"a", JsonList(20'000)}}));
+  CHECK(is_long_json(JsonMap{{"a", std::string(1 << 20, 'x')}}));
 }
 
-}  // namespace warren::manage
+}  // namespace warren::json_test

@@ -5,10 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace warren::manage {
-
-// The default exchange in paths: it has no name.
-inline constexpr std::string_view kDefaultExchangeName = "amq.default";
+namespace warren {
 
 // Replaces each %XX. Returns none if one is incomplete.
 std::optional<std::string> decode_percent(std::string_view text);
@@ -17,4 +14,4 @@ std::string decode_form(std::string_view text);
 // Escapes everything but letters, digits, '-', '_', '.' and '~'.
 std::string encode_percent(std::string_view text);
 
-}  // namespace warren::manage
+}  // namespace warren

@@ -1,8 +1,8 @@
-#include "manage/protocol/utf8.hpp"
+#include "base/text/utf8.hpp"
 
 #include <fmt/format.h>
 
-namespace warren::manage::utf8 {
+namespace warren {
 
 std::string printable_text(std::string_view text) {
   std::string printable;
@@ -15,4 +15,4 @@ std::string printable_text(std::string_view text) {
   return printable;
 }
 
-}  // namespace warren::manage::utf8
+}  // namespace warren

@@ -1,4 +1,4 @@
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 #include <fmt/format.h>
 
@@ -9,10 +9,9 @@
 #include <iterator>
 #include <limits>
 
-#include "base/utf8.hpp"
-#include "manage/protocol/utf8.hpp"
+#include "base/text/utf8.hpp"
 
-namespace warren::manage {
+namespace warren {
 namespace {
 
 void write_control(char c, std::string& out) {
@@ -38,7 +37,7 @@ void write_text(std::string_view text, std::string& out) {
     const char c = text[at];
     const std::size_t bytes = utf8_sequence_bytes(text.substr(at));
     if (bytes == 0)
-      out += utf8::kReplacement;
+      out += kUtf8Replacement;
     else if (c == '"' || c == '\\')
       (out += '\\') += c;
     else if (static_cast<unsigned char>(c) < ' ' || c == '\x7f')
@@ -108,7 +107,7 @@ bool fits(const JsonValue& value, std::int64_t& left) {
 
 }  // namespace
 
-bool is_long(const JsonValue& value) {
+bool is_long_json(const JsonValue& value) {
   std::int64_t left = 10'000;
   return !fits(value, left);
 }
@@ -174,4 +173,4 @@ const JsonMap& map_of(const JsonMap& map, std::string_view name) {
   return value == nullptr || !value->is_object() ? kNone : value->get_object();
 }
 
-}  // namespace warren::manage
+}  // namespace warren

@@ -9,7 +9,7 @@
 
 #include "base/result.hpp"
 
-namespace warren::manage {
+namespace warren {
 
 using JsonValue = boost::json::value;
 using JsonList = boost::json::array;
@@ -23,7 +23,7 @@ void write_json(const JsonValue& value, std::string& out);
 std::string to_json(const JsonValue& value);
 
 // Returns whether copying or writing the value takes more than about a millisecond. Takes less itself.
-bool is_long(const JsonValue& value);
+bool is_long_json(const JsonValue& value);
 
 // Reads one value, which only white space may surround and a byte order mark precede. The last of several equal names
 // wins. The error is text for people.
@@ -39,4 +39,4 @@ bool flag_of(const JsonMap& map, std::string_view name);
 const JsonList& list_of(const JsonMap& map, std::string_view name);
 const JsonMap& map_of(const JsonMap& map, std::string_view name);
 
-}  // namespace warren::manage
+}  // namespace warren

@@ -1,10 +1,10 @@
-#include "manage/protocol/amqp_values.hpp"
+#include "amqp/json_values.hpp"
 
 #include <fmt/core.h>
 
 #include "base/limits.hpp"
 
-namespace warren::manage {
+namespace warren {
 namespace {
 
 // Returns an error text.
@@ -45,7 +45,7 @@ std::string overwrite_properties(const JsonMap& map, amqp::Properties& propertie
     const JsonValue* found = map.if_contains(wanted.name);
     if (found == nullptr) continue;
     const auto* string = found->if_string();
-    if (string == nullptr || string->size() > warren::limits::kShortStringBytesMax)
+    if (string == nullptr || string->size() > limits::kShortStringBytesMax)
       return fmt::format("not_string: {}", wanted.name);
     properties.*wanted.value = std::string(*string);
   }
@@ -56,4 +56,4 @@ std::string overwrite_properties(const JsonMap& map, amqp::Properties& propertie
   return {};
 }
 
-}  // namespace warren::manage
+}  // namespace warren

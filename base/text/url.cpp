@@ -1,4 +1,4 @@
-#include "manage/protocol/url_encoding.hpp"
+#include "base/text/url.hpp"
 
 #include <fmt/core.h>
 
@@ -6,7 +6,7 @@
 #include <cctype>
 #include <charconv>
 
-namespace warren::manage {
+namespace warren {
 
 std::optional<std::string> decode_percent(std::string_view text) {
   std::string plain;
@@ -40,4 +40,4 @@ std::string encode_percent(std::string_view text) {
   return encoded;
 }
 
-}  // namespace warren::manage
+}  // namespace warren
