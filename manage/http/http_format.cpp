@@ -18,7 +18,7 @@ char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + '
 
 }  // namespace
 
-std::optional<Credentials> decode_basic_credentials(std::string_view header) {
+std::optional<BasicCredentials> decode_basic_credentials(std::string_view header) {
   const bool basic =
       header.size() > kScheme.size() && std::ranges::equal(header.substr(0, kScheme.size()), kScheme, {}, lower);
   if (!basic) return std::nullopt;
@@ -28,10 +28,10 @@ std::optional<Credentials> decode_basic_credentials(std::string_view header) {
   const std::size_t colon = text ? text->find(':') : std::string::npos;
   // The caller joins both with a zero byte for SASL PLAIN.
   if (colon == std::string::npos || text->find('\0') != std::string::npos) return std::nullopt;
-  return Credentials{text->substr(0, colon), text->substr(colon + 1)};
+  return BasicCredentials{text->substr(0, colon), text->substr(colon + 1)};
 }
 
-std::string encode_basic_credentials(const Credentials& credentials) {
+std::string encode_basic_credentials(const BasicCredentials& credentials) {
   std::string text = credentials.user + ':';
   text += credentials.password.reveal();
   return "Basic " + encode_base64(text);

@@ -9,14 +9,14 @@
 
 namespace warren::manage {
 
-struct Credentials {
+struct BasicCredentials {
   std::string user;
   Secret password;
 };
 
 // Reads the value of an Authorization header. Returns none if it is invalid or not of the Basic scheme.
-std::optional<Credentials> decode_basic_credentials(std::string_view header);
-std::string encode_basic_credentials(const Credentials& credentials);
+std::optional<BasicCredentials> decode_basic_credentials(std::string_view header);
+std::string encode_basic_credentials(const BasicCredentials& credentials);
 
 // Where warrenctl sends its operations.
 inline constexpr std::string_view kOperationsPath = "/api/operations";

@@ -8,7 +8,7 @@
 
 #include "manage/protocol/request.hpp"
 #include "server/admin/control_socket.hpp"
-#include "server/peers/peers.hpp"
+#include "server/peers/peer_network.hpp"
 #include "server/settings/cluster_settings.hpp"
 
 namespace warren::server {
@@ -19,7 +19,7 @@ class RequestForwarder {
   using RunHandler = std::function<void(const manage::AdminRequest&, ResultHandler)>;
 
   // `context`: of their thread.
-  RequestForwarder(Peers& peers, boost::asio::io_context& context) : peers_(peers), context_(context) {}
+  RequestForwarder(PeerNetwork& peers, boost::asio::io_context& context) : peers_(peers), context_(context) {}
 
   // `run` runs requests of other nodes here. Until it is set, they are rejected.
   void set_run(RunHandler run) { run_ = std::move(run); }
@@ -29,7 +29,7 @@ class RequestForwarder {
   bool on_rpc(std::uint64_t rpc_id, const std::string& bytes);
 
  private:
-  Peers& peers_;
+  PeerNetwork& peers_;
   boost::asio::io_context& context_;
   RunHandler run_;
 };

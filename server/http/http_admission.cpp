@@ -24,7 +24,7 @@ constexpr std::string_view kQuotaExhausted = "too many requests are in progress"
 void HttpConnection::log_in() {
   auto credentials = manage::decode_basic_credentials(request()[boost::beast::http::field::authorization]);
   caller_.token = std::string(login_cookie(request()));
-  if (!caller_.token.empty()) credentials = manage::Credentials{claim_of(caller_.token.reveal()).user, {}};
+  if (!caller_.token.empty()) credentials = manage::BasicCredentials{claim_of(caller_.token.reveal()).user, {}};
   if (!credentials) return refuse(login_refusal(HttpAuth::unknown));
   caller_.credentials = *std::move(credentials);
   caller_.was_delayed = false;

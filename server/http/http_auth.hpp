@@ -31,7 +31,7 @@ struct HttpOrigin {
 };
 
 struct HttpCaller {
-  manage::Credentials credentials;
+  manage::BasicCredentials credentials;
   HttpOrigin origin;
   bool was_delayed = false;                // has waited after HttpAuth::delayed
   std::weak_ptr<const bool> waiting = {};  // expires when the client no longer waits for the result of its login

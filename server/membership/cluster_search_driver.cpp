@@ -42,7 +42,7 @@ cluster::ClusterSearchSettings search_settings(const Settings& settings) {
 
 }  // namespace
 
-void send_call(Peers& peers, const std::string& run_dir, const ClusterSettings& settings, cluster::RpcCall call,
+void send_call(PeerNetwork& peers, const std::string& run_dir, const ClusterSettings& settings, cluster::RpcCall call,
                std::function<void(const cluster::RpcResult&)> on_result) {
   const cluster::SeedAddress to = resolve_seed(call.to, run_dir, default_seed_port(settings));
   peers.call(to.host, to.port, std::move(call.request), call.timeout_ms,

@@ -9,13 +9,13 @@
 #include "cluster/membership/cluster_search.hpp"
 #include "server/admin/startup_socket.hpp"
 #include "server/membership/seed_discovery.hpp"
-#include "server/peers/peers.hpp"
+#include "server/peers/peer_network.hpp"
 #include "server/settings/settings.hpp"
 
 namespace warren::server {
 
 // Sends the request to the address that its text means on this host, and passes on the result.
-void send_call(Peers& peers, const std::string& run_dir, const ClusterSettings& settings, cluster::RpcCall call,
+void send_call(PeerNetwork& peers, const std::string& run_dir, const ClusterSettings& settings, cluster::RpcCall call,
                std::function<void(const cluster::RpcResult&)> on_result);
 
 // Requires: the constructor's references outlive it.
@@ -42,7 +42,7 @@ class ClusterSearchDriver {
   boost::asio::io_context context_{1};
   cluster::ClusterSearch search_;
   DnsSeeds dns_seeds_;
-  Peers peers_;
+  PeerNetwork peers_;
   const Instant started_at_;
   std::optional<cluster::NodeIdentity> identity_;  // the result
   std::string error_;                              // why there is none

@@ -43,12 +43,12 @@ class Connector : public std::enable_shared_from_this<Connector> {
   void resolve();
   void connect(const boost::asio::ip::tcp::resolver::results_type& addresses);
   void start_handshake();
-  void on_handshake_step(const Handshake::Step& step);
+  void on_handshake_step(const PeerHandshake::Step& step);
   void finish(std::shared_ptr<FrameSocket> socket, const std::string& error);
 
   ConnectTarget target_;
   const std::shared_ptr<const TlsContext> tls_;
-  Handshake handshake_;
+  PeerHandshake handshake_;
   ConnectHandler handler_;
   std::shared_ptr<Lookup> lookup_;
   boost::asio::ip::tcp::socket socket_;

@@ -12,23 +12,23 @@ namespace warren::server {
 using cluster::LinkFrame;
 using cluster::LinkPurpose;
 
-Handshake::Handshake(PeerIdentity self, LinkPurpose purpose, std::string expected)
+PeerHandshake::PeerHandshake(PeerIdentity self, LinkPurpose purpose, std::string expected)
     : self_(std::move(self)), connecting_(true), expected_(std::move(expected)) {
   transcript_.connector = {purpose, self_.name, random_bytes(cluster::kNonceBytes)};
 }
 
-Handshake::Handshake(PeerIdentity self) : self_(std::move(self)), connecting_(false) {
+PeerHandshake::PeerHandshake(PeerIdentity self) : self_(std::move(self)), connecting_(false) {
   transcript_.acceptor = {LinkPurpose::none, self_.name, random_bytes(cluster::kNonceBytes)};
 }
 
-std::string Handshake::first_bytes() {
+std::string PeerHandshake::first_bytes() {
   std::string bytes = cluster::preamble();
   append_frame(bytes, LinkFrame::hello, encode(transcript_.connector));
   preamble_sent_ = true;
   return bytes;
 }
 
-Handshake::Step Handshake::failed_step(std::string message) const {
+PeerHandshake::Step PeerHandshake::failed_step(std::string message) const {
   Step step;
   if (!preamble_sent_) step.send = cluster::preamble();
   append_frame(step.send, LinkFrame::rejection, message);
@@ -36,7 +36,7 @@ Handshake::Step Handshake::failed_step(std::string message) const {
   return step;
 }
 
-Handshake::Step Handshake::on_preamble(std::string_view preamble) {
+PeerHandshake::Step PeerHandshake::on_preamble(std::string_view preamble) {
   if (is_tls_record(preamble)) return failed_step(kTlsRequiredText);
   const std::uint16_t version = cluster::version_of(preamble);
   if (version == 0) return failed_step("this port is only for nodes of a Warren cluster");
@@ -47,7 +47,7 @@ Handshake::Step Handshake::on_preamble(std::string_view preamble) {
                   cluster::kLinkVersion, version));
 }
 
-Handshake::Step Handshake::on_frame(LinkFrame kind, std::string_view payload) {
+PeerHandshake::Step PeerHandshake::on_frame(LinkFrame kind, std::string_view payload) {
   if (kind == LinkFrame::rejection) {
     Step step;
     step.error = cluster::printable(payload);
@@ -58,7 +58,7 @@ Handshake::Step Handshake::on_frame(LinkFrame kind, std::string_view payload) {
   return failed_step("the peer violates the cluster protocol");
 }
 
-Handshake::Step Handshake::on_hello(std::string_view payload) {
+PeerHandshake::Step PeerHandshake::on_hello(std::string_view payload) {
   cluster::Hello hello;
   if (!decode(payload, hello)) return failed_step("the peer's hello is invalid");
   awaited_ = AwaitedFrame::proof;
@@ -80,7 +80,7 @@ Handshake::Step Handshake::on_hello(std::string_view payload) {
   return step;
 }
 
-Handshake::Step Handshake::on_proof(std::string_view payload) {
+PeerHandshake::Step PeerHandshake::on_proof(std::string_view payload) {
   if (!equal_proofs(payload, proof_of(connecting_))) return failed_step(std::string(cluster::kSecretsDifferText));
   awaited_ = AwaitedFrame::nothing;
   Step step;
@@ -89,7 +89,7 @@ Handshake::Step Handshake::on_proof(std::string_view payload) {
   return step;
 }
 
-std::string Handshake::proof_of(bool acceptor) {
+std::string PeerHandshake::proof_of(bool acceptor) {
   transcript_.by_acceptor = acceptor;
   return sign_transcript(self_.secret.reveal(), transcript_);
 }

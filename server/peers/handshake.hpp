@@ -23,12 +23,12 @@ struct PeerIdentity {
 };
 
 // One side of a handshake (cluster/link_protocol.hpp).
-class Handshake {
+class PeerHandshake {
  public:
   // The connecting side. `expected`: the peer's name; empty: any.
-  Handshake(PeerIdentity self, cluster::LinkPurpose purpose, std::string expected);
+  PeerHandshake(PeerIdentity self, cluster::LinkPurpose purpose, std::string expected);
   // The accepting side.
-  explicit Handshake(PeerIdentity self);
+  explicit PeerHandshake(PeerIdentity self);
 
   struct Step {
     std::string send = {};   // even with a refusal

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/peers/heartbeat_thread.hpp"
-#include "server/peers/peers.hpp"
+#include "server/peers/peer_network.hpp"
 #include "shard/shard_io.hpp"
 
 namespace warren::server {
@@ -36,7 +36,7 @@ class PeerDriver {
   void watch_catalog(std::function<bool()> watcher) { catalog_watcher_ = std::move(watcher); }
   // Must precede the destruction of the disk. Requires: the threads have ended.
   void stop_heartbeats() { heartbeat_thread_.reset(); }
-  Peers& peers() { return peers_; }
+  PeerNetwork& peers() { return peers_; }
 
  private:
   void apply_controller_effects(shard::ShardEffects& effects);
@@ -52,7 +52,7 @@ class PeerDriver {
   std::function<bool()> catalog_watcher_;
   std::uint64_t watched_revision_ = 0;
   const std::chrono::milliseconds heartbeat_;
-  Peers peers_;
+  PeerNetwork peers_;
   std::unique_ptr<HeartbeatThread> heartbeat_thread_;  // set once there are peers
 };
 

@@ -57,7 +57,7 @@ struct PeerEvents {
   // The connection to that process was closed, its port refuses the next one, and none has been made since.
   std::function<void(NodeId, std::uint64_t incarnation)> on_port_refused;
   std::function<void(NodeId, std::uint64_t incarnation)> on_connected;    // the peer runs as this process
-  std::function<void(std::uint64_t rpc_id, std::string request)> on_rpc;  // answered by Peers::reply
+  std::function<void(std::uint64_t rpc_id, std::string request)> on_rpc;  // answered by PeerNetwork::reply
   std::function<void(LogLine line)> log;
 };
 

@@ -22,8 +22,8 @@ void check_record(std::string_view bytes) {
 }
 
 // Returns whether the handshake continues.
-bool continue_handshake(server::Handshake& acceptor, const FrameView& frame) {
-  const server::Handshake::Step step = acceptor.on_frame(frame.kind, frame.payload);
+bool continue_handshake(server::PeerHandshake& acceptor, const FrameView& frame) {
+  const server::PeerHandshake::Step step = acceptor.on_frame(frame.kind, frame.payload);
   WARREN_CHECK(!step.done, "no input contains a valid proof");
   WARREN_CHECK(printable(step.error) == step.error, "an error text is printable");
   return step.error.empty();
@@ -34,7 +34,7 @@ bool continue_handshake(server::Handshake& acceptor, const FrameView& frame) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   std::string_view bytes(reinterpret_cast<const char*>(data), size);
   if (bytes.size() >= kPreambleBytes) (void)version_of(bytes);
-  server::Handshake acceptor({"node", "secret"});
+  server::PeerHandshake acceptor({"node", "secret"});
   for (bool open = true;;) {
     const FrameView frame = next_frame(bytes, kHandshakeBytesMax);
     if (frame.state != FrameView::State::complete) return 0;

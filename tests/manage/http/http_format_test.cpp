@@ -5,8 +5,9 @@
 namespace warren::manage {
 
 TEST_CASE("credentials are unchanged after encoding and decoding") {
-  for (const Credentials& one : {Credentials{"guest", "guest"}, Credentials{"a", ""}, Credentials{"u", "with:colon"},
-                                 Credentials{"\xc3\xbc", std::string(100, 'x')}}) {
+  for (const BasicCredentials& one :
+       {BasicCredentials{"guest", "guest"}, BasicCredentials{"a", ""}, BasicCredentials{"u", "with:colon"},
+        BasicCredentials{"\xc3\xbc", std::string(100, 'x')}}) {
     const auto read = decode_basic_credentials(encode_basic_credentials(one));
     REQUIRE(read.has_value());
     CHECK(read->user == one.user);

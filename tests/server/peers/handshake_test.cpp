@@ -14,8 +14,8 @@ const PeerIdentity kOne{"one", "secret"};
 const PeerIdentity kTwo{"two", "secret"};
 
 // Passes the bytes of one side to the other one. Returns its last step.
-Handshake::Step deliver(std::string_view bytes, Handshake& to, bool with_preamble) {
-  Handshake::Step step;
+PeerHandshake::Step deliver(std::string_view bytes, PeerHandshake& to, bool with_preamble) {
+  PeerHandshake::Step step;
   if (with_preamble) {
     step = to.on_preamble(bytes.substr(0, cluster::kPreambleBytes));
     bytes.remove_prefix(cluster::kPreambleBytes);
@@ -38,12 +38,12 @@ std::string frame(LinkFrame kind, std::string_view payload) {
 }  // namespace
 
 TEST_CASE("two nodes with the same secret authenticate each other") {
-  Handshake connector(kOne, LinkPurpose::batch, "two");
-  Handshake acceptor(kTwo);
-  const Handshake::Step hello = deliver(connector.first_bytes(), acceptor, true);
-  const Handshake::Step proof = deliver(hello.send, connector, true);
+  PeerHandshake connector(kOne, LinkPurpose::batch, "two");
+  PeerHandshake acceptor(kTwo);
+  const PeerHandshake::Step hello = deliver(connector.first_bytes(), acceptor, true);
+  const PeerHandshake::Step proof = deliver(hello.send, connector, true);
   CHECK_FALSE(proof.done);
-  const Handshake::Step accepted = deliver(proof.send, acceptor, false);
+  const PeerHandshake::Step accepted = deliver(proof.send, acceptor, false);
   CHECK(accepted.done);
   CHECK(deliver(accepted.send, connector, false).done);
   CHECK(acceptor.purpose() == LinkPurpose::batch);
@@ -52,55 +52,56 @@ TEST_CASE("two nodes with the same secret authenticate each other") {
 }
 
 TEST_CASE("a connector with another secret is rejected, and both sides get the reason") {
-  Handshake connector({"one", "another"}, LinkPurpose::rpc, "");
-  Handshake acceptor(kTwo);
-  const Handshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
-  const Handshake::Step refused = deliver(proof.send, acceptor, false);
+  PeerHandshake connector({"one", "another"}, LinkPurpose::rpc, "");
+  PeerHandshake acceptor(kTwo);
+  const PeerHandshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
+  const PeerHandshake::Step refused = deliver(proof.send, acceptor, false);
   CHECK_FALSE(refused.done);
   CHECK(refused.error == "the cluster secrets differ");
   CHECK(deliver(refused.send, connector, false).error == "the cluster secrets differ");
 }
 
 TEST_CASE("an acceptor without the secret cannot echo the connector's proof") {
-  Handshake connector(kOne, LinkPurpose::control, "two");
-  Handshake acceptor({"two", "guessed"});
-  const Handshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
-  const Handshake::Step step = deliver(proof.send, connector, false);
+  PeerHandshake connector(kOne, LinkPurpose::control, "two");
+  PeerHandshake acceptor({"two", "guessed"});
+  const PeerHandshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
+  const PeerHandshake::Step step = deliver(proof.send, connector, false);
   CHECK_FALSE(step.done);
   CHECK(step.error == "the cluster secrets differ");
 }
 
 TEST_CASE("a peer with another version or protocol gets our preamble and the reason") {
   const std::string newer = std::string(cluster::kLinkMagic) + std::string("\0\7", 2);
-  Handshake::Step step = Handshake(kTwo).on_preamble(newer);
+  PeerHandshake::Step step = PeerHandshake(kTwo).on_preamble(newer);
   CHECK(step.error.starts_with("cluster protocol versions differ: this node has 6, the peer 7"));
   CHECK(step.send == cluster::preamble() + frame(LinkFrame::rejection, step.error));
-  step = Handshake(kTwo).on_preamble("AMQP\0\0\x09\x01");
+  step = PeerHandshake(kTwo).on_preamble("AMQP\0\0\x09\x01");
   CHECK(step.error == "this port is only for nodes of a Warren cluster");
-  step = Handshake(kTwo).on_preamble(std::string_view("\x16\3\1\2\0\1\0\1", 8));
+  step = PeerHandshake(kTwo).on_preamble(std::string_view("\x16\3\1\2\0\1\0\1", 8));
   CHECK(step.error == "it requires TLS, which this node does not use (cluster.ssl_options)");
 }
 
 TEST_CASE("a connector rejects a node with another name than expected") {
-  Handshake connector(kOne, LinkPurpose::batch, "three");
-  Handshake acceptor(kTwo);
+  PeerHandshake connector(kOne, LinkPurpose::batch, "three");
+  PeerHandshake acceptor(kTwo);
   CHECK(deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true).error ==
         "this address belongs to node two, not three");
 }
 
 TEST_CASE("frames out of order and invalid hellos are rejected") {
-  CHECK_FALSE(Handshake(kTwo).on_frame(LinkFrame::proof, std::string(32, 'x')).error.empty());
-  CHECK_FALSE(Handshake(kTwo).on_frame(LinkFrame::batch, "").error.empty());
-  CHECK_FALSE(Handshake(kTwo).on_frame(LinkFrame::hello, "garbage").error.empty());
-  Handshake twice(kTwo);
-  Handshake connector(kOne, LinkPurpose::batch, "");
+  CHECK_FALSE(PeerHandshake(kTwo).on_frame(LinkFrame::proof, std::string(32, 'x')).error.empty());
+  CHECK_FALSE(PeerHandshake(kTwo).on_frame(LinkFrame::batch, "").error.empty());
+  CHECK_FALSE(PeerHandshake(kTwo).on_frame(LinkFrame::hello, "garbage").error.empty());
+  PeerHandshake twice(kTwo);
+  PeerHandshake connector(kOne, LinkPurpose::batch, "");
   const std::string opening = connector.first_bytes();
   (void)deliver(opening, twice, true);
   CHECK_FALSE(deliver(opening, twice, true).error.empty());
 }
 
 TEST_CASE("every handshake has a new nonce") {
-  CHECK(Handshake(kOne, LinkPurpose::batch, "").first_bytes() != Handshake(kOne, LinkPurpose::batch, "").first_bytes());
+  CHECK(PeerHandshake(kOne, LinkPurpose::batch, "").first_bytes() !=
+        PeerHandshake(kOne, LinkPurpose::batch, "").first_bytes());
 }
 
 }  // namespace warren::handshake_test

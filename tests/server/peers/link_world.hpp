@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "server/peers/peers.hpp"
+#include "server/peers/peer_network.hpp"
 
 namespace warren::server::testing {
 
@@ -37,7 +37,7 @@ struct PeerNode {
   PeerNode(PeersFixture& its_world, NodeId its_id, std::uint64_t incarnation = 1, std::string secret = "secret",
            std::uint16_t port = 0, std::shared_ptr<const TlsContext> tls = nullptr)
       : world(its_world), id(its_id), name("w" + std::to_string(its_id.value)) {
-    peers = std::make_unique<Peers>(
+    peers = std::make_unique<PeerNetwork>(
         world.io, PeerSettings{{name, std::move(secret), [tls] { return tls; }}, "127.0.0.1", port, incarnation},
         PeerEvents{
             [this](NodeId from, std::string bytes) { control[from].push_back(bytes); },
@@ -91,7 +91,7 @@ struct PeerNode {
   std::map<NodeId, std::uint64_t> connected_processes;
   std::vector<std::pair<std::uint64_t, std::string>> rpc_requests;
   std::vector<std::string> log;
-  std::unique_ptr<Peers> peers;
+  std::unique_ptr<PeerNetwork> peers;
 };
 
 inline void set_all_peers(const std::vector<PeerNode*>& nodes) {

@@ -1,4 +1,4 @@
-#include "server/peers/peers.hpp"
+#include "server/peers/peer_network.hpp"
 
 #include <doctest/doctest.h>
 
@@ -202,13 +202,13 @@ TEST_CASE("three nodes exchange batches, and one of them may leave") {
   CHECK(one.resets.empty());
 }
 
-TEST_CASE("event handlers may call Peers, and may remove the peer of the event") {
+TEST_CASE("event handlers may call PeerNetwork, and may remove the peer of the event") {
   PeersFixture world;
   PeerNode two(world, kTwo);
-  std::unique_ptr<Peers> one;
+  std::unique_ptr<PeerNetwork> one;
   int batches = 0;
   int lost = 0;
-  one = std::make_unique<Peers>(
+  one = std::make_unique<PeerNetwork>(
       world.io, PeerSettings{{"w1", "secret"}, "127.0.0.1", 0, 1},
       PeerEvents{[](NodeId, const std::string&) {},
                  [&](NodeId from, ShardIndex, const shard::ShardBatch&) {

@@ -1,7 +1,7 @@
 // Connections over TLS, and nodes whose TLS settings do not match.
 #include <doctest/doctest.h>
 
-#include "server/peers/peers.hpp"
+#include "server/peers/peer_network.hpp"
 #include "tests/server/peers/link_world.hpp"
 #include "tests/server/transport/certificates.hpp"
 

@@ -8,7 +8,7 @@
 #include <stdexcept>
 
 #include "base/rng.hpp"
-#include "server/peers/peers.hpp"
+#include "server/peers/peer_network.hpp"
 #include "tests/server/peers/link_world.hpp"
 
 namespace warren::peers_trouble_test {

@@ -143,8 +143,8 @@ std::string try_connection(const std::string& host, std::uint16_t port, std::int
   return error ? error.message() : std::string();
 }
 
-Result<HttpReply, ConnectError> send_http(const NodeUrl& url, std::string_view path, std::string body,
-                                          std::int64_t timeout_ms) {
+Result<ReceivedResponse, ConnectError> send_http(const NodeUrl& url, std::string_view path, std::string body,
+                                                 std::int64_t timeout_ms) {
   Exchange exchange(url, timeout_ms);
   if (exchange.error()) return connect_error(exchange.error(), false);
   http::request<http::string_body> message{body.empty() ? http::verb::get : http::verb::post,
@@ -161,7 +161,7 @@ Result<HttpReply, ConnectError> send_http(const NodeUrl& url, std::string_view p
   http::response_parser<http::string_body> parser;
   parser.body_limit(manage::limits::kResponseBytesMax);
   if (const error_code error = exchange.read(parser)) return connect_error(error, true);
-  return HttpReply{parser.get().result_int(), std::move(parser.get().body())};
+  return ReceivedResponse{parser.get().result_int(), std::move(parser.get().body())};
 }
 
 HttpNodeClient::HttpNodeClient(NodeUrl url) : url_(std::move(url)), name_(fmt::format("{}:{}", url_.host, url_.port)) {}

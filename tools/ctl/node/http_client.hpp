@@ -23,13 +23,13 @@ struct NodeUrl {
 // http://[USER:PASSWORD@]HOST[:PORT][/]; user and password may contain %XX.
 Result<NodeUrl, std::string> read_url(const std::string& text);
 
-struct HttpReply {
+struct ReceivedResponse {
   unsigned status = 0;
   std::string body;
 };
 // Sends a GET, or with a body a POST of JSON. The text of an error is that of the system.
-Result<HttpReply, ConnectError> send_http(const NodeUrl& url, std::string_view path, std::string body,
-                                          std::int64_t timeout_ms);
+Result<ReceivedResponse, ConnectError> send_http(const NodeUrl& url, std::string_view path, std::string body,
+                                                 std::int64_t timeout_ms);
 
 class HttpNodeClient : public NodeClient {
  public:

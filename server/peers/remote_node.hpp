@@ -14,10 +14,10 @@
 namespace warren::server {
 
 // Two connections, and the stream of batches, which outlives them.
-class Peer : public std::enable_shared_from_this<Peer> {
+class RemoteNode : public std::enable_shared_from_this<RemoteNode> {
  public:
   // Requires: the context outlives it, and close() is called before its destruction.
-  Peer(PeerContext& context, PeerAddress address);
+  RemoteNode(PeerContext& context, PeerAddress address);
 
   const PeerAddress& address() const { return address_; }
   bool is_connected() const { return control_connection_->ready() != nullptr; }

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "server/peers/acceptor.hpp"
-#include "server/peers/peer.hpp"
+#include "server/peers/remote_node.hpp"
 #include "server/peers/rpc.hpp"
 #include "server/peers/types.hpp"
 
@@ -17,15 +17,15 @@ namespace warren::server {
 
 // Lives on one io_context, whose thread must make all calls. Events are called there, never from inside a call, and in
 // order for each connection.
-class Peers {
+class PeerNetwork {
  public:
   using Events = PeerEvents;
 
   // Throws std::runtime_error with a message if the port cannot be opened.
-  Peers(boost::asio::io_context& io, PeerSettings settings, Events events);
-  Peers(const Peers&) = delete;
-  Peers& operator=(const Peers&) = delete;
-  ~Peers();
+  PeerNetwork(boost::asio::io_context& io, PeerSettings settings, Events events);
+  PeerNetwork(const PeerNetwork&) = delete;
+  PeerNetwork& operator=(const PeerNetwork&) = delete;
+  ~PeerNetwork();
 
   // The port at which peers reach this node.
   std::uint16_t port() const { return acceptor_.port(); }
@@ -61,12 +61,12 @@ class Peers {
  private:
   void on_accepted(std::shared_ptr<FrameSocket> socket, cluster::LinkPurpose purpose, const std::string& name);
   void on_refused(const std::string& name, const std::string& why);
-  Peer* find_peer(const std::string& name);
+  RemoteNode* find_peer(const std::string& name);
   void drop_peer(NodeId node);
 
   PeerContext context_;
   RpcEndpoint rpc_;
-  std::map<NodeId, std::shared_ptr<Peer>> peers_;
+  std::map<NodeId, std::shared_ptr<RemoteNode>> peers_;
   Refusal nameless_refusal_;
   PeerAcceptor acceptor_;
 };

@@ -1,4 +1,4 @@
-#include "server/peers/peer.hpp"
+#include "server/peers/remote_node.hpp"
 
 #include <fmt/core.h>
 
@@ -39,7 +39,7 @@ FrameBytes batch_frame(ShardIndex to_shard, const shard::ShardBatch& batch) {
 
 }  // namespace
 
-Peer::Peer(PeerContext& context, PeerAddress address)
+RemoteNode::RemoteNode(PeerContext& context, PeerAddress address)
     : context_(context), address_(std::move(address)), batches_(context.shards), ack_timer_(context.io) {
   control_connection_ = std::make_shared<PeerConnection>(
       context_, address_, LinkPurpose::control,
@@ -56,34 +56,34 @@ Peer::Peer(PeerContext& context, PeerAddress address)
           [this](LinkFrame kind, std::string_view payload) { on_batch_frame(kind, payload); }});
 }
 
-void Peer::start() {
+void RemoteNode::start() {
   control_connection_->start();
   batch_connection_->start();
 }
 
-void Peer::set_connection(LinkPurpose purpose, std::shared_ptr<FrameSocket> socket) {
+void RemoteNode::set_connection(LinkPurpose purpose, std::shared_ptr<FrameSocket> socket) {
   (purpose == LinkPurpose::batch ? batch_connection_ : control_connection_)->set_socket(std::move(socket));
 }
 
-void Peer::send_control(std::string_view bytes) {
+void RemoteNode::send_control(std::string_view bytes) {
   FrameSocket* socket = control_connection_->ready();
   if (socket == nullptr || bytes.size() > cluster::kControlBytesMax) return;
   if (socket->unsent_bytes() + bytes.size() > kControlBacklogBytesMax) return;
   socket->send(make_frame(LinkFrame::control, bytes));
 }
 
-void Peer::send_control_now(const FrameBytes& frame) {
+void RemoteNode::send_control_now(const FrameBytes& frame) {
   FrameSocket* socket = control_connection_->ready();
   if (socket != nullptr && socket->unsent_bytes() < kHeartbeatBacklogBytesMax) socket->send_now(frame);
 }
 
-StreamState Peer::stream_state() const {
+StreamState RemoteNode::stream_state() const {
   StreamState state = batches_.stream_state(context_.self, context_.incarnation);
   state.cluster = context_.cluster;
   return state;
 }
 
-bool Peer::on_control_connected(const StreamState& remote) {
+bool RemoteNode::on_control_connected(const StreamState& remote) {
   // The port may refuse this node although the peer can connect to it.
   if (probe_) probe_->cancel();
   if (std::exchange(may_be_half_open_, false)) batch_connection_->reconnect();
@@ -95,21 +95,21 @@ bool Peer::on_control_connected(const StreamState& remote) {
   return true;
 }
 
-void Peer::on_control_closed() {
+void RemoteNode::on_control_closed() {
   may_be_half_open_ = true;
   if (probe_) probe_->cancel();
   probe_ = EndProbe::start(context_.io, address_.host, address_.port,
                            [this] { context_.events.on_port_refused(address_.node, incarnation_); });
 }
 
-void Peer::on_control(LinkFrame kind, std::string_view payload) {
+void RemoteNode::on_control(LinkFrame kind, std::string_view payload) {
   if (kind == LinkFrame::control) return context_.events.on_control(address_.node, std::string(payload));
   context_.events.log(
       {fmt::format("peer: node {} sent an invalid control frame; reconnecting", address_.name), LogLevel::warning});
   control_connection_->reconnect();
 }
 
-void Peer::send_batch(ShardIndex to_shard, const shard::ShardBatch& batch) {
+void RemoteNode::send_batch(ShardIndex to_shard, const shard::ShardBatch& batch) {
   FrameBytes frame = batch_frame(to_shard, batch);
   const bool too_long = frame->size() - cluster::kLinkFrameHeaderBytes > cluster::kBatchBytesMax;
   if (too_long || !batches_.push(frame)) {
@@ -125,7 +125,7 @@ void Peer::send_batch(ShardIndex to_shard, const shard::ShardBatch& batch) {
   socket->send(std::move(frame));
 }
 
-bool Peer::on_batch_connected(const StreamState& local, const StreamState& remote) {
+bool RemoteNode::on_batch_connected(const StreamState& local, const StreamState& remote) {
   may_be_half_open_ = false;
   const BatchStream::ResumeResult resumed = batches_.resume(local, remote);
   if (!resumed.is_valid) {
@@ -141,13 +141,13 @@ bool Peer::on_batch_connected(const StreamState& local, const StreamState& remot
   return true;
 }
 
-void Peer::on_batch_frame(LinkFrame kind, std::string_view payload) {
+void RemoteNode::on_batch_frame(LinkFrame kind, std::string_view payload) {
   if (kind == LinkFrame::batch) return on_batch(payload);
   const bool valid = kind == LinkFrame::acknowledgement && payload.size() == sizeof(std::uint64_t);
   if (!valid || !batches_.on_ack(load_big<std::uint64_t>(payload.data()))) reset_on_error("an invalid acknowledgement");
 }
 
-void Peer::on_batch(std::string_view payload) {
+void RemoteNode::on_batch(std::string_view payload) {
   shard::ShardBatch batch;
   if (payload.size() < sizeof(ShardIndex) || !shard::decode(payload.substr(sizeof(ShardIndex)), batch))
     return reset_on_error("an undecodable batch");
@@ -159,7 +159,7 @@ void Peer::on_batch(std::string_view payload) {
   context_.events.on_batch(address_.node, load_big<ShardIndex>(payload.data()), std::move(batch));
 }
 
-void Peer::send_ack() {
+void RemoteNode::send_ack() {
   FrameSocket* socket = batch_connection_->ready();
   if (socket == nullptr) return;
   char number[sizeof(std::uint64_t)];
@@ -168,18 +168,18 @@ void Peer::send_ack() {
   batches_.on_ack_sent();
 }
 
-void Peer::schedule_ack() {
+void RemoteNode::schedule_ack() {
   if (std::exchange(ack_scheduled_, true)) return;
   ack_timer_.expires_after(kAckDelay);
   ack_timer_.async_wait([weak = weak_from_this()](error_code error) {
-    const std::shared_ptr<Peer> self = weak.lock();
+    const std::shared_ptr<RemoteNode> self = weak.lock();
     if (error || !self || self->closed_) return;
     self->ack_scheduled_ = false;
     if (self->batches_.needs_ack()) self->send_ack();
   });
 }
 
-void Peer::reset_on_error(const char* why) {
+void RemoteNode::reset_on_error(const char* why) {
   context_.events.log(
       {fmt::format("peer: node {} sent {}; resetting the stream", address_.name, why), LogLevel::warning});
   const bool lost = batches_.reset();
@@ -187,24 +187,24 @@ void Peer::reset_on_error(const char* why) {
   if (lost) context_.events.on_reset(address_.node, false);
 }
 
-void Peer::reset() {
+void RemoteNode::reset() {
   const bool lost = batches_.reset();
   batch_connection_->reconnect();
   if (lost) report_reset();
 }
 
-void Peer::report_reset() {
+void RemoteNode::report_reset() {
   boost::asio::post(context_.io, [&context = context_, alive = std::weak_ptr(context_.alive), node = address_.node] {
     if (alive.lock()) context.events.on_reset(node, false);
   });
 }
 
-void Peer::break_connections() {
+void RemoteNode::break_connections() {
   control_connection_->reconnect();
   batch_connection_->reconnect();
 }
 
-void Peer::close() {
+void RemoteNode::close() {
   closed_ = true;
   if (probe_) probe_->cancel();
   ack_timer_.cancel();

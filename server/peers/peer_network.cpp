@@ -1,4 +1,4 @@
-#include "server/peers/peers.hpp"
+#include "server/peers/peer_network.hpp"
 
 #include <fmt/core.h>
 
@@ -14,7 +14,7 @@ namespace asio = boost::asio;
 using cluster::LinkFrame;
 using cluster::LinkPurpose;
 
-Peers::Peers(asio::io_context& io, PeerSettings settings, PeerEvents events)
+PeerNetwork::PeerNetwork(asio::io_context& io, PeerSettings settings, PeerEvents events)
     : context_{io, std::move(settings.identity), settings.incarnation, std::move(events), settings.shards},
       rpc_(context_),
       acceptor_(io, context_.identity, settings.listen_address, settings.port,
@@ -26,22 +26,22 @@ Peers::Peers(asio::io_context& io, PeerSettings settings, PeerEvents events)
   WARREN_CHECK(context_.incarnation != 0, "a process has an incarnation");
 }
 
-Peers::~Peers() { close(); }
+PeerNetwork::~PeerNetwork() { close(); }
 
-void Peers::set_self(NodeId self, std::uint64_t cluster) {
+void PeerNetwork::set_self(NodeId self, std::uint64_t cluster) {
   context_.self = self;
   context_.cluster = cluster;
   for (const auto& [node, peer] : peers_) peer->start();
 }
 
-void Peers::set_peers(const std::vector<PeerAddress>& peers) {
+void PeerNetwork::set_peers(const std::vector<PeerAddress>& peers) {
   // A new node may have taken over the name of a former one that is still listed.
   const auto is_former = [&](const PeerAddress& address) {
     return std::any_of(peers.begin(), peers.end(), [&](const PeerAddress& other) {
       return address.name == other.name && address.node < other.node;
     });
   };
-  const auto named = [&](const Peer& peer) {
+  const auto named = [&](const RemoteNode& peer) {
     return std::any_of(peers.begin(), peers.end(), [&](const PeerAddress& address) {
       return address.node == peer.address().node && address.name == peer.address().name && !is_former(address);
     });
@@ -52,19 +52,19 @@ void Peers::set_peers(const std::vector<PeerAddress>& peers) {
   for (const NodeId node : gone) drop_peer(node);
   for (const PeerAddress& address : peers) {
     if (address.node == context_.self || address.name == context_.identity.name || is_former(address)) continue;
-    std::shared_ptr<Peer>& peer = peers_[address.node];
+    std::shared_ptr<RemoteNode>& peer = peers_[address.node];
     if (peer) {
       peer->update(address);
     } else {
-      peer = std::make_shared<Peer>(context_, address);
+      peer = std::make_shared<RemoteNode>(context_, address);
       peer->start();
     }
   }
 }
 
-void Peers::drop_peer(NodeId node) {
+void PeerNetwork::drop_peer(NodeId node) {
   const auto found = peers_.find(node);
-  const std::shared_ptr<Peer> peer = found->second;
+  const std::shared_ptr<RemoteNode> peer = found->second;
   peers_.erase(found);
   peer->reset();
   peer->close();
@@ -72,16 +72,16 @@ void Peers::drop_peer(NodeId node) {
   asio::post(context_.io, [peer] {});
 }
 
-void Peers::send_control(NodeId to, std::string_view bytes) {
+void PeerNetwork::send_control(NodeId to, std::string_view bytes) {
   if (const auto found = peers_.find(to); found != peers_.end()) found->second->send_control(bytes);
 }
 
-void Peers::send_control_now(std::string_view bytes) {
+void PeerNetwork::send_control_now(std::string_view bytes) {
   const FrameBytes frame = make_frame(LinkFrame::control, bytes);
   for (const auto& [node, peer] : peers_) peer->send_control_now(frame);
 }
 
-void Peers::send_batch(NodeId to, ShardIndex to_shard, const shard::ShardBatch& batch) {
+void PeerNetwork::send_batch(NodeId to, ShardIndex to_shard, const shard::ShardBatch& batch) {
   if (const auto found = peers_.find(to); found != peers_.end()) return found->second->send_batch(to_shard, batch);
   // Callers wait for a response or for this event.
   asio::post(context_.io, [this, alive = std::weak_ptr(context_.alive), to] {
@@ -89,23 +89,23 @@ void Peers::send_batch(NodeId to, ShardIndex to_shard, const shard::ShardBatch& 
   });
 }
 
-void Peers::reset(NodeId node) {
+void PeerNetwork::reset(NodeId node) {
   if (const auto found = peers_.find(node); found != peers_.end()) found->second->reset();
 }
 
-void Peers::call(std::string host, std::uint16_t port, std::string request, int timeout_ms, RpcHandler outcome) {
+void PeerNetwork::call(std::string host, std::uint16_t port, std::string request, int timeout_ms, RpcHandler outcome) {
   rpc_.call({std::move(host), port, {}, std::chrono::milliseconds(timeout_ms)}, std::move(request), std::move(outcome));
 }
 
-Peer* Peers::find_peer(const std::string& name) {
+RemoteNode* PeerNetwork::find_peer(const std::string& name) {
   for (const auto& [node, peer] : peers_)
     if (peer->address().name == name) return peer.get();
   return nullptr;
 }
 
-void Peers::on_accepted(std::shared_ptr<FrameSocket> socket, LinkPurpose purpose, const std::string& name) {
+void PeerNetwork::on_accepted(std::shared_ptr<FrameSocket> socket, LinkPurpose purpose, const std::string& name) {
   if (purpose == LinkPurpose::rpc) return rpc_.accept(std::move(socket));
-  Peer* peer = find_peer(name);
+  RemoteNode* peer = find_peer(name);
   std::string refusal;
   if (!context_.self) {
     refusal = fmt::format("node {} is not a member of a cluster yet", context_.identity.name);
@@ -121,24 +121,24 @@ void Peers::on_accepted(std::shared_ptr<FrameSocket> socket, LinkPurpose purpose
 }
 
 // The name is not authenticated, so it says nothing about a peer that is connected.
-void Peers::on_refused(const std::string& name, const std::string& why) {
+void PeerNetwork::on_refused(const std::string& name, const std::string& why) {
   if (name.empty()) return nameless_refusal_.set(why);
-  if (Peer* peer = find_peer(name); peer != nullptr && !peer->is_connected()) peer->refusal().set(why);
+  if (RemoteNode* peer = find_peer(name); peer != nullptr && !peer->is_connected()) peer->refusal().set(why);
 }
 
-std::string Peers::refusal(const std::string& name) {
-  Peer* peer = find_peer(name);
+std::string PeerNetwork::refusal(const std::string& name) {
+  RemoteNode* peer = find_peer(name);
   if (peer == nullptr || peer->is_connected()) return {};
   const std::string reason = peer->refusal().reason();
   const bool connects_to_this_node = name < context_.identity.name;
   return reason.empty() && connects_to_this_node ? nameless_refusal_.reason() : reason;
 }
 
-void Peers::break_connections() {
+void PeerNetwork::break_connections() {
   for (const auto& [node, peer] : peers_) peer->break_connections();
 }
 
-void Peers::close() {
+void PeerNetwork::close() {
   if (!context_.alive) return;
   context_.alive.reset();
   acceptor_.close();
