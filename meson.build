@@ -27,9 +27,11 @@ nghttp2 = dependency('libnghttp2')
 zlib = dependency('zlib')
 threads = dependency('threads')
 boost = dependency('boost', version: '>=1.81')
-# Linked statically where that is possible, which shortens the start.
+# These two are linked statically where that is possible, which shortens the start.
 has_static_json = cpp.find_library('boost_json', static: true, required: false).found()
 boost_json = dependency('boost', version: '>=1.81', modules: ['json'], static: has_static_json)
+has_static_url = cpp.find_library('boost_url', static: true, required: false).found()
+boost_url = dependency('boost', version: '>=1.81', modules: ['url'], static: has_static_url)
 
 # Not every system has a file for pkg-config for these libraries.
 lmdb = dependency('lmdb', required: false)

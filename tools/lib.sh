@@ -13,9 +13,9 @@ die() {
 # A requirement is the name of a Debian package. If releases have different names, it is a list such as 'a|b': any of these
 # that is installed will do, and otherwise the first one that apt offers is installed.
 
-BUILD_PACKAGES=(g++ meson ninja-build pkg-config python3 'libboost-json-dev|libboost-json1.81-dev' libfmt-dev doctest-dev
-  libssl-dev liblmdb-dev libisal-dev libpcre2-dev zlib1g-dev libcli11-dev libnghttp2-dev libprotozero-dev
-  ccache esbuild node-mithril libjs-chart.js)
+BUILD_PACKAGES=(g++ meson ninja-build pkg-config python3 'libboost-json-dev|libboost-json1.81-dev'
+  'libboost-url-dev|libboost-url1.81-dev' libfmt-dev doctest-dev libssl-dev liblmdb-dev libisal-dev libpcre2-dev
+  zlib1g-dev libcli11-dev libnghttp2-dev libprotozero-dev ccache esbuild node-mithril libjs-chart.js)
 # Debian 12, Debian 13, Ubuntu 24.04. Clang 14 and 15 cannot compile the sources.
 CLANG_RUNTIME='libclang-rt-16-dev|libclang-rt-19-dev|libclang-rt-18-dev'
 
@@ -48,6 +48,7 @@ has_contents_of() {
     g++) has_program "${CXX:-c++}" ;;
     ninja-build) has_program ninja ;;
     libboost-json-dev) has_header boost/json/src.hpp ;;
+    libboost-url-dev) has_header boost/url/authority_view.hpp ;;
     libfmt-dev) has_header fmt/format.h ;;
     doctest-dev) has_header doctest/doctest.h ;;
     libssl-dev) has_header openssl/ssl.h ;;

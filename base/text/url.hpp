@@ -1,17 +1,52 @@
-// Percent-encoding in paths and queries (RFC 3986).
+// URLs, queries and percent-encoding (RFC 3986), as people and clients really write them.
+//
+// A character that the RFC wants escaped, such as a space, '[', '|' or UTF-8, stands for itself. So does '#': no URL
+// here has a fragment, and passwords have that character. Only url.cpp includes Boost.URL (decision 76).
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+
+#include "base/result.hpp"
 
 namespace warren {
 
 // Replaces each %XX. Returns none if one is incomplete.
 std::optional<std::string> decode_percent(std::string_view text);
-// Decodes the text of a form, in which '+' is a space. Invalid escapes are kept.
+// Decodes a name or a value of a form, in which '+' is a space. If one escape is invalid, the client has not encoded
+// the text, and all escapes are kept.
 std::string decode_form(std::string_view text);
 // Escapes everything but letters, digits, '-', '_', '.' and '~'.
 std::string encode_percent(std::string_view text);
+
+// One "name=value" of a query or a form, not decoded. Without '=' the value is empty.
+struct QueryField {
+  std::string_view name;
+  std::string_view value;
+};
+// Removes the first field from a text such as "a=1&b=2", and returns views into that text.
+QueryField take_query_field(std::string_view& query);
+
+// The parts of SCHEME://[USER[:PASSWORD]@][HOST][:PORT][/PATH][?QUERY]. The strings are decoded. The views are not, and
+// point into the parsed text.
+struct Url {
+  std::string_view scheme;
+  std::optional<std::string> user;
+  std::optional<std::string> password;
+  std::string_view address;           // host and port
+  std::string host;                   // without the brackets of an IPv6 address; may be empty
+  std::optional<std::uint16_t> port;  // never 0
+  std::string_view path;              // empty, or with its first slash
+  std::optional<std::string_view> query;
+};
+
+// The part of a URL that is invalid.
+enum class UrlError : std::uint8_t { scheme, address, login };
+
+// Splits a URL. The login ends at the last '@' before any character of `not_in_login`; all other characters may stand
+// in it without an escape. RFC 3986 has "/?" there, but URLs whose path or query never has an '@' can allow more.
+Result<Url, UrlError> parse_url(std::string_view text, std::string_view not_in_login = "/?");
 
 }  // namespace warren

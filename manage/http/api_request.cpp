@@ -17,14 +17,6 @@ namespace {
 // The field `redirect` becomes a header of the response, and a header holds less than 64 KiB.
 constexpr std::size_t kFormFieldBytesMax = 8 << 10;
 
-// Removes and returns the text up to the separator.
-std::string_view take_until(std::string_view& text, char separator) {
-  const std::size_t end = text.find(separator);
-  const std::string_view part = text.substr(0, end);
-  text = end == std::string_view::npos ? std::string_view() : text.substr(end + 1);
-  return part;
-}
-
 HttpResponse not_json(std::string_view why) { return bad_request(fmt::format("not_json: {}", why)); }
 
 // Returns null if the request has no such value.
@@ -75,9 +67,8 @@ std::size_t count_json_values(std::string_view text) {
 QueryParameters parse_query(std::string_view text) {
   QueryParameters parameters;
   while (!text.empty()) {
-    std::string_view value = take_until(text, '&');
-    const std::string_view name = take_until(value, '=');
-    if (!name.empty()) parameters[decode_form(name)] = decode_form(value);
+    const QueryField field = take_query_field(text);
+    if (!field.name.empty()) parameters[decode_form(field.name)] = decode_form(field.value);
   }
   return parameters;
 }

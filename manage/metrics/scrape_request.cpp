@@ -1,28 +1,18 @@
 #include "manage/metrics/scrape_request.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/text/url.hpp"
 
 namespace warren::manage {
 namespace {
 
-void read_parameter(std::string_view parameter, ScrapeRequest& request) {
-  const std::size_t equals = parameter.find('=');
-  if (equals == std::string_view::npos) return;
-  const std::string_view name = parameter.substr(0, equals);
-  std::string value = decode_form(parameter.substr(equals + 1));
-  if (value.empty()) return;
-  if (name == "family") request.families.push_back(std::move(value));
-  if (name == "vhost") request.vhosts.push_back(std::move(value));
-}
-
 void read_query(std::string_view query, ScrapeRequest& request) {
   while (!query.empty()) {
-    const std::size_t end = std::min(query.find('&'), query.size());
-    read_parameter(query.substr(0, end), request);
-    query.remove_prefix(std::min(end + 1, query.size()));
+    const QueryField field = take_query_field(query);
+    if (field.value.empty()) continue;
+    if (field.name == "family") request.families.push_back(decode_form(field.value));
+    if (field.name == "vhost") request.vhosts.push_back(decode_form(field.value));
   }
 }
 

@@ -26,9 +26,8 @@ std::string_view take_until(std::string_view& text, char separator) {
 void Form::parse(std::string_view text) {
   for (std::size_t count = 0; !text.empty(); ++count) {
     if (count == kParametersMax) return fail(fmt::format("the request has more than {} parameters", kParametersMax));
-    std::string_view value = take_until(text, '&');
-    const std::string_view name = take_until(value, '=');
-    add(decode_form(name), decode_form(value));
+    const QueryField field = take_query_field(text);
+    add(decode_form(field.name), decode_form(field.value));
   }
 }
 

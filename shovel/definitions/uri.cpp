@@ -13,42 +13,28 @@ constexpr std::uint16_t kPlainPort = 5672;
 constexpr std::uint16_t kTlsPort = 5671;
 constexpr std::uint16_t kDefaultHeartbeat_s = 10;
 
-// Removes the first separator and all that follows it from `text`. Returns what has followed.
-std::optional<std::string_view> split_off(std::string_view& text, char separator) {
-  const std::size_t at = text.find(separator);
-  if (at == text.npos) return std::nullopt;
-  const std::string_view rest = text.substr(at + 1);
-  text = text.substr(0, at);
-  return rest;
-}
-
 template <class Number>
 bool read_digits(std::string_view text, Number& number) {
   const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
   return error == std::errc() && end == text.end();
 }
 
-bool read_login(std::string_view text, Uri& uri) {
-  const std::optional<std::string> password = decode_percent(split_off(text, ':').value_or("guest"));
-  const std::optional<std::string> user = decode_percent(text);
-  if (!user || !password) return false;
-  uri.user = *user;
-  uri.password = *password;
-  return true;
+bool has_valid_address(const Url& url) {
+  if (url.host.size() > limits::kShortStringBytesMax || (url.host.empty() && !url.address.empty())) return false;
+  // Otherwise a password with a slash could pass for a port and a vhost, and be shown.
+  if ((url.user || !url.address.empty()) && url.path.find('@') != url.path.npos) return false;
+  const bool is_ipv6 = url.address.starts_with('[');
+  return std::ranges::all_of(url.host, [is_ipv6](unsigned char letter) {
+    return std::isalnum(letter) != 0 || letter == '.' || letter == '-' || letter == '_' || (is_ipv6 && letter == ':');
+  });
 }
 
-bool read_address(std::string_view text, Uri& uri) {
-  const std::size_t colon = text.ends_with(']') ? text.npos : text.rfind(':');
-  if (colon != text.npos && (colon == 0 || !read_digits(text.substr(colon + 1), uri.port) || uri.port == 0))
-    return false;
-  text = text.substr(0, colon);
-  const bool is_ipv6 = text.size() > 2 && text.starts_with('[') && text.ends_with(']');
-  uri.host = is_ipv6 ? text.substr(1, text.size() - 2) : text;
-  return uri.host.size() <= limits::kShortStringBytesMax &&
-         std::ranges::all_of(uri.host, [is_ipv6](unsigned char letter) {
-           return std::isalnum(letter) != 0 || letter == '.' || letter == '-' || letter == '_' ||
-                  (is_ipv6 && letter == ':');
-         });
+// Empty: the path names no vhost. None: it is invalid.
+std::optional<std::string> vhost_in(std::string_view path) {
+  if (!path.empty()) path.remove_prefix(1);
+  std::optional<std::string> vhost = decode_percent(path);
+  if (!vhost || vhost->size() > limits::kShortStringBytesMax || path.find('/') != path.npos) return std::nullopt;
+  return vhost;
 }
 
 bool read_tls_option(std::string_view name, const std::string& value, TlsOptions& tls) {
@@ -87,31 +73,26 @@ bool read_option(std::string_view name, const std::string& value, Uri& uri) {
 
 Result<Uri, std::string> read_uri(std::string_view text, std::string_view default_vhost) {
   const bool has_tls = text.starts_with("amqps://");
-  const std::string_view scheme = has_tls ? "amqps://" : "amqp://";
-  if (!text.starts_with(scheme)) return std::string("it must begin with amqp:// or amqps://");
-  text.remove_prefix(scheme.size());
-  std::optional<std::string_view> query = split_off(text, '?');
-  const std::optional<std::string_view> path = split_off(text, '/');
-  const std::size_t at = text.rfind('@');
-  const std::string_view address = text.substr(at + 1);
-  Uri uri{.port = has_tls ? kTlsPort : kPlainPort};
-  // Otherwise a password with a slash could pass for a port and a vhost, and be shown.
-  if (!read_address(address, uri) || (!text.empty() && path.value_or("").find('@') != text.npos))
+  if (!has_tls && !text.starts_with("amqp://")) return std::string("it must begin with amqp:// or amqps://");
+  const Result<Url, UrlError> url = parse_url(text);
+  if (!url && url.error() == UrlError::login) return std::string("its login has an incomplete %XX");
+  if (!url || !has_valid_address(*url))
     return std::string("its host or port is invalid; characters such as / ? @ in a password must be written as %XX");
-  if (!read_login(at != text.npos ? text.substr(0, at) : uri.is_local() ? "" : "guest", uri))
-    return std::string("its login has an incomplete %XX");
-  const std::optional<std::string> vhost = decode_percent(path.value_or(""));
-  if (!vhost || vhost->size() > limits::kShortStringBytesMax || path.value_or("").find('/') != text.npos)
-    return std::string("its vhost is invalid; a slash in it must be written as %2f");
+  const std::optional<std::string> vhost = vhost_in(url->path);
+  if (!vhost) return std::string("its vhost is invalid; a slash in it must be written as %2f");
+
+  Uri uri{.host = url->host, .port = url->port.value_or(has_tls ? kTlsPort : kPlainPort)};
+  uri.shown.append(url->scheme).append("://").append(url->address).append(url->path);
+  uri.user = url->user.value_or(uri.is_local() ? "" : "guest");
+  uri.password = url->password.value_or("guest");
   uri.vhost = vhost->empty() ? std::string(default_vhost) : *vhost;
-  uri.shown.append(scheme).append(address).append(path ? "/" : "").append(path.value_or(""));
   if (has_tls) uri.tls = TlsOptions{.server_name = uri.host};
   if (!uri.is_local()) uri.heartbeat_s = kDefaultHeartbeat_s;
-  for (int number = 1; query && !query->empty(); ++number) {
-    std::string_view name = *query;
-    query = split_off(name, '&');
-    const std::optional<std::string> value = decode_percent(split_off(name, '=').value_or(""));
-    if (!value || !read_option(name, *value, uri))
+  std::string_view query = url->query.value_or("");
+  for (int number = 1; !query.empty(); ++number) {
+    const QueryField option = take_query_field(query);
+    const std::optional<std::string> value = decode_percent(option.value);
+    if (!value || !read_option(option.name, *value, uri))
       return "its option number " + std::to_string(number) + " is unknown, has an invalid value, or needs amqps://";
   }
   return uri;

@@ -107,6 +107,7 @@ PURE_LIBRARIES = {
     "base/password": "openssl/",
     "base/regex": "pcre2.h",
     "base/text/json": "boost/json/",
+    "base/text/url": "boost/url/",
 }
 PURE_LIBRARIES["broker/partitions/slots"] = "boost/crc.hpp"
 PURE_LIBRARIES["persist/crc32c"] = "isa-l/"

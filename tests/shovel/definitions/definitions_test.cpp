@@ -50,4 +50,15 @@ TEST_CASE("a local upstream has the permissions of its author, whichever user it
   CHECK(read_upstream(keys, "v", {})->sources[0].vhost == "v");
 }
 
+TEST_CASE("a URI needs escapes only for its delimiters") {
+  const auto uri = read_uri("amqps://u:p@ss #[|^]+@10.0.0.1.example.org/v {\xc3\xbc}?cacertfile=/a b+c.pem&", "/");
+  REQUIRE(uri.ok());
+  CHECK(uri->shown == "amqps://10.0.0.1.example.org/v {\xc3\xbc}");
+  CHECK(uri->password.reveal() == "p@ss #[|^]+");
+  CHECK(uri->vhost == "v {\xc3\xbc}");
+  CHECK(uri->tls->ca_file == "/a b+c.pem");
+  CHECK(read_uri("amqp:///a@b", "/")->vhost == "a@b");
+  CHECK_FALSE(read_uri("amqp://:5672", "/").ok());
+}
+
 }  // namespace warren::shovel

@@ -36,6 +36,13 @@ TEST_CASE("parts may be percent-encoded, and a slash ends the host") {
   CHECK(read_uri("amqp://h/")->vhost.empty());
 }
 
+TEST_CASE("a question mark is an ordinary character in a password and in a vhost") {
+  const auto address = read_uri("amqp://u:a?b#c@h/v?w");
+  REQUIRE(address.ok());
+  CHECK(address->password == "a?b#c");
+  CHECK(address->vhost == "v?w");
+}
+
 TEST_CASE("IPv6 addresses stand in brackets") {
   const auto address = read_uri("amqp://[::1]:5673");
   REQUIRE(address.ok());

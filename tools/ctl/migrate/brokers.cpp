@@ -33,18 +33,17 @@ void add_clients(const JsonList& connections, Usage& usage) {
 }  // namespace
 
 Result<NodeUrl, std::string> read_rabbit_url(std::string text) {
-  const bool has_tls = text.starts_with("https://");
-  if (has_tls) text.erase(4, 1);
-  const std::size_t host = text.find('@') != text.npos ? text.rfind('@') + 1 : std::string_view("http://").size();
-  const std::size_t path = std::min(text.find('/', host), text.size());
-  Result<NodeUrl, std::string> url = read_url(text.substr(0, path));
-  if (!url) return std::string("the URL is that of RabbitMQ's HTTP API: http[s]://USER:PASSWORD@HOST:15672");
-  url->has_tls = has_tls;
-  if (has_tls && (text[path - 1] == ']' || text.find(':', host) > path)) url->port = 443;
-  url->prefix = text.substr(path, text.find('#', path) - path);
+  const Result<Url, UrlError> url = parse_url(text, /*not_in_login=*/"");
+  const bool is_http = url && (url->scheme == "http" || url->scheme == "https");
+  std::optional<NodeUrl> node = is_http ? node_at(*url) : std::nullopt;
+  if (!node) return std::string("the URL is that of RabbitMQ's HTTP API: http[s]://USER:PASSWORD@HOST:15672");
+  node->has_tls = url->scheme == "https";
+  if (node->has_tls && !url->port) node->port = 443;
+  // The URL may have been copied from a page of the web interface, such as "/#/queues".
+  node->prefix = url->path.substr(0, url->path.find('#'));
   for (const std::string_view end : {"/", "/api"})
-    if (url->prefix.ends_with(end)) url->prefix.resize(url->prefix.size() - end.size());
-  return url;
+    if (node->prefix.ends_with(end)) node->prefix.resize(node->prefix.size() - end.size());
+  return *std::move(node);
 }
 
 void Brokers::fail(std::string error) {

@@ -11,12 +11,10 @@
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
-#include <charconv>
 #include <chrono>
 #include <thread>
 #include <utility>
 
-#include "base/text/url.hpp"
 #include "manage/http/http_format.hpp"
 #include "manage/protocol/limits.hpp"
 
@@ -28,18 +26,6 @@ namespace http = beast::http;
 using boost::system::error_code;
 
 namespace {
-
-constexpr std::string_view kHttpScheme = "http://";
-
-bool read_login(std::string_view text, NodeUrl& url) {
-  const std::size_t colon = text.find(':');
-  const auto user = decode_percent(text.substr(0, colon));
-  const auto password = colon == std::string_view::npos ? std::string("") : decode_percent(text.substr(colon + 1));
-  if (!user || user->empty() || !password) return false;
-  url.user = *user;
-  url.password = *password;
-  return true;
-}
 
 // One request and one response, with one timeout for all steps.
 class Exchange {
@@ -108,31 +94,27 @@ ConnectError about_node(const std::string& node, ConnectError error) {
 
 }  // namespace
 
+std::optional<NodeUrl> node_at(const Url& url) {
+  if (url.host.empty() || (url.user && url.user->empty())) return std::nullopt;
+  NodeUrl node;
+  node.host = url.host;
+  if (url.port) node.port = *url.port;
+  if (url.user) {
+    node.user = *url.user;
+    node.password = url.password.value_or("");
+  }
+  return node;
+}
+
 Result<NodeUrl, std::string> read_url(const std::string& text) {
+  const Result<Url, UrlError> url = parse_url(text, /*not_in_login=*/"");
+  if (url && url->scheme == "http" && (url->path.empty() || url->path == "/") && !url->query) {
+    if (std::optional<NodeUrl> node = node_at(*url)) return *std::move(node);
+  }
   // Without what may be a password.
   const std::size_t login_end = text.rfind('@');
-  const std::string invalid_url = fmt::format("--url takes http://USER:PASSWORD@HOST:PORT, not '{}'",
-                                              login_end == std::string::npos ? text : "..." + text.substr(login_end));
-  std::string_view rest = text;
-  if (!rest.starts_with(kHttpScheme)) return invalid_url;
-  rest.remove_prefix(kHttpScheme.size());
-  if (rest.ends_with('/')) rest.remove_suffix(1);
-  NodeUrl url;
-  if (const std::size_t at = rest.rfind('@'); at != std::string_view::npos) {
-    if (!read_login(rest.substr(0, at), url)) return invalid_url;
-    rest.remove_prefix(at + 1);
-  }
-  const std::size_t colon = rest.ends_with(']') ? std::string_view::npos : rest.rfind(':');
-  if (colon != std::string_view::npos) {
-    const std::string_view port = rest.substr(colon + 1);
-    const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), url.port);
-    if (error != std::errc() || end != port.data() + port.size() || url.port == 0) return invalid_url;
-    rest = rest.substr(0, colon);
-  }
-  if (rest.starts_with('[') && rest.ends_with(']')) rest = rest.substr(1, rest.size() - 2);
-  if (rest.empty() || rest.find('/') != std::string_view::npos) return invalid_url;
-  url.host = std::string(rest);
-  return url;
+  return fmt::format("--url takes http://USER:PASSWORD@HOST:PORT, not '{}'",
+                     login_end == std::string::npos ? text : "..." + text.substr(login_end));
 }
 
 std::string try_connection(const std::string& host, std::uint16_t port, std::int64_t timeout_ms) {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/result.hpp"
+#include "base/text/url.hpp"
 #include "tools/ctl/node/node_client.hpp"
 
 namespace warren::ctl {
@@ -20,6 +21,8 @@ struct NodeUrl {
   std::string prefix = {};   // of all paths
 };
 
+// Takes the address and the login of the URL. None: its host or its user is empty.
+std::optional<NodeUrl> node_at(const Url& url);
 // http://[USER:PASSWORD@]HOST[:PORT][/]; user and password may contain %XX.
 Result<NodeUrl, std::string> read_url(const std::string& text);
 

@@ -39,6 +39,7 @@ TEST_CASE("a migration over HTTPS uses no listener without TLS") {
   const auto url = read_rabbit_url("https://u:p@host/rabbit/api/");
   CHECK(url->port == 443);
   CHECK(url->prefix == "/rabbit");
+  CHECK(read_rabbit_url("http://u:a/b@host:1/rabbit/#/queues")->prefix == "/rabbit");
 }
 
 TEST_CASE("the remaining time of a queue follows from how fast it has become shorter") {

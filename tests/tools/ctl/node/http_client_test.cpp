@@ -20,6 +20,13 @@ TEST_CASE("a URL contains the address and the credentials") {
   CHECK(read_url("http://[::1]")->port == 15672);
 }
 
+TEST_CASE("the password in a URL needs an escape only for a percent sign") {
+  const auto url = read_url("http://boss:a/b?c#d@e [|]%25@broker");
+  REQUIRE(url.ok());
+  CHECK(url->password == "a/b?c#d@e [|]%");
+  CHECK(url->host == "broker");
+}
+
 TEST_CASE("an invalid URL is reported without its password") {
   for (const char* text : {"", "broker", "https://broker", "http://", "http://broker:0", "http://broker:70000",
                            "http://a:%4@broker", "http://:x@broker", "http://broker/api"}) {
