@@ -65,8 +65,8 @@ server_control_sources = files(
   'disk/folder_checks.cpp',
   'resources/heap_trimmer.cpp',
   'resources/host_resources.cpp',
+  'http/api_handler.cpp',
   'http/gzip.cpp',
-  'http/http_admission.cpp',
   'http/http_auth.cpp',
   'http/http_connection.cpp',
   'http/http_headers.cpp',
@@ -112,7 +112,7 @@ server_control_sources = files(
 )
 server_registry_sources = files(
   'registry/grpc_connection.cpp',
-  'registry/nacos_http_connection.cpp',
+  'registry/nacos_handler.cpp',
   'registry/probe.cpp',
   'registry/registry_server.cpp',
 )

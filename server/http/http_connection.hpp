@@ -1,8 +1,18 @@
-// One connection of an HTTP client.
+// The HTTP/1 connection of a client, for all sites: the HTTP API, the metrics and the registry.
+//
+// HttpConnection knows the protocol: framing, keep-alive, HEAD, "100 Continue", sizes and timeouts. An HttpHandler
+// knows the site: its routes, its login and the format of its bodies. They take turns, one request after another:
+//
+//   the connection calls       the handler answers, at once or later, with
+//   on_header()                read_body(), or a response
+//   on_body()                  a response
+//   on_failure()               a response, or close()
+//   on_response_sent()         nothing; the next header is read
+//
+// No byte of a body is stored before the handler asks for it, so a site can check a login first.
 #pragma once
 
-#include <atomic>
-#include <boost/asio/post.hpp>
+#include <array>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/parser.hpp>
@@ -10,117 +20,161 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 
-#include "server/http/gzip.hpp"
-#include "server/http/http_quota.hpp"
-#include "server/http/http_site.hpp"
+#include "server/http/http_headers.hpp"
 #include "server/http/http_stream.hpp"
 
 namespace warren::server {
 
-// Answers requests one after another. Lives until its socket closes and no request is pending.
-class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
+struct HttpLimits {
+  std::uint32_t header_bytes = 0;
+  std::uint64_t body_bytes = 0;
+  // Whether the memory for the declared length of a body is taken at once. Otherwise it grows as the bytes arrive.
+  bool reserves_body = false;
+  std::chrono::milliseconds header_timeout{};    // from the previous response to the end of the next header
+  std::chrono::milliseconds transfer_timeout{};  // for a body to arrive, and for the client to take one write
+};
+
+// Why a request cannot be read.
+enum class HttpFailure : std::uint8_t { malformed, header_too_long, body_too_long, body_too_slow };
+
+// Answers the requests of one connection for a site. It has its HttpConnection as a member, and must be owned by a
+// shared_ptr: pending reads, writes and waits keep it alive. All calls come on the thread of the connection.
+class HttpHandler : public std::enable_shared_from_this<HttpHandler> {
+ public:
+  virtual ~HttpHandler() = default;
+
+  // The header of a request is complete, and the end of its body is not ambiguous.
+  virtual void on_header() = 0;
+  // This many bytes of the body are in memory now. The handler may respond instead of waiting for the rest.
+  virtual void on_body_growth(std::size_t /*bytes*/) {}
+  virtual void on_body(std::string body) = 0;
+  // `reason` is a text for the client. The connection closes after the response.
+  virtual void on_failure(HttpFailure failure, std::string_view reason) = 0;
+  // The client has taken a part of a response that is not the last one, and send_part() may be called.
+  virtual void on_part_sent() {}
+  virtual void on_response_sent() = 0;
+  // Called once, within HttpConnection::close(). No other call follows.
+  virtual void on_closed() = 0;
+};
+
+// Not thread-safe. Only close() closes the connection within the call; afterwards all actions do nothing.
+class HttpConnection {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
+  // A body in up to three pieces, so that many connections can share a long one without a copy.
+  using BodyPieces = std::array<std::string_view, 3>;
 
-  // `quota`: shared by all connections of the site.
-  HttpConnection(ByteStream stream, std::shared_ptr<const HttpSite> site, std::shared_ptr<HttpQuota> quota);
-  ~HttpConnection() { end_request(); }
+  // Requires: this object is a member of `handler`.
+  HttpConnection(ByteStream stream, const HttpLimits& limits, HttpHandler& handler);
 
   void start() { read_header(); }
-  // The time since which the connection has waited for its client, its login or its quota. The maximum while a request
-  // is in progress, so that the connection must not be closed for another one.
-  TimePoint idle_since() const { return has_quota_ ? TimePoint::max() : idle_since_; }
   void close();
+  bool is_closed() const { return phase_ == Phase::closed; }
+  boost::asio::any_io_executor executor() { return stream_.get_executor(); }
+  // Empty if the client had left before the connection was made.
+  const std::string& client_address() const { return client_address_; }
+  bool is_client_on_loopback() const { return is_client_on_loopback_; }
+
+  // ---- the present request ----
+
+  // Incomplete after a failure of the header.
+  const RequestHeader& request() const { return parser_->get(); }
+  // The declared length of a body that has not been read; the limit if it has no length; 0 if there is none.
+  std::uint64_t expected_body_bytes() const;
+  // Sends "100 Continue" if the client waits for it, and reads the body. Without a body, on_body() is called at once.
+  // Requires: expected_body_bytes() is within the limit.
+  void read_body();
+
+  // ---- its response ----
+  //
+  // The connection adds the headers for framing, and leaves out the body for HEAD. It closes after the response if the
+  // client wants that, or if the request has not been read to its end.
+
+  // Requires: the bytes of `body` stay valid until on_response_sent() or on_closed().
+  void respond(ResponseHeader header, const BodyPieces& body);
+  // Begins a response whose length is not known yet. Its other parts follow by send_part().
+  void respond_in_parts(ResponseHeader header, std::string_view first_part);
+  // Requires: on_part_sent() was called for the previous part.
+  void send_part(std::string_view text, bool is_last);
+  // Makes the next response the last one.
+  void close_after_response() { closes_after_response_ = true; }
+
+  // ---- time ----
+  //
+  // The handler may use the timer while it is its turn. A wait ends the previous one, and so does each action above.
+
+  void wait(std::chrono::milliseconds time, std::function<void()> on_timeout);
+  // Like wait(), but closes the connection if the client leaves meanwhile.
+  void wait_while_connected(std::chrono::milliseconds time, std::function<void()> on_timeout);
+  void stop_waiting();
+  // The start of the present wait, for the client or by wait(). The maximum while the node works for the client.
+  TimePoint waiting_since() const { return waiting_since_; }
 
  private:
   using Error = boost::system::error_code;
-  using RequestParser = boost::beast::http::request_parser<boost::beast::http::string_body>;
 
-  const RequestParser::value_type& request() const { return parser_->get(); }
+  // A string_body that does not reserve the declared length.
+  struct GrowingBody : boost::beast::http::string_body {
+    using StringReader = boost::beast::http::string_body::reader;
+    struct reader : StringReader {
+      using StringReader::StringReader;
+      void init(const boost::optional<std::uint64_t>&, Error& error) { error = {}; }
+    };
+  };
+
+  enum class Phase : std::uint8_t {
+    reading,   // a header or a body
+    handling,  // it is the turn of the handler
+    writing,
+    closed,
+  };
+
+  // Shares the ownership of the handler, whose member this object is.
+  std::shared_ptr<HttpConnection> shared() { return {handler_.shared_from_this(), this}; }
 
   void read_header();
-  void on_invalid_header(const Error& error);
   void on_header();
-  std::optional<manage::HttpResponse> check_header();
-  // The declared length; without one, the greatest.
-  std::uint64_t body_bytes() const;
-  void refuse(manage::HttpResponse response);
-  void accept_body();
-  void read_body();
-  void on_request();
-  void on_result(HttpResult found);
-  void end_request();
+  void begin_body();
+  void continue_body();
+  void on_read_error(const Error& error);
+  void on_slow_body() { fail(HttpFailure::body_too_slow, "the request body did not arrive in time"); }
+  void fail(HttpFailure failure, std::string_view reason);
+  void begin_handling();
 
-  // between header and body: http_admission.cpp
-  void log_in();
-  void check_login();
-  void on_login(const HttpResult& found);
-  void delay_login();
-  void on_login_delay_over();
-  manage::HttpResponse login_refusal(HttpAuth login);
-  void claim_quota();
-  void on_quota();
-  void on_quota_timeout();
-
-  void send_response(manage::HttpResponse response, TextReader rest = nullptr);
-  void add_part(std::string_view text, bool is_last);
-  void write();
-  void read_part();
-  void on_part(const TextPart& part);
-  void finish();
-  // Reads what the client still sends: closing the connection before would destroy the response.
+  void begin_response(ResponseHeader& header);
+  // Writes `output_` and then `body`.
+  void write(const BodyPieces& body, void (HttpConnection::*on_written)());
+  void on_part_written();
+  void on_response_written();
   void discard_input();
 
-  // Returns a callback for another thread. Its first call runs `handler` on this connection's thread and gives up the
-  // reference, so that the connection is destroyed there.
-  template <class Parameter>
-  auto once(void (HttpConnection::*handler)(Parameter)) {
-    using Value = std::remove_cvref_t<Parameter>;
-    struct Call {
-      std::shared_ptr<HttpConnection> connection;
-      std::atomic<bool> is_done = false;
-    };
-    return
-        [executor = stream_.get_executor(), handler, call = std::make_shared<Call>(shared_from_this())](Value value) {
-          if (call->is_done.exchange(true)) return;
-          boost::asio::post(executor, [self = std::move(call->connection), handler,
-                                       value = std::move(value)]() mutable { (*self.*handler)(std::move(value)); });
-        };
-  }
-
-  std::chrono::milliseconds idle_timeout() const { return std::chrono::milliseconds(site_->settings.idle_timeout_ms); }
-  // Waits for the client; afterwards `on_timeout` is called.
   void wait_for_client(std::chrono::milliseconds time, void (HttpConnection::*on_timeout)());
-  void on_client_ready();
-  void on_slow_body();
+  void on_input_while_waiting();
 
   HttpStream stream_;
   boost::asio::steady_timer timer_;
-  const std::shared_ptr<const HttpSite> site_;
-  const std::shared_ptr<HttpQuota> quota_;
-  HttpQuota::ClaimId claim_ = 0;  // of the present request; 0: none
-  bool has_quota_ = false;        // the claim is granted
-  bool is_loopback_ = false;      // the client's address
-  HttpCaller caller_;
-  std::shared_ptr<const bool> login_;  // set while the login is delayed or checked
-  boost::beast::flat_buffer buffer_;
-  std::optional<RequestParser> parser_;
-  std::shared_ptr<manage::ApiRequest> call_;  // null: the request is refused
-  std::optional<manage::HttpResponse> refusal_;
-  std::string output_;
-  TextReader rest_;  // of the response; null: output_ has its end
-  std::optional<GzipWriter> gzip_;
-  TimePoint idle_since_ = TimePoint::max();  // the maximum while the node works for the client
-  int requests_ = 0;
+  const HttpLimits limits_;
+  HttpHandler& handler_;
+  std::string client_address_;
+  bool is_client_on_loopback_ = false;
+
+  Phase phase_ = Phase::reading;
+  boost::beast::flat_buffer input_;
+  std::optional<boost::beast::http::request_parser<GrowingBody>> parser_;
+  std::string output_;  // a header, chunks, or both
   bool is_chunked_ = false;
-  bool is_refusing_ = false;           // the response does not wait for the body
-  bool close_after_response_ = false;  // the connection closes after this response
+  bool closes_after_response_ = false;
+
+  TimePoint waiting_since_ = TimePoint::max();
+  std::uint64_t wait_number_ = 0;  // changes when a wait ends, because a timer that has expired cannot be cancelled
+  bool watches_client_ = false;    // the present wait ends if the client leaves
+  bool has_socket_watch_ = false;  // may be left over from an earlier wait, because it cannot be cancelled alone
 };
 
 }  // namespace warren::server

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-#include "server/http/http_connection.hpp"
+#include "server/http/api_handler.hpp"
 #include "server/transport/bind_acceptor.hpp"
 
 namespace warren::server {
@@ -72,18 +72,18 @@ void HttpListener::accept() {
 void HttpListener::add_connection(tcp::socket socket) {
   const std::shared_ptr<const TlsContext> tls = tls_ == nullptr ? nullptr : tls_->context();
   const auto client =
-      std::make_shared<HttpConnection>(ByteStream(std::move(socket), tls.get(), TlsSide::accepting), site_, quota_);
+      std::make_shared<ApiHandler>(ByteStream(std::move(socket), tls.get(), TlsSide::accepting), site_, quota_);
   connections_.push_back(client);
   client->start();
 }
 
 bool HttpListener::close_longest_idle() {
-  std::erase_if(connections_, [](const std::weak_ptr<HttpConnection>& client) { return client.expired(); });
+  std::erase_if(connections_, [](const std::weak_ptr<ApiHandler>& client) { return client.expired(); });
   if (connections_.size() < kHttpConnectionsMax + (site_->on_login ? kGrantedRequestsMax : 0)) return true;
-  const auto idle_since = [](const std::weak_ptr<HttpConnection>& client) { return client.lock()->idle_since(); };
+  const auto idle_since = [](const std::weak_ptr<ApiHandler>& client) { return client.lock()->idle_since(); };
   const auto idlest = std::ranges::min_element(connections_, {}, idle_since);
-  const std::shared_ptr<HttpConnection> client = idlest->lock();
-  if (client->idle_since() == HttpConnection::TimePoint::max()) return false;
+  const std::shared_ptr<ApiHandler> client = idlest->lock();
+  if (client->idle_since() == ApiHandler::TimePoint::max()) return false;
   connections_.erase(idlest);
   client->close();
   return true;

@@ -16,7 +16,7 @@
 
 namespace warren::server {
 
-class HttpConnection;
+class ApiHandler;
 
 // Runs on the context's thread. Requests of one connection run one after another. The number of connections is bounded:
 // a new one replaces the one that has been idle longest.
@@ -47,7 +47,7 @@ class HttpListener {
   const std::shared_ptr<HttpQuota> quota_;
   boost::asio::ip::tcp::acceptor acceptor_;
   std::shared_ptr<boost::asio::steady_timer> retry_timer_;  // expires with this object
-  std::vector<std::weak_ptr<HttpConnection>> connections_;
+  std::vector<std::weak_ptr<ApiHandler>> connections_;
   std::uint16_t port_ = 0;
 };
 

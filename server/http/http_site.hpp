@@ -1,4 +1,4 @@
-// Describes an HTTP server: its routes and settings, and how it gets its responses.
+// Describes the HTTP API or the metrics to ApiHandler: routes, settings, and where logins and responses come from.
 #pragma once
 
 #include <cstddef>

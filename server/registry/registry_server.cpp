@@ -12,7 +12,7 @@
 #include "server/clocks.hpp"
 #include "server/log.hpp"
 #include "server/registry/grpc_connection.hpp"
-#include "server/registry/nacos_http_connection.hpp"
+#include "server/registry/nacos_handler.hpp"
 #include "server/registry/probe.hpp"
 #include "server/transport/bind_acceptor.hpp"
 
@@ -149,7 +149,7 @@ void RegistryServer::add_client(const Listener& listener, tcp::socket socket) {
   if (listener.is_grpc)
     client = std::make_shared<GrpcConnection>(id, std::move(stream), std::move(address), shared_);
   else
-    client = std::make_shared<NacosHttpConnection>(id, std::move(stream), std::move(address), shared_);
+    client = std::make_shared<NacosHandler>(id, std::move(stream), shared_);
   strangers_.insert(id);
   connection_count_ = clients_.size();
   client->start();

@@ -79,6 +79,26 @@ TEST_CASE("a body that is too long or too slow gets a reason") {
   CHECK(has(listener.send_unfinished(request("POST /api/operations", "Content-Length: 10\r\n", "{")), " 408 "));
 }
 
+TEST_CASE("a target may have characters that RFC 3986 wants escaped") {
+  RunningListener listener([](const HttpCaller&, const ApiRequestPtr& request, const HttpResultHandler& answer) {
+    CHECK(text_of(request->path, "name") == "[a|b]{^}#\xc3\xbc");
+    CHECK(request->query == manage::QueryParameters{{"a[]", "^q|{1}"}, {"b", "100%"}});
+    answer({});
+  });
+  const std::string answer =
+      listener.send_request(request("DELETE /api/vhosts/[a|b]{^}#\xc3\xbc?a[]=^q|{1}&b=100%", ""));
+  CHECK(answer.starts_with("HTTP/1.1 204 "));
+}
+
+TEST_CASE("a refused request whose body exceeds a small limit gets its response") {
+  HttpListenerSettings settings;
+  settings.body_bytes_max = 10;
+  RunningListener listener(echo, settings);
+  const std::string body(11, ' ');
+  CHECK(has(listener.send_request(request("POST /api/operations", "Content-Length: 11\r\n", body)), "than 10 bytes"));
+  CHECK(listener.send_request(request("POST /api/none", "Content-Length: 11\r\n", body)).starts_with("HTTP/1.1 404 "));
+}
+
 TEST_CASE("paths have the configured prefix") {
   HttpListenerSettings settings;
   settings.path_prefix = "/rabbit";

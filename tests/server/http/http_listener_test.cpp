@@ -131,6 +131,20 @@ TEST_CASE("a long text is sent in chunks, and its next part is produced when the
   CHECK(head.ends_with("\r\n\r\n"));
 }
 
+TEST_CASE("an empty part does not end a long text") {
+  RunningListener listener([](const HttpCaller&, const ApiRequestPtr&, const HttpResultHandler& answer) {
+    const auto number = std::make_shared<int>(0);
+    answer({HttpAuth::authenticated, JsonValue("x"), [number](const TextPartHandler& on_part) {
+              ++*number;
+              on_part({*number == 2 ? "y" : "", *number == 3, false});
+            }});
+  });
+  const std::string get = "GET /api/definitions HTTP/1.";
+  const std::string headers = "\r\nHost: h\r\n" + login("x") + "\r\n";
+  CHECK(listener.send_request(get + "1" + headers).ends_with("\r\n\r\n1\r\nx\r\n1\r\ny\r\n0\r\n\r\n"));
+  CHECK(listener.send_request(get + "0" + headers).ends_with("\r\n\r\nxy"));
+}
+
 TEST_CASE("a text whose rest is missing does not look complete") {
   RunningListener listener([](const HttpCaller&, const ApiRequestPtr&, const HttpResultHandler& answer) {
     answer({HttpAuth::authenticated, JsonValue("x"),

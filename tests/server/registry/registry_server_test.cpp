@@ -44,6 +44,17 @@ struct RefusingRegistry {
     return status;
   }
 
+  // Returns everything received until the connection closes.
+  std::string exchange(const std::string& requests) {
+    tcp::socket socket(context);
+    socket.connect({asio::ip::address_v4::loopback(), port});
+    asio::write(socket, asio::buffer(requests));
+    std::string responses;
+    boost::system::error_code end;
+    asio::read(socket, asio::dynamic_buffer(responses), end);
+    return responses;
+  }
+
   asio::io_context context;
   std::uint16_t port = 0;
   std::unique_ptr<RegistryServer> server;
@@ -69,6 +80,27 @@ TEST_CASE("a long request to the registry is refused before its body") {
   CHECK(node.ask(start + "Content-Length: 1000000\r\n\r\n") == "HTTP/1.1 403");
   CHECK(node.ask(start + "Content-Length: 100000000\r\n\r\n") == "HTTP/1.1 413");
   CHECK(node.ask(start + "Origin: http://other.example\r\nContent-Length: 10\r\n\r\n") == "HTTP/1.1 403");
+}
+
+TEST_CASE("the registry keeps a connection of HTTP/1.0 open on request, and sends no body for HEAD") {
+  RefusingRegistry node;
+  const std::string responses = node.exchange(
+      "GET /nacos/v1/console/health/liveness HTTP/1.0\r\nConnection: keep-alive\r\n\r\nHEAD /none HTTP/1.0\r\n\r\n");
+  const std::size_t second = responses.find("HTTP/1.1 4");
+  REQUIRE(second != std::string::npos);
+  CHECK(responses.find("Connection: keep-alive\r\n") < second);
+  CHECK(responses.find("Connection: close\r\n", second) != std::string::npos);
+  CHECK(responses.ends_with("\r\n\r\n"));
+}
+
+TEST_CASE("a client of the registry may wait for permission to send a body, and send it in chunks") {
+  RefusingRegistry node;
+  node.server->set_serving(true);
+  const std::string responses = node.exchange(
+      "POST /nacos/v1/cs/configs HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n"
+      "Connection: close\r\n\r\n9\r\ndataId=a&\r\n14\r\ngroup=g&content={|%}\r\n0\r\n\r\n");
+  // An incomplete form would get status 400 without reaching the registry.
+  CHECK(responses.starts_with("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 403 "));
 }
 
 TEST_CASE("a probe succeeds only if the port accepts connections") {

@@ -1,0 +1,89 @@
+// Answers the requests of one connection to an HttpSite: the HTTP API or the metrics.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/http/gzip.hpp"
+#include "server/http/http_connection.hpp"
+#include "server/http/http_quota.hpp"
+#include "server/http/http_site.hpp"
+
+namespace warren::server {
+
+// Between its header and its body, a request passes the login and then the user's quota. So a client without a login
+// holds no memory, and the listener may close its connection at any time to accept another one.
+//
+// Lives until its socket closes and no request is pending.
+class ApiHandler final : public HttpHandler {
+ public:
+  using TimePoint = HttpConnection::TimePoint;
+
+  // `quota`: shared by all connections of the site.
+  ApiHandler(ByteStream stream, std::shared_ptr<const HttpSite> site, std::shared_ptr<HttpQuota> quota);
+  ~ApiHandler() override { end_request(); }
+
+  void start() { connection_.start(); }
+  void close() { connection_.close(); }
+  // The time since which the connection has waited for its client, its login or its quota. The maximum while a request
+  // is in progress, so that the connection must not be closed for another one.
+  TimePoint idle_since() const { return has_quota_ ? TimePoint::max() : connection_.waiting_since(); }
+
+ private:
+  void on_header() override;
+  void on_body(std::string body) override;
+  void on_failure(HttpFailure failure, std::string_view reason) override;
+  void on_part_sent() override;
+  void on_response_sent() override;
+  void on_closed() override;
+
+  const RequestHeader& request() const { return connection_.request(); }
+  std::shared_ptr<ApiHandler> shared() { return std::static_pointer_cast<ApiHandler>(shared_from_this()); }
+  // Returns a callback for another thread. Its first call runs `method` on this connection's thread and gives up the
+  // reference, so that the connection is destroyed there.
+  template <class Value>
+  std::function<void(Value)> once(void (ApiHandler::*method)(Value));
+
+  // Finds the route. Returns the response if the request needs no further check.
+  std::optional<manage::HttpResponse> check_header();
+  // Responds to a request whose body is not wanted.
+  void refuse(manage::HttpResponse response);
+
+  void log_in();
+  void check_login();
+  void on_login(HttpResult found);
+  manage::HttpResponse login_refusal(HttpAuth login);
+  void claim_quota();
+  void on_quota();
+  void on_quota_timeout();
+  void end_request();
+
+  void on_result(HttpResult found);
+  void respond(manage::HttpResponse response, TextReader rest = nullptr);
+  void on_part(TextPart part);
+  // Compresses the next part of the response, if the client gets it that way.
+  std::string encode(std::string text, bool is_last);
+
+  const std::shared_ptr<const HttpSite> site_;
+  const std::shared_ptr<HttpQuota> quota_;
+  HttpConnection connection_;
+  HttpCaller caller_;
+  int requests_ = 0;
+
+  // The present request.
+  std::shared_ptr<manage::ApiRequest> call_;     // null: it has no route
+  std::shared_ptr<const bool> login_;            // set while the login is delayed or checked
+  HttpQuota::ClaimId claim_ = 0;                 // 0: none
+  bool has_quota_ = false;                       // the claim is granted
+  std::optional<manage::HttpResponse> refusal_;  // is sent when the body has been skipped
+
+  // Its response.
+  std::string body_;  // if it is sent as a whole
+  TextReader rest_;   // if it is sent in parts
+  std::optional<GzipWriter> gzip_;
+};
+
+}  // namespace warren::server
