@@ -21,10 +21,10 @@ server_sources = files(
   'peers/frame_socket.cpp',
   'peers/handshake.cpp',
   'peers/heartbeat_thread.cpp',
-  'peers/peer.cpp',
+  'peers/remote_node.cpp',
   'peers/peer_connection.cpp',
   'peers/peer_driver.cpp',
-  'peers/peers.cpp',
+  'peers/peer_network.cpp',
   'peers/rpc.cpp',
   'peers/secret.cpp',
   'resources/resource_monitor.cpp',
@@ -65,8 +65,8 @@ server_control_sources = files(
   'disk/folder_checks.cpp',
   'resources/heap_trimmer.cpp',
   'resources/host_resources.cpp',
+  'http/api_handler.cpp',
   'http/gzip.cpp',
-  'http/http_admission.cpp',
   'http/http_auth.cpp',
   'http/http_connection.cpp',
   'http/http_headers.cpp',
@@ -112,7 +112,7 @@ server_control_sources = files(
 )
 server_registry_sources = files(
   'registry/grpc_connection.cpp',
-  'registry/nacos_http_connection.cpp',
+  'registry/nacos_handler.cpp',
   'registry/probe.cpp',
   'registry/registry_server.cpp',
 )

@@ -5,7 +5,7 @@
 
 #include "broker/catalog/catalog.hpp"
 #include "manage/core/columns.hpp"
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::manage {
 

@@ -16,7 +16,7 @@
 #include "amqp/table.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "manage/protocol/operation.hpp"
 
 namespace warren::manage {

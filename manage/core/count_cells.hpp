@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/text/json.hpp"
 #include "base/work_budget.hpp"
 #include "broker/counts/counts.hpp"
 #include "broker/counts/history.hpp"
-#include "manage/protocol/json.hpp"
 
 namespace warren::manage {
 

@@ -6,7 +6,7 @@
 
 #include "broker/catalog/catalog.hpp"
 #include "manage/core/text_source.hpp"
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::manage {
 

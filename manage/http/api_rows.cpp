@@ -9,7 +9,6 @@
 #include "manage/http/lists/page.hpp"
 #include "manage/http/rates.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/protocol/url_encoding.hpp"
 #include "manage/topology/binding_keys.hpp"
 
 namespace warren::manage {

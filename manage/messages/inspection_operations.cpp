@@ -8,13 +8,14 @@
 #include "broker/partitions/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/session/checks/permissions.hpp"
+#include "manage/protocol/names.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/messages/message_arguments.hpp"
 #include "manage/messages/partition_results.hpp"
 #include "manage/messages/route_explanation.hpp"
-#include "manage/protocol/url_encoding.hpp"
+#include "base/text/url.hpp"
 
 namespace warren::manage {
 namespace {

@@ -6,7 +6,7 @@
 #include <charconv>
 
 #include "manage/core/errors.hpp"
-#include "manage/protocol/amqp_values.hpp"
+#include "amqp/json_values.hpp"
 
 namespace warren::manage {
 namespace {

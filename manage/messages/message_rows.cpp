@@ -4,12 +4,13 @@
 
 #include <optional>
 
+#include "amqp/json_values.hpp"
 #include "amqp/wire/utf8.hpp"
 #include "base/base64.hpp"
 #include "base/limits.hpp"
 #include "manage/core/arguments.hpp"
 #include "manage/core/columns.hpp"
-#include "manage/protocol/amqp_values.hpp"
+#include "amqp/json_values.hpp"
 
 namespace warren::manage {
 namespace {

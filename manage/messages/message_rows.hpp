@@ -7,9 +7,10 @@
 
 #include "amqp/properties.hpp"
 #include "base/result.hpp"
+#include "base/text/json.hpp"
 #include "broker/message.hpp"
 #include "manage/core/amqp_task.hpp"
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::manage {
 

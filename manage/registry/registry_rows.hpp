@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "manage/protocol/operation.hpp"
 #include "registry/requests.hpp"
 

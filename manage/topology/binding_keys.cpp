@@ -7,7 +7,7 @@
 #include <cstdint>
 
 #include "base/base64.hpp"
-#include "manage/protocol/url_encoding.hpp"
+#include "base/text/url.hpp"
 #include "manage/topology/erlang_hash.hpp"
 
 namespace warren::manage {

@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "manage/core/columns.hpp"
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "manage/protocol/names.hpp"
 #include "manage/topology/binding_keys.hpp"
 #include "manage/topology/policy_rows.hpp"

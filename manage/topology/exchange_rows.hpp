@@ -3,11 +3,12 @@
 
 #include <cstdint>
 
+#include "base/text/json.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/shard_query.hpp"
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::manage {
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "amqp/json_values.hpp"
 #include "base/regex.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/policies/erlang_terms.hpp"
@@ -20,7 +21,7 @@
 #include "manage/http/api_rows.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/protocol/amqp_values.hpp"
+#include "amqp/json_values.hpp"
 #include "manage/replication/member_changes.hpp"
 #include "manage/topology/policy_rows.hpp"
 

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "manage/core/columns.hpp"
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 
 namespace warren::manage {
 

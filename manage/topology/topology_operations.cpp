@@ -3,12 +3,13 @@
 
 #include <utility>
 
+#include "amqp/json_values.hpp"
 #include "broker/session/checks/placement.hpp"
+#include "manage/protocol/names.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
-#include "manage/protocol/amqp_values.hpp"
-#include "manage/protocol/url_encoding.hpp"
+#include "amqp/json_values.hpp"
 #include "manage/topology/binding_keys.hpp"
 
 namespace warren::manage {

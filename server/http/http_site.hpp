@@ -1,4 +1,4 @@
-// Describes an HTTP server: its routes and settings, and how it gets its responses.
+// Describes the HTTP API or the metrics to ApiHandler: routes, settings, and where logins and responses come from.
 #pragma once
 
 #include <cstddef>
@@ -27,9 +27,9 @@ using TextReader = std::function<void(TextPartHandler)>;
 
 struct HttpResult {
   HttpAuth login = HttpAuth::authenticated;
-  manage::AdminResult result = manage::JsonValue();  // used only if the client is authenticated
-  TextReader rest = nullptr;                         // follows the text in `result`; null: nothing
-  std::vector<std::string> unanswered = {};          // nodes whose rows are missing from the result
+  manage::AdminResult result = JsonValue();  // used only if the client is authenticated
+  TextReader rest = nullptr;                 // follows the text in `result`; null: nothing
+  std::vector<std::string> unanswered = {};  // nodes whose rows are missing from the result
 };
 // Callable from any thread. Only the first call has an effect.
 using HttpResultHandler = std::function<void(HttpResult)>;

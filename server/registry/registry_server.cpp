@@ -6,13 +6,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "manage/protocol/utf8.hpp"
+#include "base/text/utf8.hpp"
 #include "registry/settings.hpp"
 #include "server/admin/open_listeners.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
 #include "server/registry/grpc_connection.hpp"
-#include "server/registry/nacos_http_connection.hpp"
+#include "server/registry/nacos_handler.hpp"
 #include "server/registry/probe.hpp"
 #include "server/transport/bind_acceptor.hpp"
 
@@ -149,7 +149,7 @@ void RegistryServer::add_client(const Listener& listener, tcp::socket socket) {
   if (listener.is_grpc)
     client = std::make_shared<GrpcConnection>(id, std::move(stream), std::move(address), shared_);
   else
-    client = std::make_shared<NacosHttpConnection>(id, std::move(stream), std::move(address), shared_);
+    client = std::make_shared<NacosHandler>(id, std::move(stream), shared_);
   strangers_.insert(id);
   connection_count_ = clients_.size();
   client->start();
@@ -216,7 +216,7 @@ void RegistryServer::deliver(std::vector<registry::Output> outputs) {
 void RegistryServer::on(registry::Response& response) {
   // Many clients show their users only that they have failed.
   if (!response.outcome && response.outcome.error().status == registry::Status::forbidden)
-    log({"registry: access denied: " + manage::utf8::printable_text(response.outcome.error().text), LogLevel::warning,
+    log({"registry: access denied: " + printable_text(response.outcome.error().text), LogLevel::warning,
          LogCategory::connection});
   if (RegistryClient* client = find(response.client)) client->on(std::move(response));
 }

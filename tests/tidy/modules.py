@@ -9,7 +9,7 @@ MAY_INCLUDE = {
     "manage": {"manage", "shovel", "cluster", "registry", "broker", "amqp", "base"},
     "registry/nacos": {"registry", "manage/protocol", "base"},
     "registry": {"registry", "broker", "base"},
-    "shovel": {"shovel", "manage/protocol", "cluster", "broker", "amqp", "base"},
+    "shovel": {"shovel", "cluster", "broker", "amqp", "base"},
     "base": {"base"},
     "amqp": {"amqp", "base"},
     "mirror": {"mirror", "broker", "amqp", "base"},
@@ -49,7 +49,8 @@ PURE_LIBRARIES = {
     "base/base64": "openssl/",
     "base/password": "openssl/",
     "base/regex": "pcre2.h",
-    "manage/protocol/json": "boost/json/",
+    "base/text/json": "boost/json/",
+    "base/text/url": "boost/url/",
 }
 PURE_LIBRARIES["broker/partitions/slots"] = "boost/crc.hpp"
 PURE_LIBRARIES["persist/crc32c"] = "isa-l/"

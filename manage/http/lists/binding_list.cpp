@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "manage/protocol/names.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/catalog_slices.hpp"
 #include "manage/core/sorted_runs.hpp"
@@ -13,7 +14,6 @@
 #include "manage/http/api_rows.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/responses.hpp"
-#include "manage/protocol/url_encoding.hpp"
 #include "manage/topology/exchange_rows.hpp"
 
 namespace warren::manage {

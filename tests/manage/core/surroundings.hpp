@@ -8,10 +8,11 @@
 #include <vector>
 
 #include "amqp/frame_writer.hpp"
+#include "base/text/json.hpp"
 #include "broker/session/session.hpp"
 #include "manage/clients/session_rows.hpp"
 #include "manage/core/shard_query.hpp"
-#include "manage/protocol/json.hpp"
+#include "base/text/json.hpp"
 #include "tests/broker/session/method_reader.hpp"
 #include "tests/broker/session/surroundings.hpp"
 

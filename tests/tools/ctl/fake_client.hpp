@@ -15,9 +15,6 @@ namespace warren::ctl::testing {
 
 using manage::AdminError;
 using manage::AdminResult;
-using manage::JsonList;
-using manage::JsonMap;
-using manage::JsonValue;
 using manage::OperationRequest;
 using Response = Result<AdminResult, ConnectError>;
 

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/result.hpp"
+#include "base/text/url.hpp"
 #include "tools/ctl/node/node_client.hpp"
 
 namespace warren::ctl {
@@ -20,16 +21,18 @@ struct NodeUrl {
   std::string prefix = {};   // of all paths
 };
 
+// Takes the address and the login of the URL. None: its host or its user is empty.
+std::optional<NodeUrl> node_at(const Url& url);
 // http://[USER:PASSWORD@]HOST[:PORT][/]; user and password may contain %XX.
 Result<NodeUrl, std::string> read_url(const std::string& text);
 
-struct HttpReply {
+struct ReceivedResponse {
   unsigned status = 0;
   std::string body;
 };
 // Sends a GET, or with a body a POST of JSON. The text of an error is that of the system.
-Result<HttpReply, ConnectError> send_http(const NodeUrl& url, std::string_view path, std::string body,
-                                          std::int64_t timeout_ms);
+Result<ReceivedResponse, ConnectError> send_http(const NodeUrl& url, std::string_view path, std::string body,
+                                                 std::int64_t timeout_ms);
 
 class HttpNodeClient : public NodeClient {
  public:
