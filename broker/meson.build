@@ -114,6 +114,7 @@ broker_sources = files(
   'session/methods/waiting_method.cpp',
   'session/session.cpp',
   'session/shard_choice.cpp',
+  'session/stale_events.cpp',
   'session/undeliverable.cpp',
   'session/unfinished_commit.cpp',
 )

@@ -12,14 +12,14 @@ void Forwarder::forward(broker::AddressedCommand& addressed) {
   const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
   if (queue == nullptr) {
     if (enqueue != nullptr) removals_.record(broker::RemovalReason::queue_gone, addressed.to.id);
-    return broker::session::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
+    return broker::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
   }
   // The resender sends it to the new owner itself.
   if (enqueue != nullptr && enqueue->is_numbered())
     return pending_.session_events.push_back(
         {enqueue->publisher, broker::ResendRequested{producer_of(enqueue->channel)}});
   if (queue->owner != settings_.identity.self && !catalog_.node_reachable(queue->owner))
-    return broker::session::reply_unreachable(addressed.to, addressed.command, pending_.session_events);
+    return broker::reply_unreachable(addressed.to, addressed.command, pending_.session_events);
   const ShardAddress owner = sender_.address_of(*queue);
   const SessionRef publisher = enqueue == nullptr ? SessionRef{} : enqueue->publisher;
   sender_.send(owner, std::move(addressed));

@@ -143,14 +143,14 @@ void Shard::deliver_session_events() {
       if (addressed.to.id == broker::kDeadLetterSession && dead != nullptr)
         queues_.publish_dead_letter(*dead, now_, rng_, host_effects());
       else
-        broker::session::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands);
+        broker::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands);
     } else if (!shard_sender_.is_local(to)) {
       const SessionRef session = addressed.to;
       if (shard_sender_.send(to, std::move(addressed))) deferred_consumers_.set_backlogged(session);
     } else if (const std::optional<broker::Service> service = broker::service_of(addressed.to.id)) {
       deliver_to_service(*service, addressed.event);
     } else if (!sessions_.deliver(addressed.to.id, addressed.event)) {
-      broker::session::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands);
+      broker::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands);
     } else if (sessions_.is_backlogged(addressed.to.id)) [[unlikely]] {
       deferred_consumers_.set_backlogged(addressed.to);
     }

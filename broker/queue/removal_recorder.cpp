@@ -4,8 +4,6 @@
 
 #include <algorithm>
 
-#include "broker/catalog/catalog.hpp"
-
 namespace warren::broker {
 namespace {
 
@@ -54,11 +52,11 @@ void RemovalRecorder::record(RemovalReason reason, const QueueDefinition& queue,
 void RemovalRecorder::report(RemovalReason reason, bool is_kept, QueueId queue, std::uint64_t messages) {
   RemovalIncident& incident = add_to_incident(reason, is_kept, queue, messages);
   if (!incident.subject.empty()) return;
-  const QueueDefinition* definition = catalog_.queue(queue);
-  if (definition == nullptr)
+  const QueueInVhost found = find_queue_(queue);
+  if (found.queue == nullptr)
     incident.subject = "a deleted queue";
   else
-    set_subject(incident, *definition, catalog_.vhost(definition->vhost)->name);
+    set_subject(incident, *found.queue, found.vhost);
 }
 
 RemovalIncident& RemovalRecorder::add_to_incident(RemovalReason reason, bool is_kept, QueueId queue,

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -14,12 +15,16 @@
 #include "base/ids.hpp"
 #include "base/log_line.hpp"
 #include "base/time.hpp"
+#include "broker/catalog/definitions.hpp"
 #include "broker/counts/removals.hpp"
 
 namespace warren::broker {
 
-class Catalog;
-struct QueueDefinition;
+// A queue and the name of its vhost, valid until the catalog changes.
+struct QueueInVhost {
+  const QueueDefinition* queue = nullptr;  // null: there is no such queue
+  std::string_view vhost = {};
+};
 
 // The recent removals from one queue for one reason that no user has asked for.
 struct RemovalIncident {
@@ -49,8 +54,13 @@ class RemovalRecorder {
   // A queue that keeps messages tries again every few seconds, so after this time the cause is repaired.
   static constexpr Instant kKeptRemembered_ms = 10'000;
 
-  // Requires: the catalog outlives this.
-  explicit RemovalRecorder(const Catalog& catalog) : catalog_(catalog) {}
+  // `catalog`: the shard's Catalog, which this layer cannot name. Requires: it outlives this.
+  explicit RemovalRecorder(const auto& catalog)
+      : find_queue_([&catalog](QueueId id) -> QueueInVhost {
+          const QueueDefinition* queue = catalog.queue(id);
+          if (queue == nullptr) return {};
+          return {queue, catalog.vhost(queue->vhost)->name};
+        }) {}
 
   // Messages of this queue are gone. A reason that no user has asked for is reported even with no messages, because
   // their number may be unknown.
@@ -79,7 +89,7 @@ class RemovalRecorder {
   RemovalIncident& add_to_incident(RemovalReason reason, bool is_kept, QueueId queue, std::uint64_t messages);
   void update(Instant now, LogLines& log);
 
-  const Catalog& catalog_;
+  std::function<QueueInVhost(QueueId)> find_queue_;
   RemovalCounts counts_;
   std::vector<RemovalIncident> incidents_;  // at most kQueuesPerReasonMax + 1 with the same `reason` and `is_kept`
   Instant deadline_ = kNever;

@@ -13,6 +13,7 @@
 #include "broker/session/connection_log.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/waiting_method.hpp"
+#include "broker/session/stale_events.hpp"
 #include "broker/session/undeliverable.hpp"
 
 namespace warren::broker::session {

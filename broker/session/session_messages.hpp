@@ -11,6 +11,7 @@
 #include "broker/catalog/commands.hpp"
 #include "broker/client_error.hpp"
 #include "broker/message.hpp"
+#include "broker/queue/owner_proposals.hpp"
 #include "broker/queue/queue_protocol.hpp"
 
 namespace warren::broker {
@@ -19,16 +20,6 @@ namespace warren::broker {
 struct NodeLoss {
   NodeId node;        // none: no node was lost
   bool ended = true;  // its process has ended; otherwise its queues may still exist and accept their consumers again
-};
-
-// A catalog command for the controller, which answers with ProposalReply unless `from` is none. DeleteOwnedQueue is
-// answered with DeletionResult instead, and its `from` names only a node and a shard.
-struct CatalogProposal {
-  SessionRef from;
-  ChannelRef channel;
-  Command command;
-  std::string user = {};    // user who requested the change; empty: the broker itself
-  bool is_barrier = false;  // `command` is ignored; the reply says that all shards have what the sender has seen
 };
 
 // The controller's reply. The receiver's catalog already has the change.

@@ -1,9 +1,8 @@
 #include "broker/session/undeliverable.hpp"
 
-#include <concepts>
 #include <variant>
 
-namespace warren::broker::session {
+namespace warren::broker {
 namespace {
 
 // The effects of an undeliverable event.
@@ -70,22 +69,6 @@ struct UndeliverableCommandVisitor {
 
 }  // namespace
 
-bool is_stale(const QueueRef& queue, const Catalog& catalog) {
-  const QueueDefinition* now = catalog.queue(queue.id);
-  return now != nullptr && queue != now->ref;
-}
-
-bool is_stale(const QueueEvent& event, const Catalog& catalog) {
-  return std::visit(
-      [&]<class Event>(const Event& any) {
-        if constexpr (requires { any.queue; } && !std::same_as<Event, Delivery>)
-          return is_stale(any.queue, catalog);
-        else
-          return false;
-      },
-      event);
-}
-
 void reply_undeliverable(QueueEvent& event, SessionRef receiver, std::vector<AddressedCommand>& queue_commands) {
   std::visit(UndeliverableEventVisitor{receiver, queue_commands}, event);
 }
@@ -102,4 +85,4 @@ void reply_unreachable(QueueRef queue, QueueCommand& command, std::vector<Addres
         {enqueue->publisher, PublishRejected{enqueue->channel, enqueue->sequence, enqueue->sequence}});
 }
 
-}  // namespace warren::broker::session
+}  // namespace warren::broker

@@ -3,18 +3,10 @@
 
 #include <vector>
 
-#include "broker/catalog/catalog.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/queue/queue_protocol.hpp"
-#include "broker/session/session_messages.hpp"
 
-namespace warren::broker::session {
-
-// Whether the queue has a newer epoch. Its current owner has the messages, and sessions repeat their pending requests.
-bool is_stale(const QueueRef& queue, const Catalog& catalog);
-// Whether the event belongs to an older epoch. Always false for deliveries, which on_delivery() checks, and for
-// confirms.
-bool is_stale(const QueueEvent& event, const Catalog& catalog);
+namespace warren::broker {
 
 // Handles an event for a session or channel that no longer exists. Undelivered messages return to their queue, and a
 // new consumer is cancelled. Other events are dropped.
@@ -26,4 +18,4 @@ void reply_undeliverable(QueueRef queue, QueueCommand& command, std::vector<Addr
 // Does the same if the queue's owner cannot be reached, but rejects publishes.
 void reply_unreachable(QueueRef queue, QueueCommand& command, std::vector<AddressedEvent>& session_events);
 
-}  // namespace warren::broker::session
+}  // namespace warren::broker

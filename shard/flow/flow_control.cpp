@@ -53,7 +53,7 @@ bool FlowControl::reject_if_stalled(broker::AddressedCommand& addressed) {
   parts_.windows.count_rejected(stalled);
   enqueue->is_refused = enqueue->is_numbered();
   if (enqueue->is_refused) return false;
-  broker::session::reply_unreachable(addressed.to, addressed.command, parts_.pending.session_events);
+  broker::reply_unreachable(addressed.to, addressed.command, parts_.pending.session_events);
   return true;
 }
 

@@ -27,7 +27,7 @@ std::span<broker::AddressedCommand> admit_publishes(std::span<broker::AddressedC
       } else if (publish->is_numbered()) {
         publish->is_refused = true;
       } else {
-        broker::session::reply_unreachable(addressed.to, addressed.command, events);
+        broker::reply_unreachable(addressed.to, addressed.command, events);
         continue;
       }
     }

@@ -52,7 +52,7 @@ bool refuse_during_deletion(broker::AddressedCommand& addressed, std::vector<bro
     set_deletion_failed(reply, "an earlier deletion of the queue is not committed yet; it may still be applied");
     events.push_back({request->session, std::move(reply)});
   } else {
-    broker::session::reply_unreachable(addressed.to, addressed.command, events);
+    broker::reply_unreachable(addressed.to, addressed.command, events);
   }
   return true;
 }

@@ -56,7 +56,7 @@ void StreamQueue::on_request(QueueCommand& command, const Now& now, QueueEffects
   // Like RabbitMQ, this ignores if-unused and if-empty.
   if (const auto* request = std::get_if<Delete>(&command)) return effects.accept_deletion(ref, *request, count);
   // Sessions refuse the other requests themselves.
-  session::reply_unreachable(ref, command, effects.events);
+  reply_unreachable(ref, command, effects.events);
 }
 
 StreamReaders& StreamQueue::readers(const Now& now, QueueEffects& effects) {

@@ -21,7 +21,7 @@ class UnavailableQueue final : public Queue {
       if (const auto* request = std::get_if<Delete>(&addressed.command))
         on(*request, effects);
       else
-        session::reply_unreachable(messages_.ref(), addressed.command, effects.events);
+        reply_unreachable(messages_.ref(), addressed.command, effects.events);
   }
   void end_batch(const Now&, QueueEffects& effects) override { messages_.flush(effects); }
   void tick(const Now&, QueueEffects&) override {}

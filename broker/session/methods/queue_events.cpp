@@ -11,7 +11,7 @@
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
 #include "broker/session/methods/tracing.hpp"
-#include "broker/session/undeliverable.hpp"
+#include "broker/session/stale_events.hpp"
 
 namespace warren::broker::session {
 namespace {

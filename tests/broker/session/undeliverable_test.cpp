@@ -1,3 +1,4 @@
+#include "broker/session/stale_events.hpp"
 #include "broker/session/undeliverable.hpp"
 
 #include <doctest/doctest.h>
@@ -17,13 +18,13 @@ constexpr ChannelRef kChannel{4, 1};
 
 std::vector<AddressedCommand> undeliverable_event(QueueEvent event) {
   std::vector<AddressedCommand> messages;
-  session::reply_undeliverable(event, kSession, messages);
+  reply_undeliverable(event, kSession, messages);
   return messages;
 }
 
 std::vector<AddressedEvent> undeliverable_command(QueueCommand command) {
   std::vector<AddressedEvent> messages;
-  session::reply_undeliverable(kQueue, command, messages);
+  reply_undeliverable(kQueue, command, messages);
   return messages;
 }
 

@@ -1,0 +1,15 @@
+// Recognises what a former owner of a queue has sent.
+#pragma once
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/queue/queue_protocol.hpp"
+
+namespace warren::broker::session {
+
+// Whether the queue has a newer epoch. Its current owner has the messages, and sessions repeat their pending requests.
+bool is_stale(const QueueRef& queue, const Catalog& catalog);
+// Whether the event belongs to an older epoch. Always false for deliveries, which on_delivery() checks, and for
+// confirms.
+bool is_stale(const QueueEvent& event, const Catalog& catalog);
+
+}  // namespace warren::broker::session
