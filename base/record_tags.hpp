@@ -78,7 +78,7 @@ enum class RaftStateTag : std::uint8_t {
   entry = 66,
   generation = 67,
   definitions_seq = 68,  // number of the last definition write that the store contains
-  divergent_queue = 69,  // a queue with messages of a discarded generation (shard/storage/divergent_queue)
+  divergent_queue = 69,  // a queue with messages of a discarded generation (shard/divergent/divergent_queue)
   registry = 70,         // a record of the registry (registry/store/record_writer)
 };
 

@@ -25,7 +25,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "broker/queue/owner_proposals.hpp"
+#include "broker/queue/proposals.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
 #include "mirror/held_commands.hpp"
 #include "mirror/messages.hpp"

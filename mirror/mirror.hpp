@@ -12,7 +12,7 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
-#include "broker/queue/state/priority_level.hpp"
+#include "broker/queue/fifo/priority_level.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
 #include "broker/queue/storage/types.hpp"

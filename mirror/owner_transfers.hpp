@@ -10,7 +10,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "broker/queue/owner_proposals.hpp"
+#include "broker/queue/proposals.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "mirror/held_commands.hpp"
 #include "mirror/replicator.hpp"

@@ -16,8 +16,8 @@
 #include <optional>
 #include <span>
 
-#include "broker/catalog/commands.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/commands.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "mirror/mirror_progress.hpp"
 
 namespace warren::mirror {

@@ -16,7 +16,7 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/queue/confirms.hpp"
 #include "broker/queue/effects.hpp"
-#include "broker/queue/owner_proposals.hpp"
+#include "broker/queue/proposals.hpp"
 #include "broker/queue/storage/position_set.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
 #include "broker/queue/storage/types.hpp"

@@ -18,7 +18,7 @@
 #include "broker/queue/effects.hpp"
 #include "broker/session/session_messages.hpp"
 #include "mirror/messages.hpp"
-#include "shard/flow/publish_windows.hpp"
+#include "shard/routing/publish_windows.hpp"
 #include "shard/sessions/turns.hpp"
 #include "shard/shard_batch.hpp"
 

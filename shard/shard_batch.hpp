@@ -9,12 +9,12 @@
 
 #include "base/ids.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/session/connection_counts.hpp"
 #include "broker/session/session_messages.hpp"
 #include "mirror/messages.hpp"
-#include "shard/storage/divergent_queue.hpp"
+#include "shard/divergent/divergent_queue.hpp"
 
 namespace warren::shard {
 

@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "broker/session/undeliverable.hpp"
+#include "broker/queue/undeliverable.hpp"
 #include "shard/shard.hpp"
 
 namespace warren::shard {

@@ -8,7 +8,7 @@
 
 #include "base/bytes.hpp"
 #include "base/log_line.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "broker/session/session_state.hpp"
 #include "shovel/definitions/uri.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 
 namespace warren::broker {
 

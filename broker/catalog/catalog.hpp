@@ -13,7 +13,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "broker/catalog/assignment/assignment.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "broker/catalog/records.hpp"
 #include "broker/catalog/tenants.hpp"
 #include "broker/catalog/topology.hpp"
@@ -214,7 +214,7 @@ class Catalog {
   class PolicyCommands;     // policies/policy_commands.hpp
   class PartitionCommands;  // assignment/partition_commands.hpp
   class MemberCommands;     // assignment/member_commands.hpp
-  class DelayedCommands;    // broker/delayed/delayed_commands.hpp
+  class DelayedCommands;    // broker/catalog/delayed_commands.hpp
   class NodeCommands;       // nodes.hpp
   class TopologyCommands;   // topology_commands.hpp
 

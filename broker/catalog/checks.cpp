@@ -4,7 +4,7 @@
 #include <iterator>
 
 #include "broker/catalog/catalog.hpp"
-#include "broker/delayed/delayed_exchange.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
 #include "broker/exchange/types.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/settings.hpp"

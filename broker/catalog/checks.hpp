@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "broker/catalog/records.hpp"
 #include "broker/client_error.hpp"
 

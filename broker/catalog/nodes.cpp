@@ -9,7 +9,7 @@
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
-#include "broker/delayed/delayed_commands.hpp"
+#include "broker/catalog/delayed_commands.hpp"
 
 namespace warren::broker {
 namespace {

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "base/intrusive_list.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "broker/catalog/policies/policy_list.hpp"
 
 namespace warren::broker {

@@ -13,7 +13,7 @@
 #include "base/hash_index.hpp"
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "broker/catalog/policies/policy_list.hpp"
 #include "broker/client_error.hpp"
 

@@ -8,7 +8,7 @@
 #include "base/work_budget.hpp"
 #include "broker/catalog/binding_identity.hpp"
 #include "broker/catalog/checks.hpp"
-#include "broker/delayed/delayed_exchange.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
 #include "broker/exchange/types.hpp"
 
 namespace warren::broker {

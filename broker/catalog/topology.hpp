@@ -12,7 +12,7 @@
 
 #include "base/hash_index.hpp"
 #include "base/ids.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "broker/catalog/records.hpp"
 
 namespace warren::broker {

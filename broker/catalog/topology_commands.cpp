@@ -9,8 +9,8 @@
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
-#include "broker/delayed/delayed_commands.hpp"
-#include "broker/delayed/delayed_exchange.hpp"
+#include "broker/catalog/delayed_commands.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
 
 namespace warren::broker {
 namespace {

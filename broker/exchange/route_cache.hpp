@@ -11,7 +11,7 @@
 
 #include "base/hash.hpp"
 #include "base/ids.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 
 namespace warren::broker {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "broker/delayed/delayed_exchange.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
 
 namespace warren::broker {
 namespace {

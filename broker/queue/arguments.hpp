@@ -7,7 +7,7 @@
 
 #include "amqp/table.hpp"
 #include "base/result.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "broker/client_error.hpp"
 #include "broker/queue/settings.hpp"
 

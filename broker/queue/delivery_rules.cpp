@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/partitions/partition.hpp"
+#include "broker/queue/partitioned/partition.hpp"
 #include "broker/queue/quorum/quorum_rule.hpp"
 
 namespace warren::broker {

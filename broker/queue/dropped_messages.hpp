@@ -4,7 +4,7 @@
 
 #include "base/ring.hpp"
 #include "base/work_budget.hpp"
-#include "broker/queue/state/priority_level.hpp"
+#include "broker/queue/fifo/priority_level.hpp"
 
 namespace warren::broker {
 

@@ -8,7 +8,7 @@
 
 #include "base/ids.hpp"
 #include "broker/counts/counts.hpp"
-#include "broker/deletion_cause.hpp"
+#include "broker/definitions/deletion_cause.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/removal_recorder.hpp"

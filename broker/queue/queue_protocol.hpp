@@ -200,7 +200,7 @@ struct ReclaimsSent {
 };
 
 // Travels behind a shard's earlier commands to a queue that has moved, on the same route. The reply is BarrierPassed.
-// It changes nothing in the queue (shard/queues/order_barriers.hpp).
+// It changes nothing in the queue (shard/routing/order_barriers.hpp).
 struct Barrier {
   SessionRef session;
 };

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <iterator>
 
-#include "broker/delayed/delayed_queue.hpp"
+#include "broker/queue/delayed/delayed_queue.hpp"
 #include "broker/queue/stream/stream_type.hpp"
-#include "broker/queue/types/classic_queue.hpp"
-#include "broker/queue/types/unavailable_queue.hpp"
+#include "broker/queue/fifo/fifo_queue.hpp"
+#include "broker/queue/unavailable_queue.hpp"
 
 namespace warren::broker {
 namespace {

@@ -8,10 +8,10 @@
 #include "amqp/table.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "broker/queue/queue.hpp"
 #include "broker/queue/settings.hpp"
-#include "broker/queue/state/argument_table.hpp"
+#include "broker/queue/argument_table.hpp"
 
 namespace warren::broker {
 

@@ -15,7 +15,7 @@
 #include "base/ids.hpp"
 #include "base/log_line.hpp"
 #include "base/time.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "broker/counts/removals.hpp"
 
 namespace warren::broker {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "broker/partitions/slot_map.hpp"
+#include "broker/definitions/slot_map.hpp"
 
 namespace warren::broker {
 

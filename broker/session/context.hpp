@@ -16,7 +16,7 @@
 #include "base/time.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "broker/counts/client_counts.hpp"
+#include "broker/session/client_counts.hpp"
 #include "broker/exchange/router.hpp"
 #include "broker/session/channel/unconfirmed.hpp"
 #include "broker/session/checks/queue_defaults.hpp"

@@ -14,7 +14,7 @@
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/waiting_method.hpp"
 #include "broker/session/stale_events.hpp"
-#include "broker/session/undeliverable.hpp"
+#include "broker/queue/undeliverable.hpp"
 
 namespace warren::broker::session {
 namespace {

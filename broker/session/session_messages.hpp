@@ -8,10 +8,10 @@
 #include <variant>
 
 #include "base/ids.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "broker/client_error.hpp"
 #include "broker/message.hpp"
-#include "broker/queue/owner_proposals.hpp"
+#include "broker/queue/proposals.hpp"
 #include "broker/queue/queue_protocol.hpp"
 
 namespace warren::broker {

@@ -12,7 +12,7 @@
 #include "amqp/wire/frame_rules.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "broker/counts/client_counts.hpp"
+#include "broker/session/client_counts.hpp"
 #include "broker/session/checks/permissions.hpp"
 #include "broker/session/checks/topic_permissions.hpp"
 #include "broker/session/context.hpp"

@@ -10,8 +10,8 @@
 #include "cluster/controller/members/membership.hpp"
 #include "cluster/controller/proposals/proposals.hpp"
 #include "cluster/controller/raft_driver.hpp"
-#include "cluster/partition/forced_recovery.hpp"
-#include "cluster/partition/partition_handler.hpp"
+#include "cluster/netsplit/forced_recovery.hpp"
+#include "cluster/netsplit/netsplit_handler.hpp"
 
 namespace warren::cluster {
 

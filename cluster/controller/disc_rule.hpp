@@ -2,7 +2,7 @@
 // need a live one. Topology, which is what follows from the start and the end of nodes, does not.
 #pragma once
 
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "cluster/raft/settings.hpp"
 #include "cluster/raft/types.hpp"
 

@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "cluster/controller/disc_rule.hpp"
 #include "cluster/controller/proposals/definition_limits.hpp"
 #include "cluster/controller/status/node_status.hpp"
 #include "cluster/failure_detector.hpp"
-#include "cluster/partition/handling.hpp"
+#include "cluster/netsplit/handling.hpp"
 #include "cluster/raft/settings.hpp"
 
 namespace warren::cluster {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/ids.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 
 namespace warren::cluster {
 

@@ -1,7 +1,7 @@
 // The address of a node, for nodes whose catalog may not have it.
 #pragma once
 
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 
 namespace warren::cluster {
 

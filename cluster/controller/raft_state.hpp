@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "broker/catalog/codec/catalog_image.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "broker/client_error.hpp"
 #include "cluster/controller/log_command.hpp"
 #include "cluster/controller/node_info.hpp"

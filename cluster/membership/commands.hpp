@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 
 namespace warren::cluster {
 

@@ -6,7 +6,7 @@
 #include <charconv>
 #include <utility>
 
-#include "cluster/link_protocol.hpp"
+#include "cluster/peer_protocol.hpp"
 #include "cluster/raft/limits.hpp"
 
 namespace warren::cluster {

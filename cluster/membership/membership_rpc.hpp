@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/record_tags.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "cluster/controller/node_info.hpp"
 #include "cluster/raft/limits.hpp"
 

@@ -11,7 +11,7 @@
 
 #include "base/out_of_line.hpp"
 #include "base/secret.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "broker/client_error.hpp"
 #include "cluster/membership/commands.hpp"
 #include "manage/definitions/import.hpp"

@@ -7,7 +7,7 @@
 #include "amqp/reply_codes.hpp"
 #include "base/limits.hpp"
 #include "base/regex.hpp"
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/session/context.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/partitioned/partition_rows.hpp"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "broker/catalog/catalog.hpp"
-#include "broker/counts/client_counts.hpp"
+#include "broker/session/client_counts.hpp"
 #include "broker/counts/queue_traffic.hpp"
 #include "broker/queue/queue.hpp"
 #include "manage/core/problem.hpp"

@@ -12,7 +12,7 @@
 
 #include "base/result.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "registry/requests.hpp"
 
 namespace warren::registry {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "broker/catalog/assignment/members.hpp"
-#include "broker/delayed/delayed_exchange.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/operation_table.hpp"

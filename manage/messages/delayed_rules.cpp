@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "broker/delayed/delayed_exchange.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/rules.hpp"
 

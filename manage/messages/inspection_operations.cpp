@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/session/checks/permissions.hpp"
 #include "manage/protocol/names.hpp"

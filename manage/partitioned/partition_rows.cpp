@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/partitions/partition.hpp"
+#include "broker/queue/partitioned/partition.hpp"
 #include "manage/queues/queue_columns.hpp"
 
 namespace warren::manage {

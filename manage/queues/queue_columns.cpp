@@ -13,7 +13,7 @@
 #include "amqp/properties.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
-#include "broker/queue/state/consumers.hpp"
+#include "broker/queue/consumers/consumers.hpp"
 #include "manage/clients/session_rows.hpp"
 #include "manage/core/count_cells.hpp"
 #include "manage/core/erlang_cells.hpp"

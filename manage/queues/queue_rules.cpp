@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "broker/catalog/assignment/mirror_spec.hpp"
-#include "broker/catalog/policies/mirror_keys.hpp"
-#include "broker/partitions/partitions.hpp"
+#include "broker/definitions/mirror_keys.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "manage/core/columns.hpp"

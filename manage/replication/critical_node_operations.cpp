@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/columns.hpp"

@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/replication/member_state.hpp"
 

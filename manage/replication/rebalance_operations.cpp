@@ -8,7 +8,7 @@
 
 #include "base/limits.hpp"
 #include "broker/catalog/assignment/members.hpp"
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/columns.hpp"

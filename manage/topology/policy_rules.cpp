@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "broker/catalog/policies/mirror_keys.hpp"
+#include "broker/definitions/mirror_keys.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/rules.hpp"

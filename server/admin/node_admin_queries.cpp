@@ -4,7 +4,7 @@
 #include <chrono>
 #include <set>
 
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "manage/core/rules.hpp"
 #include "manage/nodes/node_cells.hpp"
 #include "server/admin/node_admin.hpp"

@@ -13,7 +13,7 @@
 #include <thread>
 
 #include "base/secret.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 
 namespace warren::server {
 

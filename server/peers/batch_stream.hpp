@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <deque>
 
-#include "cluster/link_protocol.hpp"
+#include "cluster/peer_protocol.hpp"
 #include "server/peers/frame_socket.hpp"
 
 namespace warren::server {

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "base/bytes.hpp"
-#include "cluster/link_protocol.hpp"
+#include "cluster/peer_protocol.hpp"
 #include "server/transport/byte_stream.hpp"
 
 namespace warren::server {

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/secret.hpp"
-#include "cluster/link_protocol.hpp"
+#include "cluster/peer_protocol.hpp"
 
 namespace warren::server {
 
@@ -22,7 +22,7 @@ struct PeerIdentity {
   CurrentTls tls = [] { return nullptr; };
 };
 
-// One side of a handshake (cluster/link_protocol.hpp).
+// One side of a handshake (cluster/peer_protocol.hpp).
 class PeerHandshake {
  public:
   // The connecting side. `expected`: the peer's name; empty: any.

@@ -6,7 +6,7 @@
 
 #include "base/result.hpp"
 #include "base/secret.hpp"
-#include "cluster/link_protocol.hpp"
+#include "cluster/peer_protocol.hpp"
 
 namespace warren::server {
 

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "cluster/controller/identity.hpp"
-#include "cluster/partition/handling.hpp"
+#include "cluster/netsplit/handling.hpp"
 
 namespace warren::server {
 

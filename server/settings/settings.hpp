@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "broker/session/context.hpp"
 #include "cluster/controller/proposals/definition_limits.hpp"
 #include "registry/settings.hpp"

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "shard/control/control_port.hpp"
-#include "shard/controller_host.hpp"
+#include "shard/control/controller_host.hpp"
 
 namespace warren::shard {
 

@@ -2,7 +2,7 @@
 #include <string_view>
 #include <utility>
 
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "shard/queues/dead_letter_publisher.hpp"
 
 namespace warren::shard {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "shard/control/control_port.hpp"
-#include "shard/flow/publish_windows.hpp"
-#include "shard/queues/order_barriers.hpp"
+#include "shard/routing/publish_windows.hpp"
+#include "shard/routing/order_barriers.hpp"
 #include "shard/queues/queue_host.hpp"
 #include "shard/sessions/session_host.hpp"
 #include "shard/status/alarms.hpp"

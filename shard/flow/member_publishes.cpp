@@ -3,7 +3,7 @@
 #include <utility>
 #include <variant>
 
-#include "broker/session/undeliverable.hpp"
+#include "broker/queue/undeliverable.hpp"
 
 namespace warren::shard {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/dead_letter.hpp"
 #include "manage/protocol/names.hpp"
 

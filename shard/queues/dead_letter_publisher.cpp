@@ -8,9 +8,9 @@
 #include <variant>
 
 #include "amqp/properties.hpp"
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/dead_letter.hpp"
-#include "broker/queue/state/dead_messages.hpp"
+#include "broker/queue/fifo/dead_messages.hpp"
 
 namespace warren::shard {
 namespace {

@@ -12,7 +12,7 @@
 #include "base/rng.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "broker/delayed/delay_headers.hpp"
+#include "broker/queue/delayed/delay_headers.hpp"
 #include "broker/exchange/router.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/effects.hpp"

@@ -8,7 +8,7 @@
 #include "base/limits.hpp"
 #include "base/mutants.hpp"
 #include "broker/catalog/checks.hpp"
-#include "broker/session/undeliverable.hpp"
+#include "broker/queue/undeliverable.hpp"
 
 namespace warren::shard {
 namespace {

@@ -23,7 +23,7 @@
 #include "base/log_line.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/queue/effects.hpp"
-#include "broker/queue/owner_proposals.hpp"
+#include "broker/queue/proposals.hpp"
 #include "broker/session/session_messages.hpp"
 
 namespace warren::shard {

@@ -7,7 +7,7 @@
 
 #include "base/check.hpp"
 #include "broker/catalog/assignment/members.hpp"
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "shard/flow/member_publishes.hpp"

@@ -8,7 +8,7 @@
 
 #include "shard/catalog_replica.hpp"
 #include "shard/delayed/clock_recorder.hpp"
-#include "shard/queues/divergent_replay.hpp"
+#include "shard/divergent/divergent_replay.hpp"
 #include "shard/queues/queue_host.hpp"
 #include "shard/shard_settings.hpp"
 #include "shard/storage/wal_tracker.hpp"

@@ -10,7 +10,7 @@
 #include "base/ids.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/session/connection_counts.hpp"
-#include "shard/shard_sender.hpp"
+#include "shard/routing/shard_sender.hpp"
 
 namespace warren::shard {
 

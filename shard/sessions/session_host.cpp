@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "shard/catalog_replica.hpp"
 #include "shard/sessions/close_reasons.hpp"
 #include "shard/sessions/session_moves.hpp"

@@ -16,7 +16,7 @@
 #include "broker/session/context.hpp"
 #include "broker/session/session.hpp"
 #include "shard/flow/incomplete_messages.hpp"
-#include "shard/flow/publish_windows.hpp"
+#include "shard/routing/publish_windows.hpp"
 #include "shard/pending_messages.hpp"
 #include "shard/queues/timers.hpp"
 #include "shard/sessions/connection_totals.hpp"

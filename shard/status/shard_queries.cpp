@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/work_budget.hpp"
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "manage/clients/session_rows.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/rules.hpp"

@@ -14,7 +14,7 @@
 #include "persist/file.hpp"
 #include "persist/store.hpp"
 #include "persist/wal/wal.hpp"
-#include "shard/storage/divergent_queue.hpp"
+#include "shard/divergent/divergent_queue.hpp"
 #include "shard/storage/shared_bodies.hpp"
 #include "shard/storage/store_jobs.hpp"
 #include "shard/storage/wal_tracker.hpp"

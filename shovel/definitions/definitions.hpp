@@ -9,7 +9,7 @@
 
 #include "amqp/table.hpp"
 #include "base/text/json.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "shovel/definitions/uri.hpp"
 
 namespace warren::broker {

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "base/check.hpp"
-#include "cluster/link_protocol.hpp"
+#include "cluster/peer_protocol.hpp"
 #include "server/peers/handshake.hpp"
 
 using namespace warren;

@@ -36,4 +36,4 @@ subdir('cluster')
 sim_lib = static_library('sim', sim_sources, override_options: lightly_optimised, cpp_pch: '../../shard/pch/shard.hpp', dependencies: shard_dep,
   build_by_default: false)
 sim_dep = declare_dependency(link_with: sim_lib, dependencies: shard_dep)
-sim_main = files('../../tools/warren_sim.cpp')
+sim_main = files('main.cpp')

@@ -52,7 +52,7 @@ PURE_LIBRARIES = {
     "base/text/json": "boost/json/",
     "base/text/url": "boost/url/",
 }
-PURE_LIBRARIES["broker/partitions/slots"] = "boost/crc.hpp"
+PURE_LIBRARIES["broker/definitions/slots"] = "boost/crc.hpp"
 PURE_LIBRARIES["persist/crc32c"] = "isa-l/"
 PURE_LIBRARIES |= {"registry/model": "openssl/", "broker/session/checks/login_token": "openssl/"}
 PURE_LIBRARIES |= {"registry/nacos/payload": "protozero/", "registry/nacos/grpc_streams": "nghttp2/"}

@@ -147,7 +147,7 @@ void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
   if (definition.owner != assignment.owner) bump_epoch(queue, assignment.owner);
   if (definition.mirrors == assignment.mirrors && definition.in_sync == assignment.in_sync) return;
   // A mirror that leaves the in-sync set within an epoch misses later messages of that epoch. If a forced recovery
-  // continues from its copy, the other side must know that (shard/storage/divergent_queue).
+  // continues from its copy, the other side must know that (shard/divergent/divergent_queue).
   const auto leaves = [&](NodeId node) { return !contains(assignment.in_sync, node); };
   if (definition.history->epoch_revision != next_revision() && std::ranges::any_of(definition.in_sync, leaves))
     definition.history.edit().reduced_revision = next_revision();

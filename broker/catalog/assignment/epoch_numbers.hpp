@@ -10,7 +10,7 @@
 
 #include "base/ids.hpp"
 #include "base/limits.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 
 namespace warren::broker {
 

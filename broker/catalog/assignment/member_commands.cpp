@@ -7,7 +7,7 @@
 
 #include "base/mutants.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 

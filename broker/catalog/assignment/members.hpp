@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "broker/catalog/assignment/assignment.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 
 namespace warren::broker {
 

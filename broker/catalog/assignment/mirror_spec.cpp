@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "broker/catalog/catalog.hpp"
-#include "broker/catalog/policies/mirror_keys.hpp"
+#include "broker/definitions/mirror_keys.hpp"
 
 namespace warren::broker {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/catalog/assignment/assignment.hpp"
-#include "broker/catalog/policies/policy.hpp"
+#include "broker/definitions/policy.hpp"
 
 namespace warren::broker {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 
 namespace warren::broker {
 

@@ -8,7 +8,7 @@
 
 #include "base/ids.hpp"
 #include "base/record_tags.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 
 namespace warren::broker {
 

@@ -7,9 +7,9 @@
 #include "base/limits.hpp"
 #include "base/regex.hpp"
 #include "broker/catalog/policies/erlang_terms.hpp"
-#include "broker/catalog/policies/mirror_keys.hpp"
-#include "broker/delayed/delayed_exchange.hpp"
-#include "broker/partitions/slot_map.hpp"
+#include "broker/definitions/mirror_keys.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
+#include "broker/definitions/slot_map.hpp"
 
 namespace warren::broker {
 namespace {

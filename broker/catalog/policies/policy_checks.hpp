@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/catalog/policies/policy.hpp"
+#include "broker/definitions/policy.hpp"
 #include "broker/client_error.hpp"
 
 namespace warren::broker {

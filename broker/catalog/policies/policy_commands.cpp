@@ -9,7 +9,7 @@
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 
 namespace warren::broker {
 namespace {

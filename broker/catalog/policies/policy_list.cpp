@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "base/work_budget.hpp"
-#include "broker/catalog/policies/mirror_keys.hpp"
+#include "broker/definitions/mirror_keys.hpp"
 
 namespace warren::broker {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/regex.hpp"
-#include "broker/catalog/policies/policy.hpp"
+#include "broker/definitions/policy.hpp"
 
 namespace warren::broker {
 

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "broker/queue/state/queued.hpp"
+#include "broker/queue/storage/queued_message.hpp"
 #include "broker/queue/storage/position_set.hpp"
 
 namespace warren::broker {

@@ -18,9 +18,9 @@
 
 #include "broker/queue/fifo/held_back.hpp"
 #include "broker/queue/queue.hpp"
-#include "broker/queue/state/consumers.hpp"
-#include "broker/queue/state/queue_limits.hpp"
-#include "broker/queue/types/classic_dead_letters.hpp"
+#include "broker/queue/consumers/consumers.hpp"
+#include "broker/queue/fifo/queue_limits.hpp"
+#include "broker/queue/fifo/dead_lettering.hpp"
 
 namespace warren::broker {
 

@@ -15,7 +15,7 @@
 #include <optional>
 #include <utility>
 
-#include "broker/queue/types/classic_messages.hpp"
+#include "broker/queue/fifo/fifo_messages.hpp"
 
 namespace warren::broker {
 

@@ -10,7 +10,7 @@
 #include <memory>
 
 #include "broker/queue/fifo/delivery_rule.hpp"
-#include "broker/queue/quorum/returned_messages.hpp"
+#include "broker/queue/quorum/redeliveries.hpp"
 #include "broker/queue/quorum/takeover.hpp"
 
 namespace warren::broker {

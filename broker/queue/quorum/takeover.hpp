@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "broker/queue/fifo/held_back.hpp"
-#include "broker/queue/state/consumers.hpp"
+#include "broker/queue/consumers/consumers.hpp"
 
 namespace warren::broker {
 

@@ -8,7 +8,7 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "broker/queue/state/priority_level.hpp"
+#include "broker/queue/fifo/priority_level.hpp"
 #include "broker/queue/storage/position_set.hpp"
 #include "broker/queue/storage/queue_storage.hpp"
 #include "broker/queue/storage/types.hpp"

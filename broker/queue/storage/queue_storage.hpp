@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "broker/queue/quorum/delivery_counts.hpp"
+#include "broker/queue/storage/delivery_counts.hpp"
 #include "broker/queue/storage/chunk_index.hpp"
 #include "broker/queue/storage/types.hpp"
 #include "broker/queue/storage/wal_records.hpp"

@@ -5,7 +5,7 @@
 #include <span>
 
 #include "amqp/properties.hpp"
-#include "broker/queue/state/argument_table.hpp"
+#include "broker/queue/argument_table.hpp"
 
 namespace warren::broker {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "base/intrusive_list.hpp"
 #include "base/work_budget.hpp"
-#include "broker/queue/state/consumers.hpp"
+#include "broker/queue/consumers/consumers.hpp"
 #include "broker/queue/stream/reader_arguments.hpp"
 #include "broker/queue/stream/stream_log.hpp"
 

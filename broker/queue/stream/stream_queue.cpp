@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "base/hash.hpp"
-#include "broker/session/undeliverable.hpp"
+#include "broker/queue/undeliverable.hpp"
 
 namespace warren::broker {
 namespace {

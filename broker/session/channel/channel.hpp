@@ -17,7 +17,7 @@
 #include "base/ring.hpp"
 #include "broker/counts/counts.hpp"
 #include "broker/counts/history.hpp"
-#include "broker/partitions/shares.hpp"
+#include "broker/session/channel/shares.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/session/channel/content_reader.hpp"
 #include "broker/session/channel/publish.hpp"

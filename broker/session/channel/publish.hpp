@@ -12,7 +12,7 @@
 #include "amqp/properties.hpp"
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "broker/client_error.hpp"
 #include "broker/counts/counts.hpp"
 #include "broker/counts/history.hpp"

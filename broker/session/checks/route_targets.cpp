@@ -1,6 +1,6 @@
 #include "broker/session/checks/route_targets.hpp"
 
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 
 namespace warren::broker::session {
 

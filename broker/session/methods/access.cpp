@@ -4,7 +4,7 @@
 
 #include "broker/catalog/checks.hpp"
 #include "broker/exchange/exchange_type.hpp"
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/names.hpp"

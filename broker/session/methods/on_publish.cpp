@@ -8,8 +8,8 @@
 
 #include "amqp/frame_writer.hpp"
 #include "broker/catalog/checks.hpp"
-#include "broker/delayed/delay_headers.hpp"
-#include "broker/partitions/partitions.hpp"
+#include "broker/queue/delayed/delay_headers.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "broker/catalog/checks.hpp"
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/session/channel/stream_consumers.hpp"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cluster/controller/members/resignation.hpp"
-#include "cluster/partition/partial_partition.hpp"
+#include "cluster/netsplit/partial_netsplit.hpp"
 
 namespace warren::cluster {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <variant>
 
-#include "broker/delayed/delayed_exchange.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
 
 namespace warren::cluster {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/catalog/catalog.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "cluster/raft/persistent_state.hpp"
 
 namespace warren::cluster {

@@ -9,7 +9,7 @@
 
 #include "base/mutants.hpp"
 #include "base/time.hpp"
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "broker/client_error.hpp"
 #include "broker/session/session_messages.hpp"
 #include "cluster/controller/disc_rule.hpp"

@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "broker/queue/types/classic_queue.hpp"
+#include "broker/queue/fifo/fifo_queue.hpp"
 
 namespace warren::broker::testing {
 

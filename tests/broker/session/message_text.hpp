@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "broker/catalog/commands.hpp"
+#include "broker/definitions/commands.hpp"
 #include "broker/queue/queue_protocol.hpp"
 
 namespace warren::broker::session::testing {

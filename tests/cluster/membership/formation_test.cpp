@@ -9,7 +9,7 @@
 #include <variant>
 
 #include "base/rng.hpp"
-#include "cluster/link_protocol.hpp"
+#include "cluster/peer_protocol.hpp"
 
 namespace warren::formation_test {
 

@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "amqp/properties.hpp"
-#include "broker/delayed/delay_headers.hpp"
+#include "broker/queue/delayed/delay_headers.hpp"
 #include "tests/shard/disk_node.hpp"
 
 namespace warren::delayed_messages_test {

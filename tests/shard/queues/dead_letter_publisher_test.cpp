@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "broker/queue/state/dead_messages.hpp"
+#include "broker/queue/fifo/dead_messages.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/surroundings.hpp"
 

@@ -11,7 +11,7 @@ constexpr Micros kConnectAgain = 20 * kMilli;
 
 }  // namespace
 
-// As in the handshake between nodes (cluster/link_protocol).
+// As in the handshake between nodes (cluster/peer_protocol).
 bool World::are_peers(const Member& a, const Member& b) const {
   return a.identity.generation == b.identity.generation && knows(a, b) && knows(b, a);
 }

@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "tests/broker/catalog/world.hpp"
 
 namespace warren::broker {

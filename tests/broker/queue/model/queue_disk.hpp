@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/rng.hpp"
-#include "broker/queue/types/classic_queue.hpp"
+#include "broker/queue/fifo/fifo_queue.hpp"
 
 namespace warren::broker::testing {
 

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/queue/types/classic_queue.hpp"
+#include "broker/queue/fifo/fifo_queue.hpp"
 
 namespace warren::broker::testing {
 

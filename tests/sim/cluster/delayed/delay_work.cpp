@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/delayed/delayed_exchange.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {

@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "amqp/properties.hpp"
-#include "broker/partitions/slots.hpp"
+#include "broker/definitions/slots.hpp"
 
 namespace warren::sim::multi_node {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "amqp/table.hpp"
 #include "base/rng.hpp"
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "tests/sim/sim_context.hpp"
 
 namespace warren::sim::multi_node::swarm {

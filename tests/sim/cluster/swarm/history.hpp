@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/catalog/definitions.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "tests/sim/cluster/swarm/features.hpp"
 
 namespace warren::sim::multi_node::swarm {

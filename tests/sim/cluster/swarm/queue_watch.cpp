@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 
 namespace warren::sim::multi_node::swarm {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/partitions/partitions.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "tests/sim/cluster/world.hpp"
 

@@ -1,0 +1,108 @@
+#include "broker/catalog/assignment/partitions.hpp"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/catalog/assignment/mirror_spec.hpp"
+
+namespace warren::broker {
+namespace {
+
+// These need one view of all consumers of the queue.
+std::string_view obstacle_of(const QueueDefinition& queue) {
+  if (queue.type == QueueType::stream) return "it is a stream";
+  if (queue.exclusive()) return "it is exclusive";
+  if (queue.auto_delete) return "it is auto-delete";
+  if (queue.arguments.find("x-expires") != nullptr) return "it has x-expires";
+  const amqp::Value* single = queue.arguments.find("x-single-active-consumer");
+  if (single != nullptr && *single == amqp::Value(true)) return "it has x-single-active-consumer";
+  // Every partition has a copy of them.
+  if (amqp::encoded_size(queue.arguments) > 1024) return "its arguments have more than 1024 bytes";
+  return {};
+}
+
+}  // namespace
+
+PartitionNumber partition_count(const amqp::Value* value) {
+  const std::int64_t count = value == nullptr ? 0 : amqp::as_integer(*value).value_or(0);
+  return count > 0 && count <= std::int64_t{kPartitionsMax} ? static_cast<PartitionNumber>(count) : 0;
+}
+
+CheckError check_partitionable(const QueueDefinition& queue, std::string_view vhost) {
+  const std::string_view obstacle = obstacle_of(queue);
+  if (obstacle.empty()) return {};
+  return precondition_failed(describe_queue(queue.name, vhost) + " cannot have partitions: " + std::string(obstacle));
+}
+
+const QueueDefinition& partition_at(const Catalog& catalog, const QueueDefinition& first, std::size_t number) {
+  const std::vector<QueueId>& partitions = first.partitioning->partitions;
+  const QueueDefinition* found = number < partitions.size() ? catalog.queue(partitions[number]) : nullptr;
+  return found == nullptr ? first : *found;
+}
+
+const QueueDefinition& choose_partition(const Catalog& catalog, const QueueDefinition& queue, std::optional<Slot> slot,
+                                        std::size_t turn) {
+  const Partitioning& state = *queue.partitioning;
+  if (state.slots == nullptr) return queue;
+  if (slot) return partition_at(catalog, queue, state.slots->range_of(*slot).partition);
+  for (std::size_t tried = 0; tried < state.count; ++tried) {
+    const QueueDefinition& partition = partition_at(catalog, queue, (turn + tried) % state.count);
+    if (catalog.node_reachable(partition.owner)) return partition;
+  }
+  return queue;
+}
+
+const QueueDefinition& current_partition(const Catalog& catalog, const QueueDefinition& queue, const Message& message) {
+  const QueueDefinition* first = catalog.queue(queue.partitioning->first);
+  const std::optional<Slot> slot = first == nullptr ? std::nullopt : message_slot(queue.name, message);
+  return slot ? choose_partition(catalog, *first, slot, 0) : queue;
+}
+
+void add_partition_settings(const Catalog& catalog, const QueueDefinition& partition, QueueSettings& settings) {
+  settings.expires_ms.reset();
+  const QueueDefinition* first = catalog.queue(partition.partitioning->first);
+  if (first == nullptr) return;
+  const Partitioning& state = *first->partitioning;
+  PartitionRole role{partition.name, partition.partitioning->number, state.slots};
+  if (const NodeDefinition* owner = catalog.node(partition.owner)) role.incarnation = owner->incarnation;
+  catalog.for_each_node([&](const NodeDefinition& node) {
+    if (node.running && node.kind != NodeKind::witness) role.nodes.push_back(node.id);
+  });
+  role.count = state.count;
+  settings.partition = std::make_shared<const PartitionRole>(std::move(role));
+}
+
+bool can_move(const Catalog& catalog, const QueueDefinition& partition) {
+  return partition.is_partition() && catalog.node_running(partition.owner) &&
+         mirror_spec(catalog, catalog.policy_of(partition.ref.id).get()).mode != MirrorSpec::Mode::nodes;
+}
+
+void plan_even_spread(const Catalog& catalog, const QueueDefinition& first, MovePartitions& moves) {
+  std::map<NodeId, std::vector<QueueId>> owned;
+  catalog.for_each_node([&](const NodeDefinition& node) {
+    if (takes_new_queues(node)) owned[node.id];
+  });
+  for_each_partition(catalog, first, [&](const QueueDefinition& one) {
+    const Partitioning& state = *one.partitioning;
+    const auto node = owned.find(state.destination ? state.destination : one.owner);
+    if (node != owned.end() && state.number < first.partitioning->count && can_move(catalog, one))
+      node->second.push_back(one.ref.id);
+  });
+  const auto is_sick = [&](NodeId node) { return catalog.node(node)->health != NodeHealth::healthy; };
+  while (!owned.empty()) {
+    const auto most = std::ranges::minmax_element(owned, {}, [](const auto& on) { return on.second.size(); }).max;
+    const auto least = std::ranges::min_element(
+        owned, {}, [&](const auto& on) { return std::pair(is_sick(on.first), on.second.size()); });
+    if (is_sick(least->first) || most->second.size() <= least->second.size() + 1) return;
+    moves.partitions.push_back(most->second.back());
+    moves.to.push_back(least->first);
+    least->second.push_back(most->second.back());
+    most->second.pop_back();
+  }
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,367 @@
+// Catalog commands. A command is checked when it is applied, and the same command on the
+// same catalog has the same result on every node. Commands refer to objects by name where the proposer's catalog may be
+// out of date.
+#pragma once
+
+#include <concepts>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "base/out_of_line.hpp"
+#include "broker/definitions/changes.hpp"
+#include "broker/definitions/definitions.hpp"
+#include "broker/client_error.hpp"
+#include "broker/definitions/deletion_cause.hpp"
+
+namespace warren::broker {
+
+// A command that follows from what the owner of a queue has seen. It may be applied long after it was proposed, when
+// another owner has seen other things. So it names the owner's epoch, and Catalog::apply() executes it in no other one.
+template <class Kind>
+concept OwnerCommand = requires(const Kind& command) {
+  { command.decided_in() } -> std::same_as<QueueRef>;
+};
+
+struct AddVhost {
+  std::string name;
+};
+
+// A large vhost first loses its permissions, and then its objects in parts (Catalog::rest_of).
+struct DeleteVhost {
+  std::string name;
+};
+
+// Creates a user, or changes password and tags of an existing one. Its limits stay; those in the command are ignored.
+struct PutUser {
+  UserDefinition user;
+};
+
+// Requires an existing user.
+struct SetPassword {
+  std::string user;
+  std::string password_hash;  // empty: no password matches
+};
+
+struct SetUserTags {
+  std::string user;
+  std::vector<std::string> tags;
+};
+
+struct DeleteUser {
+  std::string name;
+};
+
+struct SetPermission {
+  std::string vhost;
+  std::string user;
+  std::string configure;
+  std::string write;
+  std::string read;
+};
+
+struct ClearPermission {
+  std::string vhost;
+  std::string user;
+};
+
+struct SetTopicPermission {
+  std::string vhost;
+  std::string user;
+  std::string exchange;
+  std::string write;
+  std::string read;
+};
+
+struct ClearTopicPermission {
+  std::string vhost;
+  std::string user;
+  std::string exchange;  // empty: all
+};
+
+// Replaces all limits. Existing connections and queues stay.
+struct SetVhostLimits {
+  std::string vhost;
+  VhostLimits limits;
+};
+
+struct SetVhostMetadata {
+  std::string vhost;
+  VhostMetadata metadata;
+};
+
+// Replaces all limits. Existing connections and channels stay.
+struct SetUserLimits {
+  std::string user;
+  UserLimits limits;
+};
+
+// Creates or replaces a parameter.
+struct SetParameter {
+  std::string vhost;      // empty: a global parameter
+  std::string component;  // empty for a global parameter
+  std::string name;
+  std::string value;     // JSON
+  std::uint64_t id = 0;  // see ParameterDefinition. With the present id, the progress is kept
+  std::string author = {};
+};
+
+// Has no effect unless the parameter exists with this id.
+struct SetProgress {
+  std::string vhost;
+  std::string component;
+  std::string name;
+  std::uint64_t id = 0;
+  std::vector<ProgressMark> marks = {};  // replace those of the same names
+  bool is_finished = false;              // deletes the parameter
+};
+
+struct ClearParameter {
+  std::string vhost;
+  std::string component;
+  std::string name;
+};
+
+// The catalog ignores the exchange's id and assigns one.
+struct DeclareExchange {
+  ExchangeDefinition exchange;
+};
+
+struct DeleteExchange {
+  VhostId vhost;
+  std::string name;
+  bool if_unused = false;
+};
+
+// The catalog ignores the queue's id and assigns one. Partitioning::count, unless zero, overrides arguments and policy.
+struct DeclareQueue {
+  QueueDefinition queue;
+};
+
+// Deletes a queue without its owner: for an operator, for a queue whose owner is away, and for a partitioned queue,
+// which has several. It names the identity, so that a later queue of the same name is safe.
+struct DeleteQueue {
+  QueueId queue;
+  // For if-unused and if-empty: the epoch in which each partition has reported that the condition holds. The command
+  // fails if one has another epoch by now. Empty: the deletion has no condition.
+  std::vector<Epoch> counted_in = {};
+};
+
+// Deletes a queue because its owner has decided so (shard/queues/queue_deletions.hpp). No effect if another process
+// owns the queue by now: a queue without mirrors keeps its epoch when its node restarts. No effect either if the queue
+// has become partitioned, because the owner has seen only one partition.
+struct DeleteOwnedQueue {
+  QueueRef queue;
+  std::uint64_t incarnation = 0;  // of the owner's process
+  DeletionCause cause = DeletionCause::request;
+
+  QueueRef decided_in() const { return queue; }
+};
+
+// Cleans up after a connection.
+struct DeleteExclusiveQueues {
+  SessionRef owner;
+};
+
+struct Bind {
+  VhostId vhost;
+  std::string source;
+  DestinationKind kind = DestinationKind::queue;
+  std::string destination;
+  std::string routing_key;
+  amqp::Table arguments;
+};
+
+struct Unbind {
+  Bind binding;
+};
+
+// Adds a member that has not started yet. Changes nothing if the cluster has this member already and it never started.
+// Fails if that member has another kind or has run, unless `replaces` names its last process and it is down.
+struct AddNode {
+  std::string name;
+  NodeKind kind = NodeKind::none;
+  std::string host;
+  std::uint16_t cluster_port = 0;
+  // Incarnation of the last process of a member that has lost its data: the new member replaces that one. Zero: none.
+  std::uint64_t replaces = 0;
+  FeatureLevel feature_level = kFirstFeatureLevel;  // of its version; the command fails below the committed level
+};
+
+// A process of the node serves clients. If its incarnation is new, the transient state of the former process is
+// removed.
+struct NodeUp {
+  NodeId node;
+  std::uint64_t incarnation = 0;
+  std::string host;
+  std::uint16_t cluster_port = 0;
+  // Highest epoch of the messages that the node has from another generation. None: it has no unreported ones.
+  Epoch last_epoch = {};
+  FeatureLevel feature_level = kFirstFeatureLevel;  // of its version; the command fails below the committed level
+};
+
+// The process with this incarnation has ended or is unreachable. No effect if the node runs another process.
+struct NodeDown {
+  NodeId node;
+  std::uint64_t incarnation = 0;
+  bool orderly = false;  // the node announced its shutdown
+  // The process may still run. Its transient and exclusive queues stay until a NodeDown without this flag, or until
+  // another process of the node starts.
+  bool may_return = false;
+};
+
+// Removes the node from the cluster and deletes its queues, the durable ones included.
+struct RemoveNode {
+  NodeId node;
+  // The last process that the sender knew. Fails if the node has started another one since. Zero: not checked.
+  std::uint64_t incarnation = 0;
+};
+
+// A draining node gets no clients and no new queues. Ends with the process.
+struct SetDraining {
+  NodeId node;
+  bool draining = false;
+  std::uint64_t incarnation = 0;  // fails if the node runs another process; zero: not checked
+};
+
+// A node with a failed disk leaves the in-sync sets, and loses its replicated queues to healthy nodes. With other
+// faults it transfers them itself. No effect if the node is down or runs another process.
+struct SetNodeHealth {
+  NodeId node;
+  std::uint64_t incarnation = 0;
+  NodeHealth health = NodeHealth::healthy;
+};
+
+struct SetClusterName {
+  std::string name;
+};
+
+// Creates or replaces a policy.
+struct SetPolicy {
+  std::string vhost;
+  PolicyDefinition policy;  // `vhost` in it is ignored
+};
+
+struct ClearPolicy {
+  std::string vhost;
+  PolicyKind kind = PolicyKind::user;
+  std::string name;
+};
+
+// Proposed by the queue's owner of that epoch. In sync: the mirror has every confirmed message, and confirms wait for
+// it from now on. Not in sync: confirms stop waiting for it. For a member see QueueDefinition::in_sync.
+struct SetInSync {
+  QueueId queue;
+  Epoch epoch;
+  std::uint64_t mirrors_version =
+      0;  // QueueDefinition::mirrors_version as known to the owner; no effect if the mirrors have changed since
+  NodeId node;
+  bool in_sync = false;
+
+  QueueRef decided_in() const { return {queue, epoch}; }
+};
+
+// Completes one of the changes in QueueDefinition::group. The owner proposes it when a majority of the resulting
+// members has every confirmed message.
+struct ChangeMembers {
+  enum class Kind : std::uint8_t {
+    add,           // the joining node becomes a member, and takes a vacant seat if there is one
+    remove,        // the leaving node loses its copy
+    remove_seats,  // the vacant seats stop counting
+  };
+
+  QueueRef queue;
+  std::uint64_t mirrors_version = 0;  // as in SetInSync
+  Kind kind = Kind::add;
+  NodeId node = {};  // none for remove_seats
+
+  QueueRef decided_in() const { return queue; }
+};
+
+// Makes an in-sync mirror the owner, and the owner of that epoch a mirror. Operators propose it too, so in another
+// epoch it fails with a reason.
+struct TransferOwner {
+  QueueId queue;
+  Epoch epoch;
+  NodeId to;
+  // The owner has lost its election, because that mirror has a better copy. Then the mirror need not be in sync, and
+  // the former owner is not.
+  bool is_conceded = false;
+
+  QueueRef decided_in() const { return {queue, epoch}; }
+};
+
+// Starts or stops copying old messages to mirrors that lack them, whatever the policy says.
+struct SyncMirrors {
+  QueueId queue;
+  bool on = false;
+};
+
+// Gives a part of the vhost's queues the mirrors and partitions that the policies want. No effect unless `from` is the
+// vhost's reassign_from. The proposer chooses the end, so that the result does not depend on the work that each node
+// counts.
+struct ReassignMirrors {
+  VhostId vhost;
+  QueueId from;
+  QueueId through;
+};
+
+// Changes the number of partitions of a queue, or partitions an ordinary one.
+struct SetPartitions {
+  QueueId queue;
+  PartitionNumber count = 0;
+};
+
+struct MoveSlots {
+  QueueId queue;
+  Slot first = 0;
+  Slot last = 0;
+  PartitionNumber to = 0;
+};
+
+// Proposed by the source of a hand-over when it has no more messages of the slots, and accepts none. No effect if
+// another epoch or process owns the source by now, because that one may have accepted some.
+struct EndHandOver {
+  static constexpr std::size_t kBusyMax = 64;
+
+  QueueRef source;
+  std::uint64_t incarnation = 0;
+  HandOverId hand_over = 0;
+  std::vector<Slot> busy = {};  // still have unacked messages, and stay in the hand-over
+
+  QueueRef decided_in() const { return source; }
+};
+
+// Makes node to[i] the owner of partitions[i], once it has a copy of the messages. Skips moves that are impossible.
+struct MovePartitions {
+  std::vector<QueueId> partitions;
+  std::vector<NodeId> to;
+};
+
+// Begins to add or remove a member of one queue or partition. QueueDefinition::group shows what is left to do.
+struct SetMember {
+  QueueId queue;
+  NodeId node;
+  bool is_member = false;
+  bool joins_again = false;  // with is_member: a mirror stops counting until it is in sync again
+};
+
+// Turns a classic queue into a quorum queue or back, with all its partitions. Messages and consumers stay.
+struct ConvertQueue {
+  QueueId queue;
+  QueueType type = QueueType::classic;
+};
+
+using CommandVariant =
+    std::variant<AddVhost, DeleteVhost, PutUser, DeleteUser, SetPermission, DeclareExchange, DeleteExchange,
+                 DeclareQueue, DeleteQueue, DeleteExclusiveQueues, Bind, Unbind, ClearPermission, SetUserTags,
+                 SetPassword, AddNode, NodeUp, NodeDown, RemoveNode, SetDraining, SetClusterName, SetTopicPermission,
+                 ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
+                 SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors, SetPartitions,
+                 MoveSlots, EndHandOver, MovePartitions, SetMember, ConvertQueue, SetProgress, DeleteOwnedQueue,
+                 ChangeMembers, SetNodeHealth>;
+using Command = OutOfLine<CommandVariant>;
+
+}  // namespace warren::broker
+
+extern template struct warren::OutOfLine<warren::broker::CommandVariant>;

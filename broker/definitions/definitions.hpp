@@ -1,0 +1,342 @@
+// Definitions: the objects in the replicated catalog, as plain values.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "amqp/table.hpp"
+#include "base/features.hpp"
+#include "base/ids.hpp"
+#include "base/secret.hpp"
+#include "broker/definitions/policy.hpp"
+#include "broker/definitions/sparse.hpp"
+#include "broker/definitions/slot_map.hpp"
+
+namespace warren::broker {
+
+// The internal exchange to which the broker publishes events about definitions.
+inline constexpr std::string_view kEventVhost = "/";
+inline constexpr std::string_view kEventExchange = "amq.rabbitmq.event";
+
+// How a node stores definitions. A witness has neither queues nor clients. The values are on disk.
+enum class NodeKind : std::uint8_t { none, disc, ram, witness };
+
+// The reason why a node leaves its mirrored queues. The values are on disk.
+enum class NodeExit : std::uint8_t { none, failure, shutdown, removal };
+
+// Whether a running node should own replicated queues and lead the controller (decision 73). Later values are worse.
+// The values are on disk.
+enum class NodeHealth : std::uint8_t {
+  healthy,
+  partly_reachable,  // it cannot reach another running node, and a third one reaches both
+  slow_disk,         // its syncs take much longer than those of the other nodes
+  failed_disk,       // its writes fail or hang
+};
+
+struct NodeDefinition {
+  NodeId id;
+  std::string name;  // "w1@localhost"
+  NodeKind kind = NodeKind::disc;
+  std::string host;  // address of its cluster port
+  std::uint16_t cluster_port = 0;
+  std::uint64_t incarnation = 0;  // of the last known process; zero: not started yet
+  bool running = false;           // according to the controller, not to this node
+  bool draining = false;
+  std::uint64_t down_count = 0;  // how often the node was marked down
+  // The node is down, but its process may still run: its transient and exclusive queues are kept.
+  bool may_return = false;
+  FeatureLevel feature_level = kFirstFeatureLevel;  // as last announced; never below the committed level
+  // Not none: the node is losing its mirrored queues in parts. It counts as running until the last part marks it down,
+  // so clients of the remaining queues wait as they do before a failure is detected.
+  NodeExit leaving = NodeExit::none;
+  NodeHealth health = NodeHealth::healthy;  // of the process with `incarnation`
+};
+
+inline bool takes_new_queues(const NodeDefinition& node) {
+  return node.running && !node.draining && node.kind != NodeKind::witness;
+}
+
+// None: no limit.
+struct VhostLimits {
+  std::optional<std::uint32_t> connections = {};
+  std::optional<std::uint32_t> queues = {};
+  friend bool operator==(const VhostLimits&, const VhostLimits&) = default;
+};
+
+struct VhostMetadata {
+  std::string description = {};  // for operators and their tools, like the tags
+  std::vector<std::string> tags = {};
+  std::string default_queue_type = {};  // of queues declared without x-queue-type; see default_type_of()
+  bool tracing = false;                 // messages are copied to the exchange amq.rabbitmq.trace
+  friend bool operator==(const VhostMetadata&, const VhostMetadata&) = default;
+};
+
+struct VhostDefinition {
+  VhostId id;
+  std::string name;
+  VhostLimits limits = {};
+  VhostMetadata metadata = {};
+  // The mirrors of the queues from this id on may not be those that the policies want (ReassignMirrors). None: all are.
+  QueueId reassign_from = {};
+};
+
+// None: no limit.
+struct UserLimits {
+  std::optional<std::uint32_t> connections = {};
+  std::optional<std::uint32_t> channels = {};  // of all connections together
+  friend bool operator==(const UserLimits&, const UserLimits&) = default;
+};
+
+struct UserDefinition {
+  std::string name;
+  std::string password_hash;  // see base/password; empty matches no password
+  std::vector<std::string> tags;
+  UserLimits limits = {};
+};
+
+// A number that a shovel or migration needs to continue after a restart, or on another node.
+struct ProgressMark {
+  std::string name;
+  std::uint64_t value = 0;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.text(1, self.name);
+    visit.number(2, self.value);
+  }
+};
+
+// A setting that the broker stores for other programs and for its own components. Policies and limits of vhosts are not
+// stored as parameters, though RabbitMQ's definitions contain them as such.
+struct ParameterDefinition {
+  VhostId vhost;          // none: a global parameter
+  std::string component;  // "shovel"; empty for a global parameter
+  std::string name;
+  std::string value;  // JSON
+  // The rest is for the parameters that the module `shovel` runs.
+  std::uint64_t id =
+      0;  // distinguishes it from former parameters of this name; zero: it was not checked, and never runs
+  std::string author = {};                  // whose permissions it has; empty: an operator's
+  std::vector<ProgressMark> progress = {};  // ordered by name
+};
+
+// The vhost of a new cluster, and its administrator.
+struct FirstUser {
+  std::string vhost = "/";
+  std::string name = "guest";
+  Secret password = "guest";
+  std::vector<std::string> tags = {"administrator"};
+  // Regular expressions for the resources in the vhost to which the user has access.
+  std::string configure = ".*";
+  std::string write = ".*";
+  std::string read = ".*";
+};
+
+// Three regular expressions for resource names. A user without this record cannot access the vhost.
+struct PermissionDefinition {
+  VhostId vhost;
+  std::string user;
+  std::string configure;
+  std::string write;
+  std::string read;
+};
+
+// Two regular expressions for routing keys of one topic exchange. Without this record all keys are allowed. The
+// exchange need not exist.
+struct TopicPermissionDefinition {
+  VhostId vhost;
+  std::string user;
+  std::string exchange;
+  std::string write;
+  std::string read;
+};
+
+struct ExchangeDefinition {
+  ExchangeId id;
+  VhostId vhost;
+  std::string name;
+  std::string type;
+  bool durable = false;
+  bool auto_delete = false;
+  bool internal = false;
+  amqp::Table arguments;
+};
+
+// The former epochs of a mirrored queue, for the end of a partition (decision 24).
+struct EpochHistory {
+  // The last epoch whose messages another side of a partition may have delivered too; zero: none.
+  Epoch contested = {};
+  // The next three show which messages another generation lacks. The epochs from which the last generations of this
+  // log began, oldest first, since the queue is mirrored.
+  std::vector<Epoch> fork_epochs = {};
+  Revision epoch_revision = {};    // at which the epoch began; zero for the first one
+  Revision reduced_revision = {};  // the last one at which the in-sync set lost a node within an epoch
+  friend bool operator==(const EpochHistory&, const EpochHistory&) = default;
+};
+
+// A partitioned queue consists of ordinary queues with the same name, its partitions (decision 61). Partition 0 has the
+// bindings, and is the only one that a lookup by name finds.
+struct Partitioning {
+  QueueId first = {};  // partition 0; none: the queue is not partitioned
+  PartitionNumber number = 0;
+  NodeId destination = {};  // a mirror that becomes the owner once it is in sync; none: the partition stays
+
+  // The rest is set only in partition 0.
+  // The partitions in use. Those from this number on are retired: they get no slots, but keep their messages.
+  PartitionNumber count = 0;
+  PartitionNumber policy_count = 0;           // the last value of the policy key that took effect
+  std::vector<QueueId> partitions = {};       // by number; the list never gets shorter
+  std::shared_ptr<const SlotMap> slots = {};  // names only these
+};
+
+// Changes of the members of a queue that are in progress (assignment/members.hpp).
+struct MemberGroup {
+  std::vector<NodeId> joining = {};  // mirrors that become members once they are in sync; until then they do not count
+  std::vector<NodeId> leaving = {};  // members that go once a majority of the rest has everything; never all copies
+  // Members that are gone with their data. They count for the majority until the owner has made sure that the rest has
+  // every confirmed message.
+  std::uint8_t vacant_seats = 0;
+  bool is_converted = false;      // the queue has had another type, which clients may still declare
+  std::uint8_t initial_size = 0;  // only in DeclareQueue, unless an argument has it; zero: the default of the type
+  friend bool operator==(const MemberGroup&, const MemberGroup&) = default;
+};
+
+struct QueueDefinition {
+  QueueRef ref;
+  VhostId vhost;
+  std::string name;
+  bool durable = false;
+  bool auto_delete = false;
+  SessionRef exclusive_owner;  // none: not exclusive
+  amqp::Table arguments;
+  NodeId owner;
+  ShardIndex declared_on = 0;           // shard of the declaring session; the owner uses the same shard
+  QueueType type = QueueType::classic;  // set by the declaration, and changed only by ConvertQueue
+  bool syncing = false;                 // an operator has requested that mirrors get the old messages they lack
+  // `arguments` is incomplete, because the definition comes from the manifest of a ram node. Never so in the cluster's
+  // catalog.
+  bool lacks_arguments = false;
+  // Oldest first, without the owner. Only running nodes, unless the owner is down or the queue has members.
+  std::vector<NodeId> mirrors = {};
+  // In the order in which they joined. Of a classic queue: the mirrors that have every confirmed message. With members:
+  // those that have caught up and follow closely, which makes them good candidates, but proves nothing.
+  std::vector<NodeId> in_sync = {};
+  std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors, in_sync or group
+  Sparse<EpochHistory> history = {};
+  Sparse<Partitioning> partitioning = {};
+  Sparse<MemberGroup> group = {};
+
+  // Whether the owner and the mirrors are fixed nodes, of which a majority must have each message.
+  bool has_members() const {
+    return type == QueueType::quorum || type == QueueType::stream || type == QueueType::delayed;
+  }
+  bool is_partition() const { return static_cast<bool>(partitioning->first); }
+  // Whether it holds the messages of the delayed exchange with the same name.
+  bool is_delayed() const { return type == QueueType::delayed; }
+  // Whether clients cannot name it.
+  bool is_hidden() const { return partitioning->number != 0 || is_delayed(); }
+  // The id by which clients and operators know the queue.
+  QueueId whole_id() const { return is_partition() ? partitioning->first : ref.id; }
+  bool exclusive() const { return static_cast<bool>(exclusive_owner.id); }
+  bool mirrored_by(NodeId node) const { return std::find(mirrors.begin(), mirrors.end(), node) != mirrors.end(); }
+  // Returns whether the queue and its messages survive a restart of its node. An exclusive queue ends with its
+  // connection.
+  bool survives_restart() const { return durable && !exclusive(); }
+};
+
+enum class DestinationKind : std::uint8_t { queue, exchange };
+
+// Identified by all of its fields. The order of the arguments does not matter.
+struct BindingDefinition {
+  ExchangeId source;
+  DestinationKind kind = DestinationKind::queue;
+  std::uint64_t destination = 0;  // value of a QueueId or an ExchangeId
+  std::string routing_key;
+  amqp::Table arguments;
+};
+
+struct NumberedBinding {
+  std::uint64_t number = 0;  // order of creation within the catalog
+  BindingDefinition binding;
+};
+
+// Detects changes of the catalog, for caches in this process. A revision alone is not enough: a catalog that replaces
+// another may come from a different log and have the same revision.
+struct CatalogVersion {
+  std::uint64_t instance = 0;  // grows when the catalog is replaced and when the set of unreachable nodes changes
+  Revision revision = {};
+  friend bool operator==(const CatalogVersion&, const CatalogVersion&) = default;
+};
+
+// A log stores the ids of this many generations.
+inline constexpr std::size_t kGenerationsMax = 16;
+
+// The state of a log when a forced recovery began a generation from it.
+struct GenerationStart {
+  Epoch epoch = {};    // the highest one
+  QueueId queue = {};  // the last id assigned up to `revision`
+  std::uint64_t epoch_offset = 0;
+  Revision revision = {};  // the last one of the former generation
+  friend bool operator==(const GenerationStart&, const GenerationStart&) = default;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.epoch.value);
+    visit.number(2, self.queue.value);
+    visit.number(3, self.epoch_offset);
+    visit.number(4, self.revision.value);
+  }
+};
+
+// The generations from which this log descends, and its own. Empty for the log that the cluster began with.
+struct GenerationHistory {
+  std::vector<std::uint64_t> ids = {};       // the last one is the log's own; only the latest are kept
+  Epoch floor = {};                          // epochs above it with this log's offset began in this generation
+  QueueId queues = {};                       // queues with higher ids were declared in this generation
+  std::vector<GenerationStart> starts = {};  // of the last ids, in their order
+  bool suspends_members = false;  // no majority of the nodes has run in this generation yet (are_members_suspended)
+  friend bool operator==(const GenerationHistory&, const GenerationHistory&) = default;
+
+  // Returns whether the log belongs to that generation or descends from it.
+  bool contains(std::uint64_t id) const { return std::find(ids.begin(), ids.end(), id) != ids.end(); }
+};
+
+// The last identities assigned, so that none is reused, the epochs that this log may assign
+// (assignment/epoch_numbers), and the feature level.
+struct CatalogCounters {
+  VhostId vhost;
+  ExchangeId exchange;
+  QueueId queue;
+  std::uint64_t binding = 0;
+  Revision revision;
+  NodeId node;
+  std::uint64_t epoch_offset = 0;
+  Epoch epoch_floor = {};
+  GenerationHistory generations = {};
+  FeatureLevel feature_level = 0;  // committed: all members have announced it. It never falls.
+  // Whether there has ever been a queue with members. Until then nothing needs to look for one.
+  bool has_had_members = false;
+};
+
+// A whole catalog as plain values. Each list is in order of identity, without duplicates.
+struct Definitions {
+  std::string cluster_name;
+  std::vector<NodeDefinition> nodes;
+  std::vector<VhostDefinition> vhosts;
+  std::vector<UserDefinition> users;
+  std::vector<PermissionDefinition> permissions;
+  std::vector<TopicPermissionDefinition> topic_permissions = {};
+  std::vector<PolicyDefinition> policies;
+  std::vector<ParameterDefinition> parameters = {};
+  std::vector<ExchangeDefinition> exchanges;
+  std::vector<QueueDefinition> queues;
+  std::vector<NumberedBinding> bindings;
+  CatalogCounters counters;
+};
+
+}  // namespace warren::broker

@@ -1,0 +1,281 @@
+#include "broker/queue/consumers/consumers.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "base/check.hpp"
+#include "base/limits.hpp"
+
+namespace warren::broker {
+namespace {
+
+constexpr std::uint32_t kNoMaximum = std::numeric_limits<std::uint32_t>::max();
+// With fewer consumers, each gets enough of a batch anyway.
+constexpr std::size_t kRunConsumersMin = 16;
+constexpr std::size_t kRunMax = 32;
+// A run is at most this part of what an average consumer has got of the flood.
+constexpr std::size_t kRunsPerShareMin = 4;
+// A flood consists of batches of at least this many deliveries, or with a backlog, without a pause.
+constexpr std::uint32_t kFloodBatchMin = 32;
+constexpr std::uint32_t kFloodMax = 1 << 30;
+
+std::int64_t first_window_bytes() { return mutant("ignore_window_updates") ? 2048 : limits::kConsumerWindowBytes; }
+
+// The upper half of a slot is a serial number that is never reused, the lower half the consumer's index in entries_.
+ConsumerSlot make_slot(std::uint32_t serial, std::size_t index) {
+  return ConsumerSlot(std::uint64_t{serial} << 32 | index);
+}
+std::uint32_t serial_of(ConsumerSlot slot) { return static_cast<std::uint32_t>(slot.value >> 32); }
+std::uint32_t entry_index(ConsumerSlot slot) { return static_cast<std::uint32_t>(slot.value); }
+
+}  // namespace
+
+bool Consumers::can_add(bool exclusive) const {
+  if (exclusive_) return false;
+  return !exclusive || (size_ == 0 && !single_active_);
+}
+
+ConsumerSlot Consumers::add(const Consume& consume) {
+  WARREN_CHECK(can_add(consume.exclusive), "a consumer is added only if can_add() allows it");
+  std::size_t index = entries_.size();
+  if (free_entries_.empty()) {
+    entries_.emplace_back();
+  } else {
+    index = free_entries_.back();
+    free_entries_.pop_back();
+  }
+  QueueConsumer& consumer = entries_[index];
+  consumer = QueueConsumer{consume.session, consume.channel, consume.consumer, make_slot(++last_serial_, index)};
+  consumer.identity = consumer_identity(consume.session, consume.channel, consume.tag);
+  consumer.window_bytes = first_window_bytes();
+  consumer.priority = consume.priority;
+  // Deliveries without acks are never unacked, so the prefetch limit does not apply.
+  consumer.unacked_max = consume.no_ack || consume.prefetch == 0 ? kNoMaximum : consume.prefetch;
+  consumer.no_ack = consume.no_ack;
+  consumer.exclusive = consume.exclusive;
+  consumer.paused = consume.paused;
+  ++size_;
+  ++group_of(consume.priority).members;
+  if (consume.exclusive) exclusive_ = consumer.slot;
+  if (single_active_ && !active_ && !is_chosen_outside_) active_ = consumer.slot;
+  make_eligible(consumer);
+  return consumer.slot;
+}
+
+bool Consumers::erase(const Cancel& cancel) {
+  const std::size_t before = size_;
+  if (cancel.slot) {
+    QueueConsumer* consumer = find(cancel.slot);
+    if (consumer != nullptr && consumer->session == cancel.session) remove(*consumer);
+  } else {
+    // A session subscribes again after each loss of the link, so several requests may have been on their way.
+    while (const QueueConsumer* named = find(cancel.session, cancel.channel, cancel.consumer))
+      remove(*find(named->slot));
+  }
+  return size_ < before;
+}
+
+bool Consumers::remove_node(NodeId node) {
+  std::vector<ConsumerSlot> slots;
+  for_each([&](const QueueConsumer& consumer) {
+    if (consumer.session.node == node) slots.push_back(consumer.slot);
+  });
+  for (const ConsumerSlot slot : slots) remove(*find(slot));
+  return !slots.empty();
+}
+
+void Consumers::remove(QueueConsumer& consumer) {
+  const QueueConsumer left = std::exchange(consumer, {});
+  free_entries_.push_back(entry_index(left.slot));
+  --size_;
+  leave_group(left);
+  if (exclusive_ == left.slot) exclusive_ = {};
+  if (active_ == left.slot) is_chosen_outside_ ? void(active_ = {}) : elect_active();
+  if (size_ == 0) {
+    entries_ = std::vector<QueueConsumer>();
+    free_entries_ = std::vector<std::uint32_t>();
+  }
+}
+
+QueueConsumer* Consumers::next(DeferredConsumers* deferred, QueueId queue) {
+  for (; first_group_ < groups_.size(); ++first_group_) {
+    Ring<ConsumerSlot>& line = groups_[first_group_].line;
+    while (!line.empty()) {
+      QueueConsumer* consumer = find(line.front());
+      if (consumer != nullptr) {
+        if (consumer->can_receive()) {
+          if (deferred == nullptr || !deferred->defer(consumer->session, {queue, consumer->slot})) return consumer;
+          consumer->is_deferred = true;
+        }
+        consumer->is_in_line = false;
+      }
+      line.pop_front();
+    }
+  }
+  return nullptr;
+}
+
+void Consumers::on_delivered(QueueConsumer& consumer, const Message& message, WindowReserve* reserve,
+                             bool is_mirrored) {
+  Ring<ConsumerSlot>& line = groups_[first_group_].line;
+  WARREN_CHECK(line.front() == consumer.slot, "a delivery goes to the consumer whose turn it is");
+  consumer.on_delivered(message, reserve, is_mirrored);
+  ++in_batch_;
+  if (!consumer.can_receive()) {
+    consumer.is_in_line = false;
+    line.pop_front();
+    in_run_ = 0;
+  } else if (line.size() > 1 && ++in_run_ >= run_) {
+    line.push_back(line.pop_front());
+    in_run_ = 0;
+  }
+}
+
+void Consumers::end_batch(Instant now, bool has_backlog) {
+  const std::uint32_t delivered = std::exchange(in_batch_, 0);
+  if (size_ < kRunConsumersMin) return void(run_ = 1);
+  if (now - flood_seen_at_ > kFloodPause_ms) flood_ = 0;
+  if (delivered >= kFloodBatchMin || has_backlog) {
+    flood_ = std::min(flood_ + delivered, kFloodMax);
+    flood_seen_at_ = now;
+  }
+  run_ = static_cast<std::uint8_t>(std::clamp<std::size_t>(flood_ / (kRunsPerShareMin * size_), 1, kRunMax));
+}
+
+void Consumers::on_acked(ConsumerSlot slot) {
+  QueueConsumer* consumer = find(slot);
+  if (consumer == nullptr) return;
+  WARREN_CHECK(consumer->unacked > 0, "an ack belongs to an unacked message of the consumer");
+  --consumer->unacked;
+  make_eligible(*consumer);
+}
+
+void Consumers::add_window(ConsumerSlot slot, std::int64_t bytes) {
+  if (mutant("ignore_window_updates") && ++window_updates_ % 4 == 0) return;
+  QueueConsumer* consumer = find(slot);
+  if (consumer == nullptr) return;
+  consumer->add_window(bytes);
+  make_eligible(*consumer);
+}
+
+const QueueConsumer* Consumers::pause(ConsumerSlot slot, bool paused) {
+  QueueConsumer* consumer = find(slot);
+  if (consumer == nullptr) return nullptr;
+  consumer->paused = paused;
+  make_eligible(*consumer);
+  return consumer;
+}
+
+bool Consumers::can_receive() const {
+  return std::ranges::any_of(entries_, [this](const QueueConsumer& consumer) {
+    return consumer.slot && consumer.can_receive() && (!single_active_ || active_ == consumer.slot);
+  });
+}
+
+std::size_t Consumers::count_waiting() const {
+  return static_cast<std::size_t>(std::ranges::count_if(entries_, [this](const QueueConsumer& consumer) {
+    return consumer.slot && consumer.priority >= 0 && consumer.can_receive() &&
+           (!single_active_ || active_ == consumer.slot);
+  }));
+}
+
+const QueueConsumer* Consumers::active() const {
+  return single_active_ && active_ ? &entries_[entry_index(active_)] : nullptr;
+}
+
+QueueConsumer* Consumers::find(ConsumerSlot slot) {
+  const std::size_t index = entry_index(slot);
+  if (!slot || index >= entries_.size() || entries_[index].slot != slot) return nullptr;
+  return &entries_[index];
+}
+
+const QueueConsumer* Consumers::find(const SessionRef& session, ChannelRef channel, ConsumerId id) const {
+  for (const QueueConsumer& consumer : entries_)
+    if (consumer.slot && consumer.id == id && consumer.channel == channel && consumer.session == session)
+      return &consumer;
+  return nullptr;
+}
+
+void Consumers::set_chosen_outside(bool on) {
+  if (std::exchange(is_chosen_outside_, on) == on) return;
+  single_active_ = on;
+  active_ = {};
+  clear_lines();
+  for (QueueConsumer& consumer : entries_)
+    if (consumer.slot) make_eligible(consumer);
+}
+
+void Consumers::activate(ConsumerSlot slot) {
+  clear_lines();
+  active_ = slot;
+  make_eligible(*find(slot));
+}
+
+bool Consumers::yield_to_priority() {
+  const QueueConsumer* present = active();
+  if (present == nullptr || is_chosen_outside_ || present->priority == groups_.front().priority) return true;
+  if (present->unacked != 0) return false;
+  clear_lines();
+  elect_active();
+  return true;
+}
+
+void Consumers::on_reclaimed(ConsumerSlot slot, std::uint32_t messages) {
+  find(slot)->unacked += messages;
+  if (single_active_ && !is_chosen_outside_) activate(slot);
+}
+
+void Consumers::clear_lines() {
+  for (PriorityGroup& group : groups_)
+    while (!group.line.empty())
+      if (QueueConsumer* consumer = find(group.line.pop_front())) consumer->is_in_line = false;
+}
+
+Consumers::PriorityGroup& Consumers::group_of(std::int32_t priority) {
+  const auto comes_before = [](const PriorityGroup& round, std::int32_t wanted) { return round.priority > wanted; };
+  auto at = std::lower_bound(groups_.begin(), groups_.end(), priority, comes_before);
+  if (at == groups_.end() || at->priority != priority) {
+    at = groups_.insert(at, PriorityGroup{});
+    at->priority = priority;
+    first_group_ = 0;
+  }
+  return *at;
+}
+
+void Consumers::make_eligible(QueueConsumer& consumer) {
+  if (consumer.is_in_line || !consumer.can_receive() || (single_active_ && active_ != consumer.slot)) return;
+  PriorityGroup& round = group_of(consumer.priority);
+  round.line.push_back(consumer.slot);
+  consumer.is_in_line = true;
+  first_group_ = std::min(first_group_, static_cast<std::size_t>(&round - groups_.data()));
+}
+
+void Consumers::leave_group(const QueueConsumer& consumer) {
+  PriorityGroup& round = group_of(consumer.priority);
+  if (--round.members == 0) {
+    groups_.erase(groups_.begin() + (&round - groups_.data()));
+    first_group_ = 0;
+    return;
+  }
+  // Slots of removed consumers stay in line until their turn comes. Remove them here if there are too many.
+  if (round.line.size() <= std::size_t{2} * round.members + 8) return;
+  for (std::size_t left = round.line.size(); left > 0; --left) {
+    const ConsumerSlot slot = round.line.pop_front();
+    if (find(slot) != nullptr) round.line.push_back(slot);
+  }
+}
+
+void Consumers::elect_active() {
+  QueueConsumer* best = nullptr;
+  for (QueueConsumer& consumer : entries_) {
+    if (!consumer.slot) continue;
+    const bool better = best == nullptr || consumer.priority > best->priority ||
+                        (consumer.priority == best->priority && serial_of(consumer.slot) < serial_of(best->slot));
+    if (better) best = &consumer;
+  }
+  active_ = best == nullptr ? ConsumerSlot{} : best->slot;
+  if (best != nullptr) make_eligible(*best);
+}
+
+}  // namespace warren::broker

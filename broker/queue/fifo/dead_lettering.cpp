@@ -1,0 +1,82 @@
+#include "broker/queue/fifo/dead_lettering.hpp"
+
+#include <utility>
+
+namespace warren::broker {
+namespace {
+
+// A length limit must hold even while the target queues accept nothing. Beyond these numbers of waiting messages and
+// bytes, the queue publishes surplus messages without waiting for confirms.
+constexpr std::size_t kDeadOverLimitMax = 10'000;
+constexpr std::uint64_t kDeadOverLimitBytesMax = 64 << 20;
+
+}  // namespace
+
+void DeadLettering::discard(ClassicMessages& messages, QueuedMessage queued, DeathReason reason,
+                            QueueEffects& effects) const {
+  const bool awaits_confirm = must_keep(messages, queued, reason);
+  effects.count_dead(reason, awaits_confirm ? DeadLetterStrategy::at_least_once
+                             : has_target_  ? DeadLetterStrategy::at_most_once
+                                            : DeadLetterStrategy::disabled);
+  if (awaits_confirm) return messages.add_dead(std::move(queued), reason);
+  messages.remove(queued);
+  if (has_target_)
+    effects.dead_letters.push_back({std::move(queued.message), messages.ref().id, reason});
+  else
+    effects.record_removal(removal_reason(reason), messages.ref().id);
+}
+
+void DeadLettering::reject(ClassicMessages& messages, QueuedMessage queued, QueueEffects& effects) const {
+  if (messages.has_rejected()) return messages.add_rejected(std::move(queued));
+  discard(messages, std::move(queued), DeathReason::rejected, effects);
+}
+
+bool DeadLettering::must_keep(const ClassicMessages& messages, const QueuedMessage& queued, DeathReason reason) const {
+  if (!has_target_ || !is_confirmed_ || !messages.needs_wal(*queued.message)) return false;
+  const DeadMessages* dead = messages.dead();
+  return reason != DeathReason::maxlen || dead == nullptr ||
+         (dead->waiting() < kDeadOverLimitMax && dead->waiting_bytes() < kDeadOverLimitBytesMax);
+}
+
+void DeadLettering::send(ClassicMessages& messages, Instant now, QueueEffects& effects) const {
+  DeadMessages* all = messages.dead();
+  if (all == nullptr) return;
+  effects.has_blocked_dead_letters = effects.dead_letters_full && all->waiting() != 0;
+  if (effects.dead_letters_full) return all->postpone_retry(now);
+  const auto next = [&] {
+    const DeadMessage* again = all->send_again(now);
+    return again == nullptr ? all->send() : again;
+  };
+  while (const DeadMessage* dead = next()) {
+    const QueuedMessage& queued = dead->queued;
+    const bool repeated = messages.may_be_repeated(queued);
+    messages.record_delivered(queued);
+    effects.events.emplace_back(SessionRef{kDeadLetterSession, {}, 0},
+                                Delivery{queued.message,
+                                         messages.ref(),
+                                         queued.position,
+                                         ChannelRef{0, static_cast<ChannelNumber>(dead->reason)},
+                                         {},
+                                         repeated});
+  }
+}
+
+void DeadLettering::on_ack(ClassicMessages& messages, const Ack& ack, Instant now, QueueEffects& effects) const {
+  if (messages.dead() == nullptr) return;
+  if (ack.outcome == AckOutcome::undelivered) return messages.dead()->on_unroutable(ack.first, ack.last, now);
+  const std::size_t before = messages.unconfirmed_dead();
+  messages.confirm_dead(ack.first, ack.last);
+  if (effects.host_counts != nullptr) effects.host_counts->dead_confirmed += before - messages.unconfirmed_dead();
+}
+
+// The dead-letter session is responsible for the messages that it was sent. The others are published once, without
+// waiting for confirms.
+void DeadLettering::release(ClassicMessages& messages, QueueEffects& effects) const {
+  if (messages.dead() == nullptr || !has_target_) return;
+  messages.dead()->take_waiting([&](DeadMessage&& dead) {
+    if (dead.queued.message)
+      effects.dead_letters.push_back({std::move(dead.queued.message), messages.ref().id, dead.reason});
+  });
+}
+
+}  // namespace warren::broker

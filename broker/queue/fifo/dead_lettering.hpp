@@ -1,0 +1,40 @@
+// The dead messages of a FIFO queue: it gives them to the caller at once, or keeps them until their dead letters are
+// confirmed.
+#pragma once
+
+#include "broker/queue/fifo/fifo_messages.hpp"
+
+namespace warren::broker {
+
+// A part of every FIFO queue. It has no reference to the messages, which would make each queue larger.
+class DeadLettering {
+ public:
+  explicit DeadLettering(const QueueSettings& settings)
+      : has_target_(settings.dead_letter.has_value()),
+        is_confirmed_(!settings.dead_letters_at_most_once),
+        is_mandatory_(has_target_ && settings.dead_letter->is_mandatory) {}
+
+  bool has_target() const { return has_target_; }
+  // See DeadLetterTarget.
+  bool is_mandatory() const { return is_mandatory_; }
+
+  // Requires: the message is in memory, and neither ready nor unacked any more. This holds for reject() too.
+  void discard(ClassicMessages& messages, QueuedMessage queued, DeathReason reason, QueueEffects& effects) const;
+  void reject(ClassicMessages& messages, QueuedMessage queued, QueueEffects& effects) const;
+  // Delivers kept messages to kDeadLetterSession.
+  void send(ClassicMessages& messages, Instant now, QueueEffects& effects) const;
+  // The dead-letter session has published dead letters, or found no queue for them.
+  void on_ack(ClassicMessages& messages, const Ack& ack, Instant now, QueueEffects& effects) const;
+  // The queue closes.
+  void release(ClassicMessages& messages, QueueEffects& effects) const;
+
+ private:
+  // Returns whether the message stays in the queue until its dead letter is confirmed.
+  bool must_keep(const ClassicMessages& messages, const QueuedMessage& queued, DeathReason reason) const;
+
+  bool has_target_ : 1;
+  bool is_confirmed_ : 1;  // dead messages stay until their dead letters are confirmed
+  bool is_mandatory_ : 1;
+};
+
+}  // namespace warren::broker

@@ -1,0 +1,177 @@
+#include "broker/queue/fifo/fifo_messages.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/mutants.hpp"
+#include "broker/queue/fifo/cold_ranges.hpp"
+
+namespace warren::broker {
+
+void ClassicMessages::for_each_in_memory(const Visit& visit) const {
+  for_each_ready([&](const QueuedMessage& queued) { visit(queued, false); });
+  for_each_unacked([&](const QueuedMessage& queued) { visit(queued, true); });
+}
+
+void ClassicMessages::record_enqueued(const QueuedMessage& queued, const Now& now, QueueEffects& effects) {
+  storage();
+  if (needs_wal(*queued.message) && !ready_.level(level_of(queued)).cold().empty())
+    effects.wal.enqueue_backlog(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now));
+  else if (needs_wal(*queued.message))
+    effects.wal.enqueue(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now));
+  if (mirrored_)
+    effects.replication->enqueue(ref_.id, queued.position, queued.message, to_wall(queued.deadline, time_left_at(now)));
+  // Enqueue records have no redelivered flag, so a `delivered` record carries it. After recovery that marks earlier
+  // messages too, which is better than a missing mark.
+  if (queued.redelivered != 0) record_delivered(queued);
+}
+
+void ClassicMessages::remove_ready(DroppedMessages* dropped) {
+  memory_bytes_ -= ready_.in_memory().bytes;
+  if (storage_ != nullptr)
+    for (std::size_t level = 0; level < ready_.level_count(); ++level) record_ready_removed(static_cast<Level>(level));
+  ready_.clear(dropped);
+}
+
+void ClassicMessages::record_ready_removed(Level at) {
+  const PriorityLevel& level = ready_.level(at);
+  Position first = 1;
+  Position last = 0;
+  const auto remove_run = [&] {
+    if (first <= last) storage_->on_run_removed(at, first, last, durable_);
+  };
+  level.for_each_hot([&](const QueuedMessage& queued) {
+    if (queued.position != last + 1) {
+      remove_run();
+      first = queued.position;
+    }
+    last = queued.position;
+  });
+  remove_run();
+  if (level.requeued() != nullptr)
+    level.requeued()->for_each_paged([&](Position position) { storage_->on_removed(at, position, durable_); });
+  for (std::size_t i = 0; i < level.cold().size(); ++i) {
+    const ColdRange& run = level.cold()[i];
+    if (run.state != ColdRange::State::in_memory) storage_->on_range_removed(at, run.first, run.last, durable_);
+  }
+}
+
+void ClassicMessages::clear(QueueEffects& effects) {
+  dead_.reset();
+  ready_.clear(effects.dropped);
+  unacked_.clear();
+  rejected_.reset();
+  memory_bytes_ = 0;
+  if (storage_ == nullptr) return;
+  storage_->chunks().clear();
+  storage_->chunks().take_erased(ref_.id, effects.erased_chunks);
+  storage_.reset();
+}
+
+// ---- messages on their way to the dead-letter exchange ----
+
+void ClassicMessages::add_dead(QueuedMessage queued, DeathReason reason) {
+  if (dead_ == nullptr) dead_ = std::make_unique<DeadMessages>();
+  const Level level = level_of(queued);
+  if (queued.position + 1 == next_position_ && !ready_.empty()) dead_->add_boundary(queued.position);
+  dead_->add({std::move(queued), 0, level, reason});
+}
+
+void ClassicMessages::confirm_dead(Position first, Position last) {
+  if (dead_ == nullptr) return;
+  dead_->confirm(first, last, [&](const DeadMessage& dead) { remove(dead.queued); });
+  if (dead_->empty()) dead_.reset();
+}
+
+void ClassicMessages::add_rejected(QueuedMessage queued) {
+  const Position position = queued.position;
+  add_rejected_paged(level_of(queued), position);
+  rejected_->in_memory.emplace(position, std::move(queued));
+}
+
+void ClassicMessages::add_rejected_paged(Level level, Position position) {
+  if (rejected_ == nullptr) rejected_ = std::make_unique<RejectedMessages>();
+  rejected_->waiting.push_back({level, position});
+}
+
+// ---- contents ----
+
+void ClassicMessages::set_mirrored(bool on) {
+  const bool begins = !std::exchange(mirrored_, on) && on;
+  if (on || storage_ != nullptr) storage().set_mirrored(on);
+  if (!begins) return;
+  // Deliveries of transient messages were not recorded until now.
+  for_each_ready([this](const QueuedMessage& queued) {
+    if (queued.redelivered != 0) record_delivered(queued);
+  });
+  for_each_unacked([this](const QueuedMessage& queued) { record_delivered(queued); });
+}
+
+void ClassicMessages::load(QueueContents contents) {
+  const bool reuses = mutant("reuse_positions_in_epoch") || mutant("reuse_positions_after_restart");
+  next_position_ = std::max(contents.next_position, first_position(reuses ? Epoch(1) : ref_.epoch));
+  repeated_end_ = next_position_;
+  storage_ = std::move(contents.storage);
+  if (storage_ != nullptr) storage_->set_mirrored(mirrored_);
+  for (const QueuedMessage& queued : contents.messages) memory_bytes_ += queued.message->footprint_bytes();
+  load_ready(std::move(contents.messages), storage_.get(), ready_);
+}
+
+QueueContents ClassicMessages::take_contents() {
+  QueueContents contents;
+  contents.next_position = next_position_;
+  const auto give = [&](const QueuedMessage& queued) {
+    const Level level = level_of(queued);
+    // For a message in a chunk this may be the only record of its delivery.
+    if (queued.redelivered != 0 && storage_ != nullptr)
+      storage_->on_delivered(level, queued.position, needs_wal(*queued.message));
+    const auto chunk = storage_ == nullptr ? std::nullopt : storage_->chunks().find_holding(level, queued.position);
+    if (!chunk || !storage_->chunks().is_stored(level, *chunk)) contents.messages.push_back(queued);
+  };
+  for_each_ready(give);
+  for_each_unacked([&](QueuedMessage queued) {
+    queued.redelivered = 1;
+    give(queued);
+  });
+  std::ranges::sort(contents.messages, {}, [](const QueuedMessage& queued) { return Position{queued.position}; });
+  contents.storage = std::move(storage_);
+  ready_.clear();
+  unacked_.clear();
+  rejected_.reset();
+  dead_.reset();
+  memory_bytes_ = 0;
+  return contents;
+}
+
+PositionSet ClassicMessages::positions() const {
+  std::vector<PositionRange> ranges;
+  if (storage_ != nullptr)
+    append_live_positions(
+        storage_->chunks(), [](Level, Position) { return true; }, ranges);
+  const auto add = [&](const QueuedMessage& queued) { ranges.push_back({queued.position, queued.position}); };
+  for_each_ready(add);
+  for_each_unacked(add);
+  return PositionSet::from_ranges(std::move(ranges));
+}
+
+QueueMeta ClassicMessages::meta() const {
+  return storage_ == nullptr ? QueueMeta{ref_.id, next_position_} : storage_->meta(ref_.id, next_position_);
+}
+
+MemoryUse ClassicMessages::memory() const {
+  const std::size_t ready = ready_.in_memory().bytes + (dead_ == nullptr ? 0 : dead_->hot_bytes());
+  return {ready, memory_bytes_ - ready};
+}
+
+std::size_t ClassicMessages::heap_bytes() const {
+  return memory_bytes_ + ready_.size() * sizeof(QueuedMessage) + unacked_.heap_bytes() +
+         (storage_ == nullptr ? 0 : storage_->heap_bytes()) + (dead_ == nullptr ? 0 : dead_->heap_bytes());
+}
+
+void ClassicMessages::take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) {
+  if (storage_ == nullptr) return;
+  storage_->chunks().take_changed_meta(ref_.id, changed);
+  storage_->chunks().take_erased(ref_.id, erased);
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,221 @@
+// The messages of a FIFO queue: ready, unacked, rejected and dead ones, in memory or in chunks.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "broker/queue/effects.hpp"
+#include "broker/queue/settings.hpp"
+#include "broker/queue/fifo/dead_messages.hpp"
+#include "broker/queue/fifo/ready_messages.hpp"
+#include "broker/queue/fifo/rejected_messages.hpp"
+#include "broker/queue/fifo/unacked_messages.hpp"
+#include "broker/queue/storage/queue_messages.hpp"
+#include "broker/queue/storage/queue_storage.hpp"
+
+namespace warren::broker {
+
+// Records for the WAL and the mirrors what happens to the messages. A message that the queue takes out of ready() or
+// unacked() counts as being in memory until it is put back, or removed with a function of this class.
+class ClassicMessages final : public QueueMessages {
+ public:
+  ClassicMessages(QueueRef ref, const QueueSettings& settings)
+      : QueueMessages(ref),
+        next_position_(first_position(ref.epoch)),
+        ready_(settings.max_priority),
+        durable_(settings.durable) {}
+
+  ReadyMessages& ready() { return ready_; }
+  const ReadyMessages& ready() const { return ready_; }
+  UnackedMessages& unacked() { return unacked_; }
+  const UnackedMessages& unacked() const { return unacked_; }
+  // Messages whose dead letters are unconfirmed; null: none.
+  DeadMessages* dead() const { return dead_.get(); }
+  Level level_of(const QueuedMessage& queued) const { return ready_.level_of(*queued.message); }
+  // The position of the next new message.
+  Position next_position() const { return next_position_; }
+  bool is_durable() const { return durable_; }
+  // Whether the message survives a restart.
+  bool needs_wal(const Message& message) const { return durable_ && message.traits().persistent; }
+  bool is_mirrored() const { return mirrored_; }
+  // Whether a dead letter of this message may exist already: a former owner or this node before a restart has sent it,
+  // or the message itself has arrived twice. Also true for requeued messages that are older than such a message.
+  bool may_be_repeated(const QueuedMessage& queued) const {
+    return queued.redelivered != 0 && queued.position < repeated_end_;
+  }
+
+  SenderTable& track_senders() { return storage().senders(ref_.epoch); }
+  // Gives a new message its position.
+  QueuedMessage accept(MessageRef message, bool redelivered, Instant deadline) {
+    memory_bytes_ += message->footprint_bytes();
+    if (redelivered) repeated_end_ = next_position_ + 1;
+    return {std::move(message), next_position_++, redelivered, deadline};
+  }
+  // Records a new message in the WAL and for the mirrors. Requires: one of them needs it.
+  void record_enqueued(const QueuedMessage& queued, const Now& now, QueueEffects& effects);
+  void record_delivered(const QueuedMessage& queued) {
+    const bool in_wal = needs_wal(*queued.message);
+    if (in_wal || mirrored_) storage().on_delivered(level_of(queued), queued.position, in_wal);
+  }
+  // Tells the mirrors if these nodes are others than before (QueueStorage::consumer_nodes).
+  void record_consumer_nodes(const std::vector<NodeId>& nodes) {
+    if (storage_ != nullptr) storage_->set_consumer_nodes(nodes);
+  }
+  // For rules that count deliveries. Requires: the queue has one priority level.
+  bool was_delivered(Position position) const { return storage_ != nullptr && storage_->was_delivered(0, position); }
+  void record_count(Position position, std::uint32_t count) {
+    storage().on_counted({position, position, count}, durable_);
+  }
+  // Null: no message ever had one.
+  const DeliveryCounts* delivery_counts() const { return storage_ == nullptr ? nullptr : storage_->delivery_counts(); }
+  // Removes a message that is neither ready nor unacked any more.
+  void remove(const QueuedMessage& queued) {
+    forget(queued);
+    if (storage_ != nullptr) storage_->on_removed(level_of(queued), queued.position, needs_wal(*queued.message));
+  }
+  // Removes a message that was never recorded.
+  void forget(const QueuedMessage& queued) { memory_bytes_ -= queued.message->footprint_bytes(); }
+  // Removes a message that is paged out.
+  void remove_paged(Level level, Position position) { storage().on_removed(level, position, durable_); }
+  // Removes all ready messages. `dropped` takes them if it is not null.
+  void remove_ready(DroppedMessages* dropped);
+  // Removes everything for good.
+  void clear(QueueEffects& effects);
+  // Writes the records of this batch and the erased chunks to the effects.
+  void flush(QueueEffects& effects) {
+    if (storage_ == nullptr) return;
+    storage_->flush(ref_.id, effects.wal, effects.replication);
+    if (storage_->chunks().has_erased()) storage_->chunks().take_erased(ref_.id, effects.erased_chunks);
+  }
+
+  // ---- messages on their way to the dead-letter exchange ----
+
+  // Keeps a dead message until its dead letter is confirmed.
+  void add_dead(QueuedMessage queued, DeathReason reason);
+  void confirm_dead(Position first, Position last);
+  // Rejected messages that wait to be dead-lettered, and those of dead().
+  std::size_t unconfirmed_dead() const {
+    return (dead_ == nullptr ? 0 : dead_->size()) + (rejected_ == nullptr ? 0 : rejected_->waiting.size());
+  }
+  // Whether a rejected message must be read before it can be dead-lettered. Later ones wait behind it.
+  bool has_rejected() const { return rejected_ != nullptr; }
+  void add_rejected(QueuedMessage queued);
+  void add_rejected_paged(Level level, Position position);
+
+  // ---- storage ----
+
+  // Starts or stops writing records for mirrors.
+  void set_mirrored(bool on);
+  // Moves all messages out.
+  QueueContents take_contents();
+  // Messages that consumers need soon stay in memory.
+  void set_consumed(bool consumed) { consumed_ = consumed; }
+  struct ReadAhead {
+    std::size_t bytes = 0;
+    bool wanted = false;    // a client waits for messages
+    bool limited = false;   // the queue has limits, which may need any message
+    bool for_dead = false;  // also read messages that would only be dropped or dead-lettered
+  };
+  // Requests chunks. Returns whether some were skipped because of `for_dead`.
+  bool request_chunks(const ReadAhead& ahead, std::vector<ChunkRequest>& loads);
+  // Takes the messages of a chunk. Calls discard(message) for rejected ones, which can now be dead-lettered. Returns
+  // the number of lost messages.
+  using Discard = std::function<void(QueuedMessage rejected)>;
+  std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages, const Now& now,
+                                const Discard& discard);
+  std::size_t heap_bytes() const;
+
+  std::size_t levels() const override { return ready_.level_count(); }
+  void load(QueueContents contents) override;
+  PositionSet positions() const override;
+  void for_each_in_memory(const Visit& visit) const override;
+  const ChunkIndex* chunks() const override { return storage_ == nullptr ? nullptr : &storage_->chunks(); }
+  QueueMeta meta() const override;
+  std::span<const NodeId> consumer_nodes() const override {
+    return storage_ == nullptr ? std::span<const NodeId>() : storage_->consumer_nodes();
+  }
+  const SenderTable* senders() const override { return storage_ == nullptr ? nullptr : storage_->senders(); }
+  // Requeued messages are ready. Rejected ones that wait, and dead ones that were sent, count as unacked.
+  MemoryUse memory() const override;
+  std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+                       std::vector<ChunkWrite>& writes) override;
+  std::size_t page_out_unacked(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+                               std::vector<ChunkWrite>& writes) override;
+  bool flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+                       std::vector<ChunkWrite>& writes) override;
+  void on_chunk_written(Level level, Position chunk) override;
+  void take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) override;
+
+ private:
+  QueueStorage& storage() {
+    if (storage_ == nullptr) storage_ = std::make_unique<QueueStorage>();
+    return *storage_;
+  }
+  template <class Function>
+  void for_each_ready(Function&& visit) const;
+  template <class Function>
+  void for_each_unacked(Function&& visit) const;
+  void record_ready_removed(Level level);
+
+  // ---- ready messages (classic_paging.cpp) ----
+
+  // Removes the messages at first..last that the chunk should have had. Otherwise they would be reported as lost again
+  // after a restart.
+  void remove_missing(Level level, Position first, Position last, const std::vector<StoredMessage>& loaded_messages);
+
+  // ---- messages that are or were unacked (classic_unacked_paging.cpp) ----
+
+  std::size_t requeued_front_bytes() const;
+  std::size_t page_out_requeued(Level level, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+                                std::vector<ChunkWrite>& writes);
+  std::size_t page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,
+                             std::vector<ChunkWrite>& writes);
+  // may_leave(level, const QueuedMessage&) returns whether a stored chunk has the message. Returns the footprints of
+  // the messages dropped from memory.
+  template <class MayLeave>
+  std::size_t drop_from_memory(Position first, Position last, MayLeave&& may_leave);
+  void drop_stored(Level level, Position chunk);
+  void request_rejected(std::vector<ChunkRequest>& loads);
+  std::uint32_t load_rejected(Level level, Position chunk, const std::vector<StoredMessage>& messages,
+                              const Discard& discard);
+  void drop_stored_dead();
+  std::size_t page_out_dead(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+                            std::vector<ChunkWrite>& writes);
+  void request_dead(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads);
+  std::uint32_t load_dead(Level level, Position chunk, const std::vector<StoredMessage>& messages);
+
+  Position next_position_;
+  ReadyMessages ready_;
+  UnackedMessages unacked_;
+  std::unique_ptr<RejectedMessages> rejected_;  // null: no rejected message waits to be dead-lettered
+  std::unique_ptr<DeadMessages> dead_;          // null: no dead letter is unconfirmed
+  std::unique_ptr<QueueStorage> storage_;       // null: nothing was ever stored
+  Position repeated_end_ = 1;                   // after the last message that was recovered, or arrived as redelivered
+  std::uint64_t memory_bytes_ = 0;              // footprints of all messages in memory
+  bool durable_;
+  bool mirrored_ = false;  // writes records for mirrors
+  bool consumed_ = false;
+};
+
+template <class Function>
+void ClassicMessages::for_each_ready(Function&& visit) const {
+  for (std::size_t level = 0; level < ready_.level_count(); ++level)
+    ready_.level(static_cast<Level>(level)).for_each_hot(visit);
+}
+
+template <class Function>
+void ClassicMessages::for_each_unacked(Function&& visit) const {
+  unacked_.for_each([&](const UnackedMessage& delivery) {
+    if (delivery.queued.message) visit(delivery.queued);
+  });
+  if (rejected_ != nullptr)
+    for (const auto& [position, queued] : rejected_->in_memory) visit(queued);
+  if (dead_ != nullptr) dead_->for_each_in_memory(visit);
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,199 @@
+// The FIFO queue: delivers its messages in order to consumers that take turns, and keeps its limits.
+//
+// A message is *ready* from its publish until its delivery, and *unacked* from then until the client's ack removes it.
+// A nack or the end of the channel makes it ready again, at its former place in the line. Limits of age and length
+// discard ready messages, which may then become dead letters.
+//
+// That is all of a classic queue. Other features change it by delivery rules (delivery_rule.hpp), and a queue without
+// any pays one branch at each point where a rule could act. Replication is outside the queue too: it only writes the
+// records of its changes to QueueEffects.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "broker/queue/confirms.hpp"
+#include "broker/queue/delivery_rules.hpp"
+#include "broker/queue/effects.hpp"
+#include "broker/queue/queue.hpp"
+#include "broker/queue/queue_protocol.hpp"
+#include "broker/queue/settings.hpp"
+#include "broker/queue/consumers/consumers.hpp"
+#include "broker/queue/fifo/delivery_order.hpp"
+#include "broker/queue/fifo/queue_limits.hpp"
+#include "broker/queue/fifo/queue_use.hpp"
+#include "broker/queue/fifo/dead_lettering.hpp"
+#include "broker/queue/fifo/fifo_messages.hpp"
+
+namespace warren::broker {
+
+class ClassicQueue final : public Queue {
+ public:
+  ClassicQueue(QueueRef ref, const QueueSettings& settings, const Now& now);
+
+  void step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) override;
+  void end_batch(const Now& now, QueueEffects& effects) override;
+  void tick(const Now& now, QueueEffects& effects) override;
+  Instant next_deadline() const override;
+  void apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) override;
+  void on_deleted(QueueEffects& effects) override;
+  bool on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) override;
+  bool on_node_ended(NodeId node, const Now& now) override;
+  void await_consumers(std::span<const NodeId> nodes, const Now& now) override;
+
+  ClassicMessages& messages() override { return messages_; }
+  const ClassicMessages& messages() const override { return messages_; }
+  void set_mirrored(bool on) override { messages_.set_mirrored(on); }
+  QueueContents take_contents() override;
+  bool take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) override;
+  std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages, const Now& now,
+                                QueueEffects& effects) override;
+  bool visit_ready(Level level, Position after, ReadyVisitor& visitor) const override;
+  std::size_t remove_ready(Level level, std::span<const Removal> removals, const Now& now,
+                           QueueEffects& effects) override;
+  QueueDepth depth() const override;
+  QueueStats stats() const override;
+  MessageBreakdown breakdown() const override;
+  QueueDescription describe() const override;
+  void check_invariants() const override;
+
+ private:
+  // Why consumers get nothing for the rest of the batch. end_batch() clears it, and tries to deliver.
+  enum class Blocker : std::uint8_t {
+    none,
+    // Messages have been requeued, and more may follow in this batch. If a client nacks 3 and then 2, delivering 3 at
+    // once would put it before 2.
+    requeue_in_batch,
+    no_majority,  // see Majority::lost
+    rule,         // see DeliveryRule::pauses_deliveries()
+  };
+
+  // ---- commands (classic_commands.cpp) ----
+
+  void on(Enqueue& enqueue, const Now& now, QueueEffects& effects);
+  void on(const Consume& consume, const Now& now, QueueEffects& effects);
+  void on(const Cancel& cancel, const Now& now, QueueEffects& effects);
+  void on(const Get& get, const Now& now, QueueEffects& effects);
+  void on(const Ack& ack, const Now& now, QueueEffects& effects);
+  void on(const WindowUpdate& update, const Now& now, QueueEffects& effects);
+  void on(const Pause& pause, const Now& now, QueueEffects& effects);
+  void on(const Inspect& inspect, const Now& now, QueueEffects& effects);
+  void on(const Purge& purge, const Now& now, QueueEffects& effects);
+  void on(const Delete& del, const Now& now, QueueEffects& effects);
+  void on(const Barrier& barrier, const Now& now, QueueEffects& effects);
+  // These mean something only to a rule, which has seen them already.
+  void on(const Claim&, const Now&, QueueEffects&) {}
+  void on(const RoutesFlushed&, const Now&, QueueEffects&) {}
+  void on(const Reclaim&, const Now&, QueueEffects&) {}
+  void on(const ReclaimsSent&, const Now&, QueueEffects&) {}
+
+  // ---- publishes ----
+
+  enum class Admission : std::uint8_t { accepted, rejected, dead_lettered };
+  // Checks a publish against the limits, and answers it if it is rejected. Requires: the queue has limits.
+  Admission check_limits(Enqueue& enqueue, const Now& now, QueueEffects& effects);
+  // Whether the length limits forbid one more message.
+  bool is_full_for(const Message& message) const;
+  // Returns the consumer that can have a new message at once, or null if the message must join the line.
+  QueueConsumer* find_waiting_consumer(QueueEffects& effects);
+  void nack(const Enqueue& enqueue);
+
+  // ---- deliveries ----
+
+  // Delivers at most `most` ready messages to consumers that can receive.
+  void deliver_ready(const Now& now, QueueEffects& effects, std::uint32_t most = ~0u);
+  // `is_recorded`: the WAL or a mirror may have a record of the message.
+  void deliver(QueueConsumer& consumer, QueuedMessage queued, QueueEffects& effects, bool is_recorded = true);
+  // `event`: a Delivery or a GetReply.
+  template <class Event>
+  void set_delivery_count(Event& event, const QueuedMessage& queued) const;
+  // Whether a get must wait for a chunk, or until the queue knows which messages are ready.
+  bool must_get_wait(const QueueEffects& effects);
+  void reply_to_get(const Get& get, QueueEffects& effects);
+  void reply_to_pending_gets(const Now& now, QueueEffects& effects);
+  void on_consumers_removed(const Now& now, QueueEffects& effects);
+
+  // ---- the end of a delivery ----
+
+  // Gives a message that a client has requeued to the rule that wants it, or else puts it back into the line.
+  void requeue(UnackedMessage&& delivery, QueueEffects& effects);
+  // Follows the last message that one ack, or the loss of one node, has brought back.
+  void end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now, QueueEffects& effects);
+  void finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects);
+  void finish_paged_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects);
+
+  // ---- limits ----
+
+  // Whether the queue must drop its head. Requires: it has limits.
+  bool is_over_limit() const;
+  void enforce_length_limit(QueueEffects& effects);
+  void discard_expired(Instant now, QueueEffects& effects);
+  void discard(QueuedMessage queued, DeathReason reason, QueueEffects& effects) {
+    dead_lettering_.discard(messages_, std::move(queued), reason, effects);
+  }
+
+  // ---- auto-delete and x-expires ----
+
+  // Restarts the time after which an unused queue expires.
+  void touch(Instant now) {
+    if (limits_ != nullptr) limits_->touch(now);
+  }
+  void track_use(const QueueSettings& settings);
+  bool is_abandoned() const { return auto_delete_ && use_->has_had_consumers() && use_->nodes().empty(); }
+  // When the queue must ask for its deletion. Requires, like the next function: use_ is not null.
+  Instant deletion_due() const;
+  void end_use_batch(const Now& now, QueueEffects& effects);
+
+  // ---- rules ----
+
+  std::span<DeliveryRule* const> rules() const {
+    return rules_ == nullptr ? std::span<DeliveryRule* const>() : rules_->all();
+  }
+  // Asks the rules in their order until one returns true.
+  template <class Question, class... Arguments>
+  bool any_rule(Question question, Arguments&&... arguments) const {
+    return std::ranges::any_of(rules(), [&](DeliveryRule* rule) { return (rule->*question)(arguments...); });
+  }
+  // Asks the rules in their order until one returns false.
+  template <class Question, class... Arguments>
+  bool every_rule(Question question, Arguments&&... arguments) const {
+    return std::ranges::all_of(rules(), [&](DeliveryRule* rule) { return (rule->*question)(arguments...); });
+  }
+  // See DeliveryRules::apply_settings().
+  void update_rules(const QueueSettings& settings, bool follows_owner, const Now& now);
+  // Returns whether the queue must try to deliver.
+  bool begin_last_deliveries(const Now& now, QueueEffects& effects);
+  // Follows each change of the first ready message.
+  void on_head_changed(QueueEffects& effects) {
+    for (DeliveryRule* rule : rules()) rule->on_head_changed(dead_lettering_, effects);
+  }
+
+  std::size_t held_back() const { return rules_ == nullptr ? 0 : rules_->held_back().size(); }
+  // These two include the messages that rules hold back.
+  std::size_t ready_count() const { return messages_.ready().size() + held_back(); }
+  std::uint64_t ready_body_bytes() const {
+    return messages_.ready().body_bytes() + (rules_ == nullptr ? 0 : rules_->held_back().body_bytes());
+  }
+  std::size_t consumers() const { return consumers_ == nullptr ? 0 : consumers_->size(); }
+
+  [[no_unique_address]] ClassicMessages messages_;  // the next four bytes fill its padding
+  bool auto_delete_;
+  bool single_active_;
+  DeadLettering dead_lettering_;
+  Blocker blocked_by_ = Blocker::none;
+  std::unique_ptr<Consumers> consumers_;  // null before the first consumer
+  DeliveryOrder delivery_order_;
+  BatchConfirms confirms_;
+  std::vector<Get> pending_gets_;         // oldest first; see must_get_wait()
+  std::unique_ptr<QueueLimits> limits_;   // null: no limits
+  std::unique_ptr<DeliveryRules> rules_;  // null: no rules
+  std::unique_ptr<QueueUse> use_;         // null: the queue has neither auto-delete nor an expiry
+  std::uint32_t first_slot_serial_;
+};
+
+}  // namespace warren::broker

@@ -1,0 +1,119 @@
+#include "broker/queue/fifo/ready_messages.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "broker/queue/dropped_messages.hpp"
+
+namespace warren::broker {
+
+ReadyMessages::ReadyMessages(std::optional<std::uint8_t> max_priority) {
+  if (!max_priority) return;
+  levels_ = std::make_unique<Levels>();
+  // A maximum of 0 counts as 1.
+  levels_->by_priority.resize(std::max<std::size_t>(*max_priority, 1) + 1);
+}
+
+void ReadyMessages::requeue(Level at, RequeuedMessages::Entry entry) {
+  ++size_;
+  body_bytes_ += entry.queued.message ? entry.queued.message->body_bytes() : entry.body_bytes;
+  if (levels_ != nullptr) levels_->mark_occupied(at);
+  level(at).requeue(std::move(entry));
+}
+
+std::optional<QueuedMessage> ReadyMessages::pop_expired(Instant now) {
+  if (empty()) return std::nullopt;
+  if (levels_ == nullptr) {
+    if (single_level_.next_deadline() > now) return std::nullopt;
+    return count_out(single_level_.pop());
+  }
+  const std::optional<unsigned> level = levels_->find_expired(now);
+  if (!level) return std::nullopt;
+  return count_out(levels_->pop_from(*level));
+}
+
+std::vector<QueuedMessage> ReadyMessages::take(std::span<const Removal> removals, LevelChunks chunks) {
+  PriorityLevel::TakenMessages taken = level(chunks.level).take(removals, chunks);
+  size_ -= taken.messages.size();
+  body_bytes_ -= taken.body_bytes;
+  if (levels_ != nullptr) levels_->unmark_if_empty(chunks.level);
+  return std::move(taken.messages);
+}
+
+void ReadyMessages::clear(DroppedMessages* dropped) {
+  for (std::size_t number = 0; dropped != nullptr && number < level_count(); ++number)
+    dropped->add(std::exchange(level(static_cast<Level>(number)), PriorityLevel()));
+  single_level_.clear();
+  if (levels_ != nullptr) {
+    for (PriorityLevel& level : levels_->by_priority) level.clear();
+    levels_->occupied = {};
+  }
+  size_ = 0;
+  body_bytes_ = 0;
+}
+
+MessageTotals ReadyMessages::in_memory() const {
+  if (levels_ == nullptr) return single_level_.in_memory();
+  MessageTotals totals;
+  for (const PriorityLevel& level : levels_->by_priority) totals += level.in_memory();
+  return totals;
+}
+
+void ReadyMessages::restore_cold(Level at, std::vector<ColdRange> runs) {
+  for (const ColdRange& run : runs) {
+    size_ += run.count;
+    body_bytes_ += run.body_bytes;
+  }
+  if (levels_ != nullptr && !runs.empty()) levels_->mark_occupied(at);
+  level(at).restore_cold(std::move(runs));
+}
+
+PriorityLevel::MissingMessages ReadyMessages::on_chunk_loaded(Level at, Position chunk, Position chunk_last,
+                                                              std::vector<QueuedMessage> messages) {
+  const PriorityLevel::MissingMessages lost = level(at).on_chunk_loaded(chunk, chunk_last, std::move(messages));
+  size_ -= lost.messages;
+  body_bytes_ -= lost.body_bytes;
+  if (levels_ != nullptr) levels_->unmark_if_empty(at);
+  return lost;
+}
+
+PriorityLevel& ReadyMessages::Levels::occupy_level_of(const Message& message) {
+  const std::size_t level = std::min<std::size_t>(message.traits().priority, by_priority.size() - 1);
+  mark_occupied(level);
+  return by_priority[level];
+}
+
+void ReadyMessages::Levels::mark_occupied(std::size_t level) {
+  occupied[level / 64] |= std::uint64_t{1} << (level % 64);
+}
+
+void ReadyMessages::Levels::unmark_if_empty(std::size_t level) {
+  if (by_priority[level].empty()) occupied[level / 64] &= ~(std::uint64_t{1} << (level % 64));
+}
+
+unsigned ReadyMessages::Levels::highest() const {
+  unsigned word = 3;
+  while (occupied[word] == 0) --word;
+  return word * 64 + static_cast<unsigned>(std::bit_width(occupied[word])) - 1;
+}
+
+QueuedMessage ReadyMessages::Levels::pop_from(unsigned level) {
+  QueuedMessage queued = by_priority[level].pop();
+  unmark_if_empty(level);
+  return queued;
+}
+
+Instant ReadyMessages::Levels::next_deadline() const {
+  Instant first = kNever;
+  for (const PriorityLevel& level : by_priority) first = std::min(first, level.next_deadline());
+  return first;
+}
+
+std::optional<unsigned> ReadyMessages::Levels::find_expired(Instant now) const {
+  for (unsigned level = 0; level < by_priority.size(); ++level)
+    if (by_priority[level].next_deadline() <= now) return level;
+  return std::nullopt;
+}
+
+}  // namespace warren::broker

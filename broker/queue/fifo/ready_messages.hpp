@@ -1,0 +1,119 @@
+// The ready messages of a queue, in the order of delivery.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "broker/message.hpp"
+#include "broker/queue/fifo/priority_level.hpp"
+#include "broker/queue/storage/types.hpp"
+
+namespace warren::broker {
+
+class DroppedMessages;
+
+// First in, first out within each priority; higher priorities first. A requeued message returns to its old position.
+class ReadyMessages {
+ public:
+  // Without max_priority the queue ignores priorities.
+  explicit ReadyMessages(std::optional<std::uint8_t> max_priority);
+
+  bool empty() const { return size_ == 0; }
+  std::size_t size() const { return size_; }
+  // Size of all bodies, in memory or not.
+  std::uint64_t body_bytes() const { return body_bytes_; }
+
+  // Requires: the position is above all earlier ones.
+  void push(QueuedMessage queued) {
+    count_in(queued);
+    if (levels_ == nullptr) return single_level_.push(std::move(queued));
+    levels_->occupy_level_of(*queued.message).push(std::move(queued));
+  }
+  // Requires: the message was popped from this level. It may be paged out.
+  void requeue(Level level, RequeuedMessages::Entry entry);
+
+  // Whether the next message is in memory.
+  bool available() const {
+    return size_ != 0 &&
+           (levels_ == nullptr ? single_level_.available() : levels_->by_priority[levels_->highest()].available());
+  }
+  // Requires: available(). This holds for pop() too.
+  const QueuedMessage& head() const {
+    return levels_ == nullptr ? single_level_.head() : levels_->by_priority[levels_->highest()].head();
+  }
+  QueuedMessage pop() {
+    return count_out(levels_ == nullptr ? single_level_.pop() : levels_->pop_from(levels_->highest()));
+  }
+  // Removes and returns the head of a level if it has expired (only heads expire).
+  std::optional<QueuedMessage> pop_expired(Instant now);
+  // Returns the first deadline among the heads.
+  Instant next_deadline() const {
+    if (empty()) return kNever;
+    return levels_ == nullptr ? single_level_.next_deadline() : levels_->next_deadline();
+  }
+  // See PriorityLevel::take().
+  std::vector<QueuedMessage> take(std::span<const Removal> removals, LevelChunks chunks);
+  // Removes all messages. `dropped` takes them if it is not null; otherwise this call frees them.
+  void clear(DroppedMessages* dropped = nullptr);
+
+  // ---- paging ----
+
+  Level level_of(const Message& message) const {
+    if (levels_ == nullptr) return 0;
+    return static_cast<Level>(std::min<std::size_t>(message.traits().priority, levels_->by_priority.size() - 1));
+  }
+  std::size_t level_count() const { return levels_ == nullptr ? 1 : levels_->by_priority.size(); }
+  PriorityLevel& level(Level level) { return levels_ == nullptr ? single_level_ : levels_->by_priority[level]; }
+  const PriorityLevel& level(Level level) const {
+    return levels_ == nullptr ? single_level_ : levels_->by_priority[level];
+  }
+  MessageTotals in_memory() const;
+  // Appends ranges from recovery. Requires: the level exists.
+  void restore_cold(Level level, std::vector<ColdRange> runs);
+  // See PriorityLevel::loaded().
+  PriorityLevel::MissingMessages on_chunk_loaded(Level level, Position chunk, Position chunk_last,
+                                                 std::vector<QueuedMessage> messages);
+
+ private:
+  // A queue per priority, and a bit for each that has messages.
+  struct Levels {
+    std::vector<PriorityLevel> by_priority;
+    std::array<std::uint64_t, 4> occupied{};
+
+    // Returns the level of a message and marks it as occupied.
+    PriorityLevel& occupy_level_of(const Message& message);
+    void mark_occupied(std::size_t level);
+    void unmark_if_empty(std::size_t level);
+    // Requires: a level is occupied.
+    unsigned highest() const;
+    QueuedMessage pop_from(unsigned level);
+    Instant next_deadline() const;
+    // Returns an occupied level whose head has expired.
+    std::optional<unsigned> find_expired(Instant now) const;
+  };
+
+  void count_in(const QueuedMessage& queued) {
+    ++size_;
+    body_bytes_ += queued.message->body_bytes();
+  }
+  QueuedMessage count_out(QueuedMessage queued) {
+    --size_;
+    body_bytes_ -= queued.message->body_bytes();
+    return queued;
+  }
+
+  std::size_t size_ = 0;
+  std::uint64_t body_bytes_ = 0;
+  PriorityLevel single_level_;
+  std::unique_ptr<Levels> levels_;  // null: no priorities, all messages are in single_level_
+};
+
+}  // namespace warren::broker

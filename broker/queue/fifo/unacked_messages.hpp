@@ -1,0 +1,198 @@
+// The unacked messages of a queue, by position.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <memory>
+#include <new>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/flat_map.hpp"
+#include "base/ids.hpp"
+#include "base/pool.hpp"
+#include "broker/queue/queue_protocol.hpp"
+#include "broker/queue/storage/queued_message.hpp"
+#include "broker/queue/storage/types.hpp"
+
+namespace warren::broker {
+
+// The channel that has a message. Acks from other channels do not affect the message.
+struct ConsumerChannel {
+  SessionRef session;
+  ChannelRef channel;
+  friend constexpr bool operator==(const ConsumerChannel&, const ConsumerChannel&) = default;
+};
+
+struct UnackedMessage {
+  QueuedMessage queued;   // without its message if it is paged out
+  ConsumerSlot consumer;  // none: delivered by basic.get
+  ConsumerChannel channel;
+  // Only if the message is paged out.
+  std::uint32_t body_bytes = 0;
+  Level level = 0;
+};
+
+// Most positions are neighbours, so pages hold 32 of them: one look-up serves a page, and an ack of a range iterates
+// over bits.
+class UnackedMessages {
+ public:
+  UnackedMessages() = default;
+  UnackedMessages(const UnackedMessages&) = delete;
+  UnackedMessages& operator=(const UnackedMessages&) = delete;
+  ~UnackedMessages() { clear(); }
+
+  std::size_t size() const { return size_; }
+  // Requires: the position is free. The message may be paged out.
+  void add(UnackedMessage delivery);
+  // Null: the position is free.
+  const UnackedMessage* find(Position position) const;
+  // Removes the holder's messages at first..last and calls visit(UnackedMessage&&) for each, by position. The visitor
+  // must not use this object.
+  template <class Visit>
+  void take(Position first, Position last, const ConsumerChannel& consumer_channel, Visit&& visit);
+  // Removes the messages of all sessions of a node in the same way.
+  template <class Visit>
+  void take_node(NodeId node, Visit&& visit);
+  template <class Visit>
+  void for_each(Visit&& visit) const;
+  void clear();
+
+  // Whether any message is in memory.
+  bool has_in_memory() const { return next_to_page_out_ != nullptr; }
+  // Returns the next positions to page out, about `bytes`. Pages take turns, the oldest first. Requires: in_memory().
+  struct Span {
+    Position first = 0;
+    Position last = 0;
+  };
+  Span next_in_memory(std::size_t bytes);
+  // Pages out messages at first..last. visit(const QueuedMessage&) returns the level of a message, or none if it must
+  // stay in memory. Returns the footprints of the paged-out messages. Requires: at most kSpanMax positions.
+  template <class Visit>
+  std::size_t page_out(Position first, Position last, Visit&& visit);
+  static constexpr Position kSpanMax = 1 << 16;
+
+  std::size_t heap_bytes() const { return pages_.size() * (sizeof(Page) + 24); }
+
+ private:
+  static constexpr Position kPagePositions = 32;
+
+  struct Page {
+    Position number = 0;
+    std::uint32_t occupied = 0;   // a bit per position
+    std::uint32_t in_memory = 0;  // those of `occupied` that are not paged out
+    Page* next = nullptr;         // in the ring of pages with messages in memory; null: it has none
+    Page* previous = nullptr;
+    alignas(UnackedMessage) std::array<std::byte, kPagePositions * sizeof(UnackedMessage)> slots;
+
+    UnackedMessage& at(unsigned index) {
+      return *std::launder(reinterpret_cast<UnackedMessage*>(slots.data()) + index);
+    }
+  };
+
+  // FlatMap deletes slowly from long runs of neighbouring keys, so this function spreads them.
+  static std::uint64_t page_key(Position page) { return std::rotl(page * 0x9e3779b97f4a7c15ull, 32); }
+
+  Page* find_page(Position number) {
+    if (last_page_ != nullptr && last_page_->number == number) return last_page_;
+    Page** found = pages_.find(page_key(number));
+    return found == nullptr ? nullptr : (last_page_ = *found);
+  }
+  Page& new_page(Position number);
+  void drop_page(Page& page);
+  // Appends a page to the ring, or removes it.
+  void link(Page& page);
+  void unlink(Page& page);
+  // Returns the numbers of existing pages in first..last, ascending.
+  std::vector<Position> pages_between(Position first, Position last) const;
+  template <class Wanted, class Visit>
+  void take_from(Page& page, Position first, Position last, const Wanted& wanted, Visit& visit);
+
+  FlatMap<std::uint64_t, Page*> pages_;
+  Page* last_page_ = nullptr;  // the page used last
+  std::size_t size_ = 0;
+  Page* next_to_page_out_ = nullptr;  // the first page of the ring, paged out next
+};
+
+template <class Visit>
+void UnackedMessages::take(Position first, Position last, const ConsumerChannel& consumer_channel, Visit&& visit) {
+  if (first > last || size_ == 0) return;
+  const auto is_of_channel = [&](const ConsumerChannel& has) { return has == consumer_channel; };
+  const Position first_page = first / kPagePositions;
+  const Position last_page = last / kPagePositions;
+  if (last_page - first_page <= pages_.size()) {
+    for (Position number = first_page; number <= last_page; ++number)
+      if (Page* page = find_page(number)) take_from(*page, first, last, is_of_channel, visit);
+    return;
+  }
+  for (const Position number : pages_between(first_page, last_page))
+    take_from(*find_page(number), first, last, is_of_channel, visit);
+}
+
+template <class Visit>
+void UnackedMessages::take_node(NodeId node, Visit&& visit) {
+  constexpr Position kLast = std::numeric_limits<Position>::max();
+  const auto of_node = [&](const ConsumerChannel& has) { return has.session.node == node; };
+  for (const Position number : pages_between(0, kLast / kPagePositions))
+    take_from(*find_page(number), 0, kLast, of_node, visit);
+}
+
+template <class Wanted, class Visit>
+void UnackedMessages::take_from(Page& page, Position first, Position last, const Wanted& wanted, Visit& visit) {
+  const Position base = page.number * kPagePositions;
+  std::uint32_t selected = page.occupied;
+  if (first > base) selected &= ~std::uint32_t{0} << (first - base);
+  if (last < base + kPagePositions - 1) selected &= ~std::uint32_t{0} >> (base + kPagePositions - 1 - last);
+  for (; selected != 0; selected &= selected - 1) {
+    const auto index = static_cast<unsigned>(std::countr_zero(selected));
+    UnackedMessage& delivery = page.at(index);
+    if (!wanted(delivery.channel)) continue;
+    page.occupied &= ~(std::uint32_t{1} << index);
+    --size_;
+    visit(std::move(delivery));
+    std::destroy_at(&delivery);
+  }
+  page.in_memory &= page.occupied;
+  if (page.in_memory == 0 && page.next != nullptr) unlink(page);
+  if (page.occupied == 0) drop_page(page);
+}
+
+template <class Visit>
+std::size_t UnackedMessages::page_out(Position first, Position last, Visit&& visit) {
+  std::size_t bytes = 0;
+  if (size_ == 0) return bytes;
+  for (Position number = first / kPagePositions; number <= last / kPagePositions; ++number) {
+    Page* page = find_page(number);
+    if (page == nullptr || page->next == nullptr) continue;
+    for (std::uint32_t held = page->in_memory; held != 0; held &= held - 1) {
+      const auto index = static_cast<unsigned>(std::countr_zero(held));
+      UnackedMessage& delivery = page->at(index);
+      QueuedMessage& queued = delivery.queued;
+      const bool wanted = queued.position >= first && queued.position <= last;
+      const std::optional<Level> level = wanted ? visit(std::as_const(queued)) : std::nullopt;
+      if (!level) continue;
+      page->in_memory &= ~(std::uint32_t{1} << index);
+      delivery.level = *level;
+      delivery.body_bytes = queued.message->body_bytes();
+      bytes += queued.message->footprint_bytes();
+      queued.message = MessageRef();
+    }
+    if (page->in_memory == 0) unlink(*page);
+  }
+  return bytes;
+}
+
+template <class Visit>
+void UnackedMessages::for_each(Visit&& visit) const {
+  pages_.for_each([&](std::uint64_t, Page* page) {
+    for (std::uint32_t held = page->occupied; held != 0; held &= held - 1)
+      visit(std::as_const(page->at(static_cast<unsigned>(std::countr_zero(held)))));
+  });
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,116 @@
+// The delivery rule that makes a FIFO queue one partition of a partitioned queue (decision 61).
+//
+// A partitioned queue promises that the messages of one key are processed in order. A partition keeps that promise with
+// two restrictions:
+//   - One receiver at a time. While a consumer, or a channel that has called basic.get, has unacked messages, no other
+//     one gets any. The consumers of the whole queue share its partitions by claiming them
+//     (session/channel/shares.hpp).
+//   - No overtaking during a hand-over. When a slot arrives from another partition, that one may still have older
+//     messages of its keys. The new ones are *parked* until it has none (docs/internals/slot-hand-over.md).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "broker/queue/partitioned/hand_overs.hpp"
+#include "broker/queue/fifo/delivery_rule.hpp"
+
+namespace warren::broker {
+
+class Partition final : public DeliveryRule {
+ public:
+  // Parked messages leave the line, so that other keys can pass. Beyond this number they stay in it and block it.
+  static constexpr std::size_t kParkedMax = 65'536;
+
+  // Requires: the first two arguments outlive this.
+  Partition(ClassicMessages& messages, HeldBack& held_back, const Now& now);
+
+  bool apply_settings(const QueueSettings& settings, const Now& now) override;
+  void release_all() override { parked_.release_all(); }
+
+  bool intercept(const QueueCommand& command, Consumers* consumers, const Now& now, QueueEffects& effects) override;
+  // Rejects a message that was routed by an old slot map, if its publisher will learn of that.
+  bool admit(const Enqueue& publish) override;
+  // Applies this partition's share of the limits, and releases the parked messages if a limit is reached.
+  bool prepare_limits(QueueLimits& limits, const Message& added) override;
+
+  bool chooses_active_consumer() const override { return true; }
+  void on_consumer_added(const Consume& consume, Consumers& consumers, bool awaits_reclaims, const Now& now,
+                         QueueEffects& effects) override;
+  bool may_serve(const Consumers& consumers) const override { return may_serve(consumers.active()); }
+  bool may_serve_get(const ConsumerChannel& channel) const override { return may_serve(Receiver{channel, {}}); }
+
+  bool may_skip_line(const Consumers& consumers) const override { return !has_arriving_slots_ && may_serve(consumers); }
+  // Parks the first messages while their slots are arriving.
+  bool prepare_head() override;
+  void on_delivered(const ConsumerChannel& channel, ConsumerSlot slot) override { receiver_ = {channel, slot}; }
+  void end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now) override;
+
+  bool begin_last_deliveries(Consumers* consumers, bool awaits_reclaims, const Now& now,
+                             const QueueEffects& effects) override;
+  // Announces another active consumer, and continues the hand-overs.
+  void end_batch(const Consumers* consumers, const Now& now, QueueEffects& effects) override;
+  Instant deadline() const override { return std::min(hand_overs_.deadline(), elect_at_); }
+
+  void describe(QueueDescription& description) const override { description.partition = this; }
+  std::size_t footprint_bytes() const override { return sizeof(Partition); }
+  void check_invariants() const override;
+
+  // ---- for operators ----
+
+  const PartitionRole& role() const { return *role_; }
+  const HandOvers& hand_overs() const { return hand_overs_; }
+  // Whether this consumer may get a message, or must wait until another receiver has acked. False for null.
+  bool may_serve(const QueueConsumer* consumer) const;
+  std::size_t parked() const { return parked_.size(); }
+  // When the active consumer became active.
+  WallSeconds active_since_s() const { return active_since_s_; }
+  // The slot of clearly more than half of the recent messages, if there were many.
+  std::optional<Slot> hot_slot() const;
+
+ private:
+  struct Receiver {
+    ConsumerChannel channel;
+    ConsumerSlot slot;  // none: the channel calls basic.get
+    friend bool operator==(const Receiver&, const Receiver&) = default;
+  };
+  // Finds a majority in constant memory (Boyer and Moore, 1981).
+  struct MajorityVote {
+    Slot candidate = 0;
+    std::uint32_t lead = 0;  // at most the votes for the candidate
+    std::uint32_t votes = 0;
+
+    void add(Slot slot);
+  };
+
+  // Whether no other receiver has an unacked message.
+  bool may_serve(const Receiver& receiver) const;
+  bool has_all_unacked(const QueueConsumer& consumer) const;
+  // Activates a consumer if none is active. The consumers then even out their shares with claims.
+  void elect(Consumers* consumers, bool awaits_reclaims, const Now& now);
+  void activate(Consumers& consumers, ConsumerSlot slot, const Now& now);
+  void on(const Claim& claim, Consumers* consumers, const Now& now, QueueEffects& effects);
+  // Names the active consumer to this one.
+  void announce_to(const QueueConsumer& consumer, const Consumers& consumers, QueueEffects& effects) const;
+
+  ClassicMessages& messages_;
+  HeldGroup& parked_;                          // empty unless has_arriving_slots_
+  std::shared_ptr<const PartitionRole> role_;  // null only before the first apply_settings()
+  HandOvers hand_overs_;
+  Receiver receiver_;              // has all messages that clients have; empty: several may have some
+  std::uint32_t activations_ = 0;  // counts the changes of the active consumer
+  bool has_arriving_slots_ = false;
+  ConsumerIdentity announced_ = 0;  // the active consumer that was last named to all consumers
+  bool is_unannounced_ = true;      // some of them may know another one
+  // After a failover or a broken link, messages are ready again although their consumer may still be processing them.
+  // Until this time only a consumer that claims the partition becomes active, which gives the former one the chance to
+  // return before its messages go to another one.
+  Instant await_claim_until_;
+  Instant elect_at_ = kNever;  // never, unless consumers wait for that time
+  WallSeconds active_since_s_ = 0;
+  MajorityVote recent_slots_;
+};
+
+}  // namespace warren::broker

@@ -1,0 +1,40 @@
+// The way from a session, or from the owner of a queue, to the controller.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/definitions/commands.hpp"
+#include "broker/queue/queue_protocol.hpp"
+
+namespace warren::broker {
+
+// A catalog command for the controller, which answers with ProposalReply unless `from` is none. DeleteOwnedQueue is
+// answered with DeletionResult instead, and its `from` names only a node and a shard.
+struct CatalogProposal {
+  SessionRef from;
+  ChannelRef channel;
+  Command command;
+  std::string user = {};    // user who requested the change; empty: the broker itself
+  bool is_barrier = false;  // `command` is ignored; the reply says that all shards have what the sender has seen
+};
+
+// Accepts only commands that name the owner's epoch. Queues, replicators, transfers and deletions have no other access
+// to the list of proposals, so they cannot propose something that would still take effect after a failover.
+class OwnerProposals {
+ public:
+  // Requires: the list outlives this.
+  OwnerProposals(std::vector<CatalogProposal>& list) : list_(list) {}  // NOLINT(google-explicit-constructor)
+
+  // `from` and `user`: see CatalogProposal.
+  template <OwnerCommand Kind>
+  void add(Kind command, SessionRef from = {}, std::string user = {}) const {
+    list_.push_back({.from = from, .channel = {}, .command = std::move(command), .user = std::move(user)});
+  }
+
+ private:
+  std::vector<CatalogProposal>& list_;
+};
+
+}  // namespace warren::broker

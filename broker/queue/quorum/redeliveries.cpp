@@ -1,0 +1,172 @@
+#include "broker/queue/quorum/redeliveries.hpp"
+
+#include <algorithm>
+#include <limits>
+
+#include "base/check.hpp"
+
+namespace warren::broker {
+namespace {
+
+// The count of a message that a client has rejected for good.
+constexpr std::uint32_t kRejectedCount = std::numeric_limits<std::uint32_t>::max();
+// Bounds the work of one call.
+constexpr std::size_t kReleasedAtOnceMax = 4096;
+
+}  // namespace
+
+void ReturnedMessages::apply_settings(const QueueSettings& settings) {
+  settings_ = *settings.quorum;
+  keeps_order_ = settings.partition != nullptr;
+  keeps_letters_ = settings.dead_letter && settings.dead_letter->is_mandatory;
+  if (keeps_order_) release_all();
+}
+
+std::uint32_t ReturnedMessages::count_of(Position position) const {
+  return messages_.delivery_counts() == nullptr ? 0 : messages_.delivery_counts()->of(position);
+}
+
+Position ReturnedMessages::next_counted(Position after) const {
+  return messages_.delivery_counts() == nullptr ? 0 : messages_.delivery_counts()->next(after);
+}
+
+std::uint32_t ReturnedMessages::delivery_count(const QueuedMessage& queued) const {
+  const std::uint32_t count = count_of(queued.position);
+  return count == kRejectedCount ? 0 : count;
+}
+
+std::int64_t ReturnedMessages::delay_ms(RequeueCause cause, std::uint32_t count) const {
+  const DelayedRetry& retry = settings_.retry;
+  if (keeps_order_ || !(cause == RequeueCause::nack ? retry.after_return : retry.after_failure)) return 0;
+  const std::int64_t most = std::max(retry.min_ms, retry.max_ms);
+  return retry.min_ms > most / count ? most : retry.min_ms * count;
+}
+
+void ReturnedMessages::requeue(RequeueCause cause, Instant now) {
+  const bool goes_to_tail = settings_.delivery_limit < 0 && !keeps_order_ && cause != RequeueCause::channel_end;
+  const bool are_many = added_.size() > kReleasedAtOnceMax;
+  while (!added_.empty()) {
+    UnackedMessage message = added_.pop_front();
+    message.queued.redelivered = 1;
+    const Position position = message.queued.position;
+    const std::uint32_t count = std::min(delivery_count(message.queued) + 1, kRejectedCount - 1);
+    messages_.record_count(position, count);
+    // A spent message that is paged out is discarded when it is at the head, and in memory again.
+    if (exceeds_limit(count) && message.queued.message) {
+      spent_.push_back(std::move(message.queued));
+    } else if (const std::int64_t delay = exceeds_limit(count) ? 0 : delay_ms(cause, count); delay != 0) {
+      due_.emplace(now + delay, position);
+      delayed_.add(std::move(message));
+    } else if (goes_to_tail) {
+      tail_order_.push_back({position, messages_.next_position()});
+      tail_.add(std::move(message));
+    } else {
+      messages_.ready().requeue(0, {std::move(message.queued), message.body_bytes});
+    }
+  }
+  if (are_many) added_ = {};  // frees the capacity
+}
+
+void ReturnedMessages::on_rejected(Position position) {
+  if (keeps_letters_) messages_.record_count(position, kRejectedCount);
+}
+
+std::optional<ReturnedMessages::Spent> ReturnedMessages::advance() {
+  if (!spent_.empty()) return Spent{spent_.pop_front()};
+  if (!tail_order_.empty()) release_tail();
+  ReadyMessages& ready = messages_.ready();
+  if (!ready.available() || ready.head().redelivered == 0) return std::nullopt;
+  const std::uint32_t count = count_of(ready.head().position);
+  if (count == kRejectedCount) return Spent{ready.pop(), DeathReason::rejected};
+  return exceeds_limit(count) ? std::optional(Spent{ready.pop()}) : std::nullopt;
+}
+
+// Requeued messages are delivered by position, so only an ascending run can be released together. Then its chunks are
+// read once.
+void ReturnedMessages::release_tail() {
+  const PriorityLevel& level = messages_.ready().level(0);
+  while (!tail_order_.empty() && level.requeued() == nullptr && (level.empty() || level.available())) {
+    const Position head = level.empty() ? messages_.next_position() : Position{level.head().position};
+    Position last = 0;
+    for (std::size_t left = kReleasedAtOnceMax; left > 0 && !tail_order_.empty() && tail_order_.front().position > last;
+         --left) {
+      if (tail_order_.front().behind > head) return;
+      last = tail_order_.pop_front().position;
+      tail_.release(last, last);
+    }
+  }
+}
+
+void ReturnedMessages::release_due(Instant now) {
+  for (std::size_t left = kReleasedAtOnceMax; left > 0 && deadline() <= now; --left, due_.pop())
+    delayed_.release(due_.top().second, due_.top().second);
+}
+
+void ReturnedMessages::release_all() {
+  tail_.release_all();
+  delayed_.release_all();
+  tail_order_ = {};
+  due_ = {};
+}
+
+void ReturnedMessages::check_invariants() const {
+  WARREN_CHECK(added_.empty() && spent_.empty(), "a returned message is requeued or discarded at once");
+  if (messages_.delivery_counts() != nullptr) messages_.delivery_counts()->check_invariants();
+  if (empty()) return;
+  WARREN_CHECK(!keeps_order_, "a partition returns every message to its head");
+  WARREN_CHECK(tail_.size() <= tail_order_.size() && delayed_.size() <= due_.size(),
+               "a message that is held back will be released");
+  WARREN_CHECK(tail_.size() == 0 || !messages_.ready().empty(), "a message waits behind the tail only for ready ones");
+  messages_.unacked().for_each([this](const UnackedMessage& one) {
+    WARREN_CHECK(!(tail_.has(one) || delayed_.has(one)) || count_of(one.queued.position) != 0,
+                 "a returned message has a delivery count");
+  });
+}
+
+// ---- for operators ----
+
+// Passes on ready messages, and before each one the older messages that are held back. These all have a count.
+class ReturnedMessages::MergingVisitor final : public ReadyVisitor {
+ public:
+  MergingVisitor(const ReturnedMessages& returned, Position after, ReadyVisitor& visitor)
+      : returned_(returned), visitor_(visitor), next_(returned.next_counted(after)) {}
+
+  bool on_message(const QueuedMessage& queued) override {
+    return visit_below(queued.position) && visitor_.on_message(queued);
+  }
+  bool on_paged(Position chunk, PositionRange range) override {
+    return visit_below(range.first) && visitor_.on_paged(chunk, range);
+  }
+
+  bool visit_below(Position end) {
+    const LevelChunks chunks{returned_.messages_.chunks()};
+    for (; next_ != 0 && next_ < end; next_ = returned_.next_counted(next_)) {
+      const UnackedMessage* held = returned_.messages_.unacked().find(next_);
+      if (held == nullptr || !(returned_.tail_.has(*held) || returned_.delayed_.has(*held))) continue;
+      if (!(held->queued.message ? visitor_.on_message(held->queued)
+                                 : visitor_.on_paged(chunks.holding(next_), {next_, next_})))
+        return false;
+    }
+    return true;
+  }
+
+ private:
+  const ReturnedMessages& returned_;
+  ReadyVisitor& visitor_;
+  Position next_;  // 0: none is left
+};
+
+bool ReturnedMessages::visit_ready(Position after, ReadyVisitor& visitor) const {
+  MergingVisitor merging(*this, after, visitor);
+  return messages_.ready().level(0).visit_behind(after, {messages_.chunks()}, merging) &&
+         merging.visit_below(messages_.next_position());
+}
+
+void ReturnedMessages::release(std::span<const Removal> removals) {
+  for (const Removal& removal : removals) {
+    tail_.release(removal.position, removal.position);
+    delayed_.release(removal.position, removal.position);
+  }
+}
+
+}  // namespace warren::broker

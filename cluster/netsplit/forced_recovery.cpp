@@ -1,0 +1,197 @@
+#include "cluster/netsplit/forced_recovery.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/mutants.hpp"
+#include "base/rng.hpp"
+
+namespace warren::cluster {
+namespace {
+
+// Whether all other voters have announced their stop and ended. None of them can commit anything then, so there is no
+// need to wait for them.
+bool other_voters_ended(const ClusterView& view) {
+  return std::ranges::all_of(view.raft.configuration.members(), [&](const raft::Member& member) {
+    const broker::NodeDefinition* node = view.catalog.node(member.id);
+    return member.id == view.identity.self || !member.voter ||
+           (node != nullptr && !node->running && view.is_stopping(member.id) && view.outages.seems_ended(*node));
+  });
+}
+
+// A voter whose port refuses connections is unreachable at once. But it may run behind a firewall and see the same, and
+// then both would continue alone because of a short interruption. So a forced recovery, which cannot be undone, also
+// waits until the voter's last message is old enough.
+bool are_other_voters_given_up(const ClusterView& view, Instant isolated_since, Instant now) {
+  const DetectorSettings& settings = view.detector.settings();
+  if (now < isolated_since + settings.give_up_after_ms() - settings.down_after_ms) return false;
+  return std::ranges::all_of(view.raft.configuration.members(), [&](const raft::Member& member) {
+    return member.id == view.identity.self || !member.voter ||
+           view.detector.is_silent_since(member.id, now - settings.give_up_after_ms());
+  });
+}
+
+bool descends_from(const LogGeneration& younger, const LogGeneration& older) {
+  return std::ranges::find(younger.ancestors, older.id) != younger.ancestors.end();
+}
+
+// Counting voters is not enough: a third node has no vote for a while after it has joined, resigned or lost its memory,
+// and after an operator's forced recovery it is not even in the Raft group. A node that has never started has nothing
+// that could diverge.
+bool is_cluster_of_two(const ClusterView& view) {
+  const raft::Configuration& group = view.raft.configuration;
+  bool has_third = false;
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    has_third |= node.incarnation != 0 && group.find(node.id) == nullptr;
+  });
+  return group.members().size() == 2 && group.voter_count() == 2 && !has_third;
+}
+
+// Whether this node may continue without its peer. In a cluster of two a commit needs both nodes, so each has every
+// committed entry, and neither starts from stale definitions. The node must be a disc node, and the catalog must list
+// its process: one that has just started may have missed entries while it was down.
+bool may_continue_alone(const ClusterView& view) {
+  const raft::Configuration& configuration = view.raft.configuration;
+  // The peer of a stopping node may be the only voter by now.
+  if (!is_cluster_of_two(view) || view.is_shutting_down) return false;
+  const raft::Member* self = configuration.find(view.identity.self);
+  // The configuration must be applied. An uncommitted or outdated one may hide a third member (see
+  // Peers::commit_index), with which the peer may have a majority.
+  const bool certain = configuration == view.applied_configuration || mutant("recover_uncommitted_configuration");
+  return certain && self != nullptr && self->voter && view.raft.promoted && view.has_registered() &&
+         view.identity.kind == broker::NodeKind::disc;
+}
+
+// Whether a committed entry is not on a majority of the voters any more, and this node has the longest log. That
+// happens when a voter is put back to an old snapshot of its disk. An election could then choose a log without the
+// entry, which this node has already applied: it could neither follow that leader nor, if it has resigned, replace it.
+// A new generation makes the other nodes follow this log instead.
+//
+// The entry was applied by a former process, so every status that this process has received is later than the commit.
+bool has_forgotten_entry(const ClusterView& view, raft::LogId committed) {
+  const raft::Configuration& group = view.applied_configuration;
+  std::size_t lacking = 0;
+  for (const auto& [node, status] : view.peer_statuses.all()) {
+    if (status.last_log == raft::LogId{}) continue;
+    if (status.generation != view.generation.id) return false;
+    const broker::NodeDefinition* peer = view.catalog.node(node);
+    if (peer == nullptr || peer->kind != broker::NodeKind::disc) continue;
+    // Several nodes may notice this, but only one acts: the one with the longest log, or else with the lowest id.
+    if (std::pair(status.last_log, view.identity.self) > std::pair(view.raft.last, node)) return false;
+    const raft::Member* member = group.find(node);
+    lacking += member != nullptr && member->voter && status.last_log < committed;
+  }
+  return view.identity.kind == broker::NodeKind::disc && lacking + group.majority() > group.voter_count();
+}
+
+}  // namespace
+
+bool takes_precedence(const LogGeneration& one, const LogGeneration& other) {
+  if (one.id == other.id || descends_from(other, one)) return false;
+  if (descends_from(one, other)) return true;
+  if (one.operator_recoveries != other.operator_recoveries) return one.operator_recoveries > other.operator_recoveries;
+  return std::pair(one.recovered_by, one.id) < std::pair(other.recovered_by, other.id);
+}
+
+void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
+  if (view.raft.applied > applied_at_start_.index) applied_at_start_ = {};
+  if (applied_at_start_ != raft::LogId{} && !view.is_shutting_down && has_forgotten_entry(view, applied_at_start_)) {
+    effects.output.log_lines.push_back(
+        {"raft: another node has lost committed entries; its data may come from an old snapshot", LogLevel::error,
+         LogCategory::raft});
+    applied_at_start_ = {};
+    effects.forces_recovery = true;
+    return;
+  }
+  const bool must_wait = view.handling.mode == PartitionMode::pause_minority || view.is_paused;
+  if (must_wait || !may_continue_alone(view) || view.is_majority_reachable()) {
+    isolated_since_ = kNever;
+    return;
+  }
+  if (isolated_since_ == kNever) isolated_since_ = now;
+  effects.forces_recovery = are_other_voters_given_up(view, isolated_since_, now) || other_voters_ended(view);
+}
+
+void ForcedRecovery::step(const BeginRecovery& input, const ClusterView& view, Instant, StepEffects& effects) {
+  // A ram node that has just restarted has no definitions, and a witness stores none. The other nodes would follow the
+  // new generation, and lose theirs.
+  if (!view.has_definitions() || view.identity.kind == broker::NodeKind::witness) return;
+  if (std::exchange(is_pending_, true)) return;
+  is_by_operator_ = input.is_by_operator;
+  effects.output.log_lines.push_back({"raft: forced recovery: continuing as the only member, in a new generation",
+                                      LogLevel::warning, LogCategory::raft});
+  effects.commits_log = true;
+}
+
+void ForcedRecovery::start_generation(const NodeIdentity& identity, std::uint64_t seed) {
+  is_pending_ = false;
+  applied_at_start_ = {};
+  isolated_since_ = kNever;
+  // The id must differ from that of a peer which recovers at the same time, even with the same seed.
+  Rng rng(Rng(seed).next() + 3 * Rng(identity.incarnation).next() + identity.self.value);
+  LogGeneration next{rng.next() | 1, generation_.ancestors, identity.name, generation_.operator_recoveries};
+  if (is_by_operator_) ++next.operator_recoveries;
+  if (next.ancestors.size() >= kAncestorsMax) next.ancestors.erase(next.ancestors.begin());
+  next.ancestors.push_back(generation_.id);
+  generation_ = std::move(next);
+  is_durable_ = false;
+}
+
+std::vector<NodeId> excluded_nodes(const std::vector<broker::NodeDefinition>& peers) {
+  std::vector<NodeId> nodes;
+  for (const broker::NodeDefinition& peer : peers)
+    if (peer.running) nodes.push_back(peer.id);
+  return nodes;
+}
+
+// ---- generations of other nodes ----
+
+// The receiver may drop its own log because of this notice. If this node then crashed and returned without the
+// generation, the receiver would follow one that no longer exists. So it must be durable here first.
+void ForcedRecovery::send_generation(NodeId to, StepEffects& effects) const {
+  if (is_durable_) effects.send(to, GenerationNotice{generation_});
+}
+
+void ForcedRecovery::step(const OtherGenerationSeen& input, const ClusterView&, Instant, StepEffects& effects) {
+  send_generation(input.from, effects);
+}
+
+void ForcedRecovery::step(const AnnounceGeneration& input, const ClusterView& view, Instant, StepEffects& effects) {
+  if (!view.is_leader() || (view.self() == nullptr && !view.is_only_member()) || mutant("hide_generation")) return;
+  for (const broker::NodeDefinition& peer : input.peers)
+    if (view.raft.configuration.find(peer.id) == nullptr) send_generation(peer.id, effects);
+}
+
+void ForcedRecovery::step(const Received<GenerationNotice>& notice, const ClusterView& view, Instant,
+                          StepEffects& effects) {
+  const LogGeneration& other = notice.message.generation;
+  if (other.id == generation_.id || is_pending_) return;
+  // The sender is behind, and only has to learn of this generation.
+  if (descends_from(generation_, other)) return send_generation(notice.from, effects);
+  // Neither descends from the other: both sides have continued alone.
+  if (!descends_from(other, generation_)) {
+    const bool yields = takes_precedence(other, generation_);
+    const std::string name = view.name_of(notice.from);
+    effects.output.log_lines.push_back(
+        {fmt::format("partition: node {} forced a recovery too; {} discards its generation", name,
+                     yields ? "this node" : "that node"),
+         LogLevel::warning});
+    if (!yields) return send_generation(notice.from, effects);
+    // The netsplit is noticed only now that it is over, so both of its events are published at once.
+    for (const bool began : {true, false}) effects.output.node_events.emplace_back(PartitionChange{name, began});
+  }
+  effects.follows = FollowGeneration{other};
+}
+
+void ForcedRecovery::step(const FollowGeneration& input, const ClusterView&, Instant, StepEffects& effects) {
+  effects.output.log_lines.push_back(
+      {"raft: generation superseded by another node's forced recovery; rejoining without the local log",
+       LogLevel::warning, LogCategory::raft});
+  generation_ = input.generation;
+  applied_at_start_ = {};
+  is_durable_ = true;
+}
+
+}  // namespace warren::cluster

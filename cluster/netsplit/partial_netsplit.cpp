@@ -1,0 +1,32 @@
+#include "cluster/netsplit/partial_netsplit.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace warren::cluster {
+
+Instant partial_for_ms(const DetectorSettings& settings) {
+  // Above the longest pause between two attempts to connect.
+  constexpr Instant kConnectWithin_ms = 600;
+  // A third node reports an ended node as reachable until it is silent there, and the next heartbeat says so.
+  // If the third node ends before that heartbeat, its last report counts until it is silent here.
+  const Instant silent_ms = settings.silent_after_ms();
+  return silent_ms + settings.heartbeat_ms + std::max(kConnectWithin_ms, silent_ms);
+}
+
+std::vector<PartialPartition> find_partial_partitions(NodeId self, const std::vector<MemberView>& members,
+                                                      const FailureDetector& detector) {
+  std::vector<PartialPartition> partials;
+  for (const MemberView& target : members) {
+    if (target.is_reachable) continue;
+    PartialPartition partial{target.id, {}};
+    for (const MemberView& third : members)
+      if (third.id != self && third.is_reachable &&
+          detector.reachability(third.id, target.id) == Reachability::reachable)
+        partial.bridges.push_back(third.id);
+    if (!partial.bridges.empty()) partials.push_back(std::move(partial));
+  }
+  return partials;
+}
+
+}  // namespace warren::cluster

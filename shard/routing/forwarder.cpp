@@ -1,0 +1,67 @@
+#include "shard/routing/forwarder.hpp"
+
+#include <utility>
+#include <variant>
+
+#include "broker/queue/undeliverable.hpp"
+
+namespace warren::shard {
+
+void Forwarder::forward(broker::AddressedCommand& addressed) {
+  const broker::QueueDefinition* queue = catalog_.queue(addressed.to.id);
+  const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
+  if (queue == nullptr) {
+    if (enqueue != nullptr) removals_.record(broker::RemovalReason::queue_gone, addressed.to.id);
+    return broker::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
+  }
+  // The resender sends it to the new owner itself.
+  if (enqueue != nullptr && enqueue->is_numbered())
+    return pending_.session_events.push_back(
+        {enqueue->publisher, broker::ResendRequested{producer_of(enqueue->channel)}});
+  if (queue->owner != settings_.identity.self && !catalog_.node_reachable(queue->owner))
+    return broker::reply_unreachable(addressed.to, addressed.command, pending_.session_events);
+  const ShardAddress owner = sender_.address_of(*queue);
+  const SessionRef publisher = enqueue == nullptr ? SessionRef{} : enqueue->publisher;
+  sender_.send(owner, std::move(addressed));
+  if (sender_.full() && sender_.windows().full(owner)) sessions_.pause_publisher(publisher, owner);
+}
+
+void Forwarder::send_replication() {
+  for (mirror::OutboundReplication& outbound : std::exchange(pending_.outbound_replication, {})) {
+    const broker::QueueDefinition* queue = catalog_.queue(outbound.message.queue.id);
+    if (queue == nullptr || !catalog_.node_running(outbound.to)) continue;
+    sender_.send({outbound.to, queue->declared_on}, std::move(outbound.message), outbound.is_catch_up);
+  }
+}
+
+// A direct reply counts as a publish. It has no confirm, so one for a stalled node is dropped.
+void Forwarder::forward(ShardAddress to, broker::SessionMessage message) {
+  const auto* reply = std::get_if<broker::DirectReply>(&message.content);
+  if (reply == nullptr) return sender_.send(to, std::move(message));
+  if (sender_.windows().stalled(to.node)) return sender_.windows().count_rejected(to.node);
+  const SessionRef publisher = reply->publisher;
+  sender_.send(to, std::move(message));
+  if (sender_.windows().full(to)) sessions_.pause_publisher(publisher, to);
+}
+
+void Forwarder::deliver_session_messages() {
+  for (broker::SessionMessage& message : std::exchange(pending_.session_messages, {})) {
+    const ShardAddress to{message.to.node, message.to.shard};
+    const bool local = to.node == settings_.identity.self;
+    if (local && to.shard >= settings_.shards) continue;  // an address that a client made up
+    if (local ? to.shard != settings_.shard : catalog_.node_reachable(to.node)) {
+      forward(to, std::move(message));
+      continue;
+    }
+    if (auto* result = std::get_if<broker::DeletionResult>(&message.content)) {
+      pending_.deletion_results.push_back(std::move(*result));
+      continue;
+    }
+    if (local && sessions_.deliver(message.to.id, message)) continue;
+    if (const auto* check = std::get_if<broker::ReplyConsumerCheck>(&message.content))
+      pending_.session_messages.push_back(
+          {check->requester, broker::ReplyConsumerStatus{check->requesting_channel, false}});
+  }
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,42 @@
+// Finds the shard and node of a message's receiver, and answers for receivers that are gone or unreachable.
+#pragma once
+
+#include "shard/pending_messages.hpp"
+#include "shard/sessions/session_host.hpp"
+#include "shard/routing/shard_sender.hpp"
+#include "shard/shard_settings.hpp"
+
+namespace warren::shard {
+
+// A publisher whose message fills a window is paused. Requires: the constructor's arguments outlive this.
+class Forwarder {
+ public:
+  Forwarder(const ShardSettings& settings, const broker::Catalog& catalog, PendingMessages& pending,
+            ShardSender& sender, SessionHost& sessions, broker::RemovalRecorder& removals)
+      : settings_(settings),
+        catalog_(catalog),
+        pending_(pending),
+        sender_(sender),
+        sessions_(sessions),
+        removals_(removals) {}
+
+  // Sends a command to the owner of its queue, and moves from it. Requires: the queue is not on this shard.
+  void forward(broker::AddressedCommand& addressed);
+  // Sends the pending replication messages. Skips nodes that are down: the owner starts a new replication when they are
+  // back.
+  void send_replication();
+  // Gives the pending messages for sessions to those of this shard, and forwards the rest.
+  void deliver_session_messages();
+
+ private:
+  void forward(ShardAddress to, broker::SessionMessage message);
+
+  const ShardSettings& settings_;
+  const broker::Catalog& catalog_;
+  PendingMessages& pending_;
+  ShardSender& sender_;
+  SessionHost& sessions_;
+  broker::RemovalRecorder& removals_;
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,131 @@
+#include "shard/routing/publish_windows.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/catalog/assignment/members.hpp"
+
+namespace warren::shard {
+
+template <class Change>
+void PublishWindows::change(Window& window, const Change& change) {
+  const bool was_full = window.full();
+  change(window);
+  const bool is_full = window.full();
+  full_count_ += static_cast<int>(is_full) - static_cast<int>(was_full);
+  freed_ |= was_full && !is_full;
+}
+
+void PublishWindows::charge(ShardAddress to, std::int64_t bytes) {
+  change(window(to), [bytes](Window& window) {
+    window.progressed |= !window.is_busy();
+    window.bytes += bytes;
+  });
+}
+
+void PublishWindows::on_processed(ShardAddress from, std::int64_t bytes) {
+  if (bytes == 0) return;
+  change(window(from), [&](Window& window) {
+    window.progressed = true;
+    // Another node may still return bytes from before reset().
+    window.bytes = from.node == self_ ? window.bytes - bytes : std::max<std::int64_t>(0, window.bytes - bytes);
+  });
+}
+
+void PublishWindows::add_kept(ShardAddress to, std::int64_t bytes) {
+  change(window(to), [bytes](Window& window) { window.kept_bytes += bytes; });
+}
+
+void PublishWindows::add_bulk(NodeId node, std::int64_t bytes) {
+  if (bytes == 0) return;
+  Window& window = remote_[node];
+  window.progressed |= bytes < 0 || !window.is_busy();
+  window.bulk_bytes += bytes;
+}
+
+void PublishWindows::reset(NodeId node) {
+  const auto found = remote_.find(node);
+  if (found == remote_.end()) return;
+  change(found->second, [](Window& window) {
+    window.progressed = true;
+    window.bytes = window.bulk_bytes = 0;
+  });
+}
+
+const PublishWindows::Window* PublishWindows::find(ShardAddress to) const {
+  if (to.node == self_) return &local_[to.shard];
+  const auto found = remote_.find(to.node);
+  return found == remote_.end() ? nullptr : &found->second;
+}
+
+bool PublishWindows::full(ShardAddress to) const {
+  const Window* window = find(to);
+  return window != nullptr && window->full();
+}
+
+bool PublishWindows::take_freed() { return std::exchange(freed_, false); }
+
+void PublishWindows::set_unreachable(const std::vector<NodeId>& nodes) {
+  for (const NodeId node : nodes) (void)remote_[node];
+  for (auto& [node, window] : remote_) {
+    const bool unreachable = contains(nodes, node);
+    window.progressed |= unreachable && !window.is_busy();
+    window.unreachable = unreachable;
+  }
+}
+
+PublishWindows::Changes PublishWindows::update(Instant now_ms) {
+  Changes changes;
+  for (auto& [node, one] : remote_) {
+    if (one.bytes > kOverloadedWindowBytes && !contains(overloaded_, node)) overloaded_.push_back(node);
+    if (one.bytes <= limits::kPublishWindowBytes && std::erase(overloaded_, node) != 0)
+      changes.relieved.push_back(node);
+    const bool moved = std::exchange(one.progressed, false) || !one.is_busy();
+    if (moved) one.since_ms = now_ms;
+    const bool timed_out = now_ms - one.since_ms >= stalled_after_ms_;
+    const bool recovered = moved && !one.unreachable && one.bytes <= limits::kPublishWindowBytes;
+    const bool stalled = one.stalled ? !recovered : timed_out || one.bytes > kStalledWindowBytes;
+    if (stalled == one.stalled) continue;
+    change(one, [stalled](Window& window) { window.stalled = stalled; });
+    (stalled ? changes.stalled : changes.recovered).push_back(node);
+  }
+  for (const NodeId node : changes.stalled) stalled_.push_back(node);
+  std::erase_if(stalled_, [&](NodeId node) { return contains(changes.recovered, node); });
+  return changes;
+}
+
+Instant PublishWindows::deadline(Instant now_ms) const {
+  Instant due = kNever;
+  for (const auto& [node, window] : remote_)
+    if (window.is_busy() && !window.stalled)
+      due = std::min(due, (window.progressed ? now_ms : window.since_ms) + stalled_after_ms_);
+  return due;
+}
+
+bool PublishWindows::stalled(NodeId node) const { return !stalled_.empty() && contains(stalled_, node); }
+
+NodeId PublishWindows::stalled_for(const broker::QueueDefinition& queue, bool confirmed) const {
+  if (queue.owner != self_) return stalled(queue.owner) ? queue.owner : NodeId();
+  if (!confirmed) return {};
+  const auto is_stalled = [this](NodeId node) { return stalled(node); };
+  const std::vector<NodeId> awaited = queue.has_members() ? broker::members_of(queue) : queue.in_sync;
+  const auto mirror = std::ranges::find_if(awaited, is_stalled);
+  if (mirror == awaited.end()) return {};
+  const auto responding = awaited.size() - static_cast<std::size_t>(std::ranges::count_if(awaited, is_stalled));
+  return queue.has_members() && responding >= broker::majority_of(queue) ? NodeId() : *mirror;
+}
+
+std::vector<ShardAddress> PublishWindows::full_mirror_windows(const broker::QueueDefinition& queue,
+                                                              const broker::Catalog& catalog) const {
+  const auto counts = [&](NodeId node) { return !contains(queue.group->joining, node); };
+  const auto has_room = [&](NodeId node) { return counts(node) && catalog.node_reachable(node) && !full({node}); };
+  if (queue.has_members() &&
+      1 + static_cast<std::size_t>(std::ranges::count_if(queue.mirrors, has_room)) >= broker::majority_of(queue))
+    return {};
+  std::vector<ShardAddress> windows;
+  for (const NodeId node : queue.mirrors)
+    if (counts(node) && full({node})) windows.push_back({node, queue.declared_on});
+  return windows;
+}
+
+}  // namespace warren::shard

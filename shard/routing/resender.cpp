@@ -1,0 +1,168 @@
+#include "shard/routing/resender.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "broker/session/checks/route_targets.hpp"
+
+namespace warren::shard {
+
+bool Resender::can_answer(const broker::QueueDefinition& queue) const {
+  return broker::session::is_available(catalog_, queue.owner, self_.node) && !sender_.windows().stalled(queue.owner);
+}
+
+const broker::QueueDefinition* Resender::find_target(QueueId id) const {
+  const broker::QueueDefinition* queue = catalog_.queue(id);
+  if (queue == nullptr || !broker::session::has_numbered_publishes(*queue)) return nullptr;
+  return can_answer(*queue) && (queue->owner != self_.node || producer_ids_.contains(id)) ? queue : nullptr;
+}
+
+ShardAddress Resender::number(broker::Enqueue& publish, const broker::QueueDefinition& queue) {
+  const auto [id, is_new] = producer_ids_.insert(queue.ref.id, {});
+  if (is_new) {
+    do *id = ++last_producer_;
+    while (!producers_.insert(*id, Producer{queue.ref, sender_.address_of(queue)}).second);
+  }
+  Producer& producer = *producers_.find(*id);
+  const std::int64_t bytes = broker::delivery_window_bytes(*publish.message);
+  producer.bytes += bytes;
+  sender_.windows().add_kept(producer.owner, bytes);
+  producer.kept.push_back({.message = std::move(publish.message),
+                           .publisher = publish.publisher,
+                           .channel = publish.channel,
+                           .sequence = publish.sequence,
+                           .first_sent_in = queue.ref.epoch,
+                           .redelivered = publish.redelivered,
+                           .is_migrated = publish.is_migrated});
+  publish = numbered(*id, producer, producer.kept.size() - 1);
+  return producer.owner;
+}
+
+broker::Enqueue Resender::numbered(ProducerId id, const Producer& producer, std::size_t index) const {
+  return {.message = producer.kept[index].message,
+          .publisher = {broker::session_id(broker::Service::resender), self_.node, self_.shard},
+          .channel = broker::channel_of(id),
+          .sequence = producer.first + index,
+          .redelivered = producer.kept[index].redelivered,
+          .is_migrated = producer.kept[index].is_migrated,
+          .starts = index == 0,
+          .is_awaited = producer.kept[index].sequence != 0};
+}
+
+// ---- answers ----
+
+void Resender::on_reply(const broker::QueueEvent& event, Instant now) {
+  if (const auto* confirmed = std::get_if<broker::PublishConfirmed>(&event))
+    return answer(producer_of(confirmed->channel), confirmed->first, confirmed->last, true);
+  if (const auto* rejected = std::get_if<broker::PublishRejected>(&event))
+    return answer(producer_of(rejected->channel), rejected->first, rejected->last, false);
+  // It is not known yet where to send them. If the catalog does not say so in time, they are rejected.
+  if (const auto* request = std::get_if<broker::ResendRequested>(&event))
+    if (Producer* producer = producers_.find(request->producer)) start_timeout(*producer, now);
+}
+
+void Resender::answer(ProducerId id, std::uint64_t first, std::uint64_t last, bool is_confirmed) {
+  Producer* producer = producers_.find(id);
+  if (producer == nullptr) return;
+  last = std::min(last, producer->first + producer->kept.size() - 1);
+  for (std::uint64_t number = std::max(first, producer->first); number <= last; ++number) {
+    KeptPublish& publish = producer->kept[number - producer->first];
+    if (publish.sequence != 0 && is_confirmed) answer_publisher<broker::PublishConfirmed>(publish);
+    if (publish.sequence != 0 && !is_confirmed) answer_publisher<broker::PublishRejected>(publish);
+    publish.sequence = 0;
+    publish.is_answered = true;
+  }
+  std::int64_t freed_bytes = 0;
+  for (; !producer->kept.empty() && producer->kept.front().is_answered; ++producer->first) {
+    freed_bytes += broker::delivery_window_bytes(*producer->kept.pop_front().message);
+    producer->expires_at = kNever;
+  }
+  producer->bytes -= freed_bytes;
+  sender_.windows().add_kept(producer->owner, -freed_bytes);
+  if (!producer->kept.empty()) return;
+  producer_ids_.erase(producer->queue.id);
+  producers_.erase(id);
+}
+
+// One event covers consecutive publishes of a channel.
+template <class Answer>
+void Resender::answer_publisher(const KeptPublish& publish) {
+  std::vector<broker::AddressedEvent>& events = pending_.session_events;
+  Answer* run =
+      events.empty() || events.back().to != publish.publisher ? nullptr : std::get_if<Answer>(&events.back().event);
+  if (run != nullptr && run->channel == publish.channel && run->last + 1 == publish.sequence)
+    ++run->last;
+  else
+    events.push_back({publish.publisher, Answer{publish.channel, publish.sequence, publish.sequence}});
+}
+
+// ---- failures ----
+
+template <class Wanted>
+std::vector<Resender::ProducerId> Resender::producers_where(const Wanted& wanted) const {
+  std::vector<ProducerId> found;
+  producers_.for_each([&](ProducerId id, const Producer& producer) {
+    if (wanted(producer)) found.push_back(id);
+  });
+  return found;
+}
+
+void Resender::on_owner_changed(QueueId id, Instant now) {
+  const ProducerId* producer = producer_ids_.find(id);
+  const broker::QueueDefinition* queue = catalog_.queue(id);
+  if (producer != nullptr && (queue == nullptr || queue->ref != producers_.find(*producer)->queue))
+    resend(*producer, now);
+}
+
+void Resender::on_peer_lost(NodeId node, Instant now) {
+  for (const ProducerId id : producers_where([node](const Producer& producer) { return producer.owner.node == node; }))
+    resend(id, now);
+}
+
+void Resender::resend(ProducerId id, Instant now) {
+  Producer& producer = *producers_.find(id);
+  const broker::QueueDefinition* queue = catalog_.queue(producer.queue.id);
+  if (queue == nullptr || !can_answer(*queue)) return reject_producer(id);
+  sender_.windows().add_kept(producer.owner, -producer.bytes);
+  producer.queue = queue->ref;
+  producer.owner = sender_.address_of(*queue);
+  sender_.windows().add_kept(producer.owner, producer.bytes);
+  for (std::size_t index = 0; index < producer.kept.size(); ++index) {
+    broker::Enqueue publish = numbered(id, producer, index);
+    publish.repeats_from = producer.kept[index].first_sent_in;
+    // The former owner may have it, and deliver it on the other side of a partition.
+    publish.redelivered |= publish.repeats_from <= queue->history->contested;
+    if (sender_.is_local(producer.owner))
+      pending_.requeued_commands.push_back({producer.queue, std::move(publish)});
+    else
+      sender_.send(producer.owner, broker::AddressedCommand{producer.queue, std::move(publish)});
+  }
+  start_timeout(producer, now);
+}
+
+// Only an answer ends the timeout, so a link that is reset again and again does not hold publishers for ever.
+void Resender::start_timeout(Producer& producer, Instant now) {
+  producer.expires_at = std::min(producer.expires_at, now + timeout_ms_);
+  deadline_ = std::min(deadline_, producer.expires_at);
+}
+
+void Resender::reject(QueueId queue) {
+  if (const ProducerId* producer = producer_ids_.find(queue)) reject_producer(*producer);
+}
+
+void Resender::reject_all() {
+  for (const ProducerId id : producers_where([](const Producer&) { return true; })) reject_producer(id);
+}
+
+bool Resender::reject_expired(Instant now) {
+  if (now < deadline_) return false;
+  for (const ProducerId id : producers_where([now](const Producer& producer) { return producer.expires_at <= now; }))
+    reject_producer(id);
+  deadline_ = kNever;
+  producers_.for_each(
+      [this](ProducerId, const Producer& producer) { deadline_ = std::min(deadline_, producer.expires_at); });
+  return true;
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,183 @@
+#include "shard/routing/shard_sender.hpp"
+
+#include <utility>
+#include <variant>
+
+namespace warren::shard {
+namespace {
+
+// Each batch has new lists. They grow in few steps, because doubling would move each item once more.
+template <class Item>
+void append_item(std::vector<Item>& list, Item&& item) {
+  constexpr std::size_t kFactor = 8;
+  constexpr std::size_t kItemsOfOneRead = 4096;
+  if (list.size() == list.capacity() && list.size() < kItemsOfOneRead) list.reserve(list.size() * kFactor);
+  list.push_back(std::move(item));
+}
+
+std::int64_t bulk_bytes_of(const broker::QueueEvent& event) {
+  const broker::Message* message = nullptr;
+  if (const auto* delivery = std::get_if<broker::Delivery>(&event)) message = delivery->message.get();
+  if (const auto* reply = std::get_if<broker::GetReply>(&event)) message = reply->message.get();
+  return message == nullptr ? 0 : static_cast<std::int64_t>(message->footprint_bytes());
+}
+
+std::int64_t replicated_bytes(const mirror::ReplicationMessage& message) {
+  // A node that ignores the start of a replication must count as stalled, or confirms would wait for it without end.
+  if (std::holds_alternative<mirror::StartReplication>(message.content)) return 1;
+  const auto* batch = std::get_if<mirror::ReplicationBatch>(&message.content);
+  return batch == nullptr || batch->records == nullptr ? 0 : static_cast<std::int64_t>(batch->records->size());
+}
+
+}  // namespace
+
+void ShardSender::send(ShardAddress to, broker::AddressedCommand&& addressed) {
+  if (const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command))
+    use_credit(to, broker::delivery_window_bytes(*enqueue->message));
+  append_item(batch(to).queue_commands, std::move(addressed));
+}
+
+bool ShardSender::send(ShardAddress to, broker::AddressedEvent&& addressed) {
+  // Confirms need no order with deliveries, so a client's consumers do not delay its publishes.
+  if (to.node == node_ || std::holds_alternative<broker::PublishConfirmed>(addressed.event) ||
+      std::holds_alternative<broker::PublishRejected>(addressed.event) ||
+      std::holds_alternative<broker::ResendRequested>(addressed.event)) {
+    append_item(batch(to).session_events, std::move(addressed));
+    return false;
+  }
+  BulkWindow& window = bulk_window(to.node);
+  const BulkWindow::Receiver receiver{.session = addressed.to.id};
+  const std::int64_t bytes = bulk_bytes_of(addressed.event);
+  if (window.must_hold(receiver, bytes, now_ms_)) {
+    window.hold(receiver, {to.shard, bytes, 0, std::move(addressed)});
+    return window.is_backlogged(receiver);
+  }
+  append_item(on_sent(to, window, bytes, 0).session_events, std::move(addressed));
+  return false;
+}
+
+bool ShardSender::is_backlogged(const SessionRef& session) const {
+  const auto found = bulk_windows_.find(session.node);
+  return found != bulk_windows_.end() && found->second.is_backlogged({.session = session.id});
+}
+
+void ShardSender::send(ShardAddress to, mirror::ReplicationMessage message, bool is_catch_up) {
+  const std::int64_t bulk_bytes = is_catch_up ? replicated_bytes(message) : 0;
+  const std::int64_t publish_bytes = is_catch_up ? 0 : replicated_bytes(message);
+  if (publish_bytes != 0) windows_.charge(to, publish_bytes);
+  BulkWindow& window = bulk_window(to.node);
+  const BulkWindow::Receiver receiver{.mirror = message.queue.id};
+  if (window.must_hold(receiver, bulk_bytes, now_ms_))
+    return window.hold(receiver, {to.shard, bulk_bytes, publish_bytes, std::move(message)});
+  on_sent(to, window, bulk_bytes, publish_bytes).replication.push_back(std::move(message));
+}
+
+void ShardSender::send(ShardAddress to, broker::SessionMessage message) {
+  if (const auto* reply = std::get_if<broker::DirectReply>(&message.content))
+    use_credit(to, broker::delivery_window_bytes(*reply->message));
+  batch(to).session_messages.push_back(std::move(message));
+}
+
+void ShardSender::send(ShardIndex to, broker::HistoryMessage history) {
+  use_credit({node_, to}, broker::delivery_window_bytes(*history.message));
+  batches_[to].history.push_back(std::move(history));
+}
+
+void ShardSender::use_credit(ShardAddress to, std::int64_t bytes) {
+  batch(to).publish_bytes += bytes;
+  windows_.charge(to, bytes);
+  if (to.node != node_) bulk_window(to.node).on_publishes_sent(bytes);
+}
+
+ShardBatch& ShardSender::on_sent(ShardAddress to, BulkWindow& window, std::int64_t bulk_bytes,
+                                 std::int64_t publish_bytes) {
+  const std::int64_t asked_bytes = bulk_bytes == 0 ? 0 : window.on_bulk_sent(bulk_bytes);
+  windows_.add_bulk(to.node, asked_bytes);
+  if (publish_bytes != 0) window.on_publishes_sent(publish_bytes);
+  ShardBatch& sent = batch(to);
+  sent.publish_bytes += asked_bytes + publish_bytes;
+  return sent;
+}
+
+void ShardSender::on_credit(ShardAddress from, std::int64_t bytes) {
+  if (from.node == node_ || bytes == 0) return windows_.on_processed(from, bytes);
+  BulkWindow& window = bulk_window(from.node);
+  const std::int64_t for_bulk = window.on_credit(bytes, now_ms_);
+  windows_.add_bulk(from.node, -for_bulk);
+  windows_.on_processed(from, bytes - for_bulk);
+  while (std::optional<BulkWindow::Item> item = window.release(now_ms_)) {
+    ShardBatch& sent = on_sent({from.node, item->to}, window, item->bulk_bytes, item->publish_bytes);
+    if (auto* event = std::get_if<broker::AddressedEvent>(&item->content))
+      append_item(sent.session_events, std::move(*event));
+    else
+      sent.replication.push_back(std::get<mirror::ReplicationMessage>(std::move(item->content)));
+  }
+}
+
+void ShardSender::broadcast(const broker::Command& command) {
+  for (ShardIndex to = 0; to < batches_.size(); ++to)
+    if (to != self_) batches_[to].catalog_commands.push_back(command);
+}
+
+void ShardSender::broadcast(const std::shared_ptr<const broker::CatalogImage>& image) {
+  for (ShardIndex to = 0; to < batches_.size(); ++to) {
+    if (to == self_) continue;
+    batches_[to].catalog_commands.clear();
+    batches_[to].catalog_image = image;
+  }
+}
+
+void ShardSender::announce_alarms(std::uint8_t elsewhere) {
+  for (ShardIndex to = 0; to < batches_.size(); ++to)
+    if (to != self_) batches_[to].peer_alarms = elsewhere;
+}
+
+void ShardSender::announce_unreachable(const std::vector<NodeId>& nodes) {
+  if (nodes == announced_unreachable_) return;
+  announced_unreachable_ = nodes;
+  windows_.set_unreachable(nodes);
+  for (ShardIndex to = 0; to < batches_.size(); ++to)
+    if (to != self_) batches_[to].unreachable = nodes;
+}
+
+void ShardSender::announce_unavailable(const std::vector<NodeId>& nodes) {
+  for (ShardIndex to = 0; to < batches_.size(); ++to)
+    if (to != self_) batches_[to].unavailable = nodes;
+}
+
+bool ShardSender::announce_failed_disks(const std::vector<NodeId>& nodes) {
+  if (nodes == announced_failed_disks_) return false;
+  announced_failed_disks_ = nodes;
+  for (ShardIndex to = 0; to < batches_.size(); ++to)
+    if (to != self_) batches_[to].failed_disks = nodes;
+  return true;
+}
+
+void ShardSender::reset(NodeId node) {
+  std::erase_if(owed_credit_, [node](const auto& owed) { return owed.first.node == node; });
+  std::erase_if(remote_batches_, [node](const auto& entry) { return entry.first.node == node; });
+  windows_.reset(node);
+  bulk_windows_.erase(node);
+}
+
+void ShardSender::flush(Revision revision, std::uint64_t catalog_number, ShardEffects& effects) {
+  for (ShardIndex to = 0; to < batches_.size(); ++to) {
+    if (batches_[to].empty()) continue;
+    ShardBatch batch = std::exchange(batches_[to], ShardBatch{});
+    batch.from = self_;
+    batch.catalog_revision = revision;
+    batch.catalog_number = catalog_number;
+    effects.shard_batches.push_back({to, std::move(batch)});
+  }
+  for (auto& [to, batch] : remote_batches_) {
+    if (batch.empty()) continue;
+    batch.from = self_;
+    batch.catalog_revision = revision;
+    effects.peer_batches.push_back({to.node, to.shard, std::move(batch)});
+  }
+  remote_batches_.clear();
+  effects.peer_resets.insert(effects.peer_resets.end(), stream_resets_.begin(), stream_resets_.end());
+  stream_resets_.clear();
+}
+
+}  // namespace warren::shard

@@ -1,0 +1,123 @@
+// Collects what one step sends to other shards: one batch for each shard of this node and of other nodes.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "broker/catalog/catalog.hpp"
+#include "shard/routing/bulk_window.hpp"
+#include "shard/routing/publish_windows.hpp"
+#include "shard/shard_batch.hpp"
+#include "shard/shard_io.hpp"
+
+namespace warren::shard {
+
+// Also counts the bytes of publishes in their windows, and holds back bulk for other nodes while their links are full.
+class ShardSender {
+ public:
+  // `stalled_after_ms`: see PublishWindows. `bulk_window_bytes`: see BulkWindow.
+  ShardSender(NodeId node, ShardIndex self, ShardIndex shards, Instant stalled_after_ms = 10'000,
+              std::int64_t bulk_window_bytes = limits::kBulkWindowBytes)
+      : node_(node),
+        self_(self),
+        batches_(shards),
+        windows_(node, shards, stalled_after_ms),
+        bulk_window_bytes_(bulk_window_bytes) {}
+
+  // Must be called at the start of a step of the shard.
+  void begin_step(Instant now) { now_ms_ = now; }
+
+  // The shard that has the queue within its node. All shards compute the same. For a queue of another node, the
+  // receiver takes `declared_on` modulo the number of its shards.
+  ShardIndex shard_of(const broker::QueueDefinition& queue) const {
+    return static_cast<ShardIndex>(queue.declared_on % batches_.size());
+  }
+  ShardAddress address_of(const broker::QueueDefinition& queue) const { return address_of(queue, queue.owner); }
+  ShardAddress address_of(const broker::QueueDefinition& queue, NodeId node) const {
+    return {node, node == node_ ? shard_of(queue) : queue.declared_on};
+  }
+  NodeId node() const { return node_; }
+  bool is_local(ShardAddress address) const { return address == ShardAddress{node_, self_}; }
+
+  // Requires: the address is another shard's.
+  void send(ShardAddress to, broker::AddressedCommand&& addressed);
+  void send(ShardAddress to, mirror::ReplicationMessage message, bool is_catch_up = false);
+  // Returns whether the event waits for a link, and its session is_backlogged().
+  bool send(ShardAddress to, broker::AddressedEvent&& addressed);
+  void send(ShardAddress to, broker::SessionMessage message);
+  // To another shard of this node.
+  void send(ShardIndex to, broker::HistoryMessage history);
+  void send(ShardIndex to, broker::CatalogProposal proposal) { batches_[to].proposals.push_back(std::move(proposal)); }
+  // Requires: the image that replaces the catalog is broadcast in the same step.
+  void send(ShardIndex to, DivergentQueue queue) { batches_[to].divergent_queues.push_back(std::move(queue)); }
+  // To all other shards of this node.
+  void broadcast(const broker::Command& command);
+  void broadcast(const std::shared_ptr<const broker::CatalogImage>& image);
+  void announce_alarms(std::uint8_t elsewhere);
+  // Does nothing if the nodes are the same as in the last call.
+  void announce_unreachable(const std::vector<NodeId>& nodes);
+  void announce_unavailable(const std::vector<NodeId>& nodes);
+  // Returns false without an effect if the nodes are the same as in the last call.
+  bool announce_failed_disks(const std::vector<NodeId>& nodes);
+  void send_connections(ShardIndex to, broker::session::ClientTotals counts) {
+    batches_[to].connections = std::move(counts);
+  }
+
+  // Reports the revision of this shard's catalog to the controller shard.
+  void report_catalog_applied(ShardIndex controller) { batches_[controller].catalog_applied = true; }
+  // Reports that the stored DivergentQueue with this key is obsolete.
+  void report_replayed(ShardIndex controller, std::string key) {
+    batches_[controller].replayed_keys.push_back(std::move(key));
+  }
+
+  // A batch with this many bytes of publishes was accepted. Its sender gets them back as credit once it is processed.
+  void add_owed_credit(ShardAddress to, std::int64_t bytes) { owed_credit_.emplace_back(to, bytes); }
+  // All accepted batches are processed: returns their credit.
+  void return_credit() {
+    for (const auto& [to, bytes] : owed_credit_) batch(to).credit_bytes += bytes;
+    owed_credit_.clear();
+  }
+  // The destination has processed this many bytes.
+  void on_credit(ShardAddress from, std::int64_t bytes);
+  // Whether many deliveries to the session wait for the link to its node.
+  bool is_backlogged(const SessionRef& session) const;
+  // Whether any window is full.
+  bool full() const { return windows_.any_full(); }
+  PublishWindows& windows() { return windows_; }
+  const PublishWindows& windows() const { return windows_; }
+  // Everything on its way to that node is lost.
+  void reset(NodeId node);
+  // Asks the driver to reset the batch stream with that node.
+  void reset_stream(NodeId node) { stream_resets_.push_back(node); }
+
+  // Moves the batches to the effects. `revision`, `catalog_number`: of this shard's catalog.
+  void flush(Revision revision, std::uint64_t catalog_number, ShardEffects& effects);
+
+ private:
+  ShardBatch& batch(ShardAddress to) { return to.node == node_ ? batches_[to.shard] : remote_batches_[to]; }
+  // Charges bytes of publishes to the window. Their publisher may have to wait for the destination.
+  void use_credit(ShardAddress to, std::int64_t bytes);
+  // Requires: the node is another one.
+  BulkWindow& bulk_window(NodeId node) { return bulk_windows_.try_emplace(node, bulk_window_bytes_).first->second; }
+  // Counts what leaves for another node now, and returns its batch.
+  ShardBatch& on_sent(ShardAddress to, BulkWindow& window, std::int64_t bulk_bytes, std::int64_t publish_bytes);
+
+  NodeId node_;
+  ShardIndex self_;
+  std::vector<ShardBatch> batches_;
+  std::map<ShardAddress, ShardBatch> remote_batches_;
+  std::vector<std::pair<ShardAddress, std::int64_t>> owed_credit_;
+  PublishWindows windows_;
+  std::int64_t bulk_window_bytes_;
+  std::map<NodeId, BulkWindow> bulk_windows_;
+  Instant now_ms_ = 0;
+  std::vector<NodeId> announced_unreachable_;
+  std::vector<NodeId> announced_failed_disks_;
+  std::vector<NodeId> stream_resets_;
+};
+
+}  // namespace warren::shard

@@ -1,0 +1,185 @@
+#include "cluster/netsplit/forced_recovery.hpp"
+
+#include <doctest/doctest.h>
+
+#include "tests/cluster/controller/test_cluster.hpp"
+#include "tests/cluster/controller/test_view.hpp"
+
+namespace warren::forced_recovery_test {
+
+using namespace warren::cluster;
+using namespace warren::cluster::testing;
+using Kinds = broker::NodeKind;
+
+TEST_CASE("one of two disc nodes forces a recovery, and the other one follows when it returns") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc});
+  cluster.node(1).disconnected = true;
+  cluster.advance(700);
+  CHECK(cluster.add_vhost(2, "early", 0) != "");
+  cluster.advance(1500);
+  CHECK(cluster.add_vhost(2, "meanwhile") == "");
+  cluster.node(1).disconnected = false;
+  cluster.advance(4000);
+  CHECK(cluster.node(1).controller->generation().id == cluster.node(2).controller->generation().id);
+  CHECK(cluster.node(1).catalog->revision() == cluster.node(2).catalog->revision());
+}
+
+TEST_CASE("a node that announced its stop and ended needs no timeout before a forced recovery") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc});
+  for (const std::uint32_t leaver : {cluster.leader().value}) {
+    const std::uint32_t other = 3 - leaver;
+    cluster.node(leaver).controller->shut_down(cluster.now);
+    for (int i = 0; i < 100 && !cluster.node(leaver).controller->has_left(cluster.now); ++i) cluster.advance(10);
+    REQUIRE(cluster.node(leaver).controller->has_left(cluster.now));
+    cluster.node(leaver).disconnected = true;
+    cluster.node(other).controller->on_port_refused(NodeId(leaver), cluster.node(leaver).identity.incarnation,
+                                                    cluster.now);
+    CHECK(cluster.add_vhost(other, "next", 30) == "");
+  }
+}
+
+TEST_CASE("two nodes that refuse each other's connections continue alone no sooner than two silent ones") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc});
+  const std::uint64_t generation = cluster.node(1).controller->generation().id;
+  cluster.node(1).disconnected = true;
+  for (const std::uint32_t at : {1u, 2u})
+    cluster.node(at).controller->on_port_refused(NodeId(3 - at), cluster.node(3 - at).identity.incarnation,
+                                                 cluster.now);
+  cluster.advance(600);
+  // A new connection ends the guess before the first message arrives on it.
+  cluster.node(1).controller->on_process_connected(NodeId(2), cluster.node(2).identity.incarnation, cluster.now);
+  cluster.advance(200);
+  for (const std::uint32_t at : {1u, 2u}) CHECK(cluster.node(at).controller->generation().id == generation);
+  cluster.advance(400);
+  CHECK(cluster.node(1).controller->generation().id != generation);
+}
+
+TEST_CASE("if both nodes forced a recovery, the one with the lower name keeps its generation") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc});
+  cluster.node(1).disconnected = true;
+  cluster.advance(3000);
+  CHECK(cluster.add_vhost(1, "first") == "");
+  CHECK(cluster.add_vhost(2, "second") == "");
+  CHECK(cluster.node(1).controller->generation().id != cluster.node(2).controller->generation().id);
+  CHECK(cluster.node(2).controller->generation().recovered_by == "n2");
+  cluster.node(1).disconnected = false;
+  cluster.advance(5000);
+  for (std::uint32_t at = 1; at <= 2; ++at) {
+    CHECK(cluster.node(at).controller->generation().recovered_by == "n1");
+    CHECK(cluster.node(at).catalog->find_vhost("first") != nullptr);
+    CHECK(cluster.node(at).catalog->find_vhost("second") == nullptr);
+    CHECK(cluster.node(at).controller->status().configuration.voter_count() == 2);
+  }
+  // The node that follows logs it.
+  using Keys = std::vector<std::string>;
+  CHECK(cluster.node(1).event_texts == Keys{"node.unreachable n2", "node.reachable n2"});
+  CHECK(cluster.node(2).event_texts ==
+        Keys{"node.unreachable n1", "node.reachable n1", "partition.began n1", "partition.ended n1"});
+}
+
+TEST_CASE("a forced recovery includes a received snapshot that is not durable yet") {
+  ControllerCluster cluster;
+  cluster.slow_disks = {2};
+  cluster.start({Kinds::disc, Kinds::disc});
+  REQUIRE(cluster.node(2).catalog->node_count() == 0);
+  cluster.slow_disks.clear();
+  cluster.node(2).controller->force_recovery(cluster.now);
+  cluster.run_until_idle();
+  CHECK(cluster.node(2).catalog->find_node("n1") != nullptr);
+  CHECK(cluster.node(2).controller->generation().recovered_by == "n2");
+  CHECK(cluster.add_vhost(2, "own") == "");
+}
+
+TEST_CASE("no node of a cluster of three forces a recovery, whatever the types of the nodes and the mode") {
+  for (const std::vector<Kinds>& kinds : {std::vector{Kinds::disc, Kinds::disc, Kinds::disc},
+                                          {Kinds::disc, Kinds::ram, Kinds::ram},
+                                          {Kinds::disc, Kinds::disc, Kinds::ram},
+                                          {Kinds::disc, Kinds::disc, Kinds::witness}})
+    for (const PartitionMode mode : {PartitionMode::automatic, PartitionMode::pause_if_all_down}) {
+      ControllerCluster cluster;
+      cluster.settings.partition = {mode, {"n1", "n2"}};
+      cluster.start(kinds);
+      cluster.node(1).disconnected = cluster.node(2).disconnected = cluster.node(3).disconnected = true;
+      cluster.advance(4000);
+      for (std::uint32_t at = 1; at <= 3; ++at)
+        CHECK(cluster.node(at).controller->generation().id == ControllerCluster::kGeneration);
+    }
+}
+
+TEST_CASE("one of two voters forces no recovery if the cluster has a third node without a vote") {
+  TestView cluster(3);
+  std::vector<raft::Member> members{{NodeId(1), kDiscMember, true, 1}, {NodeId(2), kDiscMember, true, 2}};
+  SUBCASE("it is a learner") { members.push_back({NodeId(3), kDiscMember, false, 3}); }
+  SUBCASE("it has not followed an operator's forced recovery yet") {}
+  cluster.applied = cluster.raft.configuration = raft::Configuration(members);
+  cluster.isolate();
+  ForcedRecovery recovery(cluster.generation, {});
+  for (const Instant now : {5000, 9000}) {
+    StepEffects effects(0);
+    recovery.step(Update{}, cluster.view(), now, effects);
+    CHECK_FALSE(effects.forces_recovery);
+  }
+}
+
+TEST_CASE("the generation of an operator wins against one that began by itself, whatever the names") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc});
+  cluster.node(1).disconnected = true;
+  cluster.advance(3000);
+  cluster.node(2).controller->force_recovery(cluster.now);
+  cluster.run_until_idle();
+  CHECK(cluster.add_vhost(2, "chosen") == "");
+  cluster.node(1).disconnected = false;
+  cluster.advance(5000);
+  for (const std::uint32_t at : {1u, 2u}) CHECK(cluster.node(at).catalog->find_vhost("chosen") != nullptr);
+}
+
+TEST_CASE("a generation takes precedence over its ancestors, and otherwise by the name of its founder") {
+  const LogGeneration root{1, {}, ""};
+  const LogGeneration of_a{20, {1}, "a@h"};
+  const LogGeneration of_b{10, {1}, "b@h"};
+  CHECK(takes_precedence(of_b, root));
+  CHECK_FALSE(takes_precedence(root, of_b));
+  CHECK(takes_precedence(of_a, of_b));
+  CHECK_FALSE(takes_precedence(of_b, of_a));
+  CHECK_FALSE(takes_precedence(of_a, of_a));
+}
+
+TEST_CASE("an isolated node of two recovers after a short time, unless its configuration is not applied yet") {
+  for (const bool is_applied : {true, false}) {
+    TestView cluster(2);
+    cluster.isolate();
+    if (!is_applied) cluster.applied = {};
+    ForcedRecovery recovery(cluster.generation, {});
+    StepEffects early(0);
+    recovery.step(Update{}, cluster.view(), 5000, early);
+    CHECK_FALSE(early.forces_recovery);
+    StepEffects later(0);
+    recovery.step(Update{}, cluster.view(), 5400, later);
+    CHECK(later.forces_recovery == is_applied);
+  }
+}
+
+TEST_CASE("one of two voters forces no recovery if a third has resigned, nor while it stops") {
+  for (const std::uint32_t nodes : {2u, 3u}) {
+    TestView cluster(nodes);
+    if (nodes == 3)
+      cluster.applied = cluster.raft.configuration =
+          *cluster.applied.with_change({raft::MembershipChange::Op::resign, NodeId(3), raft::MemberKind::none, 0});
+    cluster.isolate();
+    ClusterView view = cluster.view();
+    view.is_shutting_down = nodes == 2;
+    ForcedRecovery recovery(cluster.generation, {});
+    for (const Instant now : {5000, 9000}) {
+      StepEffects effects(0);
+      recovery.step(Update{}, view, now, effects);
+      CHECK_FALSE(effects.forces_recovery);
+    }
+  }
+}
+
+}  // namespace warren::forced_recovery_test
