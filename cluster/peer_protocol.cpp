@@ -13,40 +13,40 @@ bool is_printable(char letter) { return letter >= ' ' && letter <= '~'; }
 }  // namespace
 
 std::string preamble() {
-  std::string bytes(kLinkMagic);
+  std::string bytes(kPeerMagic);
   bytes.resize(kPreambleBytes);
-  store_big(bytes.data() + kLinkMagic.size(), kLinkVersion);
+  store_big(bytes.data() + kPeerMagic.size(), kPeerProtocolVersion);
   return bytes;
 }
 
 std::uint16_t version_of(std::string_view preamble) {
-  if (!preamble.starts_with(kLinkMagic)) return 0;
-  return load_big<std::uint16_t>(preamble.data() + kLinkMagic.size());
+  if (!preamble.starts_with(kPeerMagic)) return 0;
+  return load_big<std::uint16_t>(preamble.data() + kPeerMagic.size());
 }
 
-void append_frame_header(std::string& out, LinkFrame kind, std::size_t payload_bytes) {
+void append_frame_header(std::string& out, PeerFrame kind, std::size_t payload_bytes) {
   const std::size_t at = out.size();
-  out.resize(at + kLinkFrameHeaderBytes);
+  out.resize(at + kPeerFrameHeaderBytes);
   store_big(out.data() + at, static_cast<std::uint32_t>(payload_bytes));
   out.back() = static_cast<char>(kind);
 }
 
-void append_frame(std::string& out, LinkFrame kind, std::string_view payload) {
+void append_frame(std::string& out, PeerFrame kind, std::string_view payload) {
   append_frame_header(out, kind, payload.size());
   out.append(payload);
 }
 
 FrameView next_frame(std::string_view bytes, std::size_t payload_bytes_max) {
   FrameView frame;
-  if (bytes.size() < kLinkFrameHeaderBytes) return frame;
+  if (bytes.size() < kPeerFrameHeaderBytes) return frame;
   const std::size_t length = load_big<std::uint32_t>(bytes.data());
-  frame.kind = static_cast<LinkFrame>(bytes[kLinkFrameHeaderBytes - 1]);
-  frame.size_bytes = kLinkFrameHeaderBytes + length;
+  frame.kind = static_cast<PeerFrame>(bytes[kPeerFrameHeaderBytes - 1]);
+  frame.size_bytes = kPeerFrameHeaderBytes + length;
   if (length > payload_bytes_max) {
     frame.state = FrameView::State::too_long;
   } else if (frame.size_bytes <= bytes.size()) {
     frame.state = FrameView::State::complete;
-    frame.payload = bytes.substr(kLinkFrameHeaderBytes, length);
+    frame.payload = bytes.substr(kPeerFrameHeaderBytes, length);
   }
   return frame;
 }
@@ -58,7 +58,7 @@ std::string encode(const StreamState& state) { return write_record(state); }
 bool decode(std::string_view bytes, Hello& hello) {
   if (bytes.size() > kHandshakeBytesMax || !read_record(bytes, hello)) return false;
   const bool named = !hello.name.empty() && hello.name.size() <= kNodeNameBytesMax;
-  return named && hello.purpose != LinkPurpose::none && hello.nonce.size() == kNonceBytes;
+  return named && hello.purpose != ConnectionPurpose::none && hello.nonce.size() == kNonceBytes;
 }
 
 bool decode(std::string_view bytes, StreamState& state) {

@@ -19,10 +19,10 @@
 
 namespace warren::cluster {
 
-inline constexpr std::string_view kLinkMagic = "WARREN";
-inline constexpr std::uint16_t kLinkVersion = 6;
+inline constexpr std::string_view kPeerMagic = "WARREN";
+inline constexpr std::uint16_t kPeerProtocolVersion = 6;
 inline constexpr std::size_t kPreambleBytes = 8;
-inline constexpr std::size_t kLinkFrameHeaderBytes = 5;
+inline constexpr std::size_t kPeerFrameHeaderBytes = 5;
 inline constexpr std::size_t kNonceBytes = 32;
 inline constexpr std::size_t kProofBytes = 32;
 inline constexpr std::size_t kNodeNameBytesMax = 255;
@@ -38,7 +38,7 @@ static_assert(limits::kRaftMessageBytesMax < kControlBytesMax);
 static_assert(kNodeNameBytesMax + kNonceBytes + 64 < kHandshakeBytesMax);
 
 // The numbers are part of the protocol: never change them.
-enum class LinkFrame : std::uint8_t {
+enum class PeerFrame : std::uint8_t {
   none = 0,
   hello = 1,
   proof = 2,
@@ -51,16 +51,16 @@ enum class LinkFrame : std::uint8_t {
   rpc_response = 9,
 };
 
-enum class LinkPurpose : std::uint8_t { none = 0, control = 1, batch = 2, rpc = 3 };
+enum class ConnectionPurpose : std::uint8_t { none = 0, control = 1, batch = 2, rpc = 3 };
 
 struct Hello {
-  LinkPurpose purpose = LinkPurpose::none;  // chosen by the connector, repeated by the acceptor
+  ConnectionPurpose purpose = ConnectionPurpose::none;  // chosen by the connector, repeated by the acceptor
   std::string name;
   std::string nonce;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
-    visit.choice(1, self.purpose, LinkPurpose::rpc);
+    visit.choice(1, self.purpose, ConnectionPurpose::rpc);
     visit.text(2, self.name);
     visit.text(3, self.nonce);
   }
@@ -106,14 +106,14 @@ std::string preamble();
 // Returns the protocol version, or zero if the bytes are not a preamble. Requires: kPreambleBytes.
 std::uint16_t version_of(std::string_view preamble);
 
-void append_frame_header(std::string& out, LinkFrame kind, std::size_t payload_bytes);
-void append_frame(std::string& out, LinkFrame kind, std::string_view payload);
+void append_frame_header(std::string& out, PeerFrame kind, std::size_t payload_bytes);
+void append_frame(std::string& out, PeerFrame kind, std::string_view payload);
 
 // The first frame in a receive buffer.
 struct FrameView {
   enum class State : std::uint8_t { incomplete, complete, too_long };
   State state = State::incomplete;
-  LinkFrame kind = LinkFrame::none;
+  PeerFrame kind = PeerFrame::none;
   std::string_view payload = {};
   std::size_t size_bytes = 0;  // header and payload; zero until the header is complete
 };

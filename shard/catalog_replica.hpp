@@ -67,7 +67,7 @@ struct CheckDiscardedGeneration {};
 // Everything on its way to or from the node is lost.
 struct DropPeer {
   broker::NodeLoss lost;
-  bool reset_stream = false;  // the driver must reset the batch stream with the node
+  bool reset_connection = false;  // the driver must reset the batch stream with the node
 };
 // A lost node is back, or its process has ended.
 struct ResolvePeer {

@@ -142,7 +142,7 @@ void Shard::on(Tick&) {
   const SessionRef inspector = address_of(broker::Service::message_jobs);
   const bool publishers_wait = flow_.is_congested() || blocking_alarms() != 0;
   queries_.messages().step({catalog(), queues_, inspector, now_, publishers_wait, host_effects()});
-  queues_.apply_policies(PolicyScope::rest, now_, host_effects());
+  queues_.sweep_queues(SweepScope::rest, now_, host_effects());
   queues_.free_dropped(settings_.step_units / 4);  // the rest of the step is for clients
 }
 

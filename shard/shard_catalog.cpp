@@ -51,7 +51,7 @@ void Shard::execute(const StartQueues&) {
 
 void Shard::execute(const DropPeer& action) {
   const NodeId node = action.lost.node;
-  if (action.reset_stream) control_->reset_connection(node);
+  if (action.reset_connection) control_->reset_connection(node);
   shard_sender_.reset(node);
   pending_.held_batches.drop(node);
   order_barriers_.on_peer_reset(node);

@@ -63,7 +63,7 @@ void Shard::resume_deferred_consumer() {
   };
   while (const auto consumer = deferred_consumers_.take_resumed(is_backlogged))
     if (const broker::QueueDefinition* queue = catalog().queue(consumer->queue); queue && queues_.has(consumer->queue))
-      return pending_.queue_commands.push_back({queue->ref, broker::WindowUpdate{consumer->slot, 0}});
+      return pending_.queue_commands.push_back({queue->ref, broker::WindowUpdate{consumer->handle, 0}});
 }
 
 void Shard::deliver_queue_commands() {

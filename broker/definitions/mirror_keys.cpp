@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "broker/catalog/policies/erlang_terms.hpp"
+#include "broker/definitions/erlang_terms.hpp"
 
 namespace warren::broker {
 namespace {

@@ -10,7 +10,7 @@ namespace {
 
 struct RuleKind {
   bool (*is_wanted)(const QueueSettings& settings);
-  std::unique_ptr<DeliveryRule> (*make)(ClassicMessages& messages, HeldBack& held_back, bool follows_owner,
+  std::unique_ptr<DeliveryRule> (*make)(FifoMessages& messages, HeldBack& held_back, bool follows_owner,
                                         const Now& now);
 };
 
@@ -18,10 +18,10 @@ struct RuleKind {
 // clients have, it keeps the commands from the partition that depend on this.
 constexpr std::array<RuleKind, DeliveryRules::kKinds> kRuleKinds{{
     {[](const QueueSettings& settings) { return settings.quorum.has_value(); },
-     [](ClassicMessages& messages, HeldBack& held_back, bool follows_owner, const Now&)
+     [](FifoMessages& messages, HeldBack& held_back, bool follows_owner, const Now&)
          -> std::unique_ptr<DeliveryRule> { return std::make_unique<QuorumRule>(messages, held_back, follows_owner); }},
     {[](const QueueSettings& settings) { return settings.partition != nullptr; },
-     [](ClassicMessages& messages, HeldBack& held_back, bool, const Now& now) -> std::unique_ptr<DeliveryRule> {
+     [](FifoMessages& messages, HeldBack& held_back, bool, const Now& now) -> std::unique_ptr<DeliveryRule> {
        return std::make_unique<Partition>(messages, held_back, now);
      }},
 }};

@@ -21,7 +21,7 @@ class DeliveryRules {
   static bool are_needed(const QueueSettings& settings);
 
   // Requires: the messages outlive this.
-  explicit DeliveryRules(ClassicMessages& messages) : messages_(messages), held_back_(messages) {}
+  explicit DeliveryRules(FifoMessages& messages) : messages_(messages), held_back_(messages) {}
 
   // Adds and removes rules to match the settings, and gives the settings to those that remain. `follows_owner`: the
   // queue has just been created, and has had another owner or process before. Returns whether messages that were held
@@ -34,7 +34,7 @@ class DeliveryRules {
   std::size_t footprint_bytes() const;
 
  private:
-  ClassicMessages& messages_;
+  FifoMessages& messages_;
   HeldBack held_back_;                                         // outlives the rules, which refer to its groups
   std::array<std::unique_ptr<DeliveryRule>, kKinds> by_kind_;  // null: the queue has no rule of this kind
   std::array<DeliveryRule*, kKinds> present_{};                // the first count_ are those of by_kind_ that exist

@@ -20,9 +20,9 @@
 
 namespace warren::broker {
 
-// A channel of a session. The generation distinguishes it from later channels with the same number.
+// A channel of a session. The serial number distinguishes it from later channels with the same number.
 struct ChannelRef {
-  std::uint32_t generation = 0;
+  std::uint32_t serial = 0;
   ChannelNumber number = 0;
   friend constexpr auto operator<=>(const ChannelRef&, const ChannelRef&) = default;
 };
@@ -31,12 +31,12 @@ struct ChannelRef {
 using ConsumerId = Id<struct ConsumerKind, std::uint32_t>;
 
 // A consumer's number, assigned by its queue in ConsumeOk. The session uses it from then on.
-using ConsumerSlot = Id<struct ConsumerSlotKind, std::uint64_t>;
+using ConsumerHandle = Id<struct ConsumerHandleKind, std::uint64_t>;
 
 // Several consumers of a channel may have the same message of a stream. So its deliveries and acks have a *receipt* in
-// the place of a position: the consumer's slot, which has 32 bits, and the number of its earlier deliveries.
-constexpr Position stream_receipt(ConsumerSlot slot, std::uint32_t number) { return slot.value << 32 | number; }
-constexpr ConsumerSlot slot_of_receipt(Position receipt) { return ConsumerSlot(receipt >> 32); }
+// the place of a position: the consumer's handle, which has 32 bits, and the number of its earlier deliveries.
+constexpr Position stream_receipt(ConsumerHandle handle, std::uint32_t number) { return handle.value << 32 | number; }
+constexpr ConsumerHandle handle_of_receipt(Position receipt) { return ConsumerHandle(receipt >> 32); }
 
 // ---- commands ----
 
@@ -44,7 +44,7 @@ constexpr ConsumerSlot slot_of_receipt(Position receipt) { return ConsumerSlot(r
 // queue a producer is a channel of the resender, so confirms for it are collected and sent like those for a client.
 using ProducerId = std::uint32_t;
 constexpr ChannelRef channel_of(ProducerId producer) { return {producer, 0}; }
-constexpr ProducerId producer_of(ChannelRef channel) { return channel.generation; }
+constexpr ProducerId producer_of(ChannelRef channel) { return channel.serial; }
 
 struct Enqueue {
   MessageRef message;
@@ -82,7 +82,7 @@ struct Cancel {
   SessionRef session;
   ChannelRef channel;
   ConsumerId consumer;
-  ConsumerSlot slot;
+  ConsumerHandle handle;
 };
 
 // Takes one message. The reply is GetReply.
@@ -129,14 +129,14 @@ struct Reclaim {
 
 // Enlarges a consumer's window after this number of bytes was written to its socket.
 struct WindowUpdate {
-  ConsumerSlot slot;
+  ConsumerHandle handle;
   std::int64_t bytes = 0;
 };
 
 // Pauses or resumes deliveries to a consumer, for example while its channel is at its shared prefetch limit. The reply
 // to a pause is PauseOk.
 struct Pause {
-  ConsumerSlot slot;
+  ConsumerHandle handle;
   bool paused = true;
   std::uint32_t after = 0;  // ready messages to deliver at most before the pause begins
 };
@@ -170,12 +170,12 @@ using ConsumerIdentity = std::uint64_t;
 
 inline ConsumerIdentity consumer_identity(const SessionRef& session, ChannelRef channel, std::string_view tag) {
   const std::uint64_t place =
-      hash_number(session.id.value) ^ (std::uint64_t{session.node.value} << 32 | channel.generation);
+      hash_number(session.id.value) ^ (std::uint64_t{session.node.value} << 32 | channel.serial);
   return hash_text(tag, place) | 1;
 }
 
 // Makes the consumer the active one of a partition, if `expected` still is. The reply is ActiveConsumer.
-struct Claim {
+struct PartitionClaim {
   SessionRef session;
   ChannelRef channel;
   ConsumerId consumer;
@@ -206,7 +206,7 @@ struct Barrier {
 };
 
 using QueueCommand = std::variant<Enqueue, Consume, Cancel, Get, Ack, WindowUpdate, Pause, Inspect, Purge, Delete,
-                                  Claim, RoutesFlushed, Reclaim, ReclaimsSent, Barrier>;
+                                  PartitionClaim, RoutesFlushed, Reclaim, ReclaimsSent, Barrier>;
 
 // A command for a queue on any node.
 struct AddressedCommand {
@@ -279,7 +279,7 @@ struct ConsumeOk {
   QueueRef queue;
   ChannelRef channel;
   ConsumerId consumer;
-  ConsumerSlot slot;
+  ConsumerHandle handle;
   std::optional<std::uint64_t> offset = {};  // where the consumer of a stream starts, unless it has named a time
 };
 

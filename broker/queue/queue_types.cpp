@@ -19,7 +19,7 @@ constexpr std::string_view kStreamArguments[] = {
 };
 
 std::unique_ptr<Queue> make_fifo_queue(QueueRef ref, const QueueSettings& settings, const Now& now) {
-  return std::make_unique<ClassicQueue>(ref, settings, now);
+  return std::make_unique<FifoQueue>(ref, settings, now);
 }
 
 const QueueTypeInfo kClassicQueue{.erlang_name = "rabbit_classic_queue",

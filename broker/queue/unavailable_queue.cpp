@@ -58,7 +58,7 @@ class UnavailableQueue final : public Queue {
         {request.session, DeleteReply{messages_.ref(), request.channel, DeleteReply::DeleteStatus::not_empty, ready}});
   }
 
-  ClassicMessages messages_;
+  FifoMessages messages_;
 };
 
 std::unique_ptr<Queue> make_unavailable_queue(QueueRef ref, const QueueSettings& settings, const Now&) {

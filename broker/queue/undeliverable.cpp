@@ -20,7 +20,7 @@ struct UndeliverableEventVisitor {
           {reply.queue, Ack{receiver, reply.channel, reply.position, reply.position, AckOutcome::undelivered}});
   }
   void operator()(const ConsumeOk& accepted) {
-    out.push_back({accepted.queue, Cancel{receiver, accepted.channel, accepted.consumer, accepted.slot}});
+    out.push_back({accepted.queue, Cancel{receiver, accepted.channel, accepted.consumer, accepted.handle}});
   }
   template <class Other>
   void operator()(const Other&) {}
@@ -64,7 +64,7 @@ struct UndeliverableCommandVisitor {
   void operator()(const Pause&) {}
   void operator()(const RoutesFlushed&) {}
   // The consumer is cancelled or subscribed again.
-  void operator()(const Claim&) {}
+  void operator()(const PartitionClaim&) {}
 };
 
 }  // namespace

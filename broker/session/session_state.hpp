@@ -105,7 +105,7 @@ struct SessionState {
   std::shared_ptr<VhostTraffic> vhost_traffic;  // null until the client opens the vhost
 
   std::optional<ShardIndex> wanted_shard;  // input is paused until the session has moved
-  std::uint32_t channels_opened = 0;       // last channel generation
+  std::uint32_t channels_opened = 0;       // the serial number of the last one
   std::uint32_t consumers_opened = 0;      // last consumer id
   std::uint32_t counted_channels = 0;      // as last reported by count_channels()
   bool waits_for_disk = false;             // see Session::wait_for_disk()

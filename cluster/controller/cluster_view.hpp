@@ -19,7 +19,7 @@ namespace warren::cluster {
 // Valid during one step.
 struct ClusterView {
   const NodeIdentity& identity;
-  const PartitionHandling& handling;
+  const NetsplitHandling& handling;
   const broker::Catalog& catalog;
   const raft::Status& raft;
   const raft::Configuration& applied_configuration;

@@ -29,7 +29,7 @@ struct Components {
   bool has_peers() const { return membership.has_peers(catalog, identity.self); }
 
   NodeIdentity identity;  // only its kind changes: to disc, with a forced recovery
-  const PartitionHandling handling;
+  const NetsplitHandling handling;
   const DefinitionLimits definition_limits;
   const broker::Catalog& catalog;
   RaftDriver raft_driver;
@@ -38,7 +38,7 @@ struct Components {
   Announcements announcements;
   Liveness liveness;
   HealthMonitor health;
-  PartitionHandler partitions;
+  NetsplitHandler partitions;
   ForcedRecovery recovery;
 };
 

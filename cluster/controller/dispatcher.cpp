@@ -120,7 +120,7 @@ void Dispatcher::tick(Instant now) {
   if (now < next_update_at_) return;
   next_update_at_ = now + kUpdateEach_ms;
   // A node that must pause does so before it announces anything.
-  step(parts_.partitions, CheckPartitions{parts_.membership.peers(parts_.view())}, now);
+  step(parts_.partitions, CheckNetsplits{parts_.membership.peers(parts_.view())}, now);
   step(parts_.liveness, Update{}, now);
   step(parts_.health, CheckHealth{parts_.liveness.own_disk()}, now);
   step(parts_.announcements, Update{}, now);

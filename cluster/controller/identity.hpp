@@ -45,7 +45,7 @@ struct ControllerSettings {
   // A process whose node was down for this time counts as ended, even if it still runs.
   Instant ended_after_ms = 60'000;
   NodeStatus status = {};  // initial status of this node
-  PartitionHandling partition = {};
+  NetsplitHandling partition = {};
   DefinitionLimits definition_limits = {};
 
   // Raft's settings of a node of this kind.

@@ -55,11 +55,11 @@ const ErrorText& text_of(MembershipErrorKind kind) { return *std::ranges::find(k
 
 }  // namespace
 
-MembershipError membership_error(MembershipErrorKind kind, std::string_view node) {
+MembershipFailure membership_error(MembershipErrorKind kind, std::string_view node) {
   return {kind, fmt::format(fmt::runtime(text_of(kind).message), node), std::string(node)};
 }
 
-MembershipError queues_would_be_lost(std::string_view node, std::vector<QueueName> queues) {
+MembershipFailure queues_would_be_lost(std::string_view node, std::vector<QueueName> queues) {
   std::string message =
       fmt::format("this would destroy {} durable queue(s) that exist only on node {}:", queues.size(), node);
   return {would_lose, std::move(message), std::string(node), std::move(queues)};

@@ -63,7 +63,7 @@ struct QueueName {
   std::string name;
 };
 
-struct MembershipError {
+struct MembershipFailure {
   MembershipErrorKind kind = MembershipErrorKind::failed;
   std::string message;
   std::string node = {};               // the node that the message names; empty: none
@@ -71,11 +71,11 @@ struct MembershipError {
 };
 
 // A string is a text for people after a success.
-using MembershipReply = std::variant<Done, std::string, MembershipError>;
+using MembershipReply = std::variant<Done, std::string, MembershipFailure>;
 
 // Returns the error with RabbitMQ's text. Requires: `kind` is neither `failed` nor `would_lose`.
-MembershipError membership_error(MembershipErrorKind kind, std::string_view node = {});
-MembershipError queues_would_be_lost(std::string_view node, std::vector<QueueName> queues);
+MembershipFailure membership_error(MembershipErrorKind kind, std::string_view node = {});
+MembershipFailure queues_would_be_lost(std::string_view node, std::vector<QueueName> queues);
 // Empty for `failed`.
 std::string_view name_of(MembershipErrorKind kind);
 

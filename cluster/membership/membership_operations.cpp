@@ -17,11 +17,11 @@ constexpr int kCallTimeout_ms = 10'000;
 
 std::string plain_name(const std::string& member) { return member.substr(0, member.rfind(':')); }
 
-MembershipError error_with(std::string message) { return {failed, std::move(message)}; }
+MembershipFailure error_with(std::string message) { return {failed, std::move(message)}; }
 
 // An error of the RPC itself, for example a wrong secret, is part of the text.
-MembershipError unreachable_error(const std::string& member, const RpcResult& result) {
-  MembershipError error = membership_error(node_unreachable, plain_name(member));
+MembershipFailure unreachable_error(const std::string& member, const RpcResult& result) {
+  MembershipFailure error = membership_error(node_unreachable, plain_name(member));
   if (!result.ok && !result.text.empty()) error.message += ": " + result.text;
   return error;
 }
@@ -168,7 +168,7 @@ void MembershipOperations::on_checked(const RpcResult& result, const MembershipV
   const std::string& member = change_->cluster;
   FormationMessage message;
   const auto* who = result.ok && decode(result.text, message) ? std::get_if<FormationResponse>(&message) : nullptr;
-  MembershipError error = unreachable_error(member, result);
+  MembershipFailure error = unreachable_error(member, result);
   if (who == nullptr) return fail(std::move(error), effects);
   if (who->is_forming) {
     error.message = fmt::format("node {} has no cluster yet", who->name);
@@ -265,7 +265,7 @@ void MembershipOperations::on(const IdentityStored& input, const MembershipView&
   effects.replies.push_back({change_->request, Done{}});
 }
 
-void MembershipOperations::fail(MembershipError error, MembershipEffects& effects) {
+void MembershipOperations::fail(MembershipFailure error, MembershipEffects& effects) {
   if (change_->was_serving) effects.set_serving = true;
   finish(std::move(error), effects);
 }

@@ -113,7 +113,7 @@ class MembershipOperations {
   void on_joined(const RpcResult& result, MembershipEffects& effects);
   void call(Step step, std::string to, std::string request, MembershipEffects& effects);
   void store(NodeIdentity identity, MembershipEffects& effects);
-  void fail(MembershipError error, MembershipEffects& effects);
+  void fail(MembershipFailure error, MembershipEffects& effects);
   void finish(MembershipReply reply, MembershipEffects& effects);
 
   const NodeIdentity self_;

@@ -105,7 +105,7 @@ void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, S
     effects.forces_recovery = true;
     return;
   }
-  const bool must_wait = view.handling.mode == PartitionMode::pause_minority || view.is_paused;
+  const bool must_wait = view.handling.mode == NetsplitMode::pause_minority || view.is_paused;
   if (must_wait || !may_continue_alone(view) || view.is_majority_reachable()) {
     isolated_since_ = kNever;
     return;
@@ -180,7 +180,7 @@ void ForcedRecovery::step(const Received<GenerationNotice>& notice, const Cluste
          LogLevel::warning});
     if (!yields) return send_generation(notice.from, effects);
     // The netsplit is noticed only now that it is over, so both of its events are published at once.
-    for (const bool began : {true, false}) effects.output.node_events.emplace_back(PartitionChange{name, began});
+    for (const bool began : {true, false}) effects.output.node_events.emplace_back(NetsplitChange{name, began});
   }
   effects.follows = FollowGeneration{other};
 }

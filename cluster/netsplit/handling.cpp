@@ -5,22 +5,22 @@
 namespace warren::cluster {
 namespace {
 
-constexpr std::pair<std::string_view, PartitionMode> kModes[] = {
-    {"auto", PartitionMode::automatic},
-    {"pause_minority", PartitionMode::pause_minority},
-    {"pause_if_all_down", PartitionMode::pause_if_all_down},
+constexpr std::pair<std::string_view, NetsplitMode> kModes[] = {
+    {"auto", NetsplitMode::automatic},
+    {"pause_minority", NetsplitMode::pause_minority},
+    {"pause_if_all_down", NetsplitMode::pause_if_all_down},
 };
 
 }  // namespace
 
-std::string_view partition_mode_text(PartitionMode mode) {
+std::string_view netsplit_mode_text(NetsplitMode mode) {
   for (const auto& [text, known] : kModes)
     if (known == mode) return text;
   return {};
 }
 
-bool parse_partition_mode(std::string_view text, PartitionMode& mode) {
-  if (is_alias_of_auto(text)) text = partition_mode_text(PartitionMode::automatic);
+bool parse_netsplit_mode(std::string_view text, NetsplitMode& mode) {
+  if (is_alias_of_auto(text)) text = netsplit_mode_text(NetsplitMode::automatic);
   for (const auto& [known, value] : kModes) {
     if (known != text) continue;
     mode = value;

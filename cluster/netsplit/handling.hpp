@@ -13,16 +13,16 @@ namespace warren::cluster {
 // - automatic: a node never pauses. One of two nodes continues alone (docs/internals/two-node-split.md).
 // - pause_minority: a node pauses unless it reaches more than half of the nodes.
 // - pause_if_all_down: a node pauses if it reaches none of the listed nodes.
-enum class PartitionMode : std::uint8_t { automatic, pause_minority, pause_if_all_down };
+enum class NetsplitMode : std::uint8_t { automatic, pause_minority, pause_if_all_down };
 
-struct PartitionHandling {
-  PartitionMode mode = PartitionMode::automatic;
+struct NetsplitHandling {
+  NetsplitMode mode = NetsplitMode::automatic;
   std::vector<std::string> preferred = {};  // for pause_if_all_down: a node that reaches one of these does not pause
 };
 
 // By their names in rabbitmq.conf.
-std::string_view partition_mode_text(PartitionMode mode);
-bool parse_partition_mode(std::string_view text, PartitionMode& mode);
+std::string_view netsplit_mode_text(NetsplitMode mode);
+bool parse_netsplit_mode(std::string_view text, NetsplitMode& mode);
 // Whether the text names a mode of RabbitMQ in which a minority continues. Warren reads these as `auto`.
 bool is_alias_of_auto(std::string_view text);
 

@@ -9,12 +9,12 @@
 namespace warren::cluster {
 namespace {
 
-PartitionSurvey survey_of(const std::vector<broker::NodeDefinition>& peers, const ClusterView& view) {
+NetsplitSurvey survey_of(const std::vector<broker::NodeDefinition>& peers, const ClusterView& view) {
   const NodeIdentity& self = view.identity;
-  PartitionSurvey survey{{{self.self, self.name, true}}, {}};
+  NetsplitSurvey survey{{{self.self, self.name, true}}, {}};
   for (const broker::NodeDefinition& peer : peers)
     survey.members.push_back({peer.id, peer.name, view.reaches(peer.id)});
-  survey.partials = find_partial_partitions(self.self, survey.members, view.detector);
+  survey.partials = find_partial_netsplits(self.self, survey.members, view.detector);
   return survey;
 }
 
@@ -37,39 +37,39 @@ void propose_down_nodes(const ClusterView& view, StepEffects& effects) {
 
 }  // namespace
 
-void PartitionHandler::step(const CheckPartitions& input, const ClusterView& view, Instant now, StepEffects& effects) {
-  const PartitionSurvey survey = survey_of(input.peers, view);
+void NetsplitHandler::step(const CheckNetsplits& input, const ClusterView& view, Instant now, StepEffects& effects) {
+  const NetsplitSurvey survey = survey_of(input.peers, view);
   report_partials(survey, view, now, effects);
   update_pause(survey, view, now, effects);
   propose_down_nodes(view, effects);
 }
 
-void PartitionHandler::report_partials(const PartitionSurvey& survey, const ClusterView& view, Instant now,
+void NetsplitHandler::report_partials(const NetsplitSurvey& survey, const ClusterView& view, Instant now,
                                        StepEffects& effects) {
   std::erase_if(partials_, [&](const auto& held) {
-    const bool over = std::ranges::find(survey.partials, held.first, &PartialPartition::node) == survey.partials.end();
+    const bool over = std::ranges::find(survey.partials, held.first, &PartialNetsplit::node) == survey.partials.end();
     if (over && held.second.is_reported) {
       const std::string name = view.name_of(held.first);
       effects.output.log_lines.push_back(fmt::format("partition: partial partition with node {} ended", name));
-      effects.output.node_events.emplace_back(PartitionChange{name, false, true});
+      effects.output.node_events.emplace_back(NetsplitChange{name, false, true});
     }
     return over;
   });
-  for (const PartialPartition& partial : survey.partials) {
-    ReportedPartition& held = partials_.try_emplace(partial.node, ReportedPartition{now, false}).first->second;
+  for (const PartialNetsplit& partial : survey.partials) {
+    ReportedNetsplit& held = partials_.try_emplace(partial.node, ReportedNetsplit{now, false}).first->second;
     if (now < held.since + partial_for_ms(view.detector.settings()) || std::exchange(held.is_reported, true)) continue;
     const std::string name = view.name_of(partial.node);
     effects.output.log_lines.push_back(
         {fmt::format("partition: partial partition: node {} unreachable here, but not from node {}", name,
                      view.name_of(partial.bridges.front())),
          LogLevel::error});
-    effects.output.node_events.emplace_back(PartitionChange{name, true, true});
+    effects.output.node_events.emplace_back(NetsplitChange{name, true, true});
   }
 }
 
 // A pause ends only after the cluster has applied its announcement. That shows that the node is in contact with a
 // leader again, and has the current definitions.
-void PartitionHandler::update_pause(const PartitionSurvey& survey, const ClusterView& view, Instant now,
+void NetsplitHandler::update_pause(const NetsplitSurvey& survey, const ClusterView& view, Instant now,
                                     StepEffects& effects) {
   // A starting node does not pause: it serves no clients before it is announced.
   const bool is_up = view.has_registered() && view.is_serving && !view.is_shutting_down;

@@ -11,17 +11,17 @@
 namespace warren::cluster {
 
 // Periodic: compares the nodes that this one reaches with those that its peers reach.
-struct CheckPartitions {
+struct CheckNetsplits {
   const std::vector<broker::NodeDefinition>& peers;  // all other nodes of the cluster
 };
 
 // A paused node closes its client connections and proposes that it is down, so that its mirrored queues get other
 // owners. It stays a voter. PauseRule says when; this class makes the changes, and writes the log lines and events.
-class PartitionHandler {
+class NetsplitHandler {
  public:
-  explicit PartitionHandler(const DetectorSettings& settings) : pause_rule_(settings) {}
+  explicit NetsplitHandler(const DetectorSettings& settings) : pause_rule_(settings) {}
 
-  void step(const CheckPartitions& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const CheckNetsplits& input, const ClusterView& view, Instant now, StepEffects& effects);
 
   bool is_paused() const { return is_paused_; }
   // The proposal `pause_` deletes the exclusive queues of this node's clients. A client that connected before it is
@@ -29,18 +29,18 @@ class PartitionHandler {
   bool refuses_clients(const LocalProposals& proposals) const { return is_paused_ || proposals.is_unapplied(pause_); }
 
  private:
-  struct ReportedPartition {
+  struct ReportedNetsplit {
     Instant since = kNever;
     bool is_reported = false;  // in the log
   };
 
-  void report_partials(const PartitionSurvey& survey, const ClusterView& view, Instant now, StepEffects& effects);
-  void update_pause(const PartitionSurvey& survey, const ClusterView& view, Instant now, StepEffects& effects);
+  void report_partials(const NetsplitSurvey& survey, const ClusterView& view, Instant now, StepEffects& effects);
+  void update_pause(const NetsplitSurvey& survey, const ClusterView& view, Instant now, StepEffects& effects);
 
   PauseRule pause_rule_;
   bool is_paused_ = false;
   ProposalSeq pause_ = 0;                         // the proposal that announces the pause
-  std::map<NodeId, ReportedPartition> partials_;  // nodes that are unreachable only from this one
+  std::map<NodeId, ReportedNetsplit> partials_;  // nodes that are unreachable only from this one
 };
 
 }  // namespace warren::cluster

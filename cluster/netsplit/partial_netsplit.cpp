@@ -14,12 +14,12 @@ Instant partial_for_ms(const DetectorSettings& settings) {
   return silent_ms + settings.heartbeat_ms + std::max(kConnectWithin_ms, silent_ms);
 }
 
-std::vector<PartialPartition> find_partial_partitions(NodeId self, const std::vector<MemberView>& members,
+std::vector<PartialNetsplit> find_partial_netsplits(NodeId self, const std::vector<MemberView>& members,
                                                       const FailureDetector& detector) {
-  std::vector<PartialPartition> partials;
+  std::vector<PartialNetsplit> partials;
   for (const MemberView& target : members) {
     if (target.is_reachable) continue;
-    PartialPartition partial{target.id, {}};
+    PartialNetsplit partial{target.id, {}};
     for (const MemberView& third : members)
       if (third.id != self && third.is_reachable &&
           detector.reachability(third.id, target.id) == Reachability::reachable)

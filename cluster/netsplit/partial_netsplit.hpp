@@ -18,7 +18,7 @@ struct MemberView {
   bool is_reachable = true;  // this node reaches it; always true for this node
 };
 
-struct PartialPartition {
+struct PartialNetsplit {
   NodeId node;                  // unreachable from this node only
   std::vector<NodeId> bridges;  // nodes that reach both
 };
@@ -28,13 +28,13 @@ struct PartialPartition {
 Instant partial_for_ms(const DetectorSettings& settings);
 
 // The members and partial netsplits at one moment.
-struct PartitionSurvey {
+struct NetsplitSurvey {
   std::vector<MemberView> members;  // this node first
-  std::vector<PartialPartition> partials;
+  std::vector<PartialNetsplit> partials;
 };
 
 // In the order of the members. A node that no other node reaches is down and not included.
-std::vector<PartialPartition> find_partial_partitions(NodeId self, const std::vector<MemberView>& members,
+std::vector<PartialNetsplit> find_partial_netsplits(NodeId self, const std::vector<MemberView>& members,
                                                       const FailureDetector& detector);
 
 }  // namespace warren::cluster

@@ -5,13 +5,13 @@
 
 namespace warren::cluster {
 
-bool PauseRule::update(const PartitionHandling& handling, const std::vector<MemberView>& members, bool partial,
+bool PauseRule::update(const NetsplitHandling& handling, const std::vector<MemberView>& members, bool partial,
                        Instant now) {
   if (!partial)
     partial_since_ = kNever;
   else if (partial_since_ == kNever)
     partial_since_ = now;
-  const bool minority = handling.mode == PartitionMode::pause_minority;
+  const bool minority = handling.mode == NetsplitMode::pause_minority;
   if (minority && partial && now >= partial_since_ + partial_for_ms_) paused_ = until_all_reachable_ = true;
   if (lacks_required_members(handling, members)) {
     paused_ = true;
@@ -23,12 +23,12 @@ bool PauseRule::update(const PartitionHandling& handling, const std::vector<Memb
   return paused_;
 }
 
-bool PauseRule::lacks_required_members(const PartitionHandling& handling,
+bool PauseRule::lacks_required_members(const NetsplitHandling& handling,
                                        const std::vector<MemberView>& members) const {
   const auto seen = static_cast<std::size_t>(std::ranges::count(members, true, &MemberView::is_reachable));
-  if (handling.mode == PartitionMode::pause_minority)
+  if (handling.mode == NetsplitMode::pause_minority)
     return until_all_reachable_ ? seen < members.size() : seen * 2 <= members.size();
-  if (handling.mode != PartitionMode::pause_if_all_down) return false;
+  if (handling.mode != NetsplitMode::pause_if_all_down) return false;
   // If no member is on the list, the node never pauses.
   bool any_listed = false;
   for (const MemberView& member : members) {

@@ -9,7 +9,7 @@
 
 namespace warren::cluster {
 
-// Only the rule, as a function of which members this node reaches over time. PartitionHandler acts on the result.
+// Only the rule, as a function of which members this node reaches over time. NetsplitHandler acts on the result.
 class PauseRule {
  public:
   // The required peers must be reachable for this time before clients may return, so that a connection that comes and
@@ -19,10 +19,10 @@ class PauseRule {
   explicit PauseRule(const DetectorSettings& settings = {}) : partial_for_ms_(partial_for_ms(settings)) {}
 
   // Returns whether this node should be paused now. `partial`: it is one end of a partial netsplit.
-  bool update(const PartitionHandling& handling, const std::vector<MemberView>& members, bool partial, Instant now);
+  bool update(const NetsplitHandling& handling, const std::vector<MemberView>& members, bool partial, Instant now);
 
  private:
-  bool lacks_required_members(const PartitionHandling& handling, const std::vector<MemberView>& members) const;
+  bool lacks_required_members(const NetsplitHandling& handling, const std::vector<MemberView>& members) const;
 
   Instant partial_for_ms_;
   bool paused_ = false;

@@ -24,7 +24,7 @@ AdminError timed_out() {
           {}};
 }
 
-AdminError admin_error(const cluster::MembershipError& error) {
+AdminError admin_error(const cluster::MembershipFailure& error) {
   using enum cluster::MembershipErrorKind;
   AdminError converted{error.message, kUnavailable, std::string(cluster::name_of(error.kind)), {}};
   if (error.kind == app_running) converted.code = kUsage;

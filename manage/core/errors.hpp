@@ -19,7 +19,7 @@ AdminError app_must_stop();
 AdminError timed_out();
 
 // Converts an error of a change of members. The details of `would_lose` are maps of "vhost" and "name".
-AdminError admin_error(const cluster::MembershipError& error);
+AdminError admin_error(const cluster::MembershipFailure& error);
 // Sets "messages" of the queues that are among the rows. Requires: both have "vhost" and "name".
 void add_message_counts(JsonList& queues, const Rows& rows);
 

@@ -375,7 +375,7 @@ class Exporter final : public TextSource {
   std::size_t vhost_ = 0;                // being collected
   std::optional<CatalogSlices> slices_;  // of that vhost; none: not begun
   SortedRuns<Entry, std::less<>> entries_{std::less<>()};
-  const registry::Store* store_ = nullptr;  // null: there is none
+  const registry::RegistryStore* store_ = nullptr;  // null: there is none
   RegistryExport registry_;
   bool has_registry_list_ = false;
   bool is_first_ = true;  // the current list is empty so far

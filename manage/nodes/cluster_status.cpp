@@ -71,9 +71,9 @@ ClusterStatus cluster_status(const cluster::MembershipView& view, bool lost_majo
   status.waits_for = view.waits_for();
   status.no_majority = view.no_majority();
   if (const broker::NodeDefinition* node = view.most_current_node()) status.most_current = node->name;
-  const cluster::PartitionMode mode = view.controller().view().handling.mode;
+  const cluster::NetsplitMode mode = view.controller().view().handling.mode;
   status.pauses_minority =
-      mode == cluster::PartitionMode::pause_minority || mode == cluster::PartitionMode::pause_if_all_down;
+      mode == cluster::NetsplitMode::pause_minority || mode == cluster::NetsplitMode::pause_if_all_down;
   const std::vector<NodeId> missing = lost_majority ? view.unreachable_peers() : std::vector<NodeId>{};
   view.catalog().for_each_node([&](const broker::NodeDefinition& node) {
     MemberStatus member = status_of(view, node);

@@ -46,7 +46,7 @@ JsonMap config_definition(const registry::Value& value) {
 
 }  // namespace
 
-bool RegistryExport::write_some(const registry::Store& store, const Write& write) {
+bool RegistryExport::write_some(const registry::RegistryStore& store, const Write& write) {
   work_.refill(limits::kStepUnits);
   if (!has_all_services_) {
     const auto& services = store.services().all();

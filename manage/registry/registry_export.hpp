@@ -18,7 +18,7 @@ class RegistryExport {
   using Write = std::function<void(JsonMap definition, const std::string& vhost)>;
 
   // Takes about a millisecond, or the time for one value. Returns whether all definitions are written.
-  bool write_some(const registry::Store& store, const Write& write);
+  bool write_some(const registry::RegistryStore& store, const Write& write);
 
  private:
   // False: the budget has ended before its last instance.

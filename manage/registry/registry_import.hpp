@@ -37,13 +37,13 @@ class RegistryImport {
   void check_kind(ObjectReader& object, const registry::Name& name, registry::ServiceKind kind);
   // `former_bytes`: of the record that the call replaces.
   void add(ObjectReader& object, registry::Call call, std::uint64_t bytes, std::uint64_t former_bytes);
-  const registry::Store& store() const { return target_ != nullptr ? target_->store() : empty_store_; }
+  const registry::RegistryStore& store() const { return target_ != nullptr ? target_->store() : empty_store_; }
   // Null: the store does not have it.
   const registry::Service* find_service(const registry::Name& name) const;
 
   const broker::Catalog& catalog_;
   const registry::Registry* const target_;
-  const registry::Store empty_store_;
+  const registry::RegistryStore empty_store_;
   std::set<std::tuple<std::string, registry::Name, registry::Address>> seen_;  // with their kinds
   std::map<registry::Name, registry::ServiceKind> kinds_;                      // that the file gives to services
   std::uint64_t added_values_ = 0;

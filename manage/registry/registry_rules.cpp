@@ -25,7 +25,7 @@ void examine_registry_limits(const ProcessStatus& process, const registry::Regis
           {{fmt::format("Remove what is not needed, or raise {} on all nodes for their next start.", setting)}}};
     });
   };
-  const registry::Store& store = examined.store();
+  const registry::RegistryStore& store = examined.store();
   const registry::Limits& most = examined.settings().limits;
   check("The registry", store.services().instance_count(), most.instances, "instances", "registry.instances_max");
   check("The registry", store.values().all().size(), most.values, "configuration values", "registry.values_max");

@@ -10,7 +10,7 @@
 #include "amqp/json_values.hpp"
 #include "base/regex.hpp"
 #include "base/work_budget.hpp"
-#include "broker/catalog/policies/erlang_terms.hpp"
+#include "broker/definitions/erlang_terms.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/queue/stream/reader_arguments.hpp"
 #include "broker/queue/stream/stream_type.hpp"

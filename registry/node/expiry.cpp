@@ -24,7 +24,7 @@ void Expiry::on_beats(std::span<const RecordId> registrations, Instant now) {
     if (const auto found = last_beat_.find(id); found != last_beat_.end()) found->second = now;
 }
 
-std::vector<Command> Expiry::check(const Store& store, const Settings& settings, const View& view) {
+std::vector<Command> Expiry::check(const RegistryStore& store, const Settings& settings, const View& view) {
   const Instant now = view.now.instant_ms;
   const bool has_paused = now - std::exchange(checked_at_, now) > 3 * kCheckEach_ms;
   if ((has_paused || !view.is_leader()) && !mutant("keep_old_beats")) {
@@ -50,7 +50,7 @@ std::vector<Command> Expiry::check(const Store& store, const Settings& settings,
   return commands;
 }
 
-void Expiry::check_beats(const Store& store, const View& view, std::vector<Command>& commands) {
+void Expiry::check_beats(const RegistryStore& store, const View& view, std::vector<Command>& commands) {
   const auto& beating = store.services().of_addresses(Lifetime::beats);
   for (const auto& [id, registration] : beating) {
     const Instant silent_ms = view.now.instant_ms - last_beat_.try_emplace(id, view.now.instant_ms).first->second;
@@ -65,7 +65,7 @@ void Expiry::check_beats(const Store& store, const View& view, std::vector<Comma
     std::erase_if(last_beat_, [&](const auto& one) { return !beating.contains(one.first); });
 }
 
-void Expiry::check_processes(const Store& store, Instant grace_ms, const View& view, std::vector<Command>& commands) {
+void Expiry::check_processes(const RegistryStore& store, Instant grace_ms, const View& view, std::vector<Command>& commands) {
   constexpr auto kLast = std::numeric_limits<std::uint64_t>::max();
   const auto& connected = store.services().of_connections();
   std::map<Connection, Instant> lost;
@@ -79,7 +79,7 @@ void Expiry::check_processes(const Store& store, Instant grace_ms, const View& v
   lost_since_ = std::move(lost);
 }
 
-void Expiry::check_overrides(const Store& store, Instant now, std::vector<Command>& commands) {
+void Expiry::check_overrides(const RegistryStore& store, Instant now, std::vector<Command>& commands) {
   std::map<RecordId, Instant> unused;
   for (const Name& name : store.services().overridden()) {
     const Service& service = store.services().all().at(name);

@@ -21,12 +21,12 @@ class Expiry {
 
   void on_beats(std::span<const RecordId> registrations, Instant now);
   // Must be called every kCheckEach_ms while the store has registrations or overrides.
-  std::vector<Command> check(const Store& store, const Settings& settings, const View& view);
+  std::vector<Command> check(const RegistryStore& store, const Settings& settings, const View& view);
 
  private:
-  void check_beats(const Store& store, const View& view, std::vector<Command>& commands);
-  void check_processes(const Store& store, Instant grace_ms, const View& view, std::vector<Command>& commands);
-  void check_overrides(const Store& store, Instant now, std::vector<Command>& commands);
+  void check_beats(const RegistryStore& store, const View& view, std::vector<Command>& commands);
+  void check_processes(const RegistryStore& store, Instant grace_ms, const View& view, std::vector<Command>& commands);
+  void check_overrides(const RegistryStore& store, Instant now, std::vector<Command>& commands);
 
   Instant checked_at_ = 0;
   std::vector<Connection> running_;                  // the processes of the nodes at that time

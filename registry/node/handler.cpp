@@ -47,7 +47,7 @@ class Registry::Handler {
   Reply propose_unless_alarm(const Command& command, Answer answer = {});
 
   Registry& registry_;
-  const Store& store_;
+  const RegistryStore& store_;
   const Request& request_;
   const View& view_;
   const std::string user_;

@@ -10,7 +10,7 @@ namespace warren::registry {
 
 // Lives for one request.
 struct Queries {
-  const Store& store;
+  const RegistryStore& store;
   Access& access;
   const View& view;
   const std::string& user;

@@ -13,7 +13,7 @@ namespace {
 constexpr std::uint64_t kInputUnits = 100;
 
 // The ids of the registrations of each connection of the process.
-std::map<ClientId, std::vector<RecordId>> registrations_of(const Store& store, const Connection& process) {
+std::map<ClientId, std::vector<RecordId>> registrations_of(const RegistryStore& store, const Connection& process) {
   std::map<ClientId, std::vector<RecordId>> found;
   const auto& connected = store.services().of_connections();
   for (auto at = connected.lower_bound({process, 0}); at != connected.end(); ++at) {
@@ -88,7 +88,7 @@ void Registry::renew_lists(WallMillis after_ms) {
   renew_after_ms_ = std::max(renew_after_ms_, after_ms);
 }
 
-void Registry::on_replaced(const Store& former, const Connection& process) {
+void Registry::on_replaced(const RegistryStore& former, const Connection& process) {
   if (former.time_ms() != 0) renew_lists(former.time_ms() + 1);
   subscribers_.on_all_changed();
   listeners_.on_all_changed();

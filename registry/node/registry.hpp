@@ -32,7 +32,7 @@ struct Effects {
 class Registry {
  public:
   // Requires: the store outlives this. The caller changes it, and reports that below.
-  Registry(Settings settings, const Store& store) : settings_(std::move(settings)), store_(store) {}
+  Registry(Settings settings, const RegistryStore& store) : settings_(std::move(settings)), store_(store) {}
 
   // take_effects() handles it, in its turn.
   void add(Input input);
@@ -55,14 +55,14 @@ class Registry {
   // earlier time. So all lists must get a time after this one, and after that of the clock.
   void renew_lists(WallMillis after_ms);
   // A snapshot has replaced the store.
-  void on_replaced(const Store& former, const Connection& process);
+  void on_replaced(const RegistryStore& former, const Connection& process);
 
   // Does what is due, within the work of a step. Must be called after the calls above, and at the deadline.
   Effects take_effects(const View& view);
   Instant deadline() const;
 
   const Settings& settings() const { return settings_; }
-  const Store& store() const { return store_; }
+  const RegistryStore& store() const { return store_; }
   std::size_t subscriptions() const { return subscribers_.size(); }
   std::size_t listeners() const { return listeners_.size(); }
 
@@ -84,7 +84,7 @@ class Registry {
   void push_changes(const View& view);
 
   const Settings settings_;
-  const Store& store_;
+  const RegistryStore& store_;
   Access access_{settings_};
   Inbox inbox_;
   Outbox ephemeral_;

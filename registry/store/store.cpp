@@ -22,7 +22,7 @@ const Name* added_name(const Command& command) {
 
 }  // namespace
 
-std::vector<MaybeError> Store::apply(const Batch& batch, std::vector<Command> commands,
+std::vector<MaybeError> RegistryStore::apply(const Batch& batch, std::vector<Command> commands,
                                      const broker::Catalog& catalog) {
   writer_.limits = batch.limits;
   writer_.ended_instances = 0;
@@ -47,7 +47,7 @@ std::vector<MaybeError> Store::apply(const Batch& batch, std::vector<Command> co
   return results;
 }
 
-void Store::drop_vhost(const std::string& vhost) {
+void RegistryStore::drop_vhost(const std::string& vhost) {
   if (writer_.counters.time_ms == 0) return;
   ++writer_.counters.time_ms;  // for the lists that become empty
   writer_.changes.writes.push_back({record_key(Counters::id), encode_record(writer_.counters), false});
@@ -55,7 +55,7 @@ void Store::drop_vhost(const std::string& vhost) {
   values_.drop_vhost(vhost, writer_);
 }
 
-bool Store::restore(std::string_view bytes) {
+bool RegistryStore::restore(std::string_view bytes) {
   AnyRecord record;
   if (!read_message(bytes, record)) return false;
   if (const auto* one = std::get_if<Registration>(&record); one != nullptr && one->instances.empty()) return false;
@@ -76,7 +76,7 @@ std::string encode(const SharedRecord& record) {
   return std::visit([](const auto& any) { return encode_record(*any); }, record);
 }
 
-std::vector<SharedRecord> Store::records() const {
+std::vector<SharedRecord> RegistryStore::records() const {
   if (writer_.counters.time_ms == 0) return {};
   std::vector<SharedRecord> all{std::make_shared<const Counters>(writer_.counters)};
   for (const auto& [name, service] : services_.all()) {
@@ -89,17 +89,17 @@ std::vector<SharedRecord> Store::records() const {
   return all;
 }
 
-std::vector<std::string> Store::snapshot() const {
+std::vector<std::string> RegistryStore::snapshot() const {
   std::vector<std::string> encoded;
   for (const SharedRecord& record : records()) encoded.push_back(encode(record));
   return encoded;
 }
 
-bool Store::read_snapshot(const std::vector<std::string>& records) {
+bool RegistryStore::read_snapshot(const std::vector<std::string>& records) {
   return std::ranges::all_of(records, [this](const std::string& record) { return restore(record); });
 }
 
-std::vector<broker::DefinitionWrite> Store::all_writes() const {
+std::vector<broker::DefinitionWrite> RegistryStore::all_writes() const {
   std::vector<broker::DefinitionWrite> writes;
   for (const SharedRecord& record : records())
     writes.push_back({record_key(std::visit([](const auto& any) { return any->id; }, record)), encode(record), false});

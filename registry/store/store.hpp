@@ -19,7 +19,7 @@ using SharedRecord = std::variant<std::shared_ptr<const Counters>, RegistrationP
 std::string encode(const SharedRecord& record);
 
 // Equal entries on equal catalogs give equal states and results on every node.
-class Store {
+class RegistryStore {
  public:
   // Returns the result of each command. take_changes() must follow.
   std::vector<MaybeError> apply(const Batch& batch, std::vector<Command> commands, const broker::Catalog& catalog);

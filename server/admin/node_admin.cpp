@@ -317,7 +317,7 @@ void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
 void NodeAdmin::reply_to_operator(cluster::OperatorReply one) {
   if (std::holds_alternative<Done>(one.reply)) return reply(one.request, Done{});
   if (auto* text = std::get_if<std::string>(&one.reply)) return reply(one.request, std::move(*text));
-  const auto& failure = std::get<cluster::MembershipError>(one.reply);
+  const auto& failure = std::get<cluster::MembershipFailure>(one.reply);
   manage::AdminError error = manage::admin_error(failure);
   if (failure.queues.empty() || failure.node != identity_.name) return reply(one.request, std::move(error));
   // Only this node knows how many messages its queues have.

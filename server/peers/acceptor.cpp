@@ -75,7 +75,7 @@ void PeerAcceptor::start_handshake(tcp::socket socket) {
   start_deadline(peer, kHandshakeTimeout);
   peer->socket->start({
       [this, peer](std::string_view bytes) { on_handshake_step(peer, peer->handshake.on_preamble(bytes)); },
-      [this, peer](cluster::LinkFrame kind, std::string_view payload) {
+      [this, peer](cluster::PeerFrame kind, std::string_view payload) {
         on_handshake_step(peer, peer->handshake.on_frame(kind, payload));
       },
       [this, peer](const std::string& why) {

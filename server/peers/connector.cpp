@@ -12,7 +12,7 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-Connector::Connector(asio::io_context& context, const PeerIdentity& self, cluster::LinkPurpose purpose,
+Connector::Connector(asio::io_context& context, const PeerIdentity& self, cluster::ConnectionPurpose purpose,
                      ConnectTarget to, ConnectHandler outcome)
     : target_(std::move(to)),
       tls_(self.tls()),
@@ -22,7 +22,7 @@ Connector::Connector(asio::io_context& context, const PeerIdentity& self, cluste
       deadline_(context) {}
 
 std::shared_ptr<Connector> Connector::start(asio::io_context& context, const PeerIdentity& self,
-                                            cluster::LinkPurpose purpose, ConnectTarget to, ConnectHandler outcome) {
+                                            cluster::ConnectionPurpose purpose, ConnectTarget to, ConnectHandler outcome) {
   auto connector = std::make_shared<Connector>(context, self, purpose, std::move(to), std::move(outcome));
   connector->deadline_.expires_after(connector->target_.timeout);
   connector->deadline_.async_wait([connector](error_code error) {
@@ -66,7 +66,7 @@ void Connector::start_handshake() {
       [self = shared_from_this()](std::string_view preamble) {
         self->on_handshake_step(self->handshake_.on_preamble(preamble));
       },
-      [self = shared_from_this()](cluster::LinkFrame kind, std::string_view payload) {
+      [self = shared_from_this()](cluster::PeerFrame kind, std::string_view payload) {
         self->on_handshake_step(self->handshake_.on_frame(kind, payload));
       },
       [self = shared_from_this()](const std::string& why) {

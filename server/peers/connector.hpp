@@ -30,12 +30,12 @@ class Connector : public std::enable_shared_from_this<Connector> {
   using ConnectHandler = std::function<void(std::shared_ptr<FrameSocket>, const std::string& error)>;
 
   static std::shared_ptr<Connector> start(boost::asio::io_context& context, const PeerIdentity& self,
-                                          cluster::LinkPurpose purpose, ConnectTarget to, ConnectHandler outcome);
+                                          cluster::ConnectionPurpose purpose, ConnectTarget to, ConnectHandler outcome);
   void cancel();
   // The attempt has failed although a process answered: one side did not accept the other.
   bool is_refused() const { return is_refused_; }
 
-  Connector(boost::asio::io_context& context, const PeerIdentity& self, cluster::LinkPurpose purpose, ConnectTarget to,
+  Connector(boost::asio::io_context& context, const PeerIdentity& self, cluster::ConnectionPurpose purpose, ConnectTarget to,
             ConnectHandler outcome);
   ~Connector();
 

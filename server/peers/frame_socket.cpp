@@ -12,7 +12,7 @@ namespace warren::server {
 
 namespace asio = boost::asio;
 using boost::system::error_code;
-using cluster::LinkFrame;
+using cluster::PeerFrame;
 
 namespace {
 
@@ -38,7 +38,7 @@ FrameBytes shared_bytes(std::string_view bytes) {
 
 }  // namespace
 
-FrameBytes make_frame(LinkFrame kind, std::string_view payload) {
+FrameBytes make_frame(PeerFrame kind, std::string_view payload) {
   std::string header;
   cluster::append_frame_header(header, kind, payload.size());
   ByteBuffer buffer;
@@ -197,7 +197,7 @@ void FrameSocket::on_tls_failure() {
   drop_output();
   if (peer_is_plaintext) {
     std::string refusal = cluster::preamble();
-    append_frame(refusal, LinkFrame::rejection, kTlsRequiredText);
+    append_frame(refusal, PeerFrame::rejection, kTlsRequiredText);
     send(std::move(refusal));
   }
   const std::shared_ptr<const FrameHandler> handler = handler_;

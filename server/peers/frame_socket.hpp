@@ -18,7 +18,7 @@ namespace warren::server {
 // One or more whole frames to be sent. Reference-counted, because they may have to be sent again.
 using FrameBytes = std::shared_ptr<const ByteBuffer>;
 
-FrameBytes make_frame(cluster::LinkFrame kind, std::string_view payload);
+FrameBytes make_frame(cluster::PeerFrame kind, std::string_view payload);
 
 // Reads and writes on one io_context. Calls the current handler, but never from inside a call to this class, and never
 // after close(). Output that is sent during a write goes into the next one.
@@ -26,7 +26,7 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
  public:
   struct FrameHandler {
     std::function<void(std::string_view)> on_preamble = {};  // called first, once
-    std::function<void(cluster::LinkFrame, std::string_view)> on_frame;
+    std::function<void(cluster::PeerFrame, std::string_view)> on_frame;
     std::function<void(const std::string& why)> on_closed;  // by the peer, or after an error
   };
 

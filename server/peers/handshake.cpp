@@ -9,21 +9,21 @@
 
 namespace warren::server {
 
-using cluster::LinkFrame;
-using cluster::LinkPurpose;
+using cluster::PeerFrame;
+using cluster::ConnectionPurpose;
 
-PeerHandshake::PeerHandshake(PeerIdentity self, LinkPurpose purpose, std::string expected)
+PeerHandshake::PeerHandshake(PeerIdentity self, ConnectionPurpose purpose, std::string expected)
     : self_(std::move(self)), connecting_(true), expected_(std::move(expected)) {
   transcript_.connector = {purpose, self_.name, random_bytes(cluster::kNonceBytes)};
 }
 
 PeerHandshake::PeerHandshake(PeerIdentity self) : self_(std::move(self)), connecting_(false) {
-  transcript_.acceptor = {LinkPurpose::none, self_.name, random_bytes(cluster::kNonceBytes)};
+  transcript_.acceptor = {ConnectionPurpose::none, self_.name, random_bytes(cluster::kNonceBytes)};
 }
 
 std::string PeerHandshake::first_bytes() {
   std::string bytes = cluster::preamble();
-  append_frame(bytes, LinkFrame::hello, encode(transcript_.connector));
+  append_frame(bytes, PeerFrame::hello, encode(transcript_.connector));
   preamble_sent_ = true;
   return bytes;
 }
@@ -31,7 +31,7 @@ std::string PeerHandshake::first_bytes() {
 PeerHandshake::Step PeerHandshake::failed_step(std::string message) const {
   Step step;
   if (!preamble_sent_) step.send = cluster::preamble();
-  append_frame(step.send, LinkFrame::rejection, message);
+  append_frame(step.send, PeerFrame::rejection, message);
   step.error = std::move(message);
   return step;
 }
@@ -40,21 +40,21 @@ PeerHandshake::Step PeerHandshake::on_preamble(std::string_view preamble) {
   if (is_tls_record(preamble)) return failed_step(kTlsRequiredText);
   const std::uint16_t version = cluster::version_of(preamble);
   if (version == 0) return failed_step("this port is only for nodes of a Warren cluster");
-  if (version == cluster::kLinkVersion) return {};
+  if (version == cluster::kPeerProtocolVersion) return {};
   return failed_step(
       fmt::format("cluster protocol versions differ: this node has {}, the peer {}; such versions cannot "
                   "be in one cluster (docs/upgrading.md)",
-                  cluster::kLinkVersion, version));
+                  cluster::kPeerProtocolVersion, version));
 }
 
-PeerHandshake::Step PeerHandshake::on_frame(LinkFrame kind, std::string_view payload) {
-  if (kind == LinkFrame::rejection) {
+PeerHandshake::Step PeerHandshake::on_frame(PeerFrame kind, std::string_view payload) {
+  if (kind == PeerFrame::rejection) {
     Step step;
     step.error = cluster::printable(payload);
     return step;
   }
-  if (kind == LinkFrame::hello && awaited_ == AwaitedFrame::hello) return on_hello(payload);
-  if (kind == LinkFrame::proof && awaited_ == AwaitedFrame::proof) return on_proof(payload);
+  if (kind == PeerFrame::hello && awaited_ == AwaitedFrame::hello) return on_hello(payload);
+  if (kind == PeerFrame::proof && awaited_ == AwaitedFrame::proof) return on_proof(payload);
   return failed_step("the peer violates the cluster protocol");
 }
 
@@ -69,14 +69,14 @@ PeerHandshake::Step PeerHandshake::on_hello(std::string_view payload) {
       return failed_step(
           fmt::format("this address belongs to node {}, not {}", cluster::printable(hello.name), expected_));
     transcript_.acceptor = std::move(hello);
-    append_frame(step.send, LinkFrame::proof, proof_of(false));
+    append_frame(step.send, PeerFrame::proof, proof_of(false));
     return step;
   }
   transcript_.acceptor.purpose = hello.purpose;
   transcript_.connector = std::move(hello);
   step.send = cluster::preamble();
   preamble_sent_ = true;
-  append_frame(step.send, LinkFrame::hello, encode(transcript_.acceptor));
+  append_frame(step.send, PeerFrame::hello, encode(transcript_.acceptor));
   return step;
 }
 
@@ -85,7 +85,7 @@ PeerHandshake::Step PeerHandshake::on_proof(std::string_view payload) {
   awaited_ = AwaitedFrame::nothing;
   Step step;
   step.done = true;
-  if (!connecting_) append_frame(step.send, LinkFrame::proof, proof_of(true));
+  if (!connecting_) append_frame(step.send, PeerFrame::proof, proof_of(true));
   return step;
 }
 

@@ -26,7 +26,7 @@ struct PeerIdentity {
 class PeerHandshake {
  public:
   // The connecting side. `expected`: the peer's name; empty: any.
-  PeerHandshake(PeerIdentity self, cluster::LinkPurpose purpose, std::string expected);
+  PeerHandshake(PeerIdentity self, cluster::ConnectionPurpose purpose, std::string expected);
   // The accepting side.
   explicit PeerHandshake(PeerIdentity self);
 
@@ -38,9 +38,9 @@ class PeerHandshake {
   // Returns the first bytes of the connecting side.
   std::string first_bytes();
   Step on_preamble(std::string_view preamble);
-  Step on_frame(cluster::LinkFrame kind, std::string_view payload);
+  Step on_frame(cluster::PeerFrame kind, std::string_view payload);
 
-  cluster::LinkPurpose purpose() const { return transcript_.connector.purpose; }
+  cluster::ConnectionPurpose purpose() const { return transcript_.connector.purpose; }
   // Not authenticated until the handshake is done.
   const std::string& peer() const { return connecting_ ? transcript_.acceptor.name : transcript_.connector.name; }
 

@@ -8,8 +8,8 @@
 namespace warren::server {
 
 using boost::system::error_code;
-using cluster::LinkFrame;
-using cluster::LinkPurpose;
+using cluster::PeerFrame;
+using cluster::ConnectionPurpose;
 using std::chrono::milliseconds;
 
 namespace {
@@ -22,7 +22,7 @@ constexpr milliseconds kStreamStateTimeout{5000};
 
 }  // namespace
 
-PeerConnection::PeerConnection(PeerContext& context, const PeerAddress& address, LinkPurpose purpose,
+PeerConnection::PeerConnection(PeerContext& context, const PeerAddress& address, ConnectionPurpose purpose,
                                ConnectionHandler handler)
     : context_(context),
       address_(address),
@@ -32,7 +32,7 @@ PeerConnection::PeerConnection(PeerContext& context, const PeerAddress& address,
       backoff_(kBackoffMin) {}
 
 std::size_t PeerConnection::payload_bytes_max() const {
-  return purpose_ == LinkPurpose::batch ? cluster::kBatchBytesMax : cluster::kControlBytesMax;
+  return purpose_ == ConnectionPurpose::batch ? cluster::kBatchBytesMax : cluster::kControlBytesMax;
 }
 
 void PeerConnection::start() {
@@ -72,18 +72,18 @@ void PeerConnection::set_socket(std::shared_ptr<FrameSocket> socket) {
   disconnect();
   socket_ = std::move(socket);
   socket_->set_handler({{},
-                        [this](LinkFrame kind, std::string_view payload) { on_frame(kind, payload); },
+                        [this](PeerFrame kind, std::string_view payload) { on_frame(kind, payload); },
                         [this](const std::string& why) { on_closed(why); }},
                        payload_bytes_max());
   sent_state_ = handler_.make_stream_state();
-  socket_->send(make_frame(LinkFrame::stream_state, encode(sent_state_)));
+  socket_->send(make_frame(PeerFrame::stream_state, encode(sent_state_)));
   start_timer(kStreamStateTimeout, &PeerConnection::on_stream_state_timeout);
 }
 
-void PeerConnection::on_frame(LinkFrame kind, std::string_view payload) {
-  if (kind == LinkFrame::rejection) return on_refused(cluster::printable(payload));
+void PeerConnection::on_frame(PeerFrame kind, std::string_view payload) {
+  if (kind == PeerFrame::rejection) return on_refused(cluster::printable(payload));
   if (is_established_) return handler_.on_frame(kind, payload);
-  if (kind != LinkFrame::stream_state) return on_error("the first frame was not a stream state");
+  if (kind != PeerFrame::stream_state) return on_error("the first frame was not a stream state");
   on_stream_state(payload);
 }
 
@@ -99,7 +99,7 @@ void PeerConnection::on_stream_state(std::string_view payload) {
   backoff_ = kBackoffMin;
   last_error_.clear();
   refusal_ = {};
-  if (purpose_ == LinkPurpose::control) context_.events.log(fmt::format("peer: connected to node {}", address_.name));
+  if (purpose_ == ConnectionPurpose::control) context_.events.log(fmt::format("peer: connected to node {}", address_.name));
   if (!handler_.on_established(sent_state_, remote)) on_error("inconsistent stream state");
 }
 
@@ -119,7 +119,7 @@ void PeerConnection::on_error(const std::string& why) {
   last_error_ = why;
   disconnect();
   // The control and the batch connection usually fail for the same reason: log it once.
-  if (is_new_error && purpose_ == LinkPurpose::control)
+  if (is_new_error && purpose_ == ConnectionPurpose::control)
     context_.events.log(
         {fmt::format("peer: cannot connect to node {} ({}:{}): {}", address_.name, address_.host, address_.port, why),
          LogLevel::warning});

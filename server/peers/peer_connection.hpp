@@ -21,13 +21,13 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
     std::function<cluster::StreamState()> make_stream_state;
     // Both sides have sent their stream state. False: close the connection.
     std::function<bool(const cluster::StreamState& local, const cluster::StreamState& remote)> on_established;
-    std::function<void(cluster::LinkFrame, std::string_view)> on_frame;
+    std::function<void(cluster::PeerFrame, std::string_view)> on_frame;
     // The peer's host has closed an established connection.
     std::function<void()> on_closed_by_peer = {};
   };
 
   // Requires: context and address outlive it, and close() is called before its destruction.
-  PeerConnection(PeerContext& context, const PeerAddress& address, cluster::LinkPurpose purpose,
+  PeerConnection(PeerContext& context, const PeerAddress& address, cluster::ConnectionPurpose purpose,
                  ConnectionHandler handler);
 
   // Connects if this node is the connecting side.
@@ -50,7 +50,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   void start_timer(std::chrono::milliseconds time, void (PeerConnection::*then)());
   void on_connected(std::shared_ptr<FrameSocket> socket, const std::string& error);
   void on_stream_state_timeout() { on_error("no stream state received in time"); }
-  void on_frame(cluster::LinkFrame kind, std::string_view payload);
+  void on_frame(cluster::PeerFrame kind, std::string_view payload);
   void on_stream_state(std::string_view payload);
   void on_closed(const std::string& why);
   void on_refused(const std::string& why);
@@ -59,7 +59,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
 
   PeerContext& context_;
   const PeerAddress& address_;
-  const cluster::LinkPurpose purpose_;
+  const cluster::ConnectionPurpose purpose_;
   const ConnectionHandler handler_;
   std::shared_ptr<Connector> connector_;
   std::shared_ptr<FrameSocket> socket_;

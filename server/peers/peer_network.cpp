@@ -11,14 +11,14 @@
 namespace warren::server {
 
 namespace asio = boost::asio;
-using cluster::LinkFrame;
-using cluster::LinkPurpose;
+using cluster::PeerFrame;
+using cluster::ConnectionPurpose;
 
 PeerNetwork::PeerNetwork(asio::io_context& io, PeerSettings settings, PeerEvents events)
     : context_{io, std::move(settings.identity), settings.incarnation, std::move(events), settings.shards},
       rpc_(context_),
       acceptor_(io, context_.identity, settings.listen_address, settings.port,
-                {[this](std::shared_ptr<FrameSocket> socket, LinkPurpose purpose, const std::string& name) {
+                {[this](std::shared_ptr<FrameSocket> socket, ConnectionPurpose purpose, const std::string& name) {
                    on_accepted(std::move(socket), purpose, name);
                  },
                  [this](LogLine line) { context_.events.log(std::move(line)); },
@@ -77,7 +77,7 @@ void PeerNetwork::send_control(NodeId to, std::string_view bytes) {
 }
 
 void PeerNetwork::send_control_now(std::string_view bytes) {
-  const FrameBytes frame = make_frame(LinkFrame::control, bytes);
+  const FrameBytes frame = make_frame(PeerFrame::control, bytes);
   for (const auto& [node, peer] : peers_) peer->send_control_now(frame);
 }
 
@@ -103,8 +103,8 @@ RemoteNode* PeerNetwork::find_peer(const std::string& name) {
   return nullptr;
 }
 
-void PeerNetwork::on_accepted(std::shared_ptr<FrameSocket> socket, LinkPurpose purpose, const std::string& name) {
-  if (purpose == LinkPurpose::rpc) return rpc_.accept(std::move(socket));
+void PeerNetwork::on_accepted(std::shared_ptr<FrameSocket> socket, ConnectionPurpose purpose, const std::string& name) {
+  if (purpose == ConnectionPurpose::rpc) return rpc_.accept(std::move(socket));
   RemoteNode* peer = find_peer(name);
   std::string refusal;
   if (!context_.self) {
@@ -116,7 +116,7 @@ void PeerNetwork::on_accepted(std::shared_ptr<FrameSocket> socket, LinkPurpose p
                           cluster::printable(name));
   }
   if (refusal.empty()) return peer->set_connection(purpose, std::move(socket));
-  socket->send(make_frame(LinkFrame::rejection, refusal));
+  socket->send(make_frame(PeerFrame::rejection, refusal));
   socket->close_when_written();
 }
 

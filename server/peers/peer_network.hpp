@@ -59,7 +59,7 @@ class PeerNetwork {
   void close();
 
  private:
-  void on_accepted(std::shared_ptr<FrameSocket> socket, cluster::LinkPurpose purpose, const std::string& name);
+  void on_accepted(std::shared_ptr<FrameSocket> socket, cluster::ConnectionPurpose purpose, const std::string& name);
   void on_refused(const std::string& name, const std::string& why);
   RemoteNode* find_peer(const std::string& name);
   void drop_peer(NodeId node);

@@ -13,8 +13,8 @@
 namespace warren::server {
 
 using boost::system::error_code;
-using cluster::LinkFrame;
-using cluster::LinkPurpose;
+using cluster::PeerFrame;
+using cluster::ConnectionPurpose;
 using cluster::StreamState;
 
 namespace {
@@ -28,11 +28,11 @@ constexpr std::chrono::milliseconds kAckDelay{10};
 // A batch frame holds the receiver's shard and the batch.
 FrameBytes batch_frame(ShardIndex to_shard, const shard::ShardBatch& batch) {
   ByteBuffer bytes;
-  bytes.extend(cluster::kLinkFrameHeaderBytes);
+  bytes.extend(cluster::kPeerFrameHeaderBytes);
   store_big(bytes.extend(sizeof to_shard), to_shard);
   shard::encode(batch, bytes);
   std::string header;
-  cluster::append_frame_header(header, LinkFrame::batch, bytes.size() - cluster::kLinkFrameHeaderBytes);
+  cluster::append_frame_header(header, PeerFrame::batch, bytes.size() - cluster::kPeerFrameHeaderBytes);
   std::memcpy(bytes.data(), header.data(), header.size());
   return std::make_shared<const ByteBuffer>(std::move(bytes));
 }
@@ -42,18 +42,18 @@ FrameBytes batch_frame(ShardIndex to_shard, const shard::ShardBatch& batch) {
 RemoteNode::RemoteNode(PeerContext& context, PeerAddress address)
     : context_(context), address_(std::move(address)), batches_(context.shards), ack_timer_(context.io) {
   control_connection_ = std::make_shared<PeerConnection>(
-      context_, address_, LinkPurpose::control,
+      context_, address_, ConnectionPurpose::control,
       PeerConnection::ConnectionHandler{
           [this] { return stream_state(); },
           [this](const StreamState&, const StreamState& remote) { return on_control_connected(remote); },
-          [this](LinkFrame kind, std::string_view payload) { on_control(kind, payload); },
+          [this](PeerFrame kind, std::string_view payload) { on_control(kind, payload); },
           [this] { on_control_closed(); }});
   batch_connection_ = std::make_shared<PeerConnection>(
-      context_, address_, LinkPurpose::batch,
+      context_, address_, ConnectionPurpose::batch,
       PeerConnection::ConnectionHandler{
           [this] { return stream_state(); },
           [this](const StreamState& local, const StreamState& remote) { return on_batch_connected(local, remote); },
-          [this](LinkFrame kind, std::string_view payload) { on_batch_frame(kind, payload); }});
+          [this](PeerFrame kind, std::string_view payload) { on_batch_frame(kind, payload); }});
 }
 
 void RemoteNode::start() {
@@ -61,15 +61,15 @@ void RemoteNode::start() {
   batch_connection_->start();
 }
 
-void RemoteNode::set_connection(LinkPurpose purpose, std::shared_ptr<FrameSocket> socket) {
-  (purpose == LinkPurpose::batch ? batch_connection_ : control_connection_)->set_socket(std::move(socket));
+void RemoteNode::set_connection(ConnectionPurpose purpose, std::shared_ptr<FrameSocket> socket) {
+  (purpose == ConnectionPurpose::batch ? batch_connection_ : control_connection_)->set_socket(std::move(socket));
 }
 
 void RemoteNode::send_control(std::string_view bytes) {
   FrameSocket* socket = control_connection_->ready();
   if (socket == nullptr || bytes.size() > cluster::kControlBytesMax) return;
   if (socket->unsent_bytes() + bytes.size() > kControlBacklogBytesMax) return;
-  socket->send(make_frame(LinkFrame::control, bytes));
+  socket->send(make_frame(PeerFrame::control, bytes));
 }
 
 void RemoteNode::send_control_now(const FrameBytes& frame) {
@@ -102,8 +102,8 @@ void RemoteNode::on_control_closed() {
                            [this] { context_.events.on_port_refused(address_.node, incarnation_); });
 }
 
-void RemoteNode::on_control(LinkFrame kind, std::string_view payload) {
-  if (kind == LinkFrame::control) return context_.events.on_control(address_.node, std::string(payload));
+void RemoteNode::on_control(PeerFrame kind, std::string_view payload) {
+  if (kind == PeerFrame::control) return context_.events.on_control(address_.node, std::string(payload));
   context_.events.log(
       {fmt::format("peer: node {} sent an invalid control frame; reconnecting", address_.name), LogLevel::warning});
   control_connection_->reconnect();
@@ -111,7 +111,7 @@ void RemoteNode::on_control(LinkFrame kind, std::string_view payload) {
 
 void RemoteNode::send_batch(ShardIndex to_shard, const shard::ShardBatch& batch) {
   FrameBytes frame = batch_frame(to_shard, batch);
-  const bool too_long = frame->size() - cluster::kLinkFrameHeaderBytes > cluster::kBatchBytesMax;
+  const bool too_long = frame->size() - cluster::kPeerFrameHeaderBytes > cluster::kBatchBytesMax;
   if (too_long || !batches_.push(frame)) {
     context_.events.log(
         {fmt::format("peer: node {}: send buffer full; resetting the stream", address_.name), LogLevel::warning});
@@ -141,9 +141,9 @@ bool RemoteNode::on_batch_connected(const StreamState& local, const StreamState&
   return true;
 }
 
-void RemoteNode::on_batch_frame(LinkFrame kind, std::string_view payload) {
-  if (kind == LinkFrame::batch) return on_batch(payload);
-  const bool valid = kind == LinkFrame::acknowledgement && payload.size() == sizeof(std::uint64_t);
+void RemoteNode::on_batch_frame(PeerFrame kind, std::string_view payload) {
+  if (kind == PeerFrame::batch) return on_batch(payload);
+  const bool valid = kind == PeerFrame::acknowledgement && payload.size() == sizeof(std::uint64_t);
   if (!valid || !batches_.on_ack(load_big<std::uint64_t>(payload.data()))) reset_on_error("an invalid acknowledgement");
 }
 
@@ -164,7 +164,7 @@ void RemoteNode::send_ack() {
   if (socket == nullptr) return;
   char number[sizeof(std::uint64_t)];
   store_big(number, batches_.received());
-  socket->send(make_frame(LinkFrame::acknowledgement, {number, sizeof number}));
+  socket->send(make_frame(PeerFrame::acknowledgement, {number, sizeof number}));
   batches_.on_ack_sent();
 }
 

@@ -25,7 +25,7 @@ class RemoteNode : public std::enable_shared_from_this<RemoteNode> {
   void start();
   // Changes the address of the same node.
   void update(const PeerAddress& address) { address_ = address; }
-  void set_connection(cluster::LinkPurpose purpose, std::shared_ptr<FrameSocket> socket);
+  void set_connection(cluster::ConnectionPurpose purpose, std::shared_ptr<FrameSocket> socket);
   void send_control(std::string_view bytes);
   // See FrameSocket::send_now().
   void send_control_now(const FrameBytes& frame);
@@ -40,8 +40,8 @@ class RemoteNode : public std::enable_shared_from_this<RemoteNode> {
   cluster::StreamState stream_state() const;
   bool on_control_connected(const cluster::StreamState& remote);
   bool on_batch_connected(const cluster::StreamState& local, const cluster::StreamState& remote);
-  void on_control(cluster::LinkFrame kind, std::string_view payload);
-  void on_batch_frame(cluster::LinkFrame kind, std::string_view payload);
+  void on_control(cluster::PeerFrame kind, std::string_view payload);
+  void on_batch_frame(cluster::PeerFrame kind, std::string_view payload);
   void on_batch(std::string_view payload);
   void send_ack();
   void schedule_ack();

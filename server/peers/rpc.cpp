@@ -8,8 +8,8 @@ namespace warren::server {
 
 namespace asio = boost::asio;
 using boost::system::error_code;
-using cluster::LinkFrame;
-using cluster::LinkPurpose;
+using cluster::PeerFrame;
+using cluster::ConnectionPurpose;
 
 namespace {
 
@@ -36,7 +36,7 @@ struct RpcEndpoint::OutboundCall : std::enable_shared_from_this<OutboundCall> {
     });
     ConnectTarget target = to;
     target.timeout = std::min<std::chrono::milliseconds>(to.timeout, kRpcConnectTimeout);
-    connector = Connector::start(endpoint.context_.io, endpoint.context_.identity, LinkPurpose::rpc, std::move(target),
+    connector = Connector::start(endpoint.context_.io, endpoint.context_.identity, ConnectionPurpose::rpc, std::move(target),
                                  [this](std::shared_ptr<FrameSocket> created, const std::string& error) {
                                    if (!created) return finish(false, error);
                                    socket = std::move(created);
@@ -45,14 +45,14 @@ struct RpcEndpoint::OutboundCall : std::enable_shared_from_this<OutboundCall> {
   }
   void send() {
     socket->set_handler({{},
-                         [self = shared_from_this()](LinkFrame kind, std::string_view payload) {
-                           if (kind == LinkFrame::rpc_response) return self->finish(true, std::string(payload));
-                           self->finish(false, kind == LinkFrame::rejection ? cluster::printable(payload)
+                         [self = shared_from_this()](PeerFrame kind, std::string_view payload) {
+                           if (kind == PeerFrame::rpc_response) return self->finish(true, std::string(payload));
+                           self->finish(false, kind == PeerFrame::rejection ? cluster::printable(payload)
                                                                             : "unexpected frame instead of a response");
                          },
                          [self = shared_from_this()](const std::string& why) { self->finish(false, why); }},
                         cluster::kRpcBytesMax);
-    socket->send(make_frame(LinkFrame::rpc_request, request));
+    socket->send(make_frame(PeerFrame::rpc_request, request));
   }
   void finish(bool ok, std::string response) {
     if (closed) return;
@@ -90,7 +90,7 @@ void RpcEndpoint::call(ConnectTarget to, std::string request, RpcHandler outcome
 
 void RpcEndpoint::accept(std::shared_ptr<FrameSocket> socket) {
   if (inbound_calls_.size() >= kInboundCallsMax) {
-    socket->send(make_frame(LinkFrame::rejection, "too many pending requests"));
+    socket->send(make_frame(PeerFrame::rejection, "too many pending requests"));
     return socket->close_when_written();
   }
   const std::uint64_t id = ++last_id_;
@@ -99,16 +99,16 @@ void RpcEndpoint::accept(std::shared_ptr<FrameSocket> socket) {
     if (!error && !weak.expired()) drop_call(id);
   });
   socket->set_handler({{},
-                       [this, id](LinkFrame kind, std::string_view payload) { on_request(id, kind, payload); },
+                       [this, id](PeerFrame kind, std::string_view payload) { on_request(id, kind, payload); },
                        [this, id](const std::string&) { drop_call(id); }},
                       cluster::kRpcBytesMax);
   inbound_calls_.emplace(id, InboundCall{std::move(socket), deadline});
 }
 
-void RpcEndpoint::on_request(std::uint64_t rpc_id, LinkFrame kind, std::string_view payload) {
+void RpcEndpoint::on_request(std::uint64_t rpc_id, PeerFrame kind, std::string_view payload) {
   const auto found = inbound_calls_.find(rpc_id);
   if (found == inbound_calls_.end()) return;
-  if (kind != LinkFrame::rpc_request || std::exchange(found->second.has_request, true)) return drop_call(rpc_id);
+  if (kind != PeerFrame::rpc_request || std::exchange(found->second.has_request, true)) return drop_call(rpc_id);
   context_.events.on_rpc(rpc_id, std::string(payload));
 }
 
@@ -117,8 +117,8 @@ void RpcEndpoint::reply(std::uint64_t rpc_id, std::string_view response) {
   if (found == inbound_calls_.end() || !found->second.has_request) return;
   const std::shared_ptr<FrameSocket> socket = found->second.socket;
   const bool fits = response.size() <= cluster::kRpcBytesMax;
-  socket->send(fits ? make_frame(LinkFrame::rpc_response, response)
-                    : make_frame(LinkFrame::rejection, "the response is too long"));
+  socket->send(fits ? make_frame(PeerFrame::rpc_response, response)
+                    : make_frame(PeerFrame::rejection, "the response is too long"));
   socket->close_when_written();
   found->second.deadline->cancel();
   inbound_calls_.erase(found);

@@ -38,7 +38,7 @@ class RpcEndpoint {
     bool has_request = false;
   };
 
-  void on_request(std::uint64_t rpc_id, cluster::LinkFrame kind, std::string_view payload);
+  void on_request(std::uint64_t rpc_id, cluster::PeerFrame kind, std::string_view payload);
   void drop_call(std::uint64_t rpc_id);
 
   PeerContext& context_;

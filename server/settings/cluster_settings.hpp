@@ -48,7 +48,7 @@ struct ClusterSettings {
   std::int64_t down_after_ms = 600;
   std::int64_t publish_timeout_ms = 10'000;
   std::int64_t ended_after_s = 60;
-  cluster::PartitionHandling partition;
+  cluster::NetsplitHandling partition;
   std::string partition_alias;  // the name of another mode of RabbitMQ that was read as `auto`; empty: none
   TlsFiles tls;                 // between nodes
 };

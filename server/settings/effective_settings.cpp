@@ -91,7 +91,7 @@ void add_cluster(const Settings& settings, Lines& lines) {
   if (!discovery.seed_node.empty()) lines.add("cluster_formation.k8s.seed_node", discovery.seed_node);
   if (discovery.ordinal_start != 0) lines.add("cluster_formation.k8s.ordinal_start", discovery.ordinal_start);
   lines.add("cluster_formation.node_type", cluster::node_kind_text(cluster.kind));
-  lines.add("cluster_partition_handling", partition_mode_text(cluster.partition.mode));
+  lines.add("cluster_partition_handling", netsplit_mode_text(cluster.partition.mode));
   lines.add_list("cluster_partition_handling.pause_if_all_down.nodes", cluster.partition.preferred);
   lines.add("cluster_heartbeat_interval", cluster.heartbeat_ms);
   lines.add("cluster_down_after", cluster.down_after_ms);

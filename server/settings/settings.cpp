@@ -75,12 +75,12 @@ void report_unused(Settings& settings) {
   report_unused_tls(settings.management, "management.ssl", "management.ssl.port", settings.notices);
   report_unused_tls(settings.prometheus, "prometheus.ssl", "prometheus.ssl.port", settings.notices);
   report_unused_tls(settings.registry_listeners.http, "registry.ssl", "registry.ssl.port", settings.notices);
-  const cluster::PartitionHandling& partition = settings.cluster.partition;
+  const cluster::NetsplitHandling& partition = settings.cluster.partition;
   if (!settings.cluster.partition_alias.empty())
     settings.notices.push_back("cluster_partition_handling = " + settings.cluster.partition_alias +
                                " means auto: in a cluster of three or more nodes, a minority does not continue as a "
                                "cluster of its own, and rejoins by itself");
-  if (!partition.preferred.empty() && partition.mode != cluster::PartitionMode::pause_if_all_down)
+  if (!partition.preferred.empty() && partition.mode != cluster::NetsplitMode::pause_if_all_down)
     settings.notices.emplace_back(
         "cluster_partition_handling.pause_if_all_down.* has no effect: cluster_partition_handling has another mode");
   if (!settings.amqp.proxy_networks.empty() && !settings.amqp.proxy_protocol)

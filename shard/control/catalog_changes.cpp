@@ -120,7 +120,7 @@ void ControlPlane::apply(cluster::CommittedCommand& item) {
 void ControlPlane::apply(const cluster::CommittedSnapshot& item) {
   cluster::ControllerSnapshot content;
   auto image = std::make_shared<broker::CatalogImage>();
-  registry::Store store;
+  registry::RegistryStore store;
   if (!host_.read_snapshot(item.snapshot, content, *image, store)) return;
   host_.registry().replace(std::move(store));
   std::vector<DivergentQueue> of_this_shard;

@@ -56,7 +56,7 @@ void ControlPlane::on_batch(ShardBatch& batch) {
   share_clients();
 }
 
-void ControlPlane::reset_connection(NodeId node) { shard_.sender.reset_stream(node); }
+void ControlPlane::reset_connection(NodeId node) { shard_.sender.reset_connection(node); }
 
 // ---- inputs ----
 

@@ -12,14 +12,14 @@
 namespace warren::shard {
 namespace {
 
-std::vector<broker::DefinitionWrite> all_writes(const broker::Catalog& catalog, const registry::Store& store) {
+std::vector<broker::DefinitionWrite> all_writes(const broker::Catalog& catalog, const registry::RegistryStore& store) {
   std::vector<broker::DefinitionWrite> writes = broker::all_definition_writes(catalog);
   std::ranges::move(store.all_writes(), std::back_inserter(writes));
   return writes;
 }
 
 // An upper bound.
-std::size_t snapshot_bytes(const registry::Store& store) {
+std::size_t snapshot_bytes(const registry::RegistryStore& store) {
   return (store.bytes() + store.values().history_bytes()) * 3 / 2;
 }
 
@@ -125,7 +125,7 @@ void ControllerHost::persist_snapshot(const raft::Snapshot& snapshot) {
   if (snapshot.last.index <= applied_.index) return;
   cluster::ControllerSnapshot content;
   broker::CatalogImage image;
-  registry::Store store;
+  registry::RegistryStore store;
   if (snapshot.bytes && !read_snapshot(snapshot, content, image, store)) return;
   if (snapshot.bytes) store_divergent(image);
   if (snapshot.bytes) write_all_definitions(image, store, snapshot.last.index);
@@ -182,7 +182,7 @@ void ControllerHost::on_batch_applied(Instant now) {
 }
 
 bool ControllerHost::read_snapshot(const raft::Snapshot& snapshot, cluster::ControllerSnapshot& content,
-                                   broker::CatalogImage& image, registry::Store& store) {
+                                   broker::CatalogImage& image, registry::RegistryStore& store) {
   if (!snapshot.bytes || !decode(*snapshot.bytes, content) || !image.read_snapshot(content.catalog) ||
       !store.read_snapshot(content.registry))
     halt("the snapshot", snapshot.last.index);
@@ -327,7 +327,7 @@ void ControllerHost::write_manifest() {
 
 // Replaces the definitions of a disc node. If a second snapshot comes before the first one is applied, the disk has the
 // definitions of the first.
-void ControllerHost::write_all_definitions(const broker::CatalogImage& image, const registry::Store& store,
+void ControllerHost::write_all_definitions(const broker::CatalogImage& image, const registry::RegistryStore& store,
                                            raft::Index index) {
   if (!pending_snapshot_) pending_snapshot_ = all_writes(catalog_, registry_.store());
   for (const broker::DefinitionWrite& stored : *pending_snapshot_)

@@ -89,7 +89,7 @@ class ControllerHost {
   void write_unlogged_changes(const broker::CatalogChanges& applied);
   // Decodes a snapshot. If this version cannot, halts and returns false.
   bool read_snapshot(const raft::Snapshot& snapshot, cluster::ControllerSnapshot& content, broker::CatalogImage& image,
-                     registry::Store& store);
+                     registry::RegistryStore& store);
   // The catalog was replaced with this snapshot.
   void on_snapshot_applied(const raft::Snapshot& snapshot, cluster::ControllerSnapshot content, Instant now);
   // This version cannot decode `what`, which the cluster has committed at that index. The node must stop: its catalog
@@ -167,7 +167,7 @@ class ControllerHost {
   void store_divergent(const broker::CatalogImage& next);
   void persist_applied(raft::LogId id);
   void write_applied(const broker::DefinitionWrite& write);
-  void write_all_definitions(const broker::CatalogImage& image, const registry::Store& store, raft::Index index);
+  void write_all_definitions(const broker::CatalogImage& image, const registry::RegistryStore& store, raft::Index index);
   // Returns those of a disc node's writes that this node makes.
   std::vector<broker::DefinitionWrite> select_writes(std::vector<broker::DefinitionWrite> writes);
   void write(std::vector<broker::DefinitionWrite> writes);

@@ -90,7 +90,7 @@ cluster::EventMessage event_message(const registry::Event& event) {
 
 void RegistryHost::restore(const cluster::RaftStateRecords& records) {
   for (const auto& [key, record] : records)
-    if (registry::Store::has_key(key)) WARREN_CHECK(store_.restore(record), "recovery has checked the registry");
+    if (registry::RegistryStore::has_key(key)) WARREN_CHECK(store_.restore(record), "recovery has checked the registry");
   // The former process may have lost changes, or have followed another generation.
   if (!records.empty()) registry_.renew_lists(store_.time_ms());
 }
@@ -162,7 +162,7 @@ RegistryHost::Writes RegistryHost::take_changes(bool are_own) {
   return std::move(changes.writes);
 }
 
-void RegistryHost::replace(registry::Store next) {
+void RegistryHost::replace(registry::RegistryStore next) {
   registry_.on_replaced(std::exchange(store_, std::move(next)), process());
   is_due_ = true;
 }

@@ -29,7 +29,7 @@ class RegistryHost {
   RegistryHost(const ShardSettings& settings, const broker::Catalog& catalog)
       : identity_(settings.identity), catalog_(catalog), registry_(settings.registry, store_) {}
 
-  const registry::Store& store() const { return store_; }
+  const registry::RegistryStore& store() const { return store_; }
   const registry::Registry& registry() const { return registry_; }
 
   // Requires: recovery has found no undecodable record.
@@ -47,7 +47,7 @@ class RegistryHost {
   Writes apply(const cluster::LogCommand& logged, const registry::Batch& batch,
                std::vector<registry::Command> commands);
   Writes on_catalog_changed(const broker::CatalogChanges& applied);
-  void replace(registry::Store next);
+  void replace(registry::RegistryStore next);
 
   // ---- the end of a step ----
 
@@ -66,7 +66,7 @@ class RegistryHost {
 
   const cluster::NodeIdentity& identity_;
   const broker::Catalog& catalog_;
-  registry::Store store_;
+  registry::RegistryStore store_;
   registry::Registry registry_;
   Instant deadline_ = kNever;
   bool is_due_ = true;

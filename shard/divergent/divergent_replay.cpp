@@ -228,7 +228,7 @@ void DivergentReplay::on_reply(const broker::QueueEvent& event, Instant now) {
   const auto* confirmed = std::get_if<broker::PublishConfirmed>(&event);
   const auto* rejected = std::get_if<broker::PublishRejected>(&event);
   if (confirmed == nullptr && rejected == nullptr) return;
-  const auto found = replays_.find((confirmed != nullptr ? confirmed->channel : rejected->channel).generation);
+  const auto found = replays_.find((confirmed != nullptr ? confirmed->channel : rejected->channel).serial);
   if (found == replays_.end()) return;
   on_ended(found->second, found->second.publisher.on_reply(event), now);
   schedule(found->first, found->second, std::min(found->second.due_at, now));

@@ -10,7 +10,7 @@ namespace {
 std::string timeline_text(const cluster::PeerReachability& event) {
   return fmt::format("Heartbeats of node {} {}", event.node, event.reachable ? "arrive" : "are missing");
 }
-std::string timeline_text(const cluster::PartitionChange& event) {
+std::string timeline_text(const cluster::NetsplitChange& event) {
   return fmt::format("A {}partition from node {} {}", event.partial ? "partial " : "", event.node,
                      event.began ? "began" : "ended");
 }

@@ -56,11 +56,11 @@ bool has_messages(const broker::QueueMessages& contents) {
 }
 
 // Returns whether end_batch has work. `replicator`: null if the queue has no mirrors.
-bool apply_peer_change(const PeerChange& change, broker::Queue& queue, mirror::Replicator* replicator,
+bool apply_peer_change(const PeerEvent& change, broker::Queue& queue, mirror::Replicator* replicator,
                        broker::QueueEffects& out) {
-  if (change.kind == PeerChange::Kind::ended) return queue.on_node_ended(change.node, change.now);
-  if (change.kind == PeerChange::Kind::found) return replicator != nullptr && replicator->on_peer_found(change.node);
-  const bool is_reset = change.kind == PeerChange::Kind::reset;
+  if (change.kind == PeerEvent::Kind::ended) return queue.on_node_ended(change.node, change.now);
+  if (change.kind == PeerEvent::Kind::found) return replicator != nullptr && replicator->on_peer_found(change.node);
+  const bool is_reset = change.kind == PeerEvent::Kind::reset;
   const bool touched = is_reset && queue.on_node_down(change.node, change.now, out, change.has_ended);
   if (replicator == nullptr) return touched;
   if (is_reset) replicator->drop_events_to(change.node);
@@ -99,10 +99,10 @@ void QueueHost::create(const broker::QueueDefinition& definition, const Now& now
   queues_.insert(definition.ref.id, std::move(hosted));
 }
 
-void QueueHost::apply_policies(PolicyScope scope, const Now& now, HostEffects effects) {
-  if (scope == PolicyScope::all)
+void QueueHost::sweep_queues(SweepScope scope, const Now& now, HostEffects effects) {
+  if (scope == SweepScope::all)
     queues_.for_each([](QueueId, const std::unique_ptr<LocalQueue>& hosted) { hosted->lacks_settings = true; });
-  if (scope == PolicyScope::rest)
+  if (scope == SweepScope::rest)
     sweep_.work().refill();
   else
     sweep_.add_all();
@@ -339,21 +339,21 @@ void QueueHost::tick(QueueId id, const Now& now, HostEffects effects) {
 }
 
 void QueueHost::on_node_ended(NodeId node, const Now& now, HostEffects effects) {
-  sweep_.add(PeerChange{PeerChange::Kind::ended, node, now});
-  apply_policies(PolicyScope::changed, now, effects);
+  sweep_.add(PeerEvent{PeerEvent::Kind::ended, node, now});
+  sweep_queues(SweepScope::changed, now, effects);
 }
 
 void QueueHost::on_peer_reset(NodeId node, const Now& now, HostEffects effects, bool ended) {
   if (!catalog_.node_reachable(node)) absences_.on_lost(node, now.instant_ms);
-  sweep_.add(PeerChange{PeerChange::Kind::reset, node, now, ended});
-  apply_policies(PolicyScope::changed, now, effects);
+  sweep_.add(PeerEvent{PeerEvent::Kind::reset, node, now, ended});
+  sweep_queues(SweepScope::changed, now, effects);
 }
 
 void QueueHost::apply_peer_changes(LocalQueue& hosted, HostEffects effects) {
   bool touched = false;
-  for (const PeerChange& change : sweep_.changes_after(std::exchange(hosted.seen_changes, sweep_.change_count()))) {
+  for (const PeerEvent& change : sweep_.changes_after(std::exchange(hosted.seen_changes, sweep_.change_count()))) {
     broker::QueueEffects out = queue_effects(hosted, effects);
-    if (change.kind == PeerChange::Kind::reset) deletions_.on_peer_reset(hosted.ref.id, change.node);
+    if (change.kind == PeerEvent::Kind::reset) deletions_.on_peer_reset(hosted.ref.id, change.node);
     if (hosted.election != nullptr) hosted.election->on_peer_changed(change.node);
     touched |= hosted.election != nullptr;
     touched |= apply_peer_change(change, *hosted.queue, hosted.replicator.get(), out);

@@ -127,7 +127,7 @@ class QueueHost {
   void restore(broker::RecoveredQueue recovered, const Now& now);
   // Applies the settings of policies to as many queues as the step allows. Each other queue gets them before its next
   // input, or from a later call. end_batch must follow.
-  void apply_policies(PolicyScope scope, const Now& now, HostEffects effects);
+  void sweep_queues(SweepScope scope, const Now& now, HostEffects effects);
   // The queue was deleted: cancels its consumers and drops its contents.
   void on_deleted(QueueId id, HostEffects effects);
   // The controller's answer to a deletion that a queue here has proposed. end_batch must follow.
@@ -171,13 +171,13 @@ class QueueHost {
   // cannot take it over now.
   bool transfer(QueueId id, NodeId to, const Now& now);
   const mirror::OwnerTransfers& transfers() const { return transfers_; }
-  // Interrupts replication to the mirrors on that node, from the next input of a queue or call of apply_policies() on.
+  // Interrupts replication to the mirrors on that node, from the next input of a queue or call of sweep_queues() on.
   // The end_batch after that starts replication again, unless the node is stalled.
   void restart_replication(NodeId node);
   // The node is online again: the queues of which it is a member replicate to it, and may have their majority.
   void on_peer_found(NodeId node) {
     if (catalog_.node_reachable(node)) absences_.on_found(node);
-    if (catalog_.counters().has_had_members || elections_ != 0) sweep_.add(PeerChange{PeerChange::Kind::found, node});
+    if (catalog_.counters().has_had_members || elections_ != 0) sweep_.add(PeerEvent{PeerEvent::Kind::found, node});
   }
   // Handles a message between an owner and a mirror.
   void on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects);

@@ -252,7 +252,7 @@ void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority
                              effects.loads);
 }
 
-void QueueHost::restart_replication(NodeId node) { sweep_.add(PeerChange{PeerChange::Kind::interrupted, node}); }
+void QueueHost::restart_replication(NodeId node) { sweep_.add(PeerEvent{PeerEvent::Kind::interrupted, node}); }
 
 void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects) {
   const OpenQueue hosted = open(message.queue.id, effects);

@@ -51,7 +51,7 @@ class QueueReconciler {
     for (const broker::QueueDefinition& queue : action.queues) queues_.keep_as_copy(queue, effects);
   }
   void execute(const ApplyPolicies& action, const Now& now, HostEffects effects) {
-    queues_.apply_policies(action.to_all ? PolicyScope::all : PolicyScope::changed, now, effects);
+    queues_.sweep_queues(action.to_all ? SweepScope::all : SweepScope::changed, now, effects);
   }
   void execute(const TransferQueues&, const Now& now, HostEffects effects) { queues_.transfer_all(now, effects); }
   void execute(const CompareGenerations& action, const Now& now, HostEffects effects);

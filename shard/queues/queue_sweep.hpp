@@ -13,14 +13,14 @@
 
 namespace warren::shard {
 
-enum class PolicyScope : std::uint8_t {
+enum class SweepScope : std::uint8_t {
   changed,  // policies were set or cleared
   all,      // definitions may have changed too
   rest,     // nothing has changed: continues the sweep, with a new budget
 };
 
 // An event of another node that concerns every queue.
-struct PeerChange {
+struct PeerEvent {
   enum class Kind : std::uint8_t {
     reset,        // everything on its way to or from the node is lost
     ended,        // the process of a node that was lost has ended
@@ -45,7 +45,7 @@ class QueueSweep {
   bool idle() const { return unvisited_.empty() && !is_due_; }
   void add_all() { is_due_ = true; }
   void add(QueueId queue) { unvisited_.push_back(queue); }
-  void add(const PeerChange& change) {
+  void add(const PeerEvent& change) {
     changes_.push_back(change);
     add_all();
   }
@@ -53,7 +53,7 @@ class QueueSweep {
   // The number of peer changes so far, modulo 2^32.
   std::uint32_t change_count() const { return first_change_ + static_cast<std::uint32_t>(changes_.size()); }
   // Returns the changes that a queue has missed, oldest first. `seen`: change_count() when it was last current.
-  std::span<const PeerChange> changes_after(std::uint32_t seen) const {
+  std::span<const PeerEvent> changes_after(std::uint32_t seen) const {
     return std::span(changes_).last(std::min<std::size_t>(changes_.size(), change_count() - seen));
   }
 
@@ -88,7 +88,7 @@ class QueueSweep {
   WorkBudget work_;
   std::vector<QueueId> unvisited_;
   bool is_due_ = false;              // all queues must be visited after unvisited_
-  std::vector<PeerChange> changes_;  // that some queue may have missed
+  std::vector<PeerEvent> changes_;  // that some queue may have missed
   std::uint32_t first_change_ = 0;   // the number of changes before them
   std::size_t swept_changes_ = 0;    // all queues have this many of them when unvisited_ is empty
 };

@@ -176,8 +176,8 @@ void ShardSender::flush(Revision revision, std::uint64_t catalog_number, ShardEf
     effects.peer_batches.push_back({to.node, to.shard, std::move(batch)});
   }
   remote_batches_.clear();
-  effects.peer_resets.insert(effects.peer_resets.end(), stream_resets_.begin(), stream_resets_.end());
-  stream_resets_.clear();
+  effects.peer_resets.insert(effects.peer_resets.end(), connection_resets_.begin(), connection_resets_.end());
+  connection_resets_.clear();
 }
 
 }  // namespace warren::shard

@@ -92,7 +92,7 @@ class ShardSender {
   // Everything on its way to that node is lost.
   void reset(NodeId node);
   // Asks the driver to reset the batch stream with that node.
-  void reset_stream(NodeId node) { stream_resets_.push_back(node); }
+  void reset_connection(NodeId node) { connection_resets_.push_back(node); }
 
   // Moves the batches to the effects. `revision`, `catalog_number`: of this shard's catalog.
   void flush(Revision revision, std::uint64_t catalog_number, ShardEffects& effects);
@@ -117,7 +117,7 @@ class ShardSender {
   Instant now_ms_ = 0;
   std::vector<NodeId> announced_unreachable_;
   std::vector<NodeId> announced_failed_disks_;
-  std::vector<NodeId> stream_resets_;
+  std::vector<NodeId> connection_resets_;
 };
 
 }  // namespace warren::shard

@@ -101,7 +101,7 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedCommand>& items
     case WireTag::purge: return read_as<broker::Purge>(reader, to, items);
     case WireTag::delete_queue: return read_as<broker::Delete>(reader, to, items);
     case WireTag::barrier: return read_as<broker::Barrier>(reader, to, items);
-    case WireTag::claim: return read_as<broker::Claim>(reader, to, items);
+    case WireTag::claim: return read_as<broker::PartitionClaim>(reader, to, items);
     case WireTag::routes_flushed: return read_as<broker::RoutesFlushed>(reader, to, items);
     default: return false;
   }

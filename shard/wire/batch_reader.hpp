@@ -80,7 +80,7 @@ class BatchReader {
     number(session.shard);
   }
   void channel(broker::ChannelRef& channel) {
-    number(channel.generation);
+    number(channel.serial);
     number(channel.number);
   }
   void text(std::string& text) {

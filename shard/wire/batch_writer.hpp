@@ -73,7 +73,7 @@ class BatchWriter {
     number(session.shard);
   }
   void channel(const broker::ChannelRef& channel) {
-    number(channel.generation);
+    number(channel.serial);
     number(channel.number);
   }
   void text(std::string_view text) {

@@ -100,7 +100,7 @@ void message_fields(Of<broker::Cancel> auto& item, auto& visit) {
   visit.session(item.session);
   visit.channel(item.channel);
   visit.number(item.consumer.value);
-  visit.number(item.slot.value);
+  visit.number(item.handle.value);
 }
 
 constexpr WireTag tag_of(const broker::Get&) { return WireTag::get; }
@@ -130,13 +130,13 @@ void message_fields(Of<broker::Reclaim> auto& item, auto& visit) {
 
 constexpr WireTag tag_of(const broker::WindowUpdate&) { return WireTag::window_update; }
 void message_fields(Of<broker::WindowUpdate> auto& item, auto& visit) {
-  visit.number(item.slot.value);
+  visit.number(item.handle.value);
   visit.signed_number(item.bytes);
 }
 
 constexpr WireTag tag_of(const broker::Pause&) { return WireTag::pause; }
 void message_fields(Of<broker::Pause> auto& item, auto& visit) {
-  visit.number(item.slot.value);
+  visit.number(item.handle.value);
   visit.flag(item.paused);
   visit.number(item.after);
 }
@@ -164,8 +164,8 @@ void message_fields(Of<broker::Delete> auto& item, auto& visit) {
   visit.text(item.user);
 }
 
-constexpr WireTag tag_of(const broker::Claim&) { return WireTag::claim; }
-void message_fields(Of<broker::Claim> auto& item, auto& visit) {
+constexpr WireTag tag_of(const broker::PartitionClaim&) { return WireTag::claim; }
+void message_fields(Of<broker::PartitionClaim> auto& item, auto& visit) {
   visit.session(item.session);
   visit.channel(item.channel);
   visit.number(item.consumer.value);
@@ -231,7 +231,7 @@ void message_fields(Of<broker::ConsumeOk> auto& item, auto& visit) {
   visit.queue(item.queue);
   visit.channel(item.channel);
   visit.number(item.consumer.value);
-  visit.number(item.slot.value);
+  visit.number(item.handle.value);
   visit.number_or_none(item.offset);
 }
 

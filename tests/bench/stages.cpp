@@ -153,7 +153,7 @@ RoundTimes measure_queue() {
   consumer.no_ack = true;
   broker::AddressedCommand attach{ref, std::move(consumer)};
   queue->step({&attach, 1}, kNow, effects);
-  const broker::ConsumerSlot slot = std::get<broker::ConsumeOk>(events.front().event).slot;
+  const broker::ConsumerHandle handle = std::get<broker::ConsumeOk>(events.front().event).handle;
   const broker::MessageRef message = test_message();
   const std::int64_t window = broker::delivery_window_bytes(*message) * static_cast<std::int64_t>(kMessages);
   std::vector<broker::AddressedCommand> commands;
@@ -165,7 +165,7 @@ RoundTimes measure_queue() {
     timed([&] {
       queue->step(commands, kNow, effects);
       queue->end_batch(kNow, effects);
-      broker::AddressedCommand update{ref, broker::WindowUpdate{slot, window}};
+      broker::AddressedCommand update{ref, broker::WindowUpdate{handle, window}};
       queue->step({&update, 1}, kNow, effects);
     });
     WARREN_CHECK(events.size() == kMessages, "every message is delivered");

@@ -4,7 +4,7 @@
 
 #include "base/rng.hpp"
 
-namespace warren::link_protocol_test {
+namespace warren::peer_protocol_test {
 
 using namespace warren::cluster;
 
@@ -15,7 +15,7 @@ std::string literal(const char (&text)[size]) {
   return std::string(text, size - 1);
 }
 
-Hello sample_hello() { return {LinkPurpose::batch, "w1@host", std::string(kNonceBytes, 'n')}; }
+Hello sample_hello() { return {ConnectionPurpose::batch, "w1@host", std::string(kNonceBytes, 'n')}; }
 
 template <class Record>
 bool is_valid(const Record& record) {
@@ -27,29 +27,29 @@ bool is_valid(const Record& record) {
 
 TEST_CASE("the preamble has the same bytes in all versions") {
   CHECK(preamble() == literal("WARREN\x00\x06"));
-  CHECK(version_of(preamble()) == kLinkVersion);
+  CHECK(version_of(preamble()) == kPeerProtocolVersion);
   CHECK(version_of(literal("WARREN\x01\x02")) == 0x102);
   CHECK(version_of("GET / HT") == 0);
 }
 
 TEST_CASE("frames are encoded and decoded with these bytes") {
   std::string bytes;
-  append_frame(bytes, LinkFrame::rejection, "no");
-  append_frame(bytes, LinkFrame::control, "");
+  append_frame(bytes, PeerFrame::rejection, "no");
+  append_frame(bytes, PeerFrame::control, "");
   CHECK(bytes == literal("\x00\x00\x00\x02\x03no\x00\x00\x00\x00\x05"));
   FrameView frame = next_frame(bytes, 2);
   CHECK(frame.state == FrameView::State::complete);
-  CHECK(frame.kind == LinkFrame::rejection);
+  CHECK(frame.kind == PeerFrame::rejection);
   CHECK(frame.payload == "no");
   frame = next_frame(std::string_view(bytes).substr(frame.size_bytes), 2);
   CHECK(frame.state == FrameView::State::complete);
-  CHECK(frame.kind == LinkFrame::control);
+  CHECK(frame.kind == PeerFrame::control);
   CHECK(frame.payload.empty());
 }
 
 TEST_CASE("an incomplete frame waits, and a too long one is detected by its header") {
   std::string bytes;
-  append_frame(bytes, LinkFrame::batch, "12345");
+  append_frame(bytes, PeerFrame::batch, "12345");
   for (std::size_t length = 0; length < bytes.size(); ++length)
     CHECK(next_frame(bytes.substr(0, length), 5).state == FrameView::State::incomplete);
   CHECK(next_frame(bytes, 4).state == FrameView::State::too_long);
@@ -78,7 +78,7 @@ TEST_CASE(
   CHECK(is_valid(sample_hello()));
   for (const auto spoil : {+[](Hello& hello) { hello.name = ""; }, +[](Hello& hello) { hello.nonce.pop_back(); },
                            +[](Hello& hello) { hello.name = std::string(kNodeNameBytesMax + 1, 'x'); },
-                           +[](Hello& hello) { hello.purpose = LinkPurpose::none; }}) {
+                           +[](Hello& hello) { hello.purpose = ConnectionPurpose::none; }}) {
     Hello hello = sample_hello();
     spoil(hello);
     CHECK_FALSE(is_valid(hello));
@@ -93,7 +93,7 @@ TEST_CASE("handshake transcripts of different sides, names or purposes differ") 
   other.by_acceptor = true;
   CHECK(encode(other) != encode(oath));
   other = oath;
-  other.connector.purpose = LinkPurpose::rpc;
+  other.connector.purpose = ConnectionPurpose::rpc;
   CHECK(encode(other) != encode(oath));
   other = oath;
   other.acceptor.name += "x";
@@ -119,4 +119,4 @@ TEST_CASE("random bytes are decoded or rejected without a crash") {
   }
 }
 
-}  // namespace warren::link_protocol_test
+}  // namespace warren::peer_protocol_test

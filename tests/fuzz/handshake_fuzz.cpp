@@ -38,7 +38,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (bool open = true;;) {
     const FrameView frame = next_frame(bytes, kHandshakeBytesMax);
     if (frame.state != FrameView::State::complete) return 0;
-    WARREN_CHECK(frame.size_bytes == frame.payload.size() + kLinkFrameHeaderBytes, "a frame is header and payload");
+    WARREN_CHECK(frame.size_bytes == frame.payload.size() + kPeerFrameHeaderBytes, "a frame is header and payload");
     check_record<Hello>(frame.payload);
     check_record<StreamState>(frame.payload);
     open = open && continue_handshake(acceptor, frame);

@@ -71,7 +71,7 @@ class MirroredQueue {
 
   broker::QueueSettings settings;
   Now now{1000, 50};
-  broker::ClassicQueue queue;
+  broker::FifoQueue queue;
   ReplicationId replication_id = 0;
   Replicator replicator;
   std::unique_ptr<Mirror> mirror;

@@ -99,7 +99,7 @@ struct Rig {
 
   Settings settings;
   broker::Catalog catalog;
-  Store store;
+  RegistryStore store;
   Registry registry{settings, store};
   View view{.catalog = catalog,
             .process = kProcess,

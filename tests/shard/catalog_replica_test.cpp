@@ -100,7 +100,7 @@ TEST_CASE_FIXTURE(ReplicaFixture, "a snapshot has the same effect as the command
   const CatalogActions lost = replace_after({broker::NodeDown{kOther, 9}});
   REQUIRE(find<DropPeer>(lost) != nullptr);
   CHECK(find<DropPeer>(lost)->lost.node == kOther);
-  CHECK(find<DropPeer>(lost)->reset_stream);
+  CHECK(find<DropPeer>(lost)->reset_connection);
   const CatalogActions deleted = replace_after({broker::DeleteVhost{"v"}});
   REQUIRE(find<CloseSessions>(deleted) != nullptr);
   CHECK(find<CloseSessions>(deleted)->reason == "vhost 'v' is deleted");

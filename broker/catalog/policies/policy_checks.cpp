@@ -6,7 +6,7 @@
 
 #include "base/limits.hpp"
 #include "base/regex.hpp"
-#include "broker/catalog/policies/erlang_terms.hpp"
+#include "broker/definitions/erlang_terms.hpp"
 #include "broker/definitions/mirror_keys.hpp"
 #include "broker/exchange/types/delayed_exchange.hpp"
 #include "broker/definitions/slot_map.hpp"

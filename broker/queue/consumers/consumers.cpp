@@ -22,12 +22,12 @@ constexpr std::uint32_t kFloodMax = 1 << 30;
 
 std::int64_t first_window_bytes() { return mutant("ignore_window_updates") ? 2048 : limits::kConsumerWindowBytes; }
 
-// The upper half of a slot is a serial number that is never reused, the lower half the consumer's index in entries_.
-ConsumerSlot make_slot(std::uint32_t serial, std::size_t index) {
-  return ConsumerSlot(std::uint64_t{serial} << 32 | index);
+// The upper half of a handle is a serial number that is never reused, the lower half the consumer's index in entries_.
+ConsumerHandle make_handle(std::uint32_t serial, std::size_t index) {
+  return ConsumerHandle(std::uint64_t{serial} << 32 | index);
 }
-std::uint32_t serial_of(ConsumerSlot slot) { return static_cast<std::uint32_t>(slot.value >> 32); }
-std::uint32_t entry_index(ConsumerSlot slot) { return static_cast<std::uint32_t>(slot.value); }
+std::uint32_t serial_of(ConsumerHandle handle) { return static_cast<std::uint32_t>(handle.value >> 32); }
+std::uint32_t entry_index(ConsumerHandle handle) { return static_cast<std::uint32_t>(handle.value); }
 
 }  // namespace
 
@@ -36,7 +36,7 @@ bool Consumers::can_add(bool exclusive) const {
   return !exclusive || (size_ == 0 && !single_active_);
 }
 
-ConsumerSlot Consumers::add(const Consume& consume) {
+ConsumerHandle Consumers::add(const Consume& consume) {
   WARREN_CHECK(can_add(consume.exclusive), "a consumer is added only if can_add() allows it");
   std::size_t index = entries_.size();
   if (free_entries_.empty()) {
@@ -46,7 +46,7 @@ ConsumerSlot Consumers::add(const Consume& consume) {
     free_entries_.pop_back();
   }
   QueueConsumer& consumer = entries_[index];
-  consumer = QueueConsumer{consume.session, consume.channel, consume.consumer, make_slot(++last_serial_, index)};
+  consumer = QueueConsumer{consume.session, consume.channel, consume.consumer, make_handle(++last_serial_, index)};
   consumer.identity = consumer_identity(consume.session, consume.channel, consume.tag);
   consumer.window_bytes = first_window_bytes();
   consumer.priority = consume.priority;
@@ -57,41 +57,41 @@ ConsumerSlot Consumers::add(const Consume& consume) {
   consumer.paused = consume.paused;
   ++size_;
   ++group_of(consume.priority).members;
-  if (consume.exclusive) exclusive_ = consumer.slot;
-  if (single_active_ && !active_ && !is_chosen_outside_) active_ = consumer.slot;
+  if (consume.exclusive) exclusive_ = consumer.handle;
+  if (single_active_ && !active_ && !is_chosen_outside_) active_ = consumer.handle;
   make_eligible(consumer);
-  return consumer.slot;
+  return consumer.handle;
 }
 
 bool Consumers::erase(const Cancel& cancel) {
   const std::size_t before = size_;
-  if (cancel.slot) {
-    QueueConsumer* consumer = find(cancel.slot);
+  if (cancel.handle) {
+    QueueConsumer* consumer = find(cancel.handle);
     if (consumer != nullptr && consumer->session == cancel.session) remove(*consumer);
   } else {
     // A session subscribes again after each loss of the link, so several requests may have been on their way.
     while (const QueueConsumer* named = find(cancel.session, cancel.channel, cancel.consumer))
-      remove(*find(named->slot));
+      remove(*find(named->handle));
   }
   return size_ < before;
 }
 
 bool Consumers::remove_node(NodeId node) {
-  std::vector<ConsumerSlot> slots;
+  std::vector<ConsumerHandle> handles;
   for_each([&](const QueueConsumer& consumer) {
-    if (consumer.session.node == node) slots.push_back(consumer.slot);
+    if (consumer.session.node == node) handles.push_back(consumer.handle);
   });
-  for (const ConsumerSlot slot : slots) remove(*find(slot));
-  return !slots.empty();
+  for (const ConsumerHandle handle : handles) remove(*find(handle));
+  return !handles.empty();
 }
 
 void Consumers::remove(QueueConsumer& consumer) {
   const QueueConsumer left = std::exchange(consumer, {});
-  free_entries_.push_back(entry_index(left.slot));
+  free_entries_.push_back(entry_index(left.handle));
   --size_;
   leave_group(left);
-  if (exclusive_ == left.slot) exclusive_ = {};
-  if (active_ == left.slot) is_chosen_outside_ ? void(active_ = {}) : elect_active();
+  if (exclusive_ == left.handle) exclusive_ = {};
+  if (active_ == left.handle) is_chosen_outside_ ? void(active_ = {}) : elect_active();
   if (size_ == 0) {
     entries_ = std::vector<QueueConsumer>();
     free_entries_ = std::vector<std::uint32_t>();
@@ -100,12 +100,12 @@ void Consumers::remove(QueueConsumer& consumer) {
 
 QueueConsumer* Consumers::next(DeferredConsumers* deferred, QueueId queue) {
   for (; first_group_ < groups_.size(); ++first_group_) {
-    Ring<ConsumerSlot>& line = groups_[first_group_].line;
+    Ring<ConsumerHandle>& line = groups_[first_group_].line;
     while (!line.empty()) {
       QueueConsumer* consumer = find(line.front());
       if (consumer != nullptr) {
         if (consumer->can_receive()) {
-          if (deferred == nullptr || !deferred->defer(consumer->session, {queue, consumer->slot})) return consumer;
+          if (deferred == nullptr || !deferred->defer(consumer->session, {queue, consumer->handle})) return consumer;
           consumer->is_deferred = true;
         }
         consumer->is_in_line = false;
@@ -118,8 +118,8 @@ QueueConsumer* Consumers::next(DeferredConsumers* deferred, QueueId queue) {
 
 void Consumers::on_delivered(QueueConsumer& consumer, const Message& message, WindowReserve* reserve,
                              bool is_mirrored) {
-  Ring<ConsumerSlot>& line = groups_[first_group_].line;
-  WARREN_CHECK(line.front() == consumer.slot, "a delivery goes to the consumer whose turn it is");
+  Ring<ConsumerHandle>& line = groups_[first_group_].line;
+  WARREN_CHECK(line.front() == consumer.handle, "a delivery goes to the consumer whose turn it is");
   consumer.on_delivered(message, reserve, is_mirrored);
   ++in_batch_;
   if (!consumer.can_receive()) {
@@ -143,24 +143,24 @@ void Consumers::end_batch(Instant now, bool has_backlog) {
   run_ = static_cast<std::uint8_t>(std::clamp<std::size_t>(flood_ / (kRunsPerShareMin * size_), 1, kRunMax));
 }
 
-void Consumers::on_acked(ConsumerSlot slot) {
-  QueueConsumer* consumer = find(slot);
+void Consumers::on_acked(ConsumerHandle handle) {
+  QueueConsumer* consumer = find(handle);
   if (consumer == nullptr) return;
   WARREN_CHECK(consumer->unacked > 0, "an ack belongs to an unacked message of the consumer");
   --consumer->unacked;
   make_eligible(*consumer);
 }
 
-void Consumers::add_window(ConsumerSlot slot, std::int64_t bytes) {
+void Consumers::add_window(ConsumerHandle handle, std::int64_t bytes) {
   if (mutant("ignore_window_updates") && ++window_updates_ % 4 == 0) return;
-  QueueConsumer* consumer = find(slot);
+  QueueConsumer* consumer = find(handle);
   if (consumer == nullptr) return;
   consumer->add_window(bytes);
   make_eligible(*consumer);
 }
 
-const QueueConsumer* Consumers::pause(ConsumerSlot slot, bool paused) {
-  QueueConsumer* consumer = find(slot);
+const QueueConsumer* Consumers::pause(ConsumerHandle handle, bool paused) {
+  QueueConsumer* consumer = find(handle);
   if (consumer == nullptr) return nullptr;
   consumer->paused = paused;
   make_eligible(*consumer);
@@ -169,14 +169,14 @@ const QueueConsumer* Consumers::pause(ConsumerSlot slot, bool paused) {
 
 bool Consumers::can_receive() const {
   return std::ranges::any_of(entries_, [this](const QueueConsumer& consumer) {
-    return consumer.slot && consumer.can_receive() && (!single_active_ || active_ == consumer.slot);
+    return consumer.handle && consumer.can_receive() && (!single_active_ || active_ == consumer.handle);
   });
 }
 
 std::size_t Consumers::count_waiting() const {
   return static_cast<std::size_t>(std::ranges::count_if(entries_, [this](const QueueConsumer& consumer) {
-    return consumer.slot && consumer.priority >= 0 && consumer.can_receive() &&
-           (!single_active_ || active_ == consumer.slot);
+    return consumer.handle && consumer.priority >= 0 && consumer.can_receive() &&
+           (!single_active_ || active_ == consumer.handle);
   }));
 }
 
@@ -184,15 +184,15 @@ const QueueConsumer* Consumers::active() const {
   return single_active_ && active_ ? &entries_[entry_index(active_)] : nullptr;
 }
 
-QueueConsumer* Consumers::find(ConsumerSlot slot) {
-  const std::size_t index = entry_index(slot);
-  if (!slot || index >= entries_.size() || entries_[index].slot != slot) return nullptr;
+QueueConsumer* Consumers::find(ConsumerHandle handle) {
+  const std::size_t index = entry_index(handle);
+  if (!handle || index >= entries_.size() || entries_[index].handle != handle) return nullptr;
   return &entries_[index];
 }
 
 const QueueConsumer* Consumers::find(const SessionRef& session, ChannelRef channel, ConsumerId id) const {
   for (const QueueConsumer& consumer : entries_)
-    if (consumer.slot && consumer.id == id && consumer.channel == channel && consumer.session == session)
+    if (consumer.handle && consumer.id == id && consumer.channel == channel && consumer.session == session)
       return &consumer;
   return nullptr;
 }
@@ -203,13 +203,13 @@ void Consumers::set_chosen_outside(bool on) {
   active_ = {};
   clear_lines();
   for (QueueConsumer& consumer : entries_)
-    if (consumer.slot) make_eligible(consumer);
+    if (consumer.handle) make_eligible(consumer);
 }
 
-void Consumers::activate(ConsumerSlot slot) {
+void Consumers::activate(ConsumerHandle handle) {
   clear_lines();
-  active_ = slot;
-  make_eligible(*find(slot));
+  active_ = handle;
+  make_eligible(*find(handle));
 }
 
 bool Consumers::yield_to_priority() {
@@ -221,9 +221,9 @@ bool Consumers::yield_to_priority() {
   return true;
 }
 
-void Consumers::on_reclaimed(ConsumerSlot slot, std::uint32_t messages) {
-  find(slot)->unacked += messages;
-  if (single_active_ && !is_chosen_outside_) activate(slot);
+void Consumers::on_reclaimed(ConsumerHandle handle, std::uint32_t messages) {
+  find(handle)->unacked += messages;
+  if (single_active_ && !is_chosen_outside_) activate(handle);
 }
 
 void Consumers::clear_lines() {
@@ -244,9 +244,9 @@ Consumers::PriorityGroup& Consumers::group_of(std::int32_t priority) {
 }
 
 void Consumers::make_eligible(QueueConsumer& consumer) {
-  if (consumer.is_in_line || !consumer.can_receive() || (single_active_ && active_ != consumer.slot)) return;
+  if (consumer.is_in_line || !consumer.can_receive() || (single_active_ && active_ != consumer.handle)) return;
   PriorityGroup& round = group_of(consumer.priority);
-  round.line.push_back(consumer.slot);
+  round.line.push_back(consumer.handle);
   consumer.is_in_line = true;
   first_group_ = std::min(first_group_, static_cast<std::size_t>(&round - groups_.data()));
 }
@@ -258,23 +258,23 @@ void Consumers::leave_group(const QueueConsumer& consumer) {
     first_group_ = 0;
     return;
   }
-  // Slots of removed consumers stay in line until their turn comes. Remove them here if there are too many.
+  // Handles of removed consumers stay in line until their turn comes. Remove them here if there are too many.
   if (round.line.size() <= std::size_t{2} * round.members + 8) return;
   for (std::size_t left = round.line.size(); left > 0; --left) {
-    const ConsumerSlot slot = round.line.pop_front();
-    if (find(slot) != nullptr) round.line.push_back(slot);
+    const ConsumerHandle handle = round.line.pop_front();
+    if (find(handle) != nullptr) round.line.push_back(handle);
   }
 }
 
 void Consumers::elect_active() {
   QueueConsumer* best = nullptr;
   for (QueueConsumer& consumer : entries_) {
-    if (!consumer.slot) continue;
+    if (!consumer.handle) continue;
     const bool better = best == nullptr || consumer.priority > best->priority ||
-                        (consumer.priority == best->priority && serial_of(consumer.slot) < serial_of(best->slot));
+                        (consumer.priority == best->priority && serial_of(consumer.handle) < serial_of(best->handle));
     if (better) best = &consumer;
   }
-  active_ = best == nullptr ? ConsumerSlot{} : best->slot;
+  active_ = best == nullptr ? ConsumerHandle{} : best->handle;
   if (best != nullptr) make_eligible(*best);
 }
 

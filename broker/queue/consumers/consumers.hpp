@@ -20,7 +20,7 @@ struct QueueConsumer {
   SessionRef session;
   ChannelRef channel;
   ConsumerId id;
-  ConsumerSlot slot;  // none: this entry is free
+  ConsumerHandle handle;  // none: this entry is free
   ConsumerIdentity identity = 0;
   std::int64_t window_bytes = 0;  // includes the loan
   WindowReserve::Loan loan = {};
@@ -63,7 +63,7 @@ struct QueueConsumer {
 class Consumers {
  public:
   // With single_active only one consumer receives: the first one, and when it leaves, the oldest one of the highest
-  // priority. Slots are numbered from first_serial on. It must differ from run to run, because a slot from before a
+  // priority. Handles are numbered from first_serial on. It must differ from run to run, because a handle from before a
   // restart must not match a new consumer.
   explicit Consumers(bool single_active, std::uint32_t first_serial = 0)
       : last_serial_(first_serial), single_active_(single_active) {}
@@ -71,9 +71,9 @@ class Consumers {
   std::size_t size() const { return size_; }
   // Whether the rules for exclusive consumers allow one more.
   bool can_add(bool exclusive) const;
-  // Requires: can_add(). The slot identifies the consumer and is never reused.
-  ConsumerSlot add(const Consume& consume);
-  // Returns whether the consumer existed. Without a slot, it is found by session, channel and consumer id.
+  // Requires: can_add(). The handle identifies the consumer and is never reused.
+  ConsumerHandle add(const Consume& consume);
+  // Returns whether the consumer existed. Without a handle, it is found by session, channel and consumer id.
   bool erase(const Cancel& cancel);
   // Removes all consumers of a node's sessions. Returns whether there were any.
   bool remove_node(NodeId node);
@@ -82,13 +82,13 @@ class Consumers {
   // single_active.
   void set_chosen_outside(bool on);
   // Requires: that mode or single_active, and the consumer exists.
-  void activate(ConsumerSlot slot);
+  void activate(ConsumerHandle handle);
   // With single_active: a consumer of a higher priority replaces the active one. Returns false while that one still has
   // unacked messages; it must get no more then.
   bool yield_to_priority();
   // Counts messages that a former owner has delivered to the consumer. So it was the active one, and stays that.
   // Requires: the consumer exists.
-  void on_reclaimed(ConsumerSlot slot, std::uint32_t messages);
+  void on_reclaimed(ConsumerHandle handle, std::uint32_t messages);
   // Null: there is no such consumer. Visits all.
   const QueueConsumer* find(const SessionRef& session, ChannelRef channel, ConsumerId id) const;
 
@@ -109,12 +109,12 @@ class Consumers {
     if (run_ > 1 && now - flood_seen_at_ > kFloodPause_ms) run_ = 1;
   }
 
-  // A message of the consumer is no longer unacked. This and the next two functions ignore a slot without a consumer.
-  void on_acked(ConsumerSlot slot);
+  // A message of the consumer is no longer unacked. This and the next two functions ignore a handle without a consumer.
+  void on_acked(ConsumerHandle handle);
   // Resumes a deferred consumer. Repays its loan once its own window covers all deliveries in transit.
-  void add_window(ConsumerSlot slot, std::int64_t bytes);
+  void add_window(ConsumerHandle handle, std::int64_t bytes);
   // Returns the consumer, or null.
-  const QueueConsumer* pause(ConsumerSlot slot, bool paused);
+  const QueueConsumer* pause(ConsumerHandle handle, bool paused);
 
   // Whether a consumer can receive now.
   bool can_receive() const;
@@ -126,21 +126,21 @@ class Consumers {
   template <class Visit>
   void for_each(Visit&& visit) const {
     for (const QueueConsumer& consumer : entries_)
-      if (consumer.slot) visit(consumer);
+      if (consumer.handle) visit(consumer);
   }
-  std::size_t heap_bytes() const { return entries_.capacity() * (sizeof(QueueConsumer) + sizeof(ConsumerSlot)); }
+  std::size_t heap_bytes() const { return entries_.capacity() * (sizeof(QueueConsumer) + sizeof(ConsumerHandle)); }
 
  private:
   static constexpr Instant kFloodPause_ms = 50;
 
-  // The consumers of one priority. The line may have slots of consumers that were removed or cannot receive now.
+  // The consumers of one priority. The line may have handles of consumers that were removed or cannot receive now.
   struct PriorityGroup {
     std::int32_t priority = 0;
     std::uint32_t members = 0;  // consumers of this priority, in line or not
-    Ring<ConsumerSlot> line;
+    Ring<ConsumerHandle> line;
   };
 
-  QueueConsumer* find(ConsumerSlot slot);
+  QueueConsumer* find(ConsumerHandle handle);
   void clear_lines();
   PriorityGroup& group_of(std::int32_t priority);
   // Appends the consumer to its line if it can receive.
@@ -156,8 +156,8 @@ class Consumers {
   std::size_t size_ = 0;
   std::uint32_t last_serial_ = 0;
   std::uint32_t window_updates_ = 0;  // for the mutant ignore_window_updates only
-  ConsumerSlot active_;               // with single_active: the consumer that receives
-  ConsumerSlot exclusive_;
+  ConsumerHandle active_;               // with single_active: the consumer that receives
+  ConsumerHandle exclusive_;
   Instant flood_seen_at_ = 0;
   std::uint32_t flood_ = 0;     // deliveries of the present flood
   std::uint32_t in_batch_ = 0;  // deliveries since end_batch()

@@ -18,7 +18,7 @@ class DeferredConsumers {
  public:
   struct Consumer {
     QueueId queue;
-    ConsumerSlot slot;  // may have been cancelled since
+    ConsumerHandle handle;  // may have been cancelled since
   };
 
   // No session is backlogged, and no consumer is deferred.

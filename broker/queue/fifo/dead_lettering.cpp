@@ -12,7 +12,7 @@ constexpr std::uint64_t kDeadOverLimitBytesMax = 64 << 20;
 
 }  // namespace
 
-void DeadLettering::discard(ClassicMessages& messages, QueuedMessage queued, DeathReason reason,
+void DeadLettering::discard(FifoMessages& messages, QueuedMessage queued, DeathReason reason,
                             QueueEffects& effects) const {
   const bool awaits_confirm = must_keep(messages, queued, reason);
   effects.count_dead(reason, awaits_confirm ? DeadLetterStrategy::at_least_once
@@ -26,19 +26,19 @@ void DeadLettering::discard(ClassicMessages& messages, QueuedMessage queued, Dea
     effects.record_removal(removal_reason(reason), messages.ref().id);
 }
 
-void DeadLettering::reject(ClassicMessages& messages, QueuedMessage queued, QueueEffects& effects) const {
+void DeadLettering::reject(FifoMessages& messages, QueuedMessage queued, QueueEffects& effects) const {
   if (messages.has_rejected()) return messages.add_rejected(std::move(queued));
   discard(messages, std::move(queued), DeathReason::rejected, effects);
 }
 
-bool DeadLettering::must_keep(const ClassicMessages& messages, const QueuedMessage& queued, DeathReason reason) const {
+bool DeadLettering::must_keep(const FifoMessages& messages, const QueuedMessage& queued, DeathReason reason) const {
   if (!has_target_ || !is_confirmed_ || !messages.needs_wal(*queued.message)) return false;
   const DeadMessages* dead = messages.dead();
   return reason != DeathReason::maxlen || dead == nullptr ||
          (dead->waiting() < kDeadOverLimitMax && dead->waiting_bytes() < kDeadOverLimitBytesMax);
 }
 
-void DeadLettering::send(ClassicMessages& messages, Instant now, QueueEffects& effects) const {
+void DeadLettering::send(FifoMessages& messages, Instant now, QueueEffects& effects) const {
   DeadMessages* all = messages.dead();
   if (all == nullptr) return;
   effects.has_blocked_dead_letters = effects.dead_letters_full && all->waiting() != 0;
@@ -61,7 +61,7 @@ void DeadLettering::send(ClassicMessages& messages, Instant now, QueueEffects& e
   }
 }
 
-void DeadLettering::on_ack(ClassicMessages& messages, const Ack& ack, Instant now, QueueEffects& effects) const {
+void DeadLettering::on_ack(FifoMessages& messages, const Ack& ack, Instant now, QueueEffects& effects) const {
   if (messages.dead() == nullptr) return;
   if (ack.outcome == AckOutcome::undelivered) return messages.dead()->on_unroutable(ack.first, ack.last, now);
   const std::size_t before = messages.unconfirmed_dead();
@@ -71,7 +71,7 @@ void DeadLettering::on_ack(ClassicMessages& messages, const Ack& ack, Instant no
 
 // The dead-letter session is responsible for the messages that it was sent. The others are published once, without
 // waiting for confirms.
-void DeadLettering::release(ClassicMessages& messages, QueueEffects& effects) const {
+void DeadLettering::release(FifoMessages& messages, QueueEffects& effects) const {
   if (messages.dead() == nullptr || !has_target_) return;
   messages.dead()->take_waiting([&](DeadMessage&& dead) {
     if (dead.queued.message)

@@ -19,18 +19,18 @@ class DeadLettering {
   bool is_mandatory() const { return is_mandatory_; }
 
   // Requires: the message is in memory, and neither ready nor unacked any more. This holds for reject() too.
-  void discard(ClassicMessages& messages, QueuedMessage queued, DeathReason reason, QueueEffects& effects) const;
-  void reject(ClassicMessages& messages, QueuedMessage queued, QueueEffects& effects) const;
+  void discard(FifoMessages& messages, QueuedMessage queued, DeathReason reason, QueueEffects& effects) const;
+  void reject(FifoMessages& messages, QueuedMessage queued, QueueEffects& effects) const;
   // Delivers kept messages to kDeadLetterSession.
-  void send(ClassicMessages& messages, Instant now, QueueEffects& effects) const;
+  void send(FifoMessages& messages, Instant now, QueueEffects& effects) const;
   // The dead-letter session has published dead letters, or found no queue for them.
-  void on_ack(ClassicMessages& messages, const Ack& ack, Instant now, QueueEffects& effects) const;
+  void on_ack(FifoMessages& messages, const Ack& ack, Instant now, QueueEffects& effects) const;
   // The queue closes.
-  void release(ClassicMessages& messages, QueueEffects& effects) const;
+  void release(FifoMessages& messages, QueueEffects& effects) const;
 
  private:
   // Returns whether the message stays in the queue until its dead letter is confirmed.
-  bool must_keep(const ClassicMessages& messages, const QueuedMessage& queued, DeathReason reason) const;
+  bool must_keep(const FifoMessages& messages, const QueuedMessage& queued, DeathReason reason) const;
 
   bool has_target_ : 1;
   bool is_confirmed_ : 1;  // dead messages stay until their dead letters are confirmed

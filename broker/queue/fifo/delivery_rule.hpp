@@ -72,8 +72,8 @@ class DeliveryRule {
   // Another message is the first ready one. The rule may release or hold back messages, and discard some with
   // `dead_lettering`.
   virtual void on_head_changed(const DeadLettering&, QueueEffects&) {}
-  // A message goes to this channel. The slot is none for basic.get.
-  virtual void on_delivered(const ConsumerChannel&, ConsumerSlot) {}
+  // A message goes to this channel. The handle is none for basic.get.
+  virtual void on_delivered(const ConsumerChannel&, ConsumerHandle) {}
   // The value of the header x-delivery-count for a redelivered message; zero: no header.
   virtual std::uint32_t delivery_count(const QueuedMessage&) const { return 0; }
 

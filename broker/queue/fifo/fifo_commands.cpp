@@ -20,7 +20,7 @@ std::uint32_t as_count(std::size_t size) { return static_cast<std::uint32_t>(siz
 
 // ---- publishes ----
 
-void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
+void FifoQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   if (enqueue.is_numbered() &&
       !confirms_.admit(enqueue, messages_.track_senders(), messages_.ref(), messages_.is_durable(), effects))
     return;
@@ -53,12 +53,12 @@ void ClassicQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   if (head_is_cold) deliver_ready(now, effects);
 }
 
-void ClassicQueue::nack(const Enqueue& enqueue) {
+void FifoQueue::nack(const Enqueue& enqueue) {
   confirms_.reject(enqueue);
   if (enqueue.is_numbered()) messages_.track_senders().on_rejected(enqueue);
 }
 
-ClassicQueue::Admission ClassicQueue::check_limits(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
+FifoQueue::Admission FifoQueue::check_limits(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   for (DeliveryRule* rule : rules())
     if (rule->prepare_limits(*limits_, *enqueue.message)) blocked_by_ = Blocker::requeue_in_batch;
   discard_expired(now.instant_ms, effects);
@@ -80,7 +80,7 @@ ClassicQueue::Admission ClassicQueue::check_limits(Enqueue& enqueue, const Now& 
   return Admission::rejected;
 }
 
-bool ClassicQueue::is_full_for(const Message& message) const {
+bool FifoQueue::is_full_for(const Message& message) const {
   std::size_t count = ready_count();
   std::uint64_t bytes = ready_body_bytes();
   // Dead messages that wait for a target count too, or they would have no bound.
@@ -91,7 +91,7 @@ bool ClassicQueue::is_full_for(const Message& message) const {
   return limits_->rejects(message, count, bytes);
 }
 
-QueueConsumer* ClassicQueue::find_waiting_consumer(QueueEffects& effects) {
+QueueConsumer* FifoQueue::find_waiting_consumer(QueueEffects& effects) {
   if (!messages_.ready().empty() || blocked_by_ != Blocker::none || consumers_ == nullptr) return nullptr;
   if (!every_rule(&DeliveryRule::may_skip_line, *consumers_)) return nullptr;
   return consumers_->next(effects.deferred_consumers, messages_.ref().id);
@@ -99,22 +99,22 @@ QueueConsumer* ClassicQueue::find_waiting_consumer(QueueEffects& effects) {
 
 // ---- consumers ----
 
-void ClassicQueue::on(const Consume& consume, const Now& now, QueueEffects& effects) {
-  if (consumers_ == nullptr) consumers_ = std::make_unique<Consumers>(single_active_, first_slot_serial_);
+void FifoQueue::on(const Consume& consume, const Now& now, QueueEffects& effects) {
+  if (consumers_ == nullptr) consumers_ = std::make_unique<Consumers>(single_active_, first_handle_serial_);
   if (any_rule(&DeliveryRule::chooses_active_consumer)) consumers_->set_chosen_outside(true);
   if (!consumers_->can_add(consume.exclusive)) {
     effects.events.push_back({consume.session, ConsumeRefused{messages_.ref(), consume.channel, consume.consumer}});
     return;
   }
-  const ConsumerSlot slot = consumers_->add(consume);
+  const ConsumerHandle handle = consumers_->add(consume);
   if (use_ != nullptr) use_->add_consumer(consume.session.node);
-  effects.events.push_back({consume.session, ConsumeOk{messages_.ref(), consume.channel, consume.consumer, slot}});
+  effects.events.push_back({consume.session, ConsumeOk{messages_.ref(), consume.channel, consume.consumer, handle}});
   for (DeliveryRule* rule : rules())
     rule->on_consumer_added(consume, *consumers_, any_rule(&DeliveryRule::awaits_reclaims), now, effects);
   deliver_ready(now, effects);
 }
 
-void ClassicQueue::on(const Cancel& cancel, const Now& now, QueueEffects& effects) {
+void FifoQueue::on(const Cancel& cancel, const Now& now, QueueEffects& effects) {
   const std::size_t before = consumers();
   const bool left = consumers_ != nullptr && consumers_->erase(cancel);
   if (left && use_ != nullptr) use_->remove_consumers(cancel.session.node, before - consumers());
@@ -128,7 +128,7 @@ void ClassicQueue::on(const Cancel& cancel, const Now& now, QueueEffects& effect
   if (left) on_consumers_removed(now, effects);
 }
 
-void ClassicQueue::on_consumers_removed(const Now& now, QueueEffects& effects) {
+void FifoQueue::on_consumers_removed(const Now& now, QueueEffects& effects) {
   if (consumers_->size() > 0) return deliver_ready(now, effects);  // Another consumer may be active now.
   touch(now.instant_ms);
   if (messages_.ready().empty()) messages_.ready().clear();  // Frees the capacity for a backlog.
@@ -136,7 +136,7 @@ void ClassicQueue::on_consumers_removed(const Now& now, QueueEffects& effects) {
 
 // ---- basic.get ----
 
-void ClassicQueue::on(const Get& get, const Now& now, QueueEffects& effects) {
+void FifoQueue::on(const Get& get, const Now& now, QueueEffects& effects) {
   touch(now.instant_ms);
   discard_expired(now.instant_ms, effects);
   if (must_get_wait(effects) || (!messages_.ready().empty() && !pending_gets_.empty()))
@@ -145,7 +145,7 @@ void ClassicQueue::on(const Get& get, const Now& now, QueueEffects& effects) {
     reply_to_get(get, effects);
 }
 
-bool ClassicQueue::must_get_wait(const QueueEffects& effects) {
+bool FifoQueue::must_get_wait(const QueueEffects& effects) {
   // Without a majority the wait could last for any time, so the get is answered as empty.
   if (any_rule(&DeliveryRule::awaits_reclaims)) return effects.majority != Majority::lost;
   // This may bring a paged-out message to the head.
@@ -154,14 +154,14 @@ bool ClassicQueue::must_get_wait(const QueueEffects& effects) {
 }
 
 template <class Event>
-void ClassicQueue::set_delivery_count(Event& event, const QueuedMessage& queued) const {
+void FifoQueue::set_delivery_count(Event& event, const QueuedMessage& queued) const {
   if (queued.redelivered == 0) [[likely]]
     return;
   for (const DeliveryRule* rule : rules()) event.counter += rule->delivery_count(queued);
   if (event.counter != 0) event.counter_kind = CounterKind::delivery_count;
 }
 
-void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
+void FifoQueue::reply_to_get(const Get& get, QueueEffects& effects) {
   GetReply reply;
   reply.queue = messages_.ref();
   reply.channel = get.channel;
@@ -193,7 +193,7 @@ void ClassicQueue::reply_to_get(const Get& get, QueueEffects& effects) {
   effects.events.push_back({get.session, std::move(reply)});
 }
 
-void ClassicQueue::reply_to_pending_gets(const Now& now, QueueEffects& effects) {
+void FifoQueue::reply_to_pending_gets(const Now& now, QueueEffects& effects) {
   std::size_t answered = 0;
   for (; answered < pending_gets_.size(); ++answered) {
     discard_expired(now.instant_ms, effects);
@@ -205,7 +205,7 @@ void ClassicQueue::reply_to_pending_gets(const Now& now, QueueEffects& effects) 
 
 // ---- other commands ----
 
-void ClassicQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
+void FifoQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
   const bool goes_back = ack.outcome == AckOutcome::requeued || ack.outcome == AckOutcome::undelivered;
   const ConsumerChannel consumer_channel{ack.session, ack.channel};
   if (ack.session.id == kDeadLetterSession) dead_lettering_.on_ack(messages_, ack, now.instant_ms, effects);
@@ -232,25 +232,25 @@ void ClassicQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
   end_requeue(ack.cause, false, now, effects);
 }
 
-void ClassicQueue::on(const WindowUpdate& update, const Now& now, QueueEffects& effects) {
+void FifoQueue::on(const WindowUpdate& update, const Now& now, QueueEffects& effects) {
   if (consumers_ == nullptr) return;
-  consumers_->add_window(update.slot, update.bytes);
+  consumers_->add_window(update.handle, update.bytes);
   deliver_ready(now, effects);
 }
 
-void ClassicQueue::on(const Pause& pause, const Now& now, QueueEffects& effects) {
+void FifoQueue::on(const Pause& pause, const Now& now, QueueEffects& effects) {
   if (consumers_ == nullptr) return;
   if (pause.paused && pause.after != 0) {
-    consumers_->pause(pause.slot, false);
+    consumers_->pause(pause.handle, false);
     deliver_ready(now, effects, pause.after);
   }
-  const QueueConsumer* consumer = consumers_->pause(pause.slot, pause.paused);
+  const QueueConsumer* consumer = consumers_->pause(pause.handle, pause.paused);
   if (consumer != nullptr && pause.paused)
     effects.events.push_back({consumer->session, PauseOk{messages_.ref(), consumer->channel, consumer->id}});
   deliver_ready(now, effects);
 }
 
-void ClassicQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effects) {
+void FifoQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effects) {
   if (inspect.declared) touch(now.instant_ms);
   discard_expired(now.instant_ms, effects);
   const std::size_t counted =
@@ -259,7 +259,7 @@ void ClassicQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effe
       {inspect.session, InspectReply{messages_.ref(), inspect.channel, as_count(ready_count()), as_count(counted)}});
 }
 
-void ClassicQueue::on(const Purge& purge, const Now& now, QueueEffects& effects) {
+void FifoQueue::on(const Purge& purge, const Now& now, QueueEffects& effects) {
   for (DeliveryRule* rule : rules()) rule->release_all();
   discard_expired(now.instant_ms, effects);
   const std::uint32_t messages = as_count(messages_.ready().size());
@@ -268,7 +268,7 @@ void ClassicQueue::on(const Purge& purge, const Now& now, QueueEffects& effects)
   effects.events.push_back({purge.session, PurgeReply{messages_.ref(), purge.channel, messages}});
 }
 
-void ClassicQueue::on(const Delete& del, const Now& now, QueueEffects& effects) {
+void FifoQueue::on(const Delete& del, const Now& now, QueueEffects& effects) {
   using Status = DeleteReply::DeleteStatus;
   discard_expired(now.instant_ms, effects);
   const std::uint32_t ready = as_count(ready_count());
@@ -280,14 +280,14 @@ void ClassicQueue::on(const Delete& del, const Now& now, QueueEffects& effects) 
       {del.session, DeleteReply{messages_.ref(), del.channel, is_in_use ? Status::in_use : Status::not_empty, ready}});
 }
 
-void ClassicQueue::on(const Barrier& barrier, const Now&, QueueEffects& effects) {
+void FifoQueue::on(const Barrier& barrier, const Now&, QueueEffects& effects) {
   effects.events.push_back({barrier.session, BarrierPassed{messages_.ref()}});
 }
 
 // ---- deliveries ----
 
-void ClassicQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueEffects& effects, bool is_recorded) {
-  for (DeliveryRule* rule : rules()) rule->on_delivered({consumer.session, consumer.channel}, consumer.slot);
+void FifoQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueEffects& effects, bool is_recorded) {
+  for (DeliveryRule* rule : rules()) rule->on_delivered({consumer.session, consumer.channel}, consumer.handle);
   effects.count(consumer.no_ack ? &MessageCounts::deliver_no_ack : &MessageCounts::deliver);
   if (queued.redelivered != 0) effects.count(&MessageCounts::redeliver);
   consumers_->on_delivered(consumer, *queued.message, effects.window_reserve, effects.replication != nullptr);
@@ -306,10 +306,10 @@ void ClassicQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueE
   messages_.record_delivered(queued);
   delivery.message = queued.message;
   effects.events.emplace_back(consumer.session, std::move(delivery));
-  messages_.unacked().add({std::move(queued), consumer.slot, {consumer.session, consumer.channel}});
+  messages_.unacked().add({std::move(queued), consumer.handle, {consumer.session, consumer.channel}});
 }
 
-void ClassicQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uint32_t most) {
+void FifoQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uint32_t most) {
   if (effects.majority == Majority::lost)
     blocked_by_ = Blocker::no_majority;
   else if (any_rule(&DeliveryRule::pauses_deliveries, consumers_.get()))
@@ -331,19 +331,19 @@ void ClassicQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uin
 
 // ---- the end of a delivery ----
 
-void ClassicQueue::requeue(UnackedMessage&& delivery, QueueEffects& effects) {
+void FifoQueue::requeue(UnackedMessage&& delivery, QueueEffects& effects) {
   if (!any_rule(&DeliveryRule::take_requeued, delivery))
     finish_delivery(std::move(delivery), AckOutcome::requeued, effects);
 }
 
-void ClassicQueue::end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now, QueueEffects& effects) {
+void FifoQueue::end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now, QueueEffects& effects) {
   for (DeliveryRule* rule : rules()) rule->end_requeue(cause, may_be_in_use, now);
   on_head_changed(effects);
   blocked_by_ = Blocker::requeue_in_batch;
   enforce_length_limit(effects);
 }
 
-void ClassicQueue::finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects) {
+void FifoQueue::finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects) {
   QueuedMessage& queued = delivery.queued;
   if (outcome == AckOutcome::rejected)
     for (DeliveryRule* rule : rules()) rule->on_rejected(queued.position);
@@ -361,7 +361,7 @@ void ClassicQueue::finish_delivery(UnackedMessage&& delivery, AckOutcome outcome
   messages_.ready().requeue(level, {std::move(queued)});
 }
 
-void ClassicQueue::finish_paged_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects) {
+void FifoQueue::finish_paged_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects) {
   QueuedMessage& queued = delivery.queued;
   const Position position = queued.position;
   if (outcome == AckOutcome::rejected && dead_lettering_.has_target())

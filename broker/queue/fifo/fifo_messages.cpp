@@ -8,12 +8,12 @@
 
 namespace warren::broker {
 
-void ClassicMessages::for_each_in_memory(const Visit& visit) const {
+void FifoMessages::for_each_in_memory(const Visit& visit) const {
   for_each_ready([&](const QueuedMessage& queued) { visit(queued, false); });
   for_each_unacked([&](const QueuedMessage& queued) { visit(queued, true); });
 }
 
-void ClassicMessages::record_enqueued(const QueuedMessage& queued, const Now& now, QueueEffects& effects) {
+void FifoMessages::record_enqueued(const QueuedMessage& queued, const Now& now, QueueEffects& effects) {
   storage();
   if (needs_wal(*queued.message) && !ready_.level(level_of(queued)).cold().empty())
     effects.wal.enqueue_backlog(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now));
@@ -26,14 +26,14 @@ void ClassicMessages::record_enqueued(const QueuedMessage& queued, const Now& no
   if (queued.redelivered != 0) record_delivered(queued);
 }
 
-void ClassicMessages::remove_ready(DroppedMessages* dropped) {
+void FifoMessages::remove_ready(DroppedMessages* dropped) {
   memory_bytes_ -= ready_.in_memory().bytes;
   if (storage_ != nullptr)
     for (std::size_t level = 0; level < ready_.level_count(); ++level) record_ready_removed(static_cast<Level>(level));
   ready_.clear(dropped);
 }
 
-void ClassicMessages::record_ready_removed(Level at) {
+void FifoMessages::record_ready_removed(Level at) {
   const PriorityLevel& level = ready_.level(at);
   Position first = 1;
   Position last = 0;
@@ -56,7 +56,7 @@ void ClassicMessages::record_ready_removed(Level at) {
   }
 }
 
-void ClassicMessages::clear(QueueEffects& effects) {
+void FifoMessages::clear(QueueEffects& effects) {
   dead_.reset();
   ready_.clear(effects.dropped);
   unacked_.clear();
@@ -70,33 +70,33 @@ void ClassicMessages::clear(QueueEffects& effects) {
 
 // ---- messages on their way to the dead-letter exchange ----
 
-void ClassicMessages::add_dead(QueuedMessage queued, DeathReason reason) {
+void FifoMessages::add_dead(QueuedMessage queued, DeathReason reason) {
   if (dead_ == nullptr) dead_ = std::make_unique<DeadMessages>();
   const Level level = level_of(queued);
   if (queued.position + 1 == next_position_ && !ready_.empty()) dead_->add_boundary(queued.position);
   dead_->add({std::move(queued), 0, level, reason});
 }
 
-void ClassicMessages::confirm_dead(Position first, Position last) {
+void FifoMessages::confirm_dead(Position first, Position last) {
   if (dead_ == nullptr) return;
   dead_->confirm(first, last, [&](const DeadMessage& dead) { remove(dead.queued); });
   if (dead_->empty()) dead_.reset();
 }
 
-void ClassicMessages::add_rejected(QueuedMessage queued) {
+void FifoMessages::add_rejected(QueuedMessage queued) {
   const Position position = queued.position;
   add_rejected_paged(level_of(queued), position);
   rejected_->in_memory.emplace(position, std::move(queued));
 }
 
-void ClassicMessages::add_rejected_paged(Level level, Position position) {
+void FifoMessages::add_rejected_paged(Level level, Position position) {
   if (rejected_ == nullptr) rejected_ = std::make_unique<RejectedMessages>();
   rejected_->waiting.push_back({level, position});
 }
 
 // ---- contents ----
 
-void ClassicMessages::set_mirrored(bool on) {
+void FifoMessages::set_mirrored(bool on) {
   const bool begins = !std::exchange(mirrored_, on) && on;
   if (on || storage_ != nullptr) storage().set_mirrored(on);
   if (!begins) return;
@@ -107,7 +107,7 @@ void ClassicMessages::set_mirrored(bool on) {
   for_each_unacked([this](const QueuedMessage& queued) { record_delivered(queued); });
 }
 
-void ClassicMessages::load(QueueContents contents) {
+void FifoMessages::load(QueueContents contents) {
   const bool reuses = mutant("reuse_positions_in_epoch") || mutant("reuse_positions_after_restart");
   next_position_ = std::max(contents.next_position, first_position(reuses ? Epoch(1) : ref_.epoch));
   repeated_end_ = next_position_;
@@ -117,7 +117,7 @@ void ClassicMessages::load(QueueContents contents) {
   load_ready(std::move(contents.messages), storage_.get(), ready_);
 }
 
-QueueContents ClassicMessages::take_contents() {
+QueueContents FifoMessages::take_contents() {
   QueueContents contents;
   contents.next_position = next_position_;
   const auto give = [&](const QueuedMessage& queued) {
@@ -143,7 +143,7 @@ QueueContents ClassicMessages::take_contents() {
   return contents;
 }
 
-PositionSet ClassicMessages::positions() const {
+PositionSet FifoMessages::positions() const {
   std::vector<PositionRange> ranges;
   if (storage_ != nullptr)
     append_live_positions(
@@ -154,21 +154,21 @@ PositionSet ClassicMessages::positions() const {
   return PositionSet::from_ranges(std::move(ranges));
 }
 
-QueueMeta ClassicMessages::meta() const {
+QueueMeta FifoMessages::meta() const {
   return storage_ == nullptr ? QueueMeta{ref_.id, next_position_} : storage_->meta(ref_.id, next_position_);
 }
 
-MemoryUse ClassicMessages::memory() const {
+MemoryUse FifoMessages::memory() const {
   const std::size_t ready = ready_.in_memory().bytes + (dead_ == nullptr ? 0 : dead_->hot_bytes());
   return {ready, memory_bytes_ - ready};
 }
 
-std::size_t ClassicMessages::heap_bytes() const {
+std::size_t FifoMessages::heap_bytes() const {
   return memory_bytes_ + ready_.size() * sizeof(QueuedMessage) + unacked_.heap_bytes() +
          (storage_ == nullptr ? 0 : storage_->heap_bytes()) + (dead_ == nullptr ? 0 : dead_->heap_bytes());
 }
 
-void ClassicMessages::take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) {
+void FifoMessages::take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) {
   if (storage_ == nullptr) return;
   storage_->chunks().take_changed_meta(ref_.id, changed);
   storage_->chunks().take_erased(ref_.id, erased);

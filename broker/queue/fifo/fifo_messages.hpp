@@ -22,9 +22,9 @@ namespace warren::broker {
 
 // Records for the WAL and the mirrors what happens to the messages. A message that the queue takes out of ready() or
 // unacked() counts as being in memory until it is put back, or removed with a function of this class.
-class ClassicMessages final : public QueueMessages {
+class FifoMessages final : public QueueMessages {
  public:
-  ClassicMessages(QueueRef ref, const QueueSettings& settings)
+  FifoMessages(QueueRef ref, const QueueSettings& settings)
       : QueueMessages(ref),
         next_position_(first_position(ref.epoch)),
         ready_(settings.max_priority),
@@ -203,13 +203,13 @@ class ClassicMessages final : public QueueMessages {
 };
 
 template <class Function>
-void ClassicMessages::for_each_ready(Function&& visit) const {
+void FifoMessages::for_each_ready(Function&& visit) const {
   for (std::size_t level = 0; level < ready_.level_count(); ++level)
     ready_.level(static_cast<Level>(level)).for_each_hot(visit);
 }
 
 template <class Function>
-void ClassicMessages::for_each_unacked(Function&& visit) const {
+void FifoMessages::for_each_unacked(Function&& visit) const {
   unacked_.for_each([&](const UnackedMessage& delivery) {
     if (delivery.queued.message) visit(delivery.queued);
   });

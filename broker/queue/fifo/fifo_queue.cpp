@@ -10,8 +10,8 @@
 namespace warren::broker {
 namespace {
 
-// Returns the first serial number for consumer slots. It differs between runs, so that a command for a consumer of an
-// earlier run finds no slot. The highest bit is zero to leave room for counting.
+// Returns the first serial number for consumer handles. It differs between runs, so that a command for a consumer of an
+// earlier run finds no handle. The highest bit is zero to leave room for counting.
 std::uint32_t first_serial(QueueId queue, const Now& now) {
   std::uint64_t mixed = queue.value * 0x9e3779b97f4a7c15ull + static_cast<std::uint64_t>(now.wall_s);
   mixed = (mixed ^ mixed >> 29) * 0xbf58476d1ce4e5b9ull + static_cast<std::uint64_t>(now.instant_ms);
@@ -21,18 +21,18 @@ std::uint32_t first_serial(QueueId queue, const Now& now) {
 
 }  // namespace
 
-ClassicQueue::ClassicQueue(QueueRef ref, const QueueSettings& settings, const Now& now)
+FifoQueue::FifoQueue(QueueRef ref, const QueueSettings& settings, const Now& now)
     : messages_(ref, settings),
       auto_delete_(settings.auto_delete),
       single_active_(settings.single_active_consumer),
       dead_lettering_(settings),
       limits_(QueueLimits::make(settings, now.instant_ms)),
-      first_slot_serial_(first_serial(ref.id, now)) {
+      first_handle_serial_(first_serial(ref.id, now)) {
   update_rules(settings, ref.epoch > Epoch(1), now);
   track_use(settings);
 }
 
-void ClassicQueue::update_rules(const QueueSettings& settings, bool follows_owner, const Now& now) {
+void FifoQueue::update_rules(const QueueSettings& settings, bool follows_owner, const Now& now) {
   const bool has_rules = DeliveryRules::are_needed(settings);
   if (has_rules && rules_ == nullptr) rules_ = std::make_unique<DeliveryRules>(messages_);
   if (rules_ != nullptr && rules_->apply_settings(settings, follows_owner, now))
@@ -41,14 +41,14 @@ void ClassicQueue::update_rules(const QueueSettings& settings, bool follows_owne
   if (consumers_ != nullptr) consumers_->set_chosen_outside(any_rule(&DeliveryRule::chooses_active_consumer));
 }
 
-void ClassicQueue::step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) {
+void FifoQueue::step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) {
   on_head_changed(effects);  // the host may have loaded contents
   for (AddressedCommand& addressed : commands)
     if (!any_rule(&DeliveryRule::intercept, addressed.command, consumers_.get(), now, effects))
       std::visit([&](auto& command) { on(command, now, effects); }, addressed.command);
 }
 
-bool ClassicQueue::begin_last_deliveries(const Now& now, QueueEffects& effects) {
+bool FifoQueue::begin_last_deliveries(const Now& now, QueueEffects& effects) {
   bool must_deliver = false;
   for (DeliveryRule* rule : rules()) {
     std::vector<AddressedCommand> deferred = rule->take_deferred(now, effects);
@@ -60,7 +60,7 @@ bool ClassicQueue::begin_last_deliveries(const Now& now, QueueEffects& effects) 
   return must_deliver;
 }
 
-void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
+void FifoQueue::end_batch(const Now& now, QueueEffects& effects) {
   if (begin_last_deliveries(now, effects) || blocked_by_ != Blocker::none) {
     blocked_by_ = Blocker::none;
     // Messages that expired while they were unacked must not be delivered again (docs/conformance.md, line 243).
@@ -81,12 +81,12 @@ void ClassicQueue::end_batch(const Now& now, QueueEffects& effects) {
   if (consumers_ != nullptr) consumers_->end_batch(now.instant_ms, messages_.ready().size() > consumers());
 }
 
-void ClassicQueue::tick(const Now& now, QueueEffects& effects) {
+void FifoQueue::tick(const Now& now, QueueEffects& effects) {
   discard_expired(now.instant_ms, effects);
   if (use_ != nullptr && use_->check_awaited(effects.away_nodes, now.instant_ms)) touch(now.instant_ms);
 }
 
-void ClassicQueue::apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) {
+void FifoQueue::apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) {
   std::unique_ptr<QueueLimits> limits = QueueLimits::make(settings, now.instant_ms);
   if (limits != nullptr && limits_ != nullptr) limits->continue_from(*limits_);
   limits_ = std::move(limits);
@@ -98,7 +98,7 @@ void ClassicQueue::apply_settings(const QueueSettings& settings, const Now& now,
   enforce_length_limit(effects);
 }
 
-Instant ClassicQueue::next_deadline() const {
+Instant FifoQueue::next_deadline() const {
   Instant next = messages_.ready().next_deadline();
   if (use_ != nullptr) next = std::min({next, use_->next_check(), deletion_due()});
   if (messages_.dead() != nullptr) next = std::min(next, messages_.dead()->retry_at());
@@ -106,7 +106,7 @@ Instant ClassicQueue::next_deadline() const {
   return next;
 }
 
-void ClassicQueue::on_deleted(QueueEffects& effects) {
+void FifoQueue::on_deleted(QueueEffects& effects) {
   rules_.reset();
   dead_lettering_.release(messages_, effects);
   messages_.clear(effects);
@@ -130,14 +130,14 @@ void ClassicQueue::on_deleted(QueueEffects& effects) {
 
 // Dropping the head reaches the messages behind the tail too, because they join the line as it gets shorter. Messages
 // that are held back for other reasons do not count: the queue would drop all ready ones and still be over its limit.
-bool ClassicQueue::is_over_limit() const {
+bool FifoQueue::is_over_limit() const {
   const ReadyMessages& ready = messages_.ready();
   if (rules_ == nullptr) return limits_->is_over_limit(ready.size(), ready.body_bytes());
   const HeldGroup& tail = rules_->held_back().group(HoldReason::behind_tail);
   return limits_->is_over_limit(ready.size() + tail.size(), ready.body_bytes() + tail.body_bytes());
 }
 
-void ClassicQueue::enforce_length_limit(QueueEffects& effects) {
+void FifoQueue::enforce_length_limit(QueueEffects& effects) {
   if (limits_ == nullptr) return;
   while (messages_.ready().available() && is_over_limit()) {
     discard(messages_.ready().pop(), DeathReason::maxlen, effects);
@@ -145,7 +145,7 @@ void ClassicQueue::enforce_length_limit(QueueEffects& effects) {
   }
 }
 
-void ClassicQueue::discard_expired(Instant now, QueueEffects& effects) {
+void FifoQueue::discard_expired(Instant now, QueueEffects& effects) {
   if (messages_.ready().next_deadline() > now) return;
   while (std::optional<QueuedMessage> dead = messages_.ready().pop_expired(now)) {
     discard(std::move(*dead), DeathReason::expired, effects);
@@ -155,7 +155,7 @@ void ClassicQueue::discard_expired(Instant now, QueueEffects& effects) {
 
 // ---- auto-delete and x-expires ----
 
-void ClassicQueue::track_use(const QueueSettings& settings) {
+void FifoQueue::track_use(const QueueSettings& settings) {
   if (!auto_delete_ && !settings.expires_ms) return use_.reset();
   if (use_ != nullptr) return;
   use_ = std::make_unique<QueueUse>();
@@ -163,14 +163,14 @@ void ClassicQueue::track_use(const QueueSettings& settings) {
     consumers_->for_each([this](const QueueConsumer& consumer) { use_->add_consumer(consumer.session.node); });
 }
 
-Instant ClassicQueue::deletion_due() const {
+Instant FifoQueue::deletion_due() const {
   if (is_abandoned()) return use_->deletion_due(0);
   return limits_ == nullptr ? kNever : use_->deletion_due(limits_->expiry());
 }
 
 // The queue decides this at the end of a batch and not when its timer is due. After a pause of the process, commands
 // that use the queue may be waiting, and they come first.
-void ClassicQueue::end_use_batch(const Now& now, QueueEffects& effects) {
+void FifoQueue::end_use_batch(const Now& now, QueueEffects& effects) {
   // The mirrors of an abandoned queue keep its last nodes. They show the next owner that the queue had consumers.
   if (!is_abandoned()) messages_.record_consumer_nodes(use_->nodes());
   if (deletion_due() > now.instant_ms) return;
@@ -179,14 +179,14 @@ void ClassicQueue::end_use_batch(const Now& now, QueueEffects& effects) {
   effects.deletions.push_back({messages_.ref(), is_abandoned() ? DeletionCause::auto_delete : DeletionCause::expiry});
 }
 
-void ClassicQueue::await_consumers(std::span<const NodeId> nodes, const Now& now) {
+void FifoQueue::await_consumers(std::span<const NodeId> nodes, const Now& now) {
   if (use_ == nullptr) return;
   for (const NodeId node : nodes) use_->await(node, now.instant_ms);
 }
 
 // ---- nodes and storage ----
 
-bool ClassicQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) {
+bool FifoQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) {
   confirms_.drop_node(node);
   std::erase_if(pending_gets_, [&](const Get& get) { return get.session.node == node; });
   // Remove the consumers first, so that they do not receive the requeued messages.
@@ -212,26 +212,26 @@ bool ClassicQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effec
   return left || came_back || was_used;
 }
 
-bool ClassicQueue::on_node_ended(NodeId node, const Now& now) {
+bool FifoQueue::on_node_ended(NodeId node, const Now& now) {
   if (use_ == nullptr || messages_.is_durable() || !use_->on_node_ended(node)) return false;
   touch(now.instant_ms);
   return true;
 }
 
-QueueContents ClassicQueue::take_contents() {
+QueueContents FifoQueue::take_contents() {
   // Otherwise these messages would count as delivered.
   for (DeliveryRule* rule : rules()) rule->release_all();
   rules_.reset();
   return messages_.take_contents();
 }
 
-bool ClassicQueue::take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) {
+bool FifoQueue::take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) {
   const bool wanted = consumers() > 0 || !pending_gets_.empty() || any_rule(&DeliveryRule::waits_for_chunks);
   const bool limited = limits_ != nullptr || any_rule(&DeliveryRule::needs_head);
   return messages_.request_chunks({bytes_ahead, wanted, limited, for_dead}, loads);
 }
 
-std::uint32_t ClassicQueue::on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
+std::uint32_t FifoQueue::on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
                                             const Now& now, QueueEffects& effects) {
   if (messages_.chunks() == nullptr) return 0;
   effects.count_disk_reads(messages.size());
@@ -246,13 +246,13 @@ std::uint32_t ClassicQueue::on_chunk_loaded(Level level, Position chunk, const s
   return lost;
 }
 
-bool ClassicQueue::visit_ready(Level level, Position after, ReadyVisitor& visitor) const {
+bool FifoQueue::visit_ready(Level level, Position after, ReadyVisitor& visitor) const {
   for (const DeliveryRule* rule : rules())
     if (const std::optional<bool> is_complete = rule->visit_ready(after, visitor)) return *is_complete;
   return messages_.ready().level(level).visit_behind(after, {messages_.chunks(), level}, visitor);
 }
 
-std::size_t ClassicQueue::remove_ready(Level level, std::span<const Removal> removals, const Now& now,
+std::size_t FifoQueue::remove_ready(Level level, std::span<const Removal> removals, const Now& now,
                                        QueueEffects& effects) {
   for (DeliveryRule* rule : rules()) rule->release(removals);
   const std::vector<QueuedMessage> taken = messages_.ready().take(removals, {messages_.chunks(), level});
@@ -270,18 +270,18 @@ std::size_t ClassicQueue::remove_ready(Level level, std::span<const Removal> rem
 
 // ---- for operators ----
 
-QueueDepth ClassicQueue::depth() const {
+QueueDepth FifoQueue::depth() const {
   return {ready_count(), messages_.unacked().size() - held_back() + messages_.unconfirmed_dead()};
 }
 
-QueueStats ClassicQueue::stats() const {
+QueueStats FifoQueue::stats() const {
   QueueStats stats;
   stats.ready = depth().ready;
   stats.unconfirmed_dead = messages_.unconfirmed_dead();
   stats.unacked = depth().unacked;
   stats.consumers = consumers();
   stats.ready_body_bytes = ready_body_bytes();
-  stats.footprint_bytes = sizeof(ClassicQueue) + messages_.heap_bytes() + confirms_.heap_bytes();
+  stats.footprint_bytes = sizeof(FifoQueue) + messages_.heap_bytes() + confirms_.heap_bytes();
   if (limits_ != nullptr) stats.footprint_bytes += sizeof(QueueLimits);
   if (rules_ != nullptr) stats.footprint_bytes += rules_->footprint_bytes();
   if (use_ != nullptr) stats.footprint_bytes += sizeof(QueueUse);
@@ -289,7 +289,7 @@ QueueStats ClassicQueue::stats() const {
   return stats;
 }
 
-MessageBreakdown ClassicQueue::breakdown() const {
+MessageBreakdown FifoQueue::breakdown() const {
   const MessageTotals ready = messages_.ready().in_memory();
   MessageBreakdown found{.ready_in_memory = ready.messages,
                          .persistent = ready.persistent + messages_.ready().size() - ready.messages};
@@ -304,7 +304,7 @@ MessageBreakdown ClassicQueue::breakdown() const {
   return found;
 }
 
-QueueDescription ClassicQueue::describe() const {
+QueueDescription FifoQueue::describe() const {
   QueueDescription description;
   if (messages_.ready().available()) description.next_message = messages_.ready().head().message.get();
   if (consumers_ != nullptr) {
@@ -315,7 +315,7 @@ QueueDescription ClassicQueue::describe() const {
   return description;
 }
 
-void ClassicQueue::check_invariants() const {
+void FifoQueue::check_invariants() const {
   std::size_t without_client = 0;
   messages_.unacked().for_each([&](const UnackedMessage& one) { without_client += hold_reason(one) ? 1 : 0; });
   WARREN_CHECK(without_client == held_back(), "a message that no client has is ready or held back");

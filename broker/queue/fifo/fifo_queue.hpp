@@ -32,9 +32,9 @@
 
 namespace warren::broker {
 
-class ClassicQueue final : public Queue {
+class FifoQueue final : public Queue {
  public:
-  ClassicQueue(QueueRef ref, const QueueSettings& settings, const Now& now);
+  FifoQueue(QueueRef ref, const QueueSettings& settings, const Now& now);
 
   void step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) override;
   void end_batch(const Now& now, QueueEffects& effects) override;
@@ -46,8 +46,8 @@ class ClassicQueue final : public Queue {
   bool on_node_ended(NodeId node, const Now& now) override;
   void await_consumers(std::span<const NodeId> nodes, const Now& now) override;
 
-  ClassicMessages& messages() override { return messages_; }
-  const ClassicMessages& messages() const override { return messages_; }
+  FifoMessages& messages() override { return messages_; }
+  const FifoMessages& messages() const override { return messages_; }
   void set_mirrored(bool on) override { messages_.set_mirrored(on); }
   QueueContents take_contents() override;
   bool take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) override;
@@ -87,7 +87,7 @@ class ClassicQueue final : public Queue {
   void on(const Delete& del, const Now& now, QueueEffects& effects);
   void on(const Barrier& barrier, const Now& now, QueueEffects& effects);
   // These mean something only to a rule, which has seen them already.
-  void on(const Claim&, const Now&, QueueEffects&) {}
+  void on(const PartitionClaim&, const Now&, QueueEffects&) {}
   void on(const RoutesFlushed&, const Now&, QueueEffects&) {}
   void on(const Reclaim&, const Now&, QueueEffects&) {}
   void on(const ReclaimsSent&, const Now&, QueueEffects&) {}
@@ -181,7 +181,7 @@ class ClassicQueue final : public Queue {
   }
   std::size_t consumers() const { return consumers_ == nullptr ? 0 : consumers_->size(); }
 
-  [[no_unique_address]] ClassicMessages messages_;  // the next four bytes fill its padding
+  [[no_unique_address]] FifoMessages messages_;  // the next four bytes fill its padding
   bool auto_delete_;
   bool single_active_;
   DeadLettering dead_lettering_;
@@ -193,7 +193,7 @@ class ClassicQueue final : public Queue {
   std::unique_ptr<QueueLimits> limits_;   // null: no limits
   std::unique_ptr<DeliveryRules> rules_;  // null: no rules
   std::unique_ptr<QueueUse> use_;         // null: the queue has neither auto-delete nor an expiry
-  std::uint32_t first_slot_serial_;
+  std::uint32_t first_handle_serial_;
 };
 
 }  // namespace warren::broker

@@ -36,7 +36,7 @@ inline std::optional<HoldReason> hold_reason(const UnackedMessage& message) {
 class HeldGroup {
  public:
   // Requires: the messages outlive this.
-  HeldGroup(ClassicMessages& messages, HoldReason reason)
+  HeldGroup(FifoMessages& messages, HoldReason reason)
       : messages_(messages), channel_{{}, {0, static_cast<ChannelNumber>(reason)}} {}
 
   std::size_t size() const { return size_; }
@@ -73,7 +73,7 @@ class HeldGroup {
     return one.queued.message ? one.queued.message->body_bytes() : one.body_bytes;
   }
 
-  ClassicMessages& messages_;
+  FifoMessages& messages_;
   ConsumerChannel channel_;
   std::size_t size_ = 0;          // of the unacked messages on channel_
   std::uint64_t body_bytes_ = 0;  // of the same messages
@@ -83,7 +83,7 @@ class HeldGroup {
 class HeldBack {
  public:
   // Requires: the messages outlive this, and have no other HeldBack.
-  explicit HeldBack(ClassicMessages& messages)
+  explicit HeldBack(FifoMessages& messages)
       : groups_{{{messages, HoldReason::behind_tail},
                  {messages, HoldReason::retry_delay},
                  {messages, HoldReason::unclaimed},

@@ -14,7 +14,7 @@ constexpr std::size_t kFrontKeptBytes = 64 << 10;
 
 }  // namespace
 
-std::size_t ClassicMessages::page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                       std::vector<ChunkWrite>& writes) {
   std::size_t taken = page_out_dead(bytes_max, chunk_bytes, now, writes);
   const std::size_t front_bytes = std::min(consumed_ ? kFrontKeptBytes : 0, 2 * chunk_bytes);
@@ -36,7 +36,7 @@ std::size_t ClassicMessages::page_out(std::size_t bytes_max, std::size_t chunk_b
   return taken;
 }
 
-bool ClassicMessages::flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes,
+bool FifoMessages::flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes,
                                       const Now& now, std::vector<ChunkWrite>& writes) {
   std::vector<std::vector<StoredMessage>> by_level(ready_.level_count());
   const auto take = [&](const QueuedMessage& queued) {
@@ -52,7 +52,7 @@ bool ClassicMessages::flush_to_chunks(Position first, Position last, std::size_t
   return ChunkWriter(ref_.id, storage_->chunks(), writes).write(by_level, bytes_max, chunk_bytes);
 }
 
-void ClassicMessages::on_chunk_written(Level level, Position chunk) {
+void FifoMessages::on_chunk_written(Level level, Position chunk) {
   if (storage_ == nullptr) return;
   storage_->chunks().mark_stored(level, chunk);
   const std::size_t hot_before = ready_.level(level).in_memory().bytes;
@@ -62,7 +62,7 @@ void ClassicMessages::on_chunk_written(Level level, Position chunk) {
   drop_stored_dead();
 }
 
-bool ClassicMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkRequest>& loads) {
+bool FifoMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkRequest>& loads) {
   if (storage_ == nullptr) return false;
   bool left_out = !ahead.for_dead && (rejected_ != nullptr || (dead_ != nullptr && dead_->waiting() != 0));
   if (ahead.for_dead) request_rejected(loads);
@@ -83,7 +83,7 @@ bool ClassicMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkRe
   return left_out;
 }
 
-std::uint32_t ClassicMessages::on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
+std::uint32_t FifoMessages::on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
                                                const Now& now, const Discard& discard) {
   if (storage_ == nullptr) return 0;
   const std::uint32_t lost_dead = load_dead(level, chunk, messages);
@@ -103,7 +103,7 @@ std::uint32_t ClassicMessages::on_chunk_loaded(Level level, Position chunk, cons
   return lost.messages + lost_rejected + lost_dead;
 }
 
-void ClassicMessages::remove_missing(Level level, Position first, Position last,
+void FifoMessages::remove_missing(Level level, Position first, Position last,
                                      const std::vector<StoredMessage>& loaded_messages) {
   for (Position position = first; position <= last; ++position) {
     const bool is_here = std::ranges::binary_search(loaded_messages, position, {}, &StoredMessage::position);

@@ -31,7 +31,7 @@ struct ConsumerChannel {
 
 struct UnackedMessage {
   QueuedMessage queued;   // without its message if it is paged out
-  ConsumerSlot consumer;  // none: delivered by basic.get
+  ConsumerHandle consumer;  // none: delivered by basic.get
   ConsumerChannel channel;
   // Only if the message is paged out.
   std::uint32_t body_bytes = 0;

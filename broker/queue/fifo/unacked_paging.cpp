@@ -17,9 +17,9 @@ constexpr std::size_t kRequeuedFrontBytes = 64 << 10;
 
 }  // namespace
 
-std::size_t ClassicMessages::requeued_front_bytes() const { return consumed_ ? kRequeuedFrontBytes : 1; }
+std::size_t FifoMessages::requeued_front_bytes() const { return consumed_ ? kRequeuedFrontBytes : 1; }
 
-std::size_t ClassicMessages::page_out_unacked(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+std::size_t FifoMessages::page_out_unacked(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                               std::vector<ChunkWrite>& writes) {
   std::size_t taken = 0;
   while (taken < bytes_max && unacked_.has_in_memory()) {
@@ -31,7 +31,7 @@ std::size_t ClassicMessages::page_out_unacked(std::size_t bytes_max, std::size_t
   return taken;
 }
 
-std::size_t ClassicMessages::page_out_requeued(Level at, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+std::size_t FifoMessages::page_out_requeued(Level at, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                                std::vector<ChunkWrite>& writes) {
   const RequeuedMessages* returned = ready_.level(at).requeued();
   std::size_t taken = 0;
@@ -49,7 +49,7 @@ std::size_t ClassicMessages::page_out_requeued(Level at, std::size_t bytes_max, 
 
 // Writes all messages at these positions that are or were unacked and are in no chunk, because chunks must not overlap.
 // Messages in a stored chunk leave memory at once, all other messages in on_chunk_written().
-std::size_t ClassicMessages::page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,
+std::size_t FifoMessages::page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,
                                             std::vector<ChunkWrite>& writes) {
   const ChunkIndex& chunks = storage().chunks();
   std::vector<std::vector<StoredMessage>> by_level(ready_.level_count());
@@ -78,7 +78,7 @@ std::size_t ClassicMessages::page_out_range(Position first, Position last, std::
 }
 
 template <class MayLeave>
-std::size_t ClassicMessages::drop_from_memory(Position first, Position last, MayLeave&& may_leave) {
+std::size_t FifoMessages::drop_from_memory(Position first, Position last, MayLeave&& may_leave) {
   std::size_t taken = unacked_.page_out(first, last, [&](const QueuedMessage& queued) {
     const Level level = level_of(queued);
     if (!may_leave(level, queued)) return std::optional<Level>();
@@ -104,7 +104,7 @@ std::size_t ClassicMessages::drop_from_memory(Position first, Position last, May
   return taken;
 }
 
-void ClassicMessages::drop_stored(Level level, Position chunk) {
+void FifoMessages::drop_stored(Level level, Position chunk) {
   const ChunkIndex& chunks = storage_->chunks();
   const Position last = chunks.last_of(level, chunk);
   if (last == 0) return;
@@ -113,7 +113,7 @@ void ClassicMessages::drop_stored(Level level, Position chunk) {
   });
 }
 
-void ClassicMessages::request_rejected(std::vector<ChunkRequest>& loads) {
+void FifoMessages::request_rejected(std::vector<ChunkRequest>& loads) {
   if (rejected_ == nullptr || rejected_->requested_chunk) return;
   const auto [level, position] = rejected_->waiting.front();
   const Position chunk = storage_->chunks().find_holding(level, position).value_or(0);
@@ -121,7 +121,7 @@ void ClassicMessages::request_rejected(std::vector<ChunkRequest>& loads) {
   loads.push_back({ref_, level, chunk});
 }
 
-std::uint32_t ClassicMessages::load_rejected(Level level, Position chunk, const std::vector<StoredMessage>& messages,
+std::uint32_t FifoMessages::load_rejected(Level level, Position chunk, const std::vector<StoredMessage>& messages,
                                              const Discard& discard) {
   std::uint32_t lost = 0;
   if (rejected_ == nullptr || rejected_->requested_chunk != std::pair(level, chunk)) return lost;
@@ -148,7 +148,7 @@ std::uint32_t ClassicMessages::load_rejected(Level level, Position chunk, const 
 
 // ---- dead messages ----
 
-void ClassicMessages::drop_stored_dead() {
+void FifoMessages::drop_stored_dead() {
   if (dead_ == nullptr) return;
   const ChunkIndex& chunks = storage().chunks();
   memory_bytes_ -= dead_->drop_stored([&](const DeadMessage& dead) {
@@ -157,7 +157,7 @@ void ClassicMessages::drop_stored_dead() {
   });
 }
 
-std::size_t ClassicMessages::page_out_dead(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+std::size_t FifoMessages::page_out_dead(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                            std::vector<ChunkWrite>& writes) {
   if (dead_ == nullptr) return 0;
   drop_stored_dead();
@@ -173,7 +173,7 @@ std::size_t ClassicMessages::page_out_dead(std::size_t bytes_max, std::size_t ch
   return bytes;
 }
 
-void ClassicMessages::request_dead(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads) {
+void FifoMessages::request_dead(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads) {
   if (dead_ == nullptr) return;
   dead_->read_ahead(bytes_ahead, [&](const DeadMessage& dead) {
     const std::optional<Position> chunk = storage().chunks().find_holding(dead.level, dead.queued.position);
@@ -184,7 +184,7 @@ void ClassicMessages::request_dead(std::size_t bytes_ahead, std::vector<ChunkReq
   });
 }
 
-std::uint32_t ClassicMessages::load_dead(Level level, Position chunk, const std::vector<StoredMessage>& messages) {
+std::uint32_t FifoMessages::load_dead(Level level, Position chunk, const std::vector<StoredMessage>& messages) {
   if (dead_ == nullptr) return 0;
   std::uint32_t lost = 0;
   const ChunkIndex& chunks = storage().chunks();

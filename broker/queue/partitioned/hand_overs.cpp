@@ -68,7 +68,7 @@ bool HandOvers::needs(const ReadyMessages& ready, HandOverId than) const {
   });
 }
 
-std::vector<EndHandOver> HandOvers::step(const ClassicMessages& messages, const Now& now) {
+std::vector<EndHandOver> HandOvers::step(const FifoMessages& messages, const Now& now) {
   std::vector<EndHandOver> commands;
   deadline_ = kNever;
   const bool is_due = now.instant_ms >= examine_at_;
@@ -87,7 +87,7 @@ std::vector<EndHandOver> HandOvers::step(const ClassicMessages& messages, const 
   return commands;
 }
 
-std::optional<EndHandOver> HandOvers::examine(HandOver& hand_over, const ClassicMessages& messages, Instant now) {
+std::optional<EndHandOver> HandOvers::examine(HandOver& hand_over, const FifoMessages& messages, Instant now) {
   if (has_ready_below(messages.ready(), hand_over.fence)) {
     hand_over.wait = Wait::backlog;
     return std::nullopt;

@@ -58,7 +58,7 @@ class HandOvers {
   // could each wait for the other one.
   bool needs(const ReadyMessages& ready, HandOverId than) const;
   // Must be called after each batch, and at the deadline. Returns the commands to propose.
-  std::vector<EndHandOver> step(const ClassicMessages& messages, const Now& now);
+  std::vector<EndHandOver> step(const FifoMessages& messages, const Now& now);
   Instant deadline() const { return deadline_; }
   // Oldest first.
   const std::vector<HandOver>& open() const { return open_; }
@@ -72,7 +72,7 @@ class HandOvers {
   // name, or a message is paged out and its slot unknown.
   std::optional<std::vector<Slot>> busy_slots(const HandOver& hand_over, const UnackedMessages& unacked) const;
   // Returns the command that ends the hand-over for all slots that are not busy, if one is due.
-  std::optional<EndHandOver> examine(HandOver& hand_over, const ClassicMessages& messages, Instant now);
+  std::optional<EndHandOver> examine(HandOver& hand_over, const FifoMessages& messages, Instant now);
 
   const PartitionRole* role_ = nullptr;
   std::vector<HandOver> open_;  // exactly those in which the role's slot map has this partition as the source

@@ -25,7 +25,7 @@ ConsumerIdentity active_identity(const Consumers* consumers) {
 
 }  // namespace
 
-Partition::Partition(ClassicMessages& messages, HeldBack& held_back, const Now& now)
+Partition::Partition(FifoMessages& messages, HeldBack& held_back, const Now& now)
     : messages_(messages),
       parked_(held_back.group(HoldReason::hand_over)),
       await_claim_until_(now.instant_ms + kAwaitClaim_ms) {}
@@ -42,7 +42,7 @@ bool Partition::apply_settings(const QueueSettings& settings, const Now& now) {
 }
 
 bool Partition::intercept(const QueueCommand& command, Consumers* consumers, const Now& now, QueueEffects& effects) {
-  if (const auto* claim = std::get_if<Claim>(&command)) on(*claim, consumers, now, effects);
+  if (const auto* claim = std::get_if<PartitionClaim>(&command)) on(*claim, consumers, now, effects);
   if (const auto* flushed = std::get_if<RoutesFlushed>(&command)) hand_overs_.on(*flushed);
   return false;
 }
@@ -98,7 +98,7 @@ bool Partition::may_serve(const Receiver& receiver) const {
 }
 
 bool Partition::may_serve(const QueueConsumer* consumer) const {
-  return consumer != nullptr && may_serve(Receiver{{consumer->session, consumer->channel}, consumer->slot});
+  return consumer != nullptr && may_serve(Receiver{{consumer->session, consumer->channel}, consumer->handle});
 }
 
 void Partition::on_consumer_added(const Consume& consume, Consumers& consumers, bool awaits_reclaims, const Now& now,
@@ -129,15 +129,15 @@ void Partition::elect(Consumers* consumers, bool awaits_reclaims, const Now& now
     return;
   }
   // Rendezvous hashing: each partition prefers another consumer, so those of a consumer that has left are spread.
-  std::pair<std::uint64_t, ConsumerSlot> best;
+  std::pair<std::uint64_t, ConsumerHandle> best;
   consumers->for_each([&](const QueueConsumer& one) {
-    best = std::max(best, std::pair(hash_number(one.identity + role_->number), one.slot));
+    best = std::max(best, std::pair(hash_number(one.identity + role_->number), one.handle));
   });
   activate(*consumers, best.second, now);
 }
 
-void Partition::activate(Consumers& consumers, ConsumerSlot slot, const Now& now) {
-  consumers.activate(slot);
+void Partition::activate(Consumers& consumers, ConsumerHandle handle, const Now& now) {
+  consumers.activate(handle);
   // Even if this consumer has all unacked messages: it may be returning some, which later ones must not overtake.
   receiver_ = {};
   ++activations_;
@@ -149,20 +149,20 @@ void Partition::activate(Consumers& consumers, ConsumerSlot slot, const Now& now
 
 bool Partition::has_all_unacked(const QueueConsumer& consumer) const {
   std::size_t count = parked_.size();
-  messages_.unacked().for_each([&](const UnackedMessage& one) { count += one.consumer == consumer.slot ? 1 : 0; });
+  messages_.unacked().for_each([&](const UnackedMessage& one) { count += one.consumer == consumer.handle ? 1 : 0; });
   return count == messages_.unacked().size();
 }
 
-void Partition::on(const Claim& claim, Consumers* consumers, const Now& now, QueueEffects& effects) {
+void Partition::on(const PartitionClaim& claim, Consumers* consumers, const Now& now, QueueEffects& effects) {
   const QueueConsumer* claimant =
       consumers == nullptr ? nullptr : consumers->find(claim.session, claim.channel, claim.consumer);
   if (claimant == nullptr) return;
   if (claim.confirmed != 0) {
     if (claim.confirmed == activations_ && has_all_unacked(*claimant))
-      on_delivered({claim.session, claim.channel}, claimant->slot);
+      on_delivered({claim.session, claim.channel}, claimant->handle);
     return;
   }
-  if (active_identity(consumers) == claim.expected) activate(*consumers, claimant->slot, now);
+  if (active_identity(consumers) == claim.expected) activate(*consumers, claimant->handle, now);
   announce_to(*claimant, *consumers, effects);
 }
 

@@ -25,7 +25,7 @@ class Partition final : public DeliveryRule {
   static constexpr std::size_t kParkedMax = 65'536;
 
   // Requires: the first two arguments outlive this.
-  Partition(ClassicMessages& messages, HeldBack& held_back, const Now& now);
+  Partition(FifoMessages& messages, HeldBack& held_back, const Now& now);
 
   bool apply_settings(const QueueSettings& settings, const Now& now) override;
   void release_all() override { parked_.release_all(); }
@@ -45,7 +45,7 @@ class Partition final : public DeliveryRule {
   bool may_skip_line(const Consumers& consumers) const override { return !has_arriving_slots_ && may_serve(consumers); }
   // Parks the first messages while their slots are arriving.
   bool prepare_head() override;
-  void on_delivered(const ConsumerChannel& channel, ConsumerSlot slot) override { receiver_ = {channel, slot}; }
+  void on_delivered(const ConsumerChannel& channel, ConsumerHandle handle) override { receiver_ = {channel, handle}; }
   void end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now) override;
 
   bool begin_last_deliveries(Consumers* consumers, bool awaits_reclaims, const Now& now,
@@ -73,7 +73,7 @@ class Partition final : public DeliveryRule {
  private:
   struct Receiver {
     ConsumerChannel channel;
-    ConsumerSlot slot;  // none: the channel calls basic.get
+    ConsumerHandle handle;  // none: the channel calls basic.get
     friend bool operator==(const Receiver&, const Receiver&) = default;
   };
   // Finds a majority in constant memory (Boyer and Moore, 1981).
@@ -90,12 +90,12 @@ class Partition final : public DeliveryRule {
   bool has_all_unacked(const QueueConsumer& consumer) const;
   // Activates a consumer if none is active. The consumers then even out their shares with claims.
   void elect(Consumers* consumers, bool awaits_reclaims, const Now& now);
-  void activate(Consumers& consumers, ConsumerSlot slot, const Now& now);
-  void on(const Claim& claim, Consumers* consumers, const Now& now, QueueEffects& effects);
+  void activate(Consumers& consumers, ConsumerHandle handle, const Now& now);
+  void on(const PartitionClaim& claim, Consumers* consumers, const Now& now, QueueEffects& effects);
   // Names the active consumer to this one.
   void announce_to(const QueueConsumer& consumer, const Consumers& consumers, QueueEffects& effects) const;
 
-  ClassicMessages& messages_;
+  FifoMessages& messages_;
   HeldGroup& parked_;                          // empty unless has_arriving_slots_
   std::shared_ptr<const PartitionRole> role_;  // null only before the first apply_settings()
   HandOvers hand_overs_;

@@ -6,20 +6,20 @@
 
 namespace warren::broker {
 
-QuorumRule::QuorumRule(ClassicMessages& messages, HeldBack& held_back, bool follows_owner)
+QuorumRule::QuorumRule(FifoMessages& messages, HeldBack& held_back, bool follows_owner)
     : messages_(messages),
-      returned_(messages, held_back),
+      redeliveries_(messages, held_back),
       takeover_(follows_owner ? std::make_unique<Takeover>(messages, held_back) : nullptr) {}
 
 bool QuorumRule::apply_settings(const QueueSettings& settings, const Now&) {
-  const bool holds_messages = !returned_.empty() || (takeover_ != nullptr && takeover_->has_unclaimed());
-  returned_.apply_settings(settings);
+  const bool holds_messages = !redeliveries_.empty() || (takeover_ != nullptr && takeover_->has_unclaimed());
+  redeliveries_.apply_settings(settings);
   return holds_messages;
 }
 
 void QuorumRule::release_all() {
   end_takeover();
-  returned_.release_all();
+  redeliveries_.release_all();
 }
 
 void QuorumRule::end_takeover() {
@@ -35,7 +35,7 @@ bool QuorumRule::intercept(const QueueCommand& command, Consumers* consumers, co
   if (const auto* sent = std::get_if<ReclaimsSent>(&command)) takeover_->on(*sent);
   // With this claim a consumer says that it has all unacked messages. That can be checked only when they have been read
   // and reclaimed.
-  const auto* claim = std::get_if<Claim>(&command);
+  const auto* claim = std::get_if<PartitionClaim>(&command);
   return claim != nullptr && claim->confirmed != 0 && takeover_->defer(command);
 }
 
@@ -52,12 +52,12 @@ bool QuorumRule::pauses_deliveries(Consumers* consumers) {
 
 void QuorumRule::on_head_changed(const DeadLettering& dead_lettering, QueueEffects& effects) {
   if (takeover_ != nullptr) takeover_->collect();
-  while (auto spent = returned_.advance())
+  while (auto spent = redeliveries_.advance())
     dead_lettering.discard(messages_, std::move(spent->queued), spent->reason, effects);
 }
 
 bool QuorumRule::take_requeued(UnackedMessage& message) {
-  returned_.add(std::move(message));
+  redeliveries_.add(std::move(message));
   return true;
 }
 
@@ -66,18 +66,18 @@ void QuorumRule::on_node_down(NodeId node) {
 }
 
 bool QuorumRule::begin_last_deliveries(Consumers*, bool, const Now& now, const QueueEffects& effects) {
-  const bool may_release = takeover_ != nullptr || returned_.deadline() <= now.instant_ms;
+  const bool may_release = takeover_ != nullptr || redeliveries_.deadline() <= now.instant_ms;
   if (takeover_ != nullptr && takeover_->is_over(now.instant_ms, effects.running_nodes)) end_takeover();
-  returned_.release_due(now.instant_ms);
+  redeliveries_.release_due(now.instant_ms);
   return may_release;
 }
 
 Instant QuorumRule::deadline() const {
-  return std::min(returned_.deadline(), takeover_ == nullptr ? kNever : takeover_->deadline());
+  return std::min(redeliveries_.deadline(), takeover_ == nullptr ? kNever : takeover_->deadline());
 }
 
 void QuorumRule::check_invariants() const {
-  returned_.check_invariants();
+  redeliveries_.check_invariants();
   if (takeover_ != nullptr) takeover_->check_invariants();
 }
 

@@ -1,7 +1,7 @@
 // The delivery rule that makes a FIFO queue behave as a quorum queue towards its clients (decision 64).
 //
 // It differs from a classic queue in two ways. A requeued message is counted, and may go to the tail, wait, or be given
-// up (ReturnedMessages). And unacked messages stay with their channels when the queue gets a new owner (Takeover).
+// up (Redeliveries). And unacked messages stay with their channels when the queue gets a new owner (Takeover).
 //
 // Replication is no part of this rule. The members, their majority and the election are in mirror/, and streams and
 // delayed exchanges use them too.
@@ -18,7 +18,7 @@ namespace warren::broker {
 class QuorumRule final : public DeliveryRule {
  public:
   // `follows_owner`: the queue begins with a takeover. Requires: the first two arguments outlive this.
-  QuorumRule(ClassicMessages& messages, HeldBack& held_back, bool follows_owner);
+  QuorumRule(FifoMessages& messages, HeldBack& held_back, bool follows_owner);
 
   bool apply_settings(const QueueSettings& settings, const Now& now) override;
   void release_all() override;
@@ -29,11 +29,11 @@ class QuorumRule final : public DeliveryRule {
   bool awaits_reclaims() const override { return takeover_ != nullptr; }
   bool pauses_deliveries(Consumers* consumers) override;
   void on_head_changed(const DeadLettering& dead_lettering, QueueEffects& effects) override;
-  std::uint32_t delivery_count(const QueuedMessage& queued) const override { return returned_.delivery_count(queued); }
+  std::uint32_t delivery_count(const QueuedMessage& queued) const override { return redeliveries_.delivery_count(queued); }
 
   bool take_requeued(UnackedMessage& message) override;
-  void end_requeue(RequeueCause cause, bool, const Now& now) override { returned_.requeue(cause, now.instant_ms); }
-  void on_rejected(Position position) override { returned_.on_rejected(position); }
+  void end_requeue(RequeueCause cause, bool, const Now& now) override { redeliveries_.requeue(cause, now.instant_ms); }
+  void on_rejected(Position position) override { redeliveries_.on_rejected(position); }
   void on_node_down(NodeId node) override;
 
   bool begin_last_deliveries(Consumers* consumers, bool awaits_reclaims, const Now& now,
@@ -41,12 +41,12 @@ class QuorumRule final : public DeliveryRule {
   Instant deadline() const override;
 
   bool waits_for_chunks() const override { return takeover_ != nullptr && takeover_->is_reading(); }
-  bool needs_head() const override { return returned_.needs_head(); }
+  bool needs_head() const override { return redeliveries_.needs_head(); }
 
   std::optional<bool> visit_ready(Position after, ReadyVisitor& visitor) const override {
-    return returned_.visit_ready(after, visitor);
+    return redeliveries_.visit_ready(after, visitor);
   }
-  void release(std::span<const Removal> removals) override { returned_.release(removals); }
+  void release(std::span<const Removal> removals) override { redeliveries_.release(removals); }
   std::size_t footprint_bytes() const override { return sizeof(QuorumRule); }
   void check_invariants() const override;
 
@@ -54,8 +54,8 @@ class QuorumRule final : public DeliveryRule {
   // Makes the messages ready that no channel has reclaimed.
   void end_takeover();
 
-  ClassicMessages& messages_;
-  ReturnedMessages returned_;
+  FifoMessages& messages_;
+  Redeliveries redeliveries_;
   std::unique_ptr<Takeover> takeover_;  // null: it is over, or the queue has begun without one
 };
 

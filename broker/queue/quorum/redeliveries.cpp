@@ -15,34 +15,34 @@ constexpr std::size_t kReleasedAtOnceMax = 4096;
 
 }  // namespace
 
-void ReturnedMessages::apply_settings(const QueueSettings& settings) {
+void Redeliveries::apply_settings(const QueueSettings& settings) {
   settings_ = *settings.quorum;
   keeps_order_ = settings.partition != nullptr;
   keeps_letters_ = settings.dead_letter && settings.dead_letter->is_mandatory;
   if (keeps_order_) release_all();
 }
 
-std::uint32_t ReturnedMessages::count_of(Position position) const {
+std::uint32_t Redeliveries::count_of(Position position) const {
   return messages_.delivery_counts() == nullptr ? 0 : messages_.delivery_counts()->of(position);
 }
 
-Position ReturnedMessages::next_counted(Position after) const {
+Position Redeliveries::next_counted(Position after) const {
   return messages_.delivery_counts() == nullptr ? 0 : messages_.delivery_counts()->next(after);
 }
 
-std::uint32_t ReturnedMessages::delivery_count(const QueuedMessage& queued) const {
+std::uint32_t Redeliveries::delivery_count(const QueuedMessage& queued) const {
   const std::uint32_t count = count_of(queued.position);
   return count == kRejectedCount ? 0 : count;
 }
 
-std::int64_t ReturnedMessages::delay_ms(RequeueCause cause, std::uint32_t count) const {
+std::int64_t Redeliveries::delay_ms(RequeueCause cause, std::uint32_t count) const {
   const DelayedRetry& retry = settings_.retry;
   if (keeps_order_ || !(cause == RequeueCause::nack ? retry.after_return : retry.after_failure)) return 0;
   const std::int64_t most = std::max(retry.min_ms, retry.max_ms);
   return retry.min_ms > most / count ? most : retry.min_ms * count;
 }
 
-void ReturnedMessages::requeue(RequeueCause cause, Instant now) {
+void Redeliveries::requeue(RequeueCause cause, Instant now) {
   const bool goes_to_tail = settings_.delivery_limit < 0 && !keeps_order_ && cause != RequeueCause::channel_end;
   const bool are_many = added_.size() > kReleasedAtOnceMax;
   while (!added_.empty()) {
@@ -67,11 +67,11 @@ void ReturnedMessages::requeue(RequeueCause cause, Instant now) {
   if (are_many) added_ = {};  // frees the capacity
 }
 
-void ReturnedMessages::on_rejected(Position position) {
+void Redeliveries::on_rejected(Position position) {
   if (keeps_letters_) messages_.record_count(position, kRejectedCount);
 }
 
-std::optional<ReturnedMessages::Spent> ReturnedMessages::advance() {
+std::optional<Redeliveries::Spent> Redeliveries::advance() {
   if (!spent_.empty()) return Spent{spent_.pop_front()};
   if (!tail_order_.empty()) release_tail();
   ReadyMessages& ready = messages_.ready();
@@ -83,7 +83,7 @@ std::optional<ReturnedMessages::Spent> ReturnedMessages::advance() {
 
 // Requeued messages are delivered by position, so only an ascending run can be released together. Then its chunks are
 // read once.
-void ReturnedMessages::release_tail() {
+void Redeliveries::release_tail() {
   const PriorityLevel& level = messages_.ready().level(0);
   while (!tail_order_.empty() && level.requeued() == nullptr && (level.empty() || level.available())) {
     const Position head = level.empty() ? messages_.next_position() : Position{level.head().position};
@@ -97,19 +97,19 @@ void ReturnedMessages::release_tail() {
   }
 }
 
-void ReturnedMessages::release_due(Instant now) {
+void Redeliveries::release_due(Instant now) {
   for (std::size_t left = kReleasedAtOnceMax; left > 0 && deadline() <= now; --left, due_.pop())
     delayed_.release(due_.top().second, due_.top().second);
 }
 
-void ReturnedMessages::release_all() {
+void Redeliveries::release_all() {
   tail_.release_all();
   delayed_.release_all();
   tail_order_ = {};
   due_ = {};
 }
 
-void ReturnedMessages::check_invariants() const {
+void Redeliveries::check_invariants() const {
   WARREN_CHECK(added_.empty() && spent_.empty(), "a returned message is requeued or discarded at once");
   if (messages_.delivery_counts() != nullptr) messages_.delivery_counts()->check_invariants();
   if (empty()) return;
@@ -126,10 +126,10 @@ void ReturnedMessages::check_invariants() const {
 // ---- for operators ----
 
 // Passes on ready messages, and before each one the older messages that are held back. These all have a count.
-class ReturnedMessages::MergingVisitor final : public ReadyVisitor {
+class Redeliveries::MergingVisitor final : public ReadyVisitor {
  public:
-  MergingVisitor(const ReturnedMessages& returned, Position after, ReadyVisitor& visitor)
-      : returned_(returned), visitor_(visitor), next_(returned.next_counted(after)) {}
+  MergingVisitor(const Redeliveries& redeliveries, Position after, ReadyVisitor& visitor)
+      : redeliveries_(redeliveries), visitor_(visitor), next_(redeliveries.next_counted(after)) {}
 
   bool on_message(const QueuedMessage& queued) override {
     return visit_below(queued.position) && visitor_.on_message(queued);
@@ -139,10 +139,10 @@ class ReturnedMessages::MergingVisitor final : public ReadyVisitor {
   }
 
   bool visit_below(Position end) {
-    const LevelChunks chunks{returned_.messages_.chunks()};
-    for (; next_ != 0 && next_ < end; next_ = returned_.next_counted(next_)) {
-      const UnackedMessage* held = returned_.messages_.unacked().find(next_);
-      if (held == nullptr || !(returned_.tail_.has(*held) || returned_.delayed_.has(*held))) continue;
+    const LevelChunks chunks{redeliveries_.messages_.chunks()};
+    for (; next_ != 0 && next_ < end; next_ = redeliveries_.next_counted(next_)) {
+      const UnackedMessage* held = redeliveries_.messages_.unacked().find(next_);
+      if (held == nullptr || !(redeliveries_.tail_.has(*held) || redeliveries_.delayed_.has(*held))) continue;
       if (!(held->queued.message ? visitor_.on_message(held->queued)
                                  : visitor_.on_paged(chunks.holding(next_), {next_, next_})))
         return false;
@@ -151,18 +151,18 @@ class ReturnedMessages::MergingVisitor final : public ReadyVisitor {
   }
 
  private:
-  const ReturnedMessages& returned_;
+  const Redeliveries& redeliveries_;
   ReadyVisitor& visitor_;
   Position next_;  // 0: none is left
 };
 
-bool ReturnedMessages::visit_ready(Position after, ReadyVisitor& visitor) const {
+bool Redeliveries::visit_ready(Position after, ReadyVisitor& visitor) const {
   MergingVisitor merging(*this, after, visitor);
   return messages_.ready().level(0).visit_behind(after, {messages_.chunks()}, merging) &&
          merging.visit_below(messages_.next_position());
 }
 
-void ReturnedMessages::release(std::span<const Removal> removals) {
+void Redeliveries::release(std::span<const Removal> removals) {
   for (const Removal& removal : removals) {
     tail_.release(removal.position, removal.position);
     delayed_.release(removal.position, removal.position);

@@ -27,10 +27,10 @@
 namespace warren::broker {
 
 // Invariant after advance(): while a message waits behind the tail, the queue has a ready one.
-class ReturnedMessages {
+class Redeliveries {
  public:
   // Requires: both arguments outlive this.
-  ReturnedMessages(ClassicMessages& messages, HeldBack& held_back)
+  Redeliveries(FifoMessages& messages, HeldBack& held_back)
       : messages_(messages),
         tail_(held_back.group(HoldReason::behind_tail)),
         delayed_(held_back.group(HoldReason::retry_delay)) {}
@@ -91,7 +91,7 @@ class ReturnedMessages {
   std::int64_t delay_ms(RequeueCause cause, std::uint32_t count) const;
   void release_tail();
 
-  ClassicMessages& messages_;
+  FifoMessages& messages_;
   QuorumSettings settings_;
   // The messages of both have a delivery count. Both are empty if keeps_order_.
   HeldGroup& tail_;

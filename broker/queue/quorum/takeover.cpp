@@ -34,12 +34,12 @@ void Takeover::collect() {
   is_reading_ = false;
 }
 
-std::size_t Takeover::assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel, ConsumerSlot slot) {
+std::size_t Takeover::assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel, ConsumerHandle handle) {
   std::vector<UnackedMessage> taken;
   for (const PositionRange& range : ranges)
     unclaimed_.take(range.first, range.last, [&](UnackedMessage&& message) { taken.push_back(std::move(message)); });
   for (UnackedMessage& message : taken)
-    messages_.unacked().add({std::move(message.queued), slot, channel, message.body_bytes});
+    messages_.unacked().add({std::move(message.queued), handle, channel, message.body_bytes});
   return taken.size();
 }
 
@@ -53,9 +53,9 @@ void Takeover::on(const Reclaim& reclaim, Consumers* consumers) {
   if (defer(reclaim)) return;
   const QueueConsumer* consumer =
       consumers == nullptr ? nullptr : consumers->find(reclaim.session, reclaim.channel, reclaim.consumer);
-  const ConsumerSlot slot = consumer == nullptr ? ConsumerSlot() : consumer->slot;
-  const std::size_t count = assign(reclaim.ranges, {reclaim.session, reclaim.channel}, slot);
-  if (slot && count != 0) consumers->on_reclaimed(slot, static_cast<std::uint32_t>(count));
+  const ConsumerHandle handle = consumer == nullptr ? ConsumerHandle() : consumer->handle;
+  const std::size_t count = assign(reclaim.ranges, {reclaim.session, reclaim.channel}, handle);
+  if (handle && count != 0) consumers->on_reclaimed(handle, static_cast<std::uint32_t>(count));
 }
 
 void Takeover::prepare(const Ack& ack) {

@@ -31,7 +31,7 @@ class Takeover {
   static constexpr std::size_t kMessagesMax = 65'536;
 
   // Requires: both arguments outlive this.
-  Takeover(ClassicMessages& messages, HeldBack& held_back)
+  Takeover(FifoMessages& messages, HeldBack& held_back)
       : messages_(messages), unclaimed_(held_back.group(HoldReason::unclaimed)) {}
 
   // Holds back the messages at the head of the queue that a former owner has delivered. If some are paged out, it
@@ -64,9 +64,9 @@ class Takeover {
 
  private:
   // Returns the number of messages.
-  std::size_t assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel, ConsumerSlot slot);
+  std::size_t assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel, ConsumerHandle handle);
 
-  ClassicMessages& messages_;
+  FifoMessages& messages_;
   HeldGroup& unclaimed_;                 // only messages of former epochs
   std::vector<AddressedCommand> early_;  // see defer(); reading ends when there are kMessagesMax
   std::vector<ReclaimsSent> done_;       // at most one for each shard

@@ -36,8 +36,8 @@ bool StreamReaders::can_receive() const {
   return !lines_[ready].empty() || !lines_[at_end].empty() || !lines_[loading].empty();
 }
 
-StreamReaders::Reader* StreamReaders::find(ConsumerSlot slot) {
-  const auto found = readers_.find(slot);
+StreamReaders::Reader* StreamReaders::find(ConsumerHandle handle) {
+  const auto found = readers_.find(handle);
   return found == readers_.end() ? nullptr : &found->second;
 }
 
@@ -57,9 +57,9 @@ void StreamReaders::add(const Consume& consume, const Now& now, QueueEffects& ef
   auto arguments = parse_reader_arguments(consume.arguments, now.wall_s);
   if (!arguments)
     return effects.events.push_back({consume.session, ConsumeRefused{log_.ref(), consume.channel, consume.consumer}});
-  while (++last_slot_ == 0 || readers_.contains(ConsumerSlot(last_slot_))) {}
-  Reader& reader = readers_[ConsumerSlot(last_slot_)];
-  reader.consumer = {consume.session, consume.channel, consume.consumer, ConsumerSlot(last_slot_)};
+  while (++last_handle_ == 0 || readers_.contains(ConsumerHandle(last_handle_))) {}
+  Reader& reader = readers_[ConsumerHandle(last_handle_)];
+  reader.consumer = {consume.session, consume.channel, consume.consumer, ConsumerHandle(last_handle_)};
   reader.consumer.window_bytes = limits::kConsumerWindowBytes;
   reader.consumer.unacked_max = consume.prefetch;
   reader.arguments = *std::move(arguments);
@@ -72,7 +72,7 @@ void StreamReaders::start(Reader& reader, const Now& now, QueueEffects& effects)
   const OffsetMap& offsets = log_.offsets();
   const ReaderStart& wanted = reader.arguments.start;
   const QueueConsumer& consumer = reader.consumer;
-  ConsumeOk accepted{log_.ref(), consumer.channel, consumer.id, consumer.slot};
+  ConsumeOk accepted{log_.ref(), consumer.channel, consumer.id, consumer.handle};
   if (wanted.kind == time) {
     reader.next = log_.seek(wanted.time_s * 1000, now);
     reader.seek_end = log_.readable_end();
@@ -99,11 +99,11 @@ void StreamReaders::on(const Cancel& cancel) {
   const auto is_named = [&](const QueueConsumer& one) {
     return one.session == cancel.session && one.id == cancel.consumer;
   };
-  if (!cancel.slot) return void(erase_if(is_named));
-  Reader* reader = find(cancel.slot);
+  if (!cancel.handle) return void(erase_if(is_named));
+  Reader* reader = find(cancel.handle);
   if (reader == nullptr || !is_named(reader->consumer)) return;
   lines_[reader->line].erase(lines_[reader->line].iterator_to(*reader));
-  readers_.erase(cancel.slot);
+  readers_.erase(cancel.handle);
 }
 
 bool StreamReaders::remove_node(NodeId node) {
@@ -111,7 +111,7 @@ bool StreamReaders::remove_node(NodeId node) {
 }
 
 void StreamReaders::cancel_all(QueueEffects& effects) const {
-  for (const auto& [slot, reader] : readers_) {
+  for (const auto& [handle, reader] : readers_) {
     const QueueConsumer& one = reader.consumer;
     if (reader.line == starting)
       effects.events.push_back({one.session, ConsumeRefused{log_.ref(), one.channel, one.id, true}});
@@ -121,7 +121,7 @@ void StreamReaders::cancel_all(QueueEffects& effects) const {
 }
 
 void StreamReaders::on(const Ack& ack, QueueEffects& effects) {
-  Reader* reader = find(slot_of_receipt(ack.first));
+  Reader* reader = find(handle_of_receipt(ack.first));
   // Credit for a message that has not reached the session would only send more of them.
   if (reader == nullptr || reader->consumer.session != ack.session || ack.outcome == AckOutcome::undelivered) return;
   const auto count = static_cast<std::uint32_t>(std::min<Position>(ack.last - ack.first + 1, reader->consumer.unacked));
@@ -131,7 +131,7 @@ void StreamReaders::on(const Ack& ack, QueueEffects& effects) {
 }
 
 void StreamReaders::on(const WindowUpdate& update) {
-  Reader* reader = find(update.slot);
+  Reader* reader = find(update.handle);
   if (reader == nullptr) return;
   reader->consumer.add_window(update.bytes);
   on_credit(*reader);
@@ -164,7 +164,7 @@ StreamReaders::Line StreamReaders::take_turn(Turn& turn) {
   reader.next = std::max(reader.next, log_.first_readable());
   if (reader.next >= served_end_) return at_end;
   DeferredConsumers* deferred = turn.effects.deferred_consumers;
-  consumer.is_deferred = deferred != nullptr && deferred->defer(consumer.session, {log_.ref().id, consumer.slot});
+  consumer.is_deferred = deferred != nullptr && deferred->defer(consumer.session, {log_.ref().id, consumer.handle});
   if (!consumer.can_receive()) return without_credit;
   const bool has_read_all = log_.visit(reader.next, served_end_, [&](const LogPiece& piece) {
     return piece.chunk != nullptr ? read_chunk(turn, piece)
@@ -201,7 +201,7 @@ bool StreamReaders::offer(Turn& turn, const MessageRef& message, Position positi
   if (offset && position >= reader.seek_end && reader.arguments.filter.matches(*message)) {
     Delivery delivery{message,
                       log_.ref(),
-                      stream_receipt(consumer.slot, reader.delivered++),
+                      stream_receipt(consumer.handle, reader.delivered++),
                       consumer.channel,
                       consumer.id,
                       false,

@@ -17,9 +17,9 @@ namespace warren::broker {
 // Requires: the log and the cache outlive this.
 class StreamReaders {
  public:
-  // `first_slot`: must differ from owner to owner, because acks of a former one may arrive.
-  StreamReaders(const StreamLog& log, ChunkCache& cache, std::uint32_t first_slot)
-      : log_(log), cache_(cache), last_slot_(first_slot) {}
+  // `first_handle`: must differ from owner to owner, because acks of a former one may arrive.
+  StreamReaders(const StreamLog& log, ChunkCache& cache, std::uint32_t first_handle)
+      : log_(log), cache_(cache), last_handle_(first_handle) {}
 
   std::size_t size() const { return readers_.size(); }
   bool can_receive() const;
@@ -63,7 +63,7 @@ class StreamReaders {
   };
   struct Turn;
 
-  Reader* find(ConsumerSlot slot);
+  Reader* find(ConsumerHandle handle);
   template <class Which>
   bool erase_if(const Which& which);
   void move(Reader& reader, Line to);
@@ -86,12 +86,12 @@ class StreamReaders {
 
   const StreamLog& log_;
   ChunkCache& cache_;
-  std::map<ConsumerSlot, Reader> readers_;
+  std::map<ConsumerHandle, Reader> readers_;
   std::array<IntrusiveList<Reader, &Reader::links>, without_credit + 1> lines_;  // each reader is in that of its `line`
   std::vector<Load> loads_;  // not empty while a reader is `loading`
   std::size_t bytes_ahead_ = 0;
   Position served_end_ = 0;  // the log's readable end in the last serve()
-  std::uint32_t last_slot_;
+  std::uint32_t last_handle_;
 };
 
 }  // namespace warren::broker

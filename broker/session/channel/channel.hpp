@@ -34,7 +34,7 @@ namespace warren::broker::session {
 struct StreamCursor {
   std::optional<std::uint64_t> next_offset;  // none until the stream has named it
   std::optional<amqp::Value> start;          // until then, replaces the client's x-stream-offset
-  std::uint32_t received = 0;                // deliveries for the present slot; wraps
+  std::uint32_t received = 0;                // deliveries for the present handle; wraps
 };
 
 struct ChannelConsumer {
@@ -42,7 +42,7 @@ struct ChannelConsumer {
   std::string tag;
   QueueRef queue;     // with the epoch in which the consumer is subscribed
   NodeId owner_node;  // the queue's owner
-  ConsumerSlot slot;  // none until the queue has accepted the consumer
+  ConsumerHandle handle;  // none until the queue has accepted the consumer
   bool no_ack = false;
   bool exclusive = false;
   bool cancel_on_failover = false;     // cancelled when the epoch changes; other consumers are resubscribed

@@ -13,7 +13,7 @@
 namespace warren::broker::session {
 namespace {
 
-// Makes the consumer one that the queue, in its present epoch, has not accepted yet. The slot and the window that it
+// Makes the consumer one that the queue, in its present epoch, has not accepted yet. The handle and the window that it
 // had belong to the former subscription.
 void reset_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue,
                     bool is_available = true) {
@@ -22,7 +22,7 @@ void reset_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDe
   if (!consumer.no_ack) expect_acks(ctx, queue, consumer.prefetch);
   consumer.queue = queue.ref;
   consumer.owner_node = queue.owner;
-  consumer.slot = {};
+  consumer.handle = {};
   consumer.awaits_owner = false;
   consumer.unreported_bytes = 0;
 }
@@ -44,10 +44,10 @@ Consume consume_request(const MethodContext& ctx, const ChannelConsumer& consume
 }
 
 // Returns the consumer if it waits for this queue's reply. The epoch must match: a late reply of a former owner would
-// give it a slot that the present owner does not know.
+// give it a handle that the present owner does not know.
 ChannelConsumer* find_waiting(Channel& channel, ConsumerId id, const QueueRef& queue) {
   ChannelConsumer* consumer = channel.consumers.find(id);
-  const bool is_waiting = consumer != nullptr && !consumer->slot && !consumer->awaits_owner;
+  const bool is_waiting = consumer != nullptr && !consumer->handle && !consumer->awaits_owner;
   return is_waiting && consumer->queue == queue ? consumer : nullptr;
 }
 
@@ -112,7 +112,7 @@ bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too) {
     for (const ConsumerId id : all) {
       const ChannelConsumer& consumer = *channel.consumers.find(id);
       if (contains(owners, consumer.owner_node)) {
-        ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.slot});
+        ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.handle});
         remove_consumer(ctx, id);
       } else {
         owners.push_back(consumer.owner_node);
@@ -126,7 +126,7 @@ bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too) {
     consumers.pop_back();
     if (consumer == nullptr) continue;
     ctx.request({consumer->queue, consumer->owner_node, consumer->id},
-                Cancel{ctx.session.self, channel.ref, consumer->id, consumer->slot});
+                Cancel{ctx.session.self, channel.ref, consumer->id, consumer->handle});
     return true;
   }
   return channel.pending_close->has_deleted_queue && ctx.awaits_other_shards();
@@ -136,7 +136,7 @@ bool on_consume_ok(MethodContext& ctx, const ConsumeOk& accepted) {
   ChannelConsumer* consumer = find_waiting(ctx.channel, accepted.consumer, accepted.queue);
   if (consumer == nullptr) return false;
   if (consumer->stream && !accept_stream_start(*consumer->stream, accepted)) return false;
-  consumer->slot = accepted.slot;
+  consumer->handle = accepted.handle;
   if (!consumer->first) follow_partitions(ctx, accepted.consumer);
   // The shared limit may have room by now.
   update_pauses(ctx);

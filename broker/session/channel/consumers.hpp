@@ -2,8 +2,8 @@
 //
 // A queue does not replicate its consumers. The channel remembers them, and subscribes them again when the queue has a
 // new epoch, without the client's help (docs/internals/failover.md, step 5). So a consumer is in one of three states:
-// - subscribing: the request was sent, and it has no `slot` yet.
-// - subscribed: the queue has accepted it, and given it a `slot`.
+// - subscribing: the request was sent, and it has no `handle` yet.
+// - subscribed: the queue has accepted it, and given it a `handle`.
 // - suspended (`awaits_owner`): the owner is unreachable, and no queue knows of the consumer.
 #pragma once
 

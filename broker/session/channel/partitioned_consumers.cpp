@@ -56,13 +56,13 @@ std::int64_t return_held(MethodContext& ctx, ChannelConsumer& subscription) {
 
 void return_held_and_window(MethodContext& ctx, ChannelConsumer& subscription) {
   if (const std::int64_t bytes = return_held(ctx, subscription))
-    ctx.send(subscription.queue, WindowUpdate{subscription.slot, bytes});
+    ctx.send(subscription.queue, WindowUpdate{subscription.handle, bytes});
 }
 
 // ---- subscriptions ----
 
 void send_claim(MethodContext& ctx, const ChannelConsumer& subscription, ConsumerIdentity expected) {
-  ctx.send(subscription.queue, Claim{ctx.session.self, ctx.channel.ref, subscription.id, expected});
+  ctx.send(subscription.queue, PartitionClaim{ctx.session.self, ctx.channel.ref, subscription.id, expected});
 }
 
 void claim_share(MethodContext& ctx, PartitionedConsumer& consumer) {
@@ -93,8 +93,8 @@ void convert_consumer(MethodContext& ctx, ChannelConsumer& consumer) {
   leave_shared_prefetch(ctx, consumer);
   consumer.refused.clear();
   if (std::exchange(consumer.paused, false)) {
-    ctx.send(consumer.queue, WindowUpdate{consumer.slot, std::exchange(consumer.refused_bytes, 0)});
-    ctx.send(consumer.queue, Pause{consumer.slot, false});
+    ctx.send(consumer.queue, WindowUpdate{consumer.handle, std::exchange(consumer.refused_bytes, 0)});
+    ctx.send(consumer.queue, Pause{consumer.handle, false});
   }
   ctx.channel.unacked.for_each_unacked([&](const UnackedDelivery& entry) {
     consumer.unacked += entry.consumer == consumer.id && !entry.queue_gone ? 1 : 0;
@@ -169,7 +169,7 @@ void follow_partitions(MethodContext& ctx, ConsumerId id) {
   if (queue == nullptr || queue->partitioning->slots == nullptr) return;
   if (!first.first) {
     // A consumer that the queue has not accepted yet is converted when its ConsumeOk arrives.
-    if (!first.slot || channel.pending_consumer() == id) return;
+    if (!first.handle || channel.pending_consumer() == id) return;
     convert_consumer(ctx, first);
   }
   if (PartitionedConsumer& consumer = consumer_of(ctx, first); !consumer.is_cancelled)
@@ -195,7 +195,7 @@ void remove_subscription(MethodContext& ctx, ConsumerId id) {
   // The consumer cannot continue without one of its partitions, so all its subscriptions end.
   do {
     const ChannelConsumer& last = *channel.consumers.find(consumer.subscriptions.back());
-    if (!last.awaits_owner) ctx.send(last.queue, Cancel{ctx.session.self, channel.ref, last.id, last.slot});
+    if (!last.awaits_owner) ctx.send(last.queue, Cancel{ctx.session.self, channel.ref, last.id, last.handle});
   } while (pop_subscription(ctx, first));
 }
 
@@ -249,13 +249,13 @@ void on_delivery_ended(MethodContext& ctx, ConsumerId id, bool is_requeued) {
   // confirmed it.
   refuse_held(consumer, *subscription);
   subscription->paused = true;
-  ctx.send(subscription->queue, Pause{subscription->slot, true});
+  ctx.send(subscription->queue, Pause{subscription->handle, true});
 }
 
 void on_subscription_paused(MethodContext& ctx, ChannelConsumer& subscription) {
   return_held_and_window(ctx, subscription);
   subscription.paused = false;
-  ctx.send(subscription.queue, Pause{subscription.slot, false});
+  ctx.send(subscription.queue, Pause{subscription.handle, false});
 }
 
 void release_held(MethodContext& ctx) {
@@ -283,7 +283,7 @@ void on_active_consumer(MethodContext& ctx, const ActiveConsumer& announced) {
   // This consumer is active again, and still has messages from before. The partition cannot know whether some of them
   // are on their way back, and would wait for all acks. The confirmation says that nothing more will be returned.
   if (announced.active == consumer.shares.self() && subscription->unacked != 0)
-    ctx.send(subscription->queue, Claim{ctx.session.self, ctx.channel.ref, subscription->id, 0, announced.activation});
+    ctx.send(subscription->queue, PartitionClaim{ctx.session.self, ctx.channel.ref, subscription->id, 0, announced.activation});
   consumer.shares.on_announced(subscription->partition, announced.active);
   claim_share(ctx, consumer);
 }

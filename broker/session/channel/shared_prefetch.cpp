@@ -16,12 +16,12 @@ void pause_consumer(MethodContext& ctx, ChannelConsumer& consumer) {
   consumer.paused = true;
   consumer.pause_acked = false;
   ctx.channel.shared_prefetch.waiting_consumers.push_back(consumer.id);
-  ctx.send(consumer.queue, Pause{consumer.slot, true});
+  ctx.send(consumer.queue, Pause{consumer.handle, true});
 }
 
 void resume(MethodContext& ctx, ChannelConsumer& consumer) {
   consumer.paused = false;
-  ctx.send(consumer.queue, Pause{consumer.slot, false});
+  ctx.send(consumer.queue, Pause{consumer.handle, false});
 }
 
 void begin_turn(MethodContext& ctx, ChannelConsumer& consumer) {
@@ -30,7 +30,7 @@ void begin_turn(MethodContext& ctx, ChannelConsumer& consumer) {
   consumer.pause_acked = false;
   consumer.received = 0;
   consumer.granted = shared.limit - shared.used;
-  ctx.send(consumer.queue, Pause{consumer.slot, true, consumer.granted});
+  ctx.send(consumer.queue, Pause{consumer.handle, true, consumer.granted});
 }
 
 void end_turn(MethodContext& ctx, ChannelConsumer& consumer, bool refused) {
@@ -73,7 +73,7 @@ bool accept_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delive
 void pause_auto_acked(MethodContext& ctx) {
   if (ctx.channel.shared_prefetch.auto_acked == 0 || !ctx.channel.shared_prefetch.is_full()) return;
   ctx.channel.consumers.for_each([&](ConsumerId, ChannelConsumer& consumer) {
-    if (consumer.no_ack && !consumer.paused && consumer.slot && !consumer.first) pause_consumer(ctx, consumer);
+    if (consumer.no_ack && !consumer.paused && consumer.handle && !consumer.first) pause_consumer(ctx, consumer);
   });
 }
 
@@ -84,7 +84,7 @@ void on_pause_ok(MethodContext& ctx, const PauseOk& paused) {
   consumer->pause_acked = true;
   return_refused(ctx, *consumer);
   const bool refused = !std::exchange(consumer->refused, {}).empty();
-  if (refused) ctx.send(consumer->queue, WindowUpdate{consumer->slot, std::exchange(consumer->refused_bytes, 0)});
+  if (refused) ctx.send(consumer->queue, WindowUpdate{consumer->handle, std::exchange(consumer->refused_bytes, 0)});
   if (ctx.channel.shared_prefetch.turn_holder == consumer->id) end_turn(ctx, *consumer, refused);
   update_pauses(ctx);
 }
@@ -99,7 +99,7 @@ void update_pauses(MethodContext& ctx) {
     if (one_by_one && shared.turn_holder && shared.auto_acked == 0) return;
     ChannelConsumer* consumer = ctx.channel.consumers.find(shared.waiting_consumers[at]);
     const bool needs_turn = one_by_one && !consumer->no_ack;
-    if (!consumer->pause_acked || !consumer->slot || (needs_turn && shared.turn_holder)) {
+    if (!consumer->pause_acked || !consumer->handle || (needs_turn && shared.turn_holder)) {
       ++at;
       continue;
     }

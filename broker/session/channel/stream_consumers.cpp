@@ -52,8 +52,8 @@ bool accept_stream_start(StreamCursor& cursor, const ConsumeOk& accepted) {
 
 bool accept_stream_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery) {
   StreamCursor& cursor = *consumer.stream;
-  if (slot_of_receipt(delivery.position) != consumer.slot) return false;
-  if (delivery.position == stream_receipt(consumer.slot, cursor.received)) {
+  if (handle_of_receipt(delivery.position) != consumer.handle) return false;
+  if (delivery.position == stream_receipt(consumer.handle, cursor.received)) {
     ++cursor.received;
     cursor.next_offset = delivery.counter + 1;
     // A stream takes no message back, so a shared limit that was set later counts this one and cannot refuse it.
@@ -63,7 +63,7 @@ bool accept_stream_delivery(MethodContext& ctx, ChannelConsumer& consumer, const
   // The owner has dropped deliveries while it took this node for unreachable.
   const QueueDefinition* queue = ctx.step.catalog.queue(consumer.queue.id);
   if (queue == nullptr || queue->ref != consumer.queue || ctx.channel.pending_consumer() == consumer.id) return false;
-  ctx.send(consumer.queue, Cancel{ctx.session.self, ctx.channel.ref, consumer.id, consumer.slot});
+  ctx.send(consumer.queue, Cancel{ctx.session.self, ctx.channel.ref, consumer.id, consumer.handle});
   resubscribe(ctx, consumer, *queue);
   return false;
 }

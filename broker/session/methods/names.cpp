@@ -80,7 +80,7 @@ bool take_hex(std::string_view& rest, Number& out) {
 std::string print_reply_address(const ReplyAddress& address) {
   return fmt::format("{}.{:08x}{:04x}{:016x}{:04x}{:08x}.{}", kReplyQueueName, address.session.node.value,
                      address.session.shard, address.session.id.value, address.channel.number,
-                     address.channel.generation, print_secret(address.secret));
+                     address.channel.serial, print_secret(address.secret));
 }
 
 std::optional<ReplyAddress> read_reply_address(std::string_view name) {
@@ -91,7 +91,7 @@ std::optional<ReplyAddress> read_reply_address(std::string_view name) {
   ReplyAddress address;
   if (!take_hex(rest, address.session.node.value) || !take_hex(rest, address.session.shard) ||
       !take_hex(rest, address.session.id.value) || !take_hex(rest, address.channel.number) ||
-      !take_hex(rest, address.channel.generation) || !rest.starts_with('.'))
+      !take_hex(rest, address.channel.serial) || !rest.starts_with('.'))
     return std::nullopt;
   const std::optional<std::uint64_t> secret = read_secret(rest.substr(1));
   if (!secret) return std::nullopt;

@@ -120,7 +120,7 @@ MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
 
 MethodError on_consume_accepted(MethodContext& ctx, const ConsumeOk& accepted) {
   if (!on_consume_ok(ctx, accepted)) {
-    ctx.send(accepted.queue, Cancel{ctx.session.self, accepted.channel, accepted.consumer, accepted.slot});
+    ctx.send(accepted.queue, Cancel{ctx.session.self, accepted.channel, accepted.consumer, accepted.handle});
     return {};
   }
   amqp::BasicConsume method;
@@ -145,7 +145,7 @@ MethodError on(MethodContext& ctx, const amqp::BasicCancel& method) {
   if (consumer != nullptr && consumer->first) consumer = next_to_cancel(ctx, consumer->first);
   if (consumer != nullptr) {
     ctx.request({consumer->queue, consumer->owner_node, consumer->id},
-                Cancel{ctx.session.self, channel.ref, consumer->id, consumer->slot});
+                Cancel{ctx.session.self, channel.ref, consumer->id, consumer->handle});
     return {};
   }
   if (channel.has_reply_tag(method.consumer_tag)) channel.reply_consumer.reset();

@@ -117,7 +117,7 @@ bool send_window_updates(MethodContext& ctx) {
       consumer->window_update_due = false;
       // The consumer has resubscribed since, with a full window.
       if (consumer->unreported_bytes == 0) continue;
-      ctx.send(consumer->queue, WindowUpdate{consumer->slot, std::exchange(consumer->unreported_bytes, 0)});
+      ctx.send(consumer->queue, WindowUpdate{consumer->handle, std::exchange(consumer->unreported_bytes, 0)});
     }
   channel.due_consumers.clear();
   return true;
@@ -138,7 +138,7 @@ void abandon_channel(MethodContext& ctx) {
     commands.reserve(commands.size() + channel.consumers.size());
   // Cancel consumers first, so that they do not get the requeued messages again.
   channel.consumers.for_each([&](ConsumerId id, const ChannelConsumer& consumer) {
-    if (consumer.slot) ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.slot});
+    if (consumer.handle) ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.handle});
     return_refused(ctx, consumer);
   });
   if (channel.partitions != nullptr) abandon_partitions(ctx);

@@ -62,7 +62,7 @@ NodeHealth disk_health(NodeId node, const std::vector<NodeDisk>& disks, const De
 }
 
 // Whether this node and another running one do not reach each other, while a third one reaches both.
-bool has_broken_link(NodeId node, const ClusterView& view) {
+bool has_broken_connection(NodeId node, const ClusterView& view) {
   const auto is = [&](NodeId observer, NodeId target, Reachability wanted) {
     return view.detector.reachability(observer, target) == wanted;
   };
@@ -86,7 +86,7 @@ void HealthMonitor::step(const CheckHealth& input, const ClusterView& view, Inst
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (!node.running || node.kind == broker::NodeKind::witness) return void(dissents_.erase(node.id));
     NodeHealth seen = disk_health(node.id, disks, view.detector.settings());
-    if (seen == NodeHealth::healthy && has_broken_link(node.id, view)) seen = NodeHealth::partly_reachable;
+    if (seen == NodeHealth::healthy && has_broken_connection(node.id, view)) seen = NodeHealth::partly_reachable;
     judge(node, seen, view, now, effects);
   });
   hand_over_leadership(view, now, effects);

@@ -10,7 +10,7 @@ EventMessage event_of(const PeerReachability& change, std::string_view self) {
           {{{"node", std::string_view(change.node)}, {"observer", self}}}};
 }
 
-EventMessage event_of(const PartitionChange& change, std::string_view self) {
+EventMessage event_of(const NetsplitChange& change, std::string_view self) {
   return {change.began ? "partition.began" : "partition.ended",
           {{{"node", std::string_view(change.node)}, {"observer", self}, {"partial", change.partial}}}};
 }

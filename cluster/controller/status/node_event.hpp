@@ -16,7 +16,7 @@ struct PeerReachability {
   bool reachable = false;
 };
 // A partition from `node` began or ended; `partial` if other nodes still reach it.
-struct PartitionChange {
+struct NetsplitChange {
   std::string node;
   bool began = false;
   bool partial = false;
@@ -45,7 +45,7 @@ struct DivergentReplayed {
   std::uint64_t lost = 0;
 };
 using NodeEvent =
-    std::variant<PeerReachability, PartitionChange, PauseChange, AlarmChange, DefinitionRejected, DivergentReplayed>;
+    std::variant<PeerReachability, NetsplitChange, PauseChange, AlarmChange, DefinitionRejected, DivergentReplayed>;
 
 // An event without the headers that all events have.
 struct EventMessage {

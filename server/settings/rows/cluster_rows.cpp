@@ -55,7 +55,7 @@ constexpr SettingRow kClusterRows[] = {
      "what nodes without a majority do; autoheal and ignore mean auto (auto)",
      [](V v, S s) {
        s.cluster.partition_alias = cluster::is_alias_of_auto(v.text) ? v.text : "";
-       return parse_partition_mode(v.text, s.cluster.partition.mode);
+       return parse_netsplit_mode(v.text, s.cluster.partition.mode);
      }},
     {"cluster_partition_handling.pause_if_all_down.nodes.N", "node name", "a node that reaches none of these pauses",
      [](V v, S s) { return s.cluster.partition.preferred.emplace_back(v.text), !v.text.empty(); }},

@@ -73,8 +73,8 @@ struct QueueFixture {
     for (const std::string_view key : keys) publish(key);
   }
 
-  // Adds a consumer on channel kChannel of the session. Returns its slot, or none if it was refused.
-  ConsumerSlot consume(std::uint32_t id, const ConsumerOptions& options = {},
+  // Adds a consumer on channel kChannel of the session. Returns its handle, or none if it was refused.
+  ConsumerHandle consume(std::uint32_t id, const ConsumerOptions& options = {},
                        const SessionRef& session = kConsumerSession) {
     const std::size_t before = events.size();
     run(Consume{session,
@@ -88,9 +88,9 @@ struct QueueFixture {
                 options.exclusive,
                 options.paused});
     const auto* attached = std::get_if<ConsumeOk>(&events.at(before).event);
-    return attached == nullptr ? ConsumerSlot{} : attached->slot;
+    return attached == nullptr ? ConsumerHandle{} : attached->handle;
   }
-  void cancel(std::uint32_t id, ConsumerSlot slot) { run(Cancel{kConsumerSession, kChannel, ConsumerId(id), slot}); }
+  void cancel(std::uint32_t id, ConsumerHandle handle) { run(Cancel{kConsumerSession, kChannel, ConsumerId(id), handle}); }
   void ack(Position first, Position last, AckOutcome outcome) {
     run(Ack{kConsumerSession, kChannel, first, last, outcome});
   }
@@ -156,7 +156,7 @@ struct QueueFixture {
   std::vector<ChunkKey> erased_chunks;
   QueueEffects effects{events, dead_letters, deletions, wal, events_when_durable, erased_chunks};
   Now now{1000, 50};
-  ClassicQueue queue;
+  FifoQueue queue;
 };
 
 }  // namespace warren::broker::testing

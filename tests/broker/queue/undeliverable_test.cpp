@@ -70,11 +70,11 @@ TEST_CASE("a message of basic.get returns to the queue only if it is unacked the
 }
 
 TEST_CASE("a consumer of a closed channel is cancelled") {
-  const auto messages = undeliverable_event(ConsumeOk{kQueue, kChannel, ConsumerId(5), ConsumerSlot(6)});
+  const auto messages = undeliverable_event(ConsumeOk{kQueue, kChannel, ConsumerId(5), ConsumerHandle(6)});
   REQUIRE(messages.size() == 1);
   const auto& cancel = std::get<Cancel>(messages[0].command);
   CHECK(cancel.consumer == ConsumerId(5));
-  CHECK(cancel.slot == ConsumerSlot(6));
+  CHECK(cancel.handle == ConsumerHandle(6));
 }
 
 TEST_CASE("confirms and counts for a closed channel are dropped") {
@@ -107,8 +107,8 @@ TEST_CASE("requests to a deleted queue are answered as gone") {
 
 TEST_CASE("commands that expect no reply get none") {
   CHECK(undeliverable_command(Ack{kSession, kChannel, 1, 1, AckOutcome::acked}).empty());
-  CHECK(undeliverable_command(WindowUpdate{ConsumerSlot(1), 100}).empty());
-  CHECK(undeliverable_command(Pause{ConsumerSlot(1), true}).empty());
+  CHECK(undeliverable_command(WindowUpdate{ConsumerHandle(1), 100}).empty());
+  CHECK(undeliverable_command(Pause{ConsumerHandle(1), true}).empty());
 }
 
 TEST_CASE("the queue of an event shows that it belongs to an older epoch") {

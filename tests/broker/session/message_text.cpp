@@ -38,7 +38,7 @@ struct CommandPrinter {
   }
   std::string operator()(const Inspect& c) { return "inspect" + optional_word(c.declared, "declared"); }
   std::string operator()(const Purge&) { return "purge"; }
-  std::string operator()(const Claim& c) { return fmt::format("claim for consumer {}", c.consumer.value); }
+  std::string operator()(const PartitionClaim& c) { return fmt::format("claim for consumer {}", c.consumer.value); }
   std::string operator()(const Reclaim& c) { return fmt::format("reclaim {} range(s)", c.ranges.size()); }
   std::string operator()(const ReclaimsSent& c) { return fmt::format("reclaims sent by shard {}", c.shard); }
   std::string operator()(const RoutesFlushed& c) { return fmt::format("routes flushed {}", c.version); }
@@ -121,7 +121,7 @@ std::optional<QueueEvent> parse_event(QueueRef queue, ChannelRef channel, std::s
     return Delivery{message(p.body), queue, p.number(0), channel, p.consumer(1), p.words.ends_with("redelivered")};
   if (p.words == "confirmed to") return PublishConfirmed{channel, p.number(0), p.number(1)};
   if (p.words == "rejected to") return PublishRejected{channel, p.number(0), p.number(1)};
-  if (p.words == "attached consumer") return ConsumeOk{queue, channel, p.consumer(1), ConsumerSlot(p.number(0))};
+  if (p.words == "attached consumer") return ConsumeOk{queue, channel, p.consumer(1), ConsumerHandle(p.number(0))};
   if (p.words == "refused consumer") return ConsumeRefused{queue, channel, p.consumer(0), false};
   if (p.words == "gone for consumer") return ConsumeRefused{queue, channel, p.consumer(0), true};
   if (p.words == "detached consumer") return CancelOk{queue, channel, p.consumer(0)};

@@ -152,7 +152,7 @@ class ControllerCluster {
   static void record_event(ControllerNode& one, const NodeEvent& happening) {
     const EventMessage event = describe(happening, one.identity.name);
     std::string text = std::string(event.key) + " " + std::string(*event.headers.find("node")->text());
-    const auto* partition = std::get_if<PartitionChange>(&happening);
+    const auto* partition = std::get_if<NetsplitChange>(&happening);
     if (partition != nullptr && partition->partial) text += " partial";
     one.event_texts.push_back(std::move(text));
   }

@@ -50,7 +50,7 @@ struct TestView {
   }
 
   NodeIdentity identity;
-  PartitionHandling handling;
+  NetsplitHandling handling;
   broker::Catalog catalog;
   raft::Status raft;
   raft::Configuration applied;

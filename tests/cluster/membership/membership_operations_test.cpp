@@ -78,7 +78,7 @@ bool is_done(const MembershipEffects& effects) {
 
 std::string error_in(const MembershipEffects& effects) {
   REQUIRE(effects.replies.size() == 1);
-  const auto* error = std::get_if<cluster::MembershipError>(&effects.replies.front().reply);
+  const auto* error = std::get_if<cluster::MembershipFailure>(&effects.replies.front().reply);
   return error == nullptr ? std::string() : error->message;
 }
 

@@ -99,7 +99,7 @@ TEST_CASE("no node of a cluster of three forces a recovery, whatever the types o
                                           {Kinds::disc, Kinds::ram, Kinds::ram},
                                           {Kinds::disc, Kinds::disc, Kinds::ram},
                                           {Kinds::disc, Kinds::disc, Kinds::witness}})
-    for (const PartitionMode mode : {PartitionMode::automatic, PartitionMode::pause_if_all_down}) {
+    for (const NetsplitMode mode : {NetsplitMode::automatic, NetsplitMode::pause_if_all_down}) {
       ControllerCluster cluster;
       cluster.settings.partition = {mode, {"n1", "n2"}};
       cluster.start(kinds);

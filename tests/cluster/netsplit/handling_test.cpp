@@ -8,21 +8,21 @@ using namespace warren::cluster;
 
 TEST_CASE("partition handling modes have their names in rabbitmq.conf, and other names are rejected") {
   for (const char* text : {"auto", "pause_minority", "pause_if_all_down"}) {
-    PartitionMode mode = PartitionMode::automatic;
-    CHECK(parse_partition_mode(text, mode));
-    CHECK(partition_mode_text(mode) == text);
+    NetsplitMode mode = NetsplitMode::automatic;
+    CHECK(parse_netsplit_mode(text, mode));
+    CHECK(netsplit_mode_text(mode) == text);
   }
-  PartitionMode mode = PartitionMode::pause_minority;
-  CHECK_FALSE(parse_partition_mode("autohea", mode));
-  CHECK_FALSE(parse_partition_mode("", mode));
-  CHECK(mode == PartitionMode::pause_minority);
+  NetsplitMode mode = NetsplitMode::pause_minority;
+  CHECK_FALSE(parse_netsplit_mode("autohea", mode));
+  CHECK_FALSE(parse_netsplit_mode("", mode));
+  CHECK(mode == NetsplitMode::pause_minority);
 }
 
 TEST_CASE("autoheal and ignore mean auto") {
   for (const char* text : {"autoheal", "ignore"}) {
-    PartitionMode mode = PartitionMode::pause_minority;
-    CHECK(parse_partition_mode(text, mode));
-    CHECK(mode == PartitionMode::automatic);
+    NetsplitMode mode = NetsplitMode::pause_minority;
+    CHECK(parse_netsplit_mode(text, mode));
+    CHECK(mode == NetsplitMode::automatic);
   }
 }
 

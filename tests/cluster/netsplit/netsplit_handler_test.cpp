@@ -6,7 +6,7 @@
 
 #include "tests/cluster/controller/test_cluster.hpp"
 
-namespace warren::partition_handler_test {
+namespace warren::netsplit_handler_test {
 
 using namespace warren::cluster;
 using namespace warren::cluster::testing;
@@ -18,7 +18,7 @@ namespace {
 constexpr const char* kNoMajority = "no majority of the cluster is reachable: definitions cannot be changed";
 
 struct PartitionedCluster : ControllerCluster {
-  explicit PartitionedCluster(PartitionHandling handling, std::size_t nodes = 3) {
+  explicit PartitionedCluster(NetsplitHandling handling, std::size_t nodes = 3) {
     settings.partition = std::move(handling);
     start(std::vector<Kinds>(nodes, Kinds::disc));
     advance(2000);
@@ -43,7 +43,7 @@ struct PartitionedCluster : ControllerCluster {
 TEST_CASE(
     "pause_minority: a node without a majority rejects clients until the majority is back, and no generation is "
     "started") {
-  PartitionedCluster cluster({PartitionMode::pause_minority});
+  PartitionedCluster cluster({NetsplitMode::pause_minority});
   CHECK_FALSE(cluster.controller(1).refuses_clients());
   cluster.disconnect(1, {2, 3});
   cluster.advance(1500);
@@ -63,7 +63,7 @@ TEST_CASE(
 }
 
 TEST_CASE("pause_minority: of two nodes both pause, and both come back") {
-  PartitionedCluster cluster({PartitionMode::pause_minority}, 2);
+  PartitionedCluster cluster({NetsplitMode::pause_minority}, 2);
   cluster.block_link(1, 2);
   cluster.advance(5000);
   for (const std::uint32_t at : {1u, 2u}) {
@@ -80,7 +80,7 @@ TEST_CASE("pause_minority: of two nodes both pause, and both come back") {
 }
 
 TEST_CASE("pause_minority: two nodes without a connection pause until all nodes are back, the third keeps running") {
-  PartitionedCluster cluster({PartitionMode::pause_minority});
+  PartitionedCluster cluster({NetsplitMode::pause_minority});
   cluster.block_link(1, 2);
   cluster.advance(3000);
   CHECK(cluster.controller(1).is_paused());
@@ -98,7 +98,7 @@ TEST_CASE("pause_minority: two nodes without a connection pause until all nodes 
 }
 
 TEST_CASE("pause_if_all_down: only a node that reaches no listed node pauses") {
-  PartitionedCluster cluster({PartitionMode::pause_if_all_down, {"n1"}});
+  PartitionedCluster cluster({NetsplitMode::pause_if_all_down, {"n1"}});
   cluster.disconnect(1, {2, 3});
   cluster.advance(3000);
   CHECK_FALSE(cluster.controller(1).refuses_clients());
@@ -114,7 +114,7 @@ TEST_CASE("pause_if_all_down: only a node that reaches no listed node pauses") {
 }
 
 TEST_CASE("pause_if_all_down: of two nodes, the listed one forces a recovery and the other one follows") {
-  PartitionedCluster cluster({PartitionMode::pause_if_all_down, {"n2"}}, 2);
+  PartitionedCluster cluster({NetsplitMode::pause_if_all_down, {"n2"}}, 2);
   cluster.block_link(1, 2);
   cluster.advance(3000);
   CHECK(cluster.controller(1).is_paused());
@@ -128,7 +128,7 @@ TEST_CASE("pause_if_all_down: of two nodes, the listed one forces a recovery and
 }
 
 TEST_CASE("pause_if_all_down: two listed nodes both continue, and one follows the other afterwards") {
-  PartitionedCluster cluster({PartitionMode::pause_if_all_down, {"n1", "n2"}}, 2);
+  PartitionedCluster cluster({NetsplitMode::pause_if_all_down, {"n1", "n2"}}, 2);
   cluster.block_link(1, 2);
   cluster.advance(3000);
   CHECK(cluster.add_vhost(1, "first") == "");
@@ -140,4 +140,4 @@ TEST_CASE("pause_if_all_down: two listed nodes both continue, and one follows th
   CHECK_FALSE(cluster.has_vhost(2, "second"));
 }
 
-}  // namespace warren::partition_handler_test
+}  // namespace warren::netsplit_handler_test

@@ -2,15 +2,15 @@
 
 #include <doctest/doctest.h>
 
-namespace warren::partial_partition_test {
+namespace warren::partial_netsplit_test {
 
 using namespace warren::cluster;
 
 namespace {
 
 // Node 1 reaches node 3, which reports the nodes that it cannot reach. Node 2 is silent.
-struct PartialPartitionFixture {
-  PartialPartitionFixture() {
+struct PartialNetsplitFixture {
+  PartialNetsplitFixture() {
     step(cluster::ClusterMembers{{NodeId(1), NodeId(2), NodeId(3)}});
     for (int i = 0; i < 10; ++i) report({});
   }
@@ -32,23 +32,23 @@ struct PartialPartitionFixture {
 }  // namespace
 
 TEST_CASE("a node that a third node reaches is partially partitioned, not down") {
-  PartialPartitionFixture seen;
-  const std::vector<PartialPartition> gaps = find_partial_partitions(NodeId(1), seen.members, seen.detector);
+  PartialNetsplitFixture seen;
+  const std::vector<PartialNetsplit> gaps = find_partial_netsplits(NodeId(1), seen.members, seen.detector);
   REQUIRE(gaps.size() == 1);
   CHECK(gaps[0].node == NodeId(2));
   CHECK(gaps[0].bridges == std::vector<NodeId>{NodeId(3)});
 }
 
 TEST_CASE("a node that no other node reaches is down") {
-  PartialPartitionFixture seen;
+  PartialNetsplitFixture seen;
   seen.report({NodeId(2)});
-  CHECK(find_partial_partitions(NodeId(1), seen.members, seen.detector).empty());
+  CHECK(find_partial_netsplits(NodeId(1), seen.members, seen.detector).empty());
 }
 
 TEST_CASE("a third node that has no message from a node yet does not reach it") {
-  PartialPartitionFixture seen;
+  PartialNetsplitFixture seen;
   seen.step(cluster::ObserverReport{NodeId(3), {}, {NodeId(2)}});
-  CHECK(find_partial_partitions(NodeId(1), seen.members, seen.detector).empty());
+  CHECK(find_partial_netsplits(NodeId(1), seen.members, seen.detector).empty());
 }
 
 TEST_CASE("a partial partition must last longer than the reports of an ended node can differ") {
@@ -56,4 +56,4 @@ TEST_CASE("a partial partition must last longer than the reports of an ended nod
   CHECK(partial_for_ms({.heartbeat_ms = 2000, .down_after_ms = 10'000}) > 2 * 3 * 2000);
 }
 
-}  // namespace warren::partial_partition_test
+}  // namespace warren::partial_netsplit_test

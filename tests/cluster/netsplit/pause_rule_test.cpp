@@ -15,7 +15,7 @@ std::vector<MemberView> members_with_reachability(const std::vector<bool>& seen)
   return members;
 }
 
-const PartitionHandling kMinority{PartitionMode::pause_minority};
+const NetsplitHandling kMinority{NetsplitMode::pause_minority};
 
 }  // namespace
 
@@ -50,7 +50,7 @@ TEST_CASE("a lasting partial partition pauses a node until all members are back;
 }
 
 TEST_CASE("a node that reaches a listed node, or is one itself, keeps running") {
-  const PartitionHandling handling{PartitionMode::pause_if_all_down, {"n1", "n2"}};
+  const NetsplitHandling handling{NetsplitMode::pause_if_all_down, {"n1", "n2"}};
   CHECK_FALSE(PauseRule().update(handling, members_with_reachability({true, false, false}), false, 0));
   CHECK_FALSE(PauseRule().update(handling, members_with_reachability({false, true, true}), false, 0));
   CHECK(PauseRule().update(handling, members_with_reachability({false, false, true, true, true}), false, 0));
@@ -59,9 +59,9 @@ TEST_CASE("a node that reaches a listed node, or is one itself, keeps running") 
 
 TEST_CASE("without a member on the list no node pauses, and neither in other modes") {
   const std::vector<MemberView> alone = members_with_reachability({true, false, false});
-  CHECK_FALSE(PauseRule().update({PartitionMode::pause_if_all_down, {}}, alone, false, 0));
-  CHECK_FALSE(PauseRule().update({PartitionMode::pause_if_all_down, {"n7"}}, alone, false, 0));
-  CHECK_FALSE(PauseRule().update({PartitionMode::automatic}, alone, true, 5000));
+  CHECK_FALSE(PauseRule().update({NetsplitMode::pause_if_all_down, {}}, alone, false, 0));
+  CHECK_FALSE(PauseRule().update({NetsplitMode::pause_if_all_down, {"n7"}}, alone, false, 0));
+  CHECK_FALSE(PauseRule().update({NetsplitMode::automatic}, alone, true, 5000));
 }
 
 }  // namespace warren::pause_rule_test

@@ -56,7 +56,7 @@ TEST_CASE("a node that has sent its clients away keeps their instances for the g
 TEST_CASE("a client whose registration a snapshot lacks is evicted") {
   Rig rig;
   rig.call(registration(1), 1);
-  Store without_second = rig.store;
+  RegistryStore without_second = rig.store;
   rig.call(registration(2), 2);
   rig.registry.on_replaced(std::exchange(rig.store, without_second), Rig::kProcess);
   rig.run();

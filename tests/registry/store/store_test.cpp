@@ -26,15 +26,15 @@ TEST_CASE("a snapshot of the registry, and its writes, each restore the whole st
   std::map<std::string, std::string> disk;
   for (const broker::DefinitionWrite& write : rig.store.take_changes().writes)
     write.erased ? (void)disk.erase(write.key) : (void)(disk[write.key] = write.value);
-  Store from_disk, from_snapshot;
+  RegistryStore from_disk, from_snapshot;
   for (const auto& [key, record] : disk) CHECK(from_disk.restore(record));
   CHECK(from_snapshot.read_snapshot(rig.store.snapshot()));
-  for (const Store* copy : {&from_disk, &from_snapshot}) {
+  for (const RegistryStore* copy : {&from_disk, &from_snapshot}) {
     CHECK(copy->snapshot() == rig.store.snapshot());
     CHECK(copy->bytes() == rig.store.bytes());
     CHECK(copy->all_writes().size() == disk.size());
   }
-  CHECK_FALSE(Store().read_snapshot({"x"}));
+  CHECK_FALSE(RegistryStore().read_snapshot({"x"}));
 }
 
 TEST_CASE("a deleted vhost takes its services and values along, and gets no new ones") {

@@ -5,8 +5,8 @@
 namespace warren::handshake_test {
 
 using namespace warren::server;
-using cluster::LinkFrame;
-using cluster::LinkPurpose;
+using cluster::PeerFrame;
+using cluster::ConnectionPurpose;
 
 namespace {
 
@@ -29,7 +29,7 @@ PeerHandshake::Step deliver(std::string_view bytes, PeerHandshake& to, bool with
   return step;
 }
 
-std::string frame(LinkFrame kind, std::string_view payload) {
+std::string frame(PeerFrame kind, std::string_view payload) {
   std::string bytes;
   append_frame(bytes, kind, payload);
   return bytes;
@@ -38,7 +38,7 @@ std::string frame(LinkFrame kind, std::string_view payload) {
 }  // namespace
 
 TEST_CASE("two nodes with the same secret authenticate each other") {
-  PeerHandshake connector(kOne, LinkPurpose::batch, "two");
+  PeerHandshake connector(kOne, ConnectionPurpose::batch, "two");
   PeerHandshake acceptor(kTwo);
   const PeerHandshake::Step hello = deliver(connector.first_bytes(), acceptor, true);
   const PeerHandshake::Step proof = deliver(hello.send, connector, true);
@@ -46,13 +46,13 @@ TEST_CASE("two nodes with the same secret authenticate each other") {
   const PeerHandshake::Step accepted = deliver(proof.send, acceptor, false);
   CHECK(accepted.done);
   CHECK(deliver(accepted.send, connector, false).done);
-  CHECK(acceptor.purpose() == LinkPurpose::batch);
+  CHECK(acceptor.purpose() == ConnectionPurpose::batch);
   CHECK(acceptor.peer() == "one");
   CHECK(connector.peer() == "two");
 }
 
 TEST_CASE("a connector with another secret is rejected, and both sides get the reason") {
-  PeerHandshake connector({"one", "another"}, LinkPurpose::rpc, "");
+  PeerHandshake connector({"one", "another"}, ConnectionPurpose::rpc, "");
   PeerHandshake acceptor(kTwo);
   const PeerHandshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
   const PeerHandshake::Step refused = deliver(proof.send, acceptor, false);
@@ -62,7 +62,7 @@ TEST_CASE("a connector with another secret is rejected, and both sides get the r
 }
 
 TEST_CASE("an acceptor without the secret cannot echo the connector's proof") {
-  PeerHandshake connector(kOne, LinkPurpose::control, "two");
+  PeerHandshake connector(kOne, ConnectionPurpose::control, "two");
   PeerHandshake acceptor({"two", "guessed"});
   const PeerHandshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
   const PeerHandshake::Step step = deliver(proof.send, connector, false);
@@ -71,10 +71,10 @@ TEST_CASE("an acceptor without the secret cannot echo the connector's proof") {
 }
 
 TEST_CASE("a peer with another version or protocol gets our preamble and the reason") {
-  const std::string newer = std::string(cluster::kLinkMagic) + std::string("\0\7", 2);
+  const std::string newer = std::string(cluster::kPeerMagic) + std::string("\0\7", 2);
   PeerHandshake::Step step = PeerHandshake(kTwo).on_preamble(newer);
   CHECK(step.error.starts_with("cluster protocol versions differ: this node has 6, the peer 7"));
-  CHECK(step.send == cluster::preamble() + frame(LinkFrame::rejection, step.error));
+  CHECK(step.send == cluster::preamble() + frame(PeerFrame::rejection, step.error));
   step = PeerHandshake(kTwo).on_preamble("AMQP\0\0\x09\x01");
   CHECK(step.error == "this port is only for nodes of a Warren cluster");
   step = PeerHandshake(kTwo).on_preamble(std::string_view("\x16\3\1\2\0\1\0\1", 8));
@@ -82,26 +82,26 @@ TEST_CASE("a peer with another version or protocol gets our preamble and the rea
 }
 
 TEST_CASE("a connector rejects a node with another name than expected") {
-  PeerHandshake connector(kOne, LinkPurpose::batch, "three");
+  PeerHandshake connector(kOne, ConnectionPurpose::batch, "three");
   PeerHandshake acceptor(kTwo);
   CHECK(deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true).error ==
         "this address belongs to node two, not three");
 }
 
 TEST_CASE("frames out of order and invalid hellos are rejected") {
-  CHECK_FALSE(PeerHandshake(kTwo).on_frame(LinkFrame::proof, std::string(32, 'x')).error.empty());
-  CHECK_FALSE(PeerHandshake(kTwo).on_frame(LinkFrame::batch, "").error.empty());
-  CHECK_FALSE(PeerHandshake(kTwo).on_frame(LinkFrame::hello, "garbage").error.empty());
+  CHECK_FALSE(PeerHandshake(kTwo).on_frame(PeerFrame::proof, std::string(32, 'x')).error.empty());
+  CHECK_FALSE(PeerHandshake(kTwo).on_frame(PeerFrame::batch, "").error.empty());
+  CHECK_FALSE(PeerHandshake(kTwo).on_frame(PeerFrame::hello, "garbage").error.empty());
   PeerHandshake twice(kTwo);
-  PeerHandshake connector(kOne, LinkPurpose::batch, "");
+  PeerHandshake connector(kOne, ConnectionPurpose::batch, "");
   const std::string opening = connector.first_bytes();
   (void)deliver(opening, twice, true);
   CHECK_FALSE(deliver(opening, twice, true).error.empty());
 }
 
 TEST_CASE("every handshake has a new nonce") {
-  CHECK(PeerHandshake(kOne, LinkPurpose::batch, "").first_bytes() !=
-        PeerHandshake(kOne, LinkPurpose::batch, "").first_bytes());
+  CHECK(PeerHandshake(kOne, ConnectionPurpose::batch, "").first_bytes() !=
+        PeerHandshake(kOne, ConnectionPurpose::batch, "").first_bytes());
 }
 
 }  // namespace warren::handshake_test

@@ -90,7 +90,7 @@ TEST_CASE("a file in a missing directory cannot be created") {
 
 TEST_CASE("a proof depends on the secret and on the transcript") {
   const cluster::HandshakeTranscript transcript{
-      false, {cluster::LinkPurpose::batch, "a", "1"}, {cluster::LinkPurpose::batch, "b", "2"}};
+      false, {cluster::ConnectionPurpose::batch, "a", "1"}, {cluster::ConnectionPurpose::batch, "b", "2"}};
   cluster::HandshakeTranscript other = transcript;
   other.by_acceptor = true;
   const std::string proof = sign_transcript("secret", transcript);

@@ -93,7 +93,7 @@ mirroring_sync_batch_size = 4096
 )",
      [](const Settings& s) {
        return s.cluster.seeds.size() == 3 && s.cluster.seeds[1] == "rabbit@mq2" && s.cluster.port == 25680 &&
-              s.cluster.partition.mode == PartitionMode::pause_minority && s.session.cluster_name == "orders" &&
+              s.cluster.partition.mode == NetsplitMode::pause_minority && s.session.cluster_name == "orders" &&
               s.session.queue_master_locator == "min-masters" && s.cluster.ended_after_s == 30 &&
               s.cluster.target_size == 3;
      }},

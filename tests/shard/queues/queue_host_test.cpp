@@ -23,7 +23,7 @@ struct HostFixture : shard::testing::QueueHostFixture {
   }
   void apply_and_reconcile(const broker::Command& command) {
     apply(command);
-    host.apply_policies(PolicyScope::changed, now, effects);
+    host.sweep_queues(SweepScope::changed, now, effects);
     end_batch();
   }
 };
@@ -50,7 +50,7 @@ TEST_CASE("a policy reaches many queues in steps, and each queue before its next
   const QueueRef waiting = *std::ranges::find_if_not(queues, is_limited);
   world.publish(waiting, "c");
   CHECK(is_limited(waiting));
-  while (world.host.has_background_work()) world.host.apply_policies(PolicyScope::rest, world.now, world.effects);
+  while (world.host.has_background_work()) world.host.sweep_queues(SweepScope::rest, world.now, world.effects);
   CHECK(std::ranges::all_of(queues, is_limited));
 }
 
@@ -158,9 +158,9 @@ TEST_CASE("an auto-delete queue proposes its deletion when its last consumer lea
   consume.channel = kChannel;
   consume.consumer = broker::ConsumerId(1);
   world.run(queue, consume);
-  const broker::ConsumerSlot slot = std::get<broker::ConsumeOk>(world.session_events.back().event).slot;
+  const broker::ConsumerHandle handle = std::get<broker::ConsumeOk>(world.session_events.back().event).handle;
   CHECK(world.proposals.empty());
-  world.run(queue, broker::Cancel{kConsumerSession, kChannel, broker::ConsumerId(1), slot});
+  world.run(queue, broker::Cancel{kConsumerSession, kChannel, broker::ConsumerId(1), handle});
   REQUIRE(world.proposals.size() == 1);
   CHECK(std::get<broker::DeleteOwnedQueue>(world.proposals[0].command).queue == queue);
 }
@@ -206,7 +206,7 @@ TEST_CASE("the loss of a node reaches many queues in steps, and each queue befor
   world.session_events.clear();
   world.run(*waiting, broker::Get{kFar, kChannel, false});
   CHECK(std::get<broker::GetReply>(world.session_events.back().event).redelivered);
-  while (world.host.has_background_work()) world.host.apply_policies(PolicyScope::rest, world.now, world.effects);
+  while (world.host.has_background_work()) world.host.sweep_queues(SweepScope::rest, world.now, world.effects);
   CHECK_FALSE(is_requeued(*waiting));
   CHECK(std::ranges::count_if(queues, is_requeued) == 999);
 }

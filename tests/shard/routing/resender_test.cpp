@@ -56,7 +56,7 @@ struct ResenderFixture {
   QueueId id = world.host_queue("q", kPeerNode);
   ShardSender sender{kLocalNode, 0, 1};
   PendingMessages pending;
-  Resender resender{world.catalog, sender, pending, {kLocalNode, 0}, kTimeout_ms, kProducer.generation - 1};
+  Resender resender{world.catalog, sender, pending, {kLocalNode, 0}, kTimeout_ms, kProducer.serial - 1};
 };
 
 }  // namespace

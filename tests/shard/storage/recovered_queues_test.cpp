@@ -133,7 +133,7 @@ struct RestartedQueue {
   std::vector<ChunkKey> erased_chunks;
   std::vector<ChunkRequest> loads;
   QueueEffects effects{events, dead_letters, deletions, wal, events_when_durable, erased_chunks};
-  ClassicQueue queue;
+  FifoQueue queue;
 };
 
 // The state of a queue when its WAL had this length.

@@ -94,7 +94,7 @@ TEST_CASE("numbers keep their value up to the last bit") {
   for (const std::int64_t bytes : {std::numeric_limits<std::int64_t>::min(), std::int64_t{-1}, std::int64_t{0},
                                    std::numeric_limits<std::int64_t>::max()})
     batch.queue_commands.push_back(
-        {{QueueId(~0ull), Epoch(~0ull)}, broker::WindowUpdate{broker::ConsumerSlot(~0ull), bytes}});
+        {{QueueId(~0ull), Epoch(~0ull)}, broker::WindowUpdate{broker::ConsumerHandle(~0ull), bytes}});
   batch.queue_commands.push_back({kQueue, broker::Get{{SessionId(~0ull), NodeId(~0u), 0xffff}, {~0u, 0xffff}, false}});
   CHECK(print(encode_and_decode(batch)) == print(batch));
 }

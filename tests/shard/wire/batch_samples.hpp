@@ -48,7 +48,7 @@ class BatchPrinter {
     text_ += fmt::format(" session {:x}@{}.{}", session.id.value, session.node.value, session.shard);
   }
   void channel(const broker::ChannelRef& channel) {
-    text_ += fmt::format(" channel {}.{}", channel.number, channel.generation);
+    text_ += fmt::format(" channel {}.{}", channel.number, channel.serial);
   }
   void text(const std::string& text) { text_ += " '" + text + "'"; }
   void table(const amqp::Table& table) { text_ += " " + amqp::print(table); }
@@ -111,7 +111,7 @@ inline std::string print(const ShardBatch& batch) {
   return printer.take();
 }
 
-inline std::vector<broker::QueueCommand> sample_commands(broker::ConsumerId consumer, broker::ConsumerSlot slot) {
+inline std::vector<broker::QueueCommand> sample_commands(broker::ConsumerId consumer, broker::ConsumerHandle handle) {
   using namespace broker;
   Consume attach{kSession, kChannel, consumer, "tag", {}, -5, 10, true, true, true};
   attach.arguments.set("x-priority", amqp::Value(std::int32_t{-5}));
@@ -120,18 +120,18 @@ inline std::vector<broker::QueueCommand> sample_commands(broker::ConsumerId cons
           Enqueue{sample_message("hello"), kSession, kChannel, 79, true, true},
           Inspect{kSession, kChannel, false, true},
           attach,
-          Cancel{kSession, kChannel, consumer, slot},
+          Cancel{kSession, kChannel, consumer, handle},
           Get{kSession, kChannel, true},
           Ack{kSession, kChannel, 8, 1ull << 40, AckOutcome::undelivered},
           Ack{kSession, kChannel, 8, 9, AckOutcome::requeued, RequeueCause::reject},
           Reclaim{kSession, kChannel, consumer, {{1, 2}, {7, 7}}},
           ReclaimsSent{NodeId(7), 3, 4},
-          WindowUpdate{slot, -300},
-          Pause{slot, true, 300},
+          WindowUpdate{handle, -300},
+          Pause{handle, true, 300},
           Inspect{kSession, kChannel, true},
           Purge{kSession, kChannel},
           Delete{kSession, kChannel, true, true, "guest"},
-          Claim{kSession, kChannel, consumer, ~0ull, 3},
+          PartitionClaim{kSession, kChannel, consumer, ~0ull, 3},
           RoutesFlushed{NodeId(7), 3, 4, 1ull << 40},
           Barrier{kSession}};
 }
@@ -140,18 +140,18 @@ inline std::vector<broker::QueueCommand> sample_commands(broker::ConsumerId cons
 inline ShardBatch sample_batch() {
   using namespace broker;
   const ConsumerId consumer(6);
-  const ConsumerSlot slot(1u << 20);
+  const ConsumerHandle handle(1u << 20);
   ShardBatch batch;
   batch.from = 2;
   batch.catalog_revision = Revision(1000);
   batch.publish_bytes = 5'000'000'000;
   batch.credit_bytes = 64;
-  for (const QueueCommand& command : sample_commands(consumer, slot)) batch.queue_commands.push_back({kQueue, command});
+  for (const QueueCommand& command : sample_commands(consumer, handle)) batch.queue_commands.push_back({kQueue, command});
   const std::vector<QueueEvent> events = {
       Delivery{sample_message("there"), kQueue, 12, kChannel, consumer, true},
       PublishConfirmed{kChannel, 3, 9},
       PublishRejected{kChannel, 10, 11},
-      ConsumeOk{kQueue, kChannel, consumer, slot},
+      ConsumeOk{kQueue, kChannel, consumer, handle},
       ConsumeRefused{kQueue, kChannel, consumer, true},
       CancelOk{kQueue, kChannel, consumer, true},
       GetReply{sample_message("got"), kQueue, 13, kChannel, 99, true, true, true, CounterKind::delivery_count, 300},

@@ -331,7 +331,7 @@ void World::one_fault(Member& member) {
     case 13:
     case 14: return reset_and_refuse_connections(member);
     default:
-      if (const Member& other = any(); member.up() && other.up()) reset_stream(member, other.identity.self);
+      if (const Member& other = any(); member.up() && other.up()) reset_connection(member, other.identity.self);
   }
 }
 

@@ -14,12 +14,12 @@ constexpr Micros kHealthyDelayMax = 20 * kMilli;
 
 // Half of the seeds keep the default settings. Requires: the members and the scenario are chosen.
 void World::choose_settings() {
-  using enum cluster::PartitionMode;
-  constexpr cluster::PartitionMode kModes[] = {automatic, automatic, automatic, pause_minority, pause_if_all_down};
+  using enum cluster::NetsplitMode;
+  constexpr cluster::NetsplitMode kModes[] = {automatic, automatic, automatic, pause_minority, pause_if_all_down};
   restarts_healing_nodes_ = restart_rng_.one_in(2);
   if (restart_rng_.one_in(2)) return;
   if (!restart_rng_.one_in(4)) timeouts_ = Timeouts::random(restart_rng_);
-  cluster::PartitionHandling& handling = group_.partition;
+  cluster::NetsplitHandling& handling = group_.partition;
   handling.mode = kModes[restart_rng_.below(std::size(kModes))];
   if (handling.mode == pause_if_all_down) {
     for (const auto& member : members_)
@@ -34,7 +34,7 @@ void World::choose_settings() {
   group_.ended_after_ms = timeouts_.ended_after_ms;
   checks_.set_timeouts(timeouts_);
   sim_.log("mode {}, heartbeat {} ms, down after {} ms, ended after {} ms, publish timeout {} ms, scenario {}",
-           cluster::partition_mode_text(handling.mode), timeouts_.heartbeat_ms, timeouts_.down_after_ms,
+           cluster::netsplit_mode_text(handling.mode), timeouts_.heartbeat_ms, timeouts_.down_after_ms,
            timeouts_.ended_after_ms, timeouts_.publish_ms, static_cast<int>(scenario_));
 }
 

@@ -114,7 +114,7 @@ void World::resume_streams(Member& a, Member& b) {
 }
 
 // Drops the batches of both directions. The peer learns of it at the next handshake.
-void World::reset_stream(Member& member, NodeId with) {
+void World::reset_connection(Member& member, NodeId with) {
   for (const auto& other : members_) {
     if (other->identity.self != with || other->index == member.index) continue;
     if (mix_ == Mix::membership && !knows(member, *other)) continue;

@@ -135,7 +135,7 @@ void World::joined(const Member& at, MemberIndex joiner) {
 
 // A node that was added and never started counts for the modes that pause. A real one repeats its request.
 void World::repeat_joins() {
-  using enum cluster::PartitionMode;
+  using enum cluster::NetsplitMode;
   const bool may_pause = group_.partition.mode == pause_minority || group_.partition.mode == pause_if_all_down;
   if (mix_ == Mix::membership || !may_pause || leader() == nullptr) return;
   for (const auto& member : members_) joined(*leader(), member->index);

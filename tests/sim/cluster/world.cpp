@@ -158,7 +158,7 @@ void World::apply_effects(Member& member, ShardIndex index, shard::ShardEffects&
     }
     sim_.log("{} has the peers{}", member.identity.name, names);
   }
-  for (const NodeId node : effects.peer_resets) reset_stream(member, node);
+  for (const NodeId node : effects.peer_resets) reset_connection(member, node);
   for (auto& [to, bytes] : effects.control_messages) send_control(member, to, std::move(bytes));
   post_effects(member, index, effects);
   if (effects.serving) member.serving = *effects.serving;
@@ -192,7 +192,7 @@ void World::on_reply(Member& member, const cluster::AdminReply& reply) {
   if (found == pending_requests_.end())
     return reply_to_operator(
         reply.request_id,
-        reply.error ? cluster::MembershipReply(cluster::MembershipError{.message = reply.error->text}) : Done{});
+        reply.error ? cluster::MembershipReply(cluster::MembershipFailure{.message = reply.error->text}) : Done{});
   const OperatorRequest request = found->second;
   pending_requests_.erase(found);
   if (request.trial) {

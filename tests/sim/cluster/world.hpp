@@ -122,7 +122,7 @@ class World {
   void send_control(Member& from, NodeId to, std::string bytes);
   void send_batch(Member& from, shard::SendToPeer& post);
   void schedule_batch(Member& from, MemberIndex to, Micros delay);
-  void reset_stream(Member& member, NodeId with);
+  void reset_connection(Member& member, NodeId with);
   void resume_streams(Member& a, Member& b);
   bool are_peers(const Member& a, const Member& b) const;
   bool knows(const Member& a, const Member& b) const;

@@ -12,7 +12,7 @@ using namespace warren::broker::testing;
 
 namespace {
 
-ConsumerSlot add(Consumers& consumers, std::uint32_t id, const ConsumerOptions& options = {}) {
+ConsumerHandle add(Consumers& consumers, std::uint32_t id, const ConsumerOptions& options = {}) {
   return consumers.add({kConsumerSession,
                         kChannel,
                         ConsumerId(id),
@@ -25,7 +25,7 @@ ConsumerSlot add(Consumers& consumers, std::uint32_t id, const ConsumerOptions& 
                         options.paused});
 }
 
-bool remove(Consumers& consumers, ConsumerSlot slot) { return consumers.erase({kConsumerSession, kChannel, {}, slot}); }
+bool remove(Consumers& consumers, ConsumerHandle handle) { return consumers.erase({kConsumerSession, kChannel, {}, handle}); }
 
 // Delivers this number of messages and returns the receivers; 0 stands for none.
 std::vector<std::uint32_t> deliver(Consumers& consumers, int messages) {
@@ -49,7 +49,7 @@ TEST_CASE("the oldest consumer is the active one, if only one may be active") {
   CHECK(all.active() == nullptr);
   Consumers one(true);
   CHECK(one.active() == nullptr);
-  const ConsumerSlot first = add(one, 1);
+  const ConsumerHandle first = add(one, 1);
   add(one, 2);
   REQUIRE(one.active() != nullptr);
   CHECK(one.active()->id == ConsumerId(1));
@@ -59,7 +59,7 @@ TEST_CASE("the oldest consumer is the active one, if only one may be active") {
 
 TEST_CASE("a consumer at its limit leaves the line and rejoins it at the end") {
   Consumers consumers(false);
-  const ConsumerSlot one = add(consumers, 1, {.prefetch = 1});
+  const ConsumerHandle one = add(consumers, 1, {.prefetch = 1});
   add(consumers, 2);
   add(consumers, 3);
   CHECK(deliver(consumers, 4) == Ids{1, 2, 3, 2});
@@ -70,19 +70,19 @@ TEST_CASE("a consumer at its limit leaves the line and rejoins it at the end") {
 TEST_CASE("lower priorities receive while the higher ones are at their limit") {
   Consumers consumers(false);
   add(consumers, 1, {.priority = -5});
-  const ConsumerSlot two = add(consumers, 2, {.priority = 7, .prefetch = 1});
+  const ConsumerHandle two = add(consumers, 2, {.priority = 7, .prefetch = 1});
   add(consumers, 3, {.prefetch = 1});
   CHECK(deliver(consumers, 4) == Ids{2, 3, 1, 1});
   consumers.on_acked(two);
   CHECK(deliver(consumers, 2) == Ids{2, 1});
 }
 
-TEST_CASE("a slot is never reused, and commands for a removed consumer are ignored") {
+TEST_CASE("a handle is never reused, and commands for a removed consumer are ignored") {
   Consumers consumers(false);
-  const ConsumerSlot one = add(consumers, 1);
+  const ConsumerHandle one = add(consumers, 1);
   CHECK(remove(consumers, one));
   CHECK_FALSE(remove(consumers, one));
-  const ConsumerSlot two = add(consumers, 2, {.paused = true});
+  const ConsumerHandle two = add(consumers, 2, {.paused = true});
   CHECK(one != two);
   consumers.on_acked(one);
   consumers.add_window(one, 100);
@@ -103,33 +103,33 @@ TEST_CASE("removed consumers that never had a turn leave no memory in use") {
 
 TEST_CASE("finding the next among thousands that cannot receive takes no search") {
   Consumers consumers(false);
-  std::vector<ConsumerSlot> slots;
-  for (std::uint32_t id = 1; id <= 5000; ++id) slots.push_back(add(consumers, id, {.prefetch = 1}));
+  std::vector<ConsumerHandle> handles;
+  for (std::uint32_t id = 1; id <= 5000; ++id) handles.push_back(add(consumers, id, {.prefetch = 1}));
   deliver(consumers, 5000);
   // With a search on each turn this test would be by far the slowest.
   for (int turn = 0; turn < 100'000; ++turn) {
     CHECK_FALSE(consumers.next());
-    consumers.on_acked(slots[static_cast<std::size_t>(turn) % slots.size()]);
+    consumers.on_acked(handles[static_cast<std::size_t>(turn) % handles.size()]);
     REQUIRE(deliver(consumers, 1).front() == static_cast<std::uint32_t>(turn) % 5000 + 1);
   }
 }
 
 TEST_CASE("a consumer's window can be exceeded by one delivery only") {
   Consumers consumers(false);
-  const ConsumerSlot slot = add(consumers, 1, {.no_ack = true});
+  const ConsumerHandle handle = add(consumers, 1, {.no_ack = true});
   const MessageRef large = message("k", limits::kConsumerWindowBytes);
   consumers.on_delivered(*consumers.next(), *large);
   CHECK_FALSE(consumers.next());
-  consumers.add_window(slot, limits::kDeliveryOverheadBytes);
+  consumers.add_window(handle, limits::kDeliveryOverheadBytes);
   CHECK_FALSE(consumers.next());
-  consumers.add_window(slot, 1);
+  consumers.add_window(handle, 1);
   CHECK(consumers.next());
 }
 
 TEST_CASE("exclusive consumers and single-active queues limit which consumers can be added") {
   Consumers consumers(false);
   CHECK(consumers.can_add(true));
-  const ConsumerSlot one = add(consumers, 1);
+  const ConsumerHandle one = add(consumers, 1);
   CHECK_FALSE(consumers.can_add(true));
   CHECK(consumers.can_add(false));
   remove(consumers, one);
@@ -140,9 +140,9 @@ TEST_CASE("exclusive consumers and single-active queues limit which consumers ca
 
 TEST_CASE("in a single-active queue the oldest consumer of the highest priority follows") {
   Consumers consumers(true);
-  const ConsumerSlot one = add(consumers, 1);
+  const ConsumerHandle one = add(consumers, 1);
   add(consumers, 2);
-  const ConsumerSlot three = add(consumers, 3, {.priority = 1});
+  const ConsumerHandle three = add(consumers, 3, {.priority = 1});
   add(consumers, 4, {.priority = 1});
   CHECK(deliver(consumers, 2) == Ids{1, 1});
   remove(consumers, one);
@@ -166,11 +166,11 @@ TEST_CASE("all consumers of a node are removed at once, and a consumer of anothe
   CHECK_FALSE(consumers.remove_node(NodeId(2)));
 }
 
-TEST_CASE("a slot of another session or from before a restart matches no consumer") {
+TEST_CASE("a handle of another session or from before a restart matches no consumer") {
   Consumers consumers(false, 1000);
   Consumers before(false, 77);
-  const ConsumerSlot mine = add(consumers, 1);
-  const ConsumerSlot old = add(before, 1);
+  const ConsumerHandle mine = add(consumers, 1);
+  const ConsumerHandle old = add(before, 1);
   CHECK(mine != old);
   CHECK_FALSE(remove(consumers, old));
   consumers.add_window(old, 1);

@@ -55,22 +55,22 @@ TEST_CASE("a consumer on another node gets one loan, and the next one only its o
 TEST_CASE("a consumer that keeps reading never has more in transit than its window and one loan") {
   Backlog backlog;
   backlog.other_loans.clear();
-  const ConsumerSlot slot = backlog.f.consume(1, {.no_ack = true}, kRemoteSession);
+  const ConsumerHandle handle = backlog.f.consume(1, {.no_ack = true}, kRemoteSession);
   CHECK(backlog.take_deliveries() == kDeliveriesWithLoan);
   for (const std::size_t written : {std::size_t{1}, kDeliveriesWithLoan, std::size_t{2}}) {
-    backlog.f.run(WindowUpdate{slot, static_cast<std::int64_t>(written) * kWindowBytes});
+    backlog.f.run(WindowUpdate{handle, static_cast<std::int64_t>(written) * kWindowBytes});
     CHECK(backlog.take_deliveries() == written);
   }
 }
 
 TEST_CASE("a loan returns to the reserve when the consumer no longer needs it") {
   Backlog backlog;
-  const ConsumerSlot slot = backlog.f.consume(1, {.prefetch = 2}, kRemoteSession);
+  const ConsumerHandle handle = backlog.f.consume(1, {.prefetch = 2}, kRemoteSession);
   REQUIRE(backlog.take_deliveries() == 2);
-  backlog.f.run(WindowUpdate{slot, kWindowBytes});
+  backlog.f.run(WindowUpdate{handle, kWindowBytes});
   CHECK_FALSE(backlog.has_free_loan());
-  SUBCASE("its own window covers the deliveries in transit") { backlog.f.run(WindowUpdate{slot, 1}); }
-  SUBCASE("it is cancelled") { backlog.f.run(Cancel{kRemoteSession, kChannel, ConsumerId(1), slot}); }
+  SUBCASE("its own window covers the deliveries in transit") { backlog.f.run(WindowUpdate{handle, 1}); }
+  SUBCASE("it is cancelled") { backlog.f.run(Cancel{kRemoteSession, kChannel, ConsumerId(1), handle}); }
   CHECK(backlog.has_free_loan());
 }
 

@@ -148,9 +148,9 @@ TEST_CASE("dead letters that wait when their queue is deleted are published once
   settings.auto_delete = true;
   QueueFixture f(settings);
   f.publish(persistent_message("a"));
-  const ConsumerSlot slot = f.consume(1);
+  const ConsumerHandle handle = f.consume(1);
   f.step(Ack{kConsumerSession, kChannel, 1, 1, AckOutcome::rejected});
-  f.step(Cancel{kConsumerSession, kChannel, ConsumerId(1), slot});
+  f.step(Cancel{kConsumerSession, kChannel, ConsumerId(1), handle});
   CHECK(f.deletions.size() == 1);
   f.queue.on_deleted(f.effects);
   CHECK(f.take_dead_letters() == "a:rejected");

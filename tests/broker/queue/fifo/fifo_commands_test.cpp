@@ -28,7 +28,7 @@ TEST_CASE("ConsumeOk precedes the first delivery") {
   CHECK(f.events[1].to == kConsumerSession);
 }
 
-TEST_CASE("a cancel that does not know its slot removes the consumer however often it has subscribed") {
+TEST_CASE("a cancel that does not know its handle removes the consumer however often it has subscribed") {
   QueueFixture f;
   f.consume(1);
   f.consume(2);
@@ -75,11 +75,11 @@ TEST_CASE("8.5/233 the higher priority receives first, and the next one when it 
 
 TEST_CASE("8.5/205 an exclusive consumer is refused beside others, and others beside it") {
   QueueFixture f;
-  const ConsumerSlot first = f.consume(1);
+  const ConsumerHandle first = f.consume(1);
   CHECK_FALSE(f.consume(2, {.exclusive = true}));
   CHECK_FALSE(f.take_events<ConsumeRefused>().at(0).gone);
   f.cancel(1, first);
-  const ConsumerSlot alone = f.consume(2, {.exclusive = true});
+  const ConsumerHandle alone = f.consume(2, {.exclusive = true});
   CHECK(alone);
   CHECK_FALSE(f.consume(3));
   f.cancel(2, alone);
@@ -95,9 +95,9 @@ TEST_CASE("8.5/206 basic.get is allowed beside an exclusive consumer") {
 
 TEST_CASE("8.5/210 the unacked messages of a cancelled consumer stay with its channel") {
   QueueFixture f;
-  const ConsumerSlot slot = f.consume(1);
+  const ConsumerHandle handle = f.consume(1);
   f.publish_all({"a", "b"});
-  f.cancel(1, slot);
+  f.cancel(1, handle);
   CHECK(f.take_events<CancelOk>().size() == 1);
   f.publish("c");
   CHECK(f.take_deliveries() == "");
@@ -108,7 +108,7 @@ TEST_CASE("8.5/210 the unacked messages of a cancelled consumer stay with its ch
 
 TEST_CASE("8.5/234 only the first consumer of a single-active queue receives; the next is promoted; get is allowed") {
   QueueFixture f({.single_active_consumer = true});
-  const ConsumerSlot first = f.consume(1, {.prefetch = 1});
+  const ConsumerHandle first = f.consume(1, {.prefetch = 1});
   f.consume(2);
   f.consume(3, {.priority = 3});
   f.publish_all({"a", "b", "c"});
@@ -198,25 +198,25 @@ TEST_CASE("8.5/224 rejecting a range affects only the messages of that channel")
 
 TEST_CASE("a consumer stops when its window is used up, and continues after a window update") {
   QueueFixture f;
-  const ConsumerSlot slot = f.consume(1, {.no_ack = true});
+  const ConsumerHandle handle = f.consume(1, {.no_ack = true});
   const std::size_t half = limits::kConsumerWindowBytes / 2;
   for (const char* key : {"a", "b", "c", "d"}) f.publish(message(key, half));
   // The second delivery exceeds the window, because each one also counts its overhead.
   CHECK(f.take_deliveries() == "a b");
-  f.run(WindowUpdate{slot, 2 * limits::kDeliveryOverheadBytes});
+  f.run(WindowUpdate{handle, 2 * limits::kDeliveryOverheadBytes});
   CHECK(f.take_deliveries() == "");
-  f.run(WindowUpdate{slot, 1});
+  f.run(WindowUpdate{handle, 1});
   CHECK(f.take_deliveries() == "c");
 }
 
 TEST_CASE("8.5/218 a paused consumer receives nothing until it resumes") {
   QueueFixture f;
-  const ConsumerSlot slot = f.consume(1, {.paused = true});
+  const ConsumerHandle handle = f.consume(1, {.paused = true});
   f.publish_all({"a", "b"});
   CHECK(f.take_deliveries() == "");
-  f.run(Pause{slot, false});
+  f.run(Pause{handle, false});
   CHECK(f.take_deliveries() == "a b");
-  f.run(Pause{slot, true});
+  f.run(Pause{handle, true});
   f.publish("c");
   CHECK(f.take_deliveries() == "");
 }
@@ -237,11 +237,11 @@ TEST_CASE("8.5/211 a deleted queue cancels its consumers and sends the pending c
   CHECK(f.queue.stats().consumers == 0);
 }
 
-TEST_CASE("a consumer can be cancelled by its consumer id before the session knows its slot") {
+TEST_CASE("a consumer can be cancelled by its consumer id before the session knows its handle") {
   QueueFixture f;
   f.consume(1);
   f.consume(2);
-  f.cancel(1, ConsumerSlot{});
+  f.cancel(1, ConsumerHandle{});
   CHECK(f.queue.stats().consumers == 1);
   f.publish("a");
   CHECK(f.take_deliveries_by_consumer() == "2:a");

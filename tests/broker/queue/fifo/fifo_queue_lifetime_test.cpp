@@ -50,9 +50,9 @@ TEST_CASE("8.3/167 purge removes only ready messages; 8.6/255 it dead-letters no
 TEST_CASE("8.3/163 a deletion reports in use before not empty") {
   QueueFixture f;
   f.publish("a");
-  const ConsumerSlot slot = f.consume(1, {.paused = true});
+  const ConsumerHandle handle = f.consume(1, {.paused = true});
   CHECK(try_delete(f, true, true).status == Status::in_use);
-  f.cancel(1, slot);
+  f.cancel(1, handle);
   CHECK(try_delete(f, true, true).status == Status::not_empty);
   CHECK(try_delete(f, true, false).status == Status::deleted);
 }
@@ -71,9 +71,9 @@ TEST_CASE("8.3/164 a deletion returns the number of ready messages, and 8.6/255 
 
 TEST_CASE("a consumer can be cancelled during a deletion, and gets no ConsumerCancelled then") {
   QueueFixture f;
-  const ConsumerSlot slot = f.consume(1);
+  const ConsumerHandle handle = f.consume(1);
   try_delete(f, false, false);
-  f.cancel(1, slot);
+  f.cancel(1, handle);
   CHECK(f.take_events<CancelOk>().size() == 1);
   f.queue.on_deleted(f.effects);
   CHECK(f.take_events<ConsumerCancelled>().empty());
@@ -84,8 +84,8 @@ TEST_CASE("8.3/173 an auto-delete queue is deleted with its last consumer, but n
   f.publish("a");
   f.get();
   CHECK(f.deletions.empty());
-  const ConsumerSlot one = f.consume(1);
-  const ConsumerSlot two = f.consume(2);
+  const ConsumerHandle one = f.consume(1);
+  const ConsumerHandle two = f.consume(2);
   f.cancel(1, one);
   CHECK(f.deletions.empty());
   f.cancel(2, two);
@@ -110,10 +110,10 @@ TEST_CASE(
   f.publish("a");
   CHECK(f.queue.next_deadline() == 280);
   f.advance(90);
-  const ConsumerSlot slot = f.consume(1);
+  const ConsumerHandle handle = f.consume(1);
   CHECK(f.queue.next_deadline() == kNever);
   f.advance(1000);
-  f.cancel(1, slot);
+  f.cancel(1, handle);
   CHECK(f.queue.next_deadline() == f.now.instant_ms + 100);
   f.advance(99);
   f.end_batch();
@@ -159,17 +159,17 @@ TEST_CASE("consecutive publishes are confirmed as one run at the end of the batc
 }
 
 TEST_CASE("an idle queue is small, and an emptied one frees its memory") {
-  CHECK(sizeof(ClassicQueue) <= 448);
+  CHECK(sizeof(FifoQueue) <= 448);
   QueueFixture f;
-  CHECK(f.queue.stats().footprint_bytes == sizeof(ClassicQueue));
-  const ConsumerSlot slot = f.consume(1, {.prefetch = 10});
+  CHECK(f.queue.stats().footprint_bytes == sizeof(FifoQueue));
+  const ConsumerHandle handle = f.consume(1, {.prefetch = 10});
   for (int i = 0; i < 100; ++i) f.publish(message("a", 100));
   CHECK(f.queue.stats().footprint_bytes > 10'000);
   for (Position position = 1; position <= 100; ++position) f.ack(position, position, AckOutcome::acked);
-  f.cancel(1, slot);
+  f.cancel(1, handle);
   const QueueStats stats = f.queue.stats();
   CHECK(stats.ready + stats.unacked + stats.consumers == 0);
-  CHECK(stats.footprint_bytes < sizeof(ClassicQueue) + 300);
+  CHECK(stats.footprint_bytes < sizeof(FifoQueue) + 300);
 }
 
 }  // namespace warren::queue_lifetime_test

@@ -19,7 +19,7 @@ namespace {
 constexpr NodeId kPeerNode{2};
 constexpr SessionRef kRemoteConsumer{SessionId(300), kPeerNode, 1};
 
-ConsumerSlot consume_remotely(QueueFixture& f, std::uint32_t id, const ConsumerOptions& options = {}) {
+ConsumerHandle consume_remotely(QueueFixture& f, std::uint32_t id, const ConsumerOptions& options = {}) {
   f.events.clear();
   return f.consume(id, options, kRemoteConsumer);
 }
@@ -154,31 +154,31 @@ TEST_CASE("confirms that wait for the end of the batch are not sent to a node th
 
 TEST_CASE("late commands from a session of a node that was down change nothing") {
   QueueFixture f;
-  const ConsumerSlot slot = consume_remotely(f, 1, {.prefetch = 1});
+  const ConsumerHandle handle = consume_remotely(f, 1, {.prefetch = 1});
   f.publish_all({"a", "b"});
   mark_node_down(f);
   f.consume(2, {.prefetch = 1});
   f.events.clear();
   f.run(Ack{kRemoteConsumer, kChannel, 1, 2, AckOutcome::acked});
-  f.run(WindowUpdate{slot, 1000});
-  f.run(Pause{slot, true});
-  f.run(Pause{slot, false});
+  f.run(WindowUpdate{handle, 1000});
+  f.run(Pause{handle, true});
+  f.run(Pause{handle, false});
   CHECK(f.events.empty());
-  f.run(Cancel{kRemoteConsumer, kChannel, ConsumerId(1), slot});
+  f.run(Cancel{kRemoteConsumer, kChannel, ConsumerId(1), handle});
   CHECK(f.queue.stats().consumers == 1);
   CHECK(f.queue.stats().unacked == 1);
   CHECK(f.queue.stats().ready == 1);
   CHECK_FALSE(mark_node_down(f));
 }
 
-TEST_CASE("a queue assigns other slots after a restart") {
+TEST_CASE("a queue assigns other handles after a restart") {
   QueueFixture before;
-  const ConsumerSlot old = before.consume(1);
-  ClassicQueue again({QueueId(7), Epoch(1)}, {}, Now{3, 51});
+  const ConsumerHandle old = before.consume(1);
+  FifoQueue again({QueueId(7), Epoch(1)}, {}, Now{3, 51});
   QueueFixture after;
   const Consume attach{kConsumerSession, kChannel, ConsumerId(2), "", {}, 0, 0, false, false, false};
   step_one(again, attach, after.now, after.effects);
-  CHECK(std::get<ConsumeOk>(after.events.at(0).event).slot != old);
+  CHECK(std::get<ConsumeOk>(after.events.at(0).event).handle != old);
 }
 
 TEST_CASE("no message is lost with a node, and acked messages do not return") {

@@ -15,7 +15,7 @@ constexpr std::size_t kBodyBytes = 1000;
 // A queue whose messages a, b, c ... are unacked and only in the store.
 struct PagedOutFixture : QueueFixture {
   explicit PagedOutFixture(int count, const QueueSettings& settings = {}) : QueueFixture(settings) {
-    slot = consume(1);
+    handle = consume(1);
     for (int i = 0; i < count; ++i) publish(message(std::string(1, static_cast<char>('a' + i)), kBodyBytes));
     take_events<Delivery>();
     page_out();
@@ -45,7 +45,7 @@ struct PagedOutFixture : QueueFixture {
     return count;
   }
 
-  ConsumerSlot slot;
+  ConsumerHandle handle;
   std::vector<ChunkWrite> writes;
   std::uint32_t lost_messages = 0;
 };
@@ -70,7 +70,7 @@ TEST_CASE("unacked messages are paged out, and an ack needs nothing from the sto
 
 TEST_CASE("paged-out messages are requeued at their old position, marked as redelivered if a client received them") {
   PagedOutFixture paged(6);
-  paged.cancel(1, paged.slot);
+  paged.cancel(1, paged.handle);
   paged.publish("z");
   paged.ack(4, 6, AckOutcome::requeued);
   paged.ack(1, 1, AckOutcome::undelivered);
@@ -85,9 +85,9 @@ TEST_CASE("paged-out messages are requeued at their old position, marked as rede
 
 TEST_CASE("requeued messages are paged out again, except the next one") {
   QueueFixture fixture;
-  const ConsumerSlot slot = fixture.consume(1);
+  const ConsumerHandle handle = fixture.consume(1);
   for (int i = 0; i < 50; ++i) fixture.publish(message("k", kBodyBytes));
-  fixture.cancel(1, slot);
+  fixture.cancel(1, handle);
   fixture.ack(1, 50, AckOutcome::requeued);
   const std::size_t all = fixture.queue.messages().memory().ready_bytes;
   std::vector<ChunkWrite> writes;

@@ -23,7 +23,7 @@ class QueueDisk {
     std::size_t wal_start = 0;
   };
 
-  QueueDisk(ClassicQueue& queue, Rng& rng) : queue_(queue), rng_(rng) {}
+  QueueDisk(FifoQueue& queue, Rng& rng) : queue_(queue), rng_(rng) {}
 
   // Takes the records and erased chunks of a batch.
   void write_batch(WalRecordWriter& journal, std::vector<ChunkKey>& erased);
@@ -53,7 +53,7 @@ class QueueDisk {
 
   void fill_checkpoint(const Now& now, Job& job);
 
-  ClassicQueue& queue_;
+  FifoQueue& queue_;
   Rng& rng_;
   Store store_;
   std::vector<std::string> wal_;

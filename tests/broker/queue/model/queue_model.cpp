@@ -106,7 +106,7 @@ void QueueModel::on(const Consume& consume) {
     return;
   }
   const ConsumeOk& attached = take_event<ConsumeOk>("acceptance of a consumer");
-  consumers_[consume.consumer.value] = {consume, attached.slot, limits::kConsumerWindowBytes};
+  consumers_[consume.consumer.value] = {consume, attached.handle, limits::kConsumerWindowBytes};
   has_had_consumers_ = true;
   asks_again_at_ = 0;
   if (active_consumer_ == 0) active_consumer_ = consume.consumer.value;
@@ -194,13 +194,13 @@ void QueueModel::on(const Ack& ack) {
 
 void QueueModel::on(const WindowUpdate& update) {
   for (auto& [id, consumer] : consumers_)
-    if (consumer.slot == update.slot) consumer.window += update.bytes;
+    if (consumer.handle == update.handle) consumer.window += update.bytes;
   deliver_ready();
 }
 
 void QueueModel::on(const Pause& pause) {
   for (auto& [id, consumer] : consumers_)
-    if (consumer.slot == pause.slot) {
+    if (consumer.handle == pause.handle) {
       if (pause.paused && pause.after != 0) {
         consumer.consume.paused = false;
         deliver_ready(pause.after);

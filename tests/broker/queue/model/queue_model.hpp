@@ -25,7 +25,7 @@ struct ModelMessage {
 
 struct ModelConsumer {
   Consume consume;
-  ConsumerSlot slot;
+  ConsumerHandle handle;
   std::int64_t window = 0;
   std::uint32_t unacked = 0;
   // By consumer id: its deliveries while this consumer could have received.
@@ -59,7 +59,7 @@ class QueueModel {
   // Accepts that deliveries and replies to gets come later, because messages may be paged out.
   void allow_delays(bool patient) { allows_delays_ = patient; }
   // Checks the state between commands.
-  std::string compare(const ClassicQueue& queue) const;
+  std::string compare(const FifoQueue& queue) const;
 
   // Every one is refused, so the queue continues.
   std::size_t deletion_requests() const { return deletion_requests_; }
@@ -89,7 +89,7 @@ class QueueModel {
   void on(const Purge& purge);
   void on(const Delete& del);
   // These change nothing in an ordinary queue.
-  void on(const Claim&) {}
+  void on(const PartitionClaim&) {}
   void on(const RoutesFlushed&) {}
   void on(const Reclaim&) {}
   void on(const ReclaimsSent&) {}

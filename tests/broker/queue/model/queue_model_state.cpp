@@ -5,7 +5,7 @@
 
 namespace warren::broker::testing {
 
-std::string QueueModel::compare(const ClassicQueue& queue) const {
+std::string QueueModel::compare(const FifoQueue& queue) const {
   const QueueStats stats = queue.stats();
   if (stats.ready != ready_.size()) return "other count of ready messages";
   if (stats.unacked != unacked_.size() + rejected_.size()) return "other count of unacked messages";

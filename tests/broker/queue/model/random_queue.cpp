@@ -162,9 +162,9 @@ QueueCommand RandomQueueRun::random_command() {
   if (die < 52) return random_cancel();
   if (die < 60) return Get{session(rng_.below(2)), channel(rng_.below(2)), rng_.one_in(2)};
   if (die < 80) return random_ack();
-  if (die < 88) return WindowUpdate{random_slot(), static_cast<std::int64_t>(rng_.below(200'000))};
+  if (die < 88) return WindowUpdate{random_handle(), static_cast<std::int64_t>(rng_.below(200'000))};
   if (die < 93)
-    return Pause{random_slot(), rng_.one_in(2), rng_.one_in(2) ? 0 : 1 + static_cast<std::uint32_t>(rng_.below(3))};
+    return Pause{random_handle(), rng_.one_in(2), rng_.one_in(2) ? 0 : 1 + static_cast<std::uint32_t>(rng_.below(3))};
   if (die < 96) return Inspect{session(0), channel(0), rng_.one_in(2)};
   if (die < 98 && (storage_mode_ == QueueStorageMode::in_memory || rng_.one_in(4)))
     return Purge{session(0), channel(0)};
@@ -204,11 +204,11 @@ Consume RandomQueueRun::random_consume() {
 }
 
 Cancel RandomQueueRun::random_cancel() {
-  if (model_.consumers().empty()) return {session(0), channel(0), ConsumerId(9999), random_slot()};
+  if (model_.consumers().empty()) return {session(0), channel(0), ConsumerId(9999), random_handle()};
   auto at = model_.consumers().begin();
   std::advance(at, rng_.below(model_.consumers().size()));
   const Consume& consume = at->second.consume;
-  return {consume.session, consume.channel, consume.consumer, rng_.one_in(4) ? ConsumerSlot{} : at->second.slot};
+  return {consume.session, consume.channel, consume.consumer, rng_.one_in(4) ? ConsumerHandle{} : at->second.handle};
 }
 
 Ack RandomQueueRun::random_ack() {
@@ -227,12 +227,12 @@ Ack RandomQueueRun::random_ack() {
   return ack;
 }
 
-// Returns mostly the slot of an existing consumer.
-ConsumerSlot RandomQueueRun::random_slot() {
-  if (model_.consumers().empty() || rng_.one_in(10)) return ConsumerSlot(rng_.below(3));
+// Returns mostly the handle of an existing consumer.
+ConsumerHandle RandomQueueRun::random_handle() {
+  if (model_.consumers().empty() || rng_.one_in(10)) return ConsumerHandle(rng_.below(3));
   auto at = model_.consumers().begin();
   std::advance(at, rng_.below(model_.consumers().size()));
-  return at->second.slot;
+  return at->second.handle;
 }
 
 }  // namespace warren::broker::testing

@@ -28,7 +28,7 @@ class RandomQueueRun {
   std::string step();
 
   const QueueSettings& settings() const { return settings_; }
-  const ClassicQueue& queue() const { return queue_; }
+  const FifoQueue& queue() const { return queue_; }
   const QueueModel& model() const { return model_; }
   QueueDisk& disk() { return disk_; }
   const Now& now() const { return now_; }
@@ -51,7 +51,7 @@ class RandomQueueRun {
   Consume random_consume();
   Cancel random_cancel();
   Ack random_ack();
-  ConsumerSlot random_slot();
+  ConsumerHandle random_handle();
 
   Rng rng_;
   QueueStorageMode storage_mode_;
@@ -64,7 +64,7 @@ class RandomQueueRun {
   std::vector<ChunkKey> erased_chunks_;
   QueueEffects effects_{events_, dead_letters_, deletions_, wal_, events_when_durable_, erased_chunks_};
   Now now_{0, 1000, 0};
-  ClassicQueue queue_;
+  FifoQueue queue_;
   QueueModel model_;
   QueueDisk disk_;
   std::array<std::uint64_t, 3> sequences_{};

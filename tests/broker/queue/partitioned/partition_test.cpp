@@ -19,7 +19,7 @@ TEST_CASE("a consumer that claims a partition gets messages only after the forme
   f.consume(2, {}, kOtherSession);
   f.publish_all({"{bar}1", "{bar}2"});
   CHECK(f.take_deliveries_by_consumer() == "1:{bar}1 1:{bar}2");
-  f.run(Claim{kOtherSession, kChannel, ConsumerId(2), consumer_identity(kConsumerSession, kChannel, "")});
+  f.run(PartitionClaim{kOtherSession, kChannel, ConsumerId(2), consumer_identity(kConsumerSession, kChannel, "")});
   f.publish("{bar}3");
   f.ack(1, 1, AckOutcome::acked);
   CHECK(f.take_deliveries().empty());
@@ -31,7 +31,7 @@ TEST_CASE("a claim that expects another active consumer has no effect") {
   PartitionFixture f;
   f.consume(1);
   f.consume(2, {}, kOtherSession);
-  f.run(Claim{kOtherSession, kChannel, ConsumerId(2), 99});
+  f.run(PartitionClaim{kOtherSession, kChannel, ConsumerId(2), 99});
   f.publish("bar");
   CHECK(f.take_deliveries_by_consumer() == "1:bar");
 }
@@ -82,11 +82,11 @@ TEST_CASE("waiting messages count against the share of a length limit") {
 TEST_CASE("the share of a length limit drops no message that was accepted within the whole limit") {
   PartitionFixture f(0, {.max_length = 4});
   f.apply_settings({.max_length = 4});
-  const ConsumerSlot slot = f.consume(1);
+  const ConsumerHandle handle = f.consume(1);
   f.publish_all({"bar", "bar", "bar"});
   f.set_slots(*f.slots);
   f.publish("bar");
-  f.cancel(1, slot);
+  f.cancel(1, handle);
   f.ack(1, 3, AckOutcome::requeued);
   CHECK(f.queue.stats().ready == 4);
 }
@@ -95,14 +95,14 @@ TEST_CASE("a consumer that is active again does not wait for its own acks, once 
   PartitionFixture f;
   f.consume(1);
   f.publish("{bar}1");
-  const ConsumerSlot other = f.consume(2, {}, kOtherSession);
-  f.run(Claim{kOtherSession, kChannel, ConsumerId(2), consumer_identity(kConsumerSession, kChannel, "")});
+  const ConsumerHandle other = f.consume(2, {}, kOtherSession);
+  f.run(PartitionClaim{kOtherSession, kChannel, ConsumerId(2), consumer_identity(kConsumerSession, kChannel, "")});
   f.run(Cancel{kOtherSession, kChannel, ConsumerId(2), other});
   const std::uint32_t activation = f.take_events<ActiveConsumer>().back().activation;
   f.publish("{bar}2");
-  f.run(Claim{kConsumerSession, kChannel, ConsumerId(1), 0, activation - 1});
+  f.run(PartitionClaim{kConsumerSession, kChannel, ConsumerId(1), 0, activation - 1});
   CHECK(f.take_deliveries().empty());
-  f.run(Claim{kConsumerSession, kChannel, ConsumerId(1), 0, activation});
+  f.run(PartitionClaim{kConsumerSession, kChannel, ConsumerId(1), 0, activation});
   CHECK(f.take_deliveries() == "{bar}2");
 }
 

@@ -2,7 +2,7 @@
 
 #include "tests/broker/queue/quorum/quorum_fixture.hpp"
 
-namespace warren::returned_messages_test {
+namespace warren::redeliveries_test {
 
 using namespace warren::broker;
 using namespace warren::broker::testing;
@@ -124,4 +124,4 @@ TEST_CASE("a single active consumer yields to a higher priority when it has acke
   CHECK(q.take_deliveries_by_consumer() == "2:b");
 }
 
-}  // namespace warren::returned_messages_test
+}  // namespace warren::redeliveries_test

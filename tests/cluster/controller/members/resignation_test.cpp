@@ -18,7 +18,7 @@ using enum broker::NodeKind;
 namespace {
 
 struct StoppingCluster : ControllerCluster {
-  explicit StoppingCluster(const std::vector<broker::NodeKind>& kinds, PartitionMode mode = PartitionMode::automatic) {
+  explicit StoppingCluster(const std::vector<broker::NodeKind>& kinds, NetsplitMode mode = NetsplitMode::automatic) {
     settings.partition.mode = mode;
     start(kinds);
   }
@@ -52,7 +52,7 @@ TEST_CASE("the voters stay the same while those that run are a majority") {
 }
 
 TEST_CASE("the last disc node to stop works alone without a forced recovery, whatever the order") {
-  for (const PartitionMode mode : {PartitionMode::automatic, PartitionMode::pause_minority}) {
+  for (const NetsplitMode mode : {NetsplitMode::automatic, NetsplitMode::pause_minority}) {
     std::vector<std::uint32_t> order{1, 2, 3};
     do {
       StoppingCluster cluster({disc, disc, disc}, mode);

@@ -25,9 +25,9 @@ TEST_CASE("an event about another node also names the observer") {
   const amqp::Table headers = table({{"node", "b@h"}, {"observer", "me@h"}});
   check(PeerReachability{"b@h", false}, "node.unreachable", headers);
   check(PeerReachability{"b@h", true}, "node.reachable", headers);
-  check(PartitionChange{"b@h", true, true}, "partition.began",
+  check(NetsplitChange{"b@h", true, true}, "partition.began",
         table({{"node", "b@h"}, {"observer", "me@h"}, {"partial", true}}));
-  check(PartitionChange{"b@h", false, false}, "partition.ended",
+  check(NetsplitChange{"b@h", false, false}, "partition.ended",
         table({{"node", "b@h"}, {"observer", "me@h"}, {"partial", false}}));
 }
 

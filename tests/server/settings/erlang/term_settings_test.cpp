@@ -45,7 +45,7 @@ TEST_CASE("terms have the effect of the lines that they stand for") {
 
 TEST_CASE("the tuple of pause_if_all_down lists nodes, and its way to recover causes a notice") {
   const Settings settings = configured(of_rabbit("{cluster_partition_handling, {pause_if_all_down, [a@h], autoheal}}"));
-  CHECK(settings.cluster.partition.mode == cluster::PartitionMode::pause_if_all_down);
+  CHECK(settings.cluster.partition.mode == cluster::NetsplitMode::pause_if_all_down);
   CHECK(settings.cluster.partition.preferred == std::vector<std::string>{"a@h"});
   REQUIRE(settings.notices.size() == 1);
   CHECK(settings.notices.front().find("recover has no effect") != std::string::npos);

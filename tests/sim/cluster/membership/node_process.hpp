@@ -47,7 +47,7 @@ using CommandReply = std::optional<cluster::MembershipReply>;
 // Returns the error, or an empty text.
 inline std::string error_of(const CommandReply& reply) {
   if (!reply) return "connection lost";
-  if (const auto* error = std::get_if<cluster::MembershipError>(&*reply)) return error->message;
+  if (const auto* error = std::get_if<cluster::MembershipFailure>(&*reply)) return error->message;
   return {};
 }
 

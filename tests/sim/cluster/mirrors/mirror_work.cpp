@@ -158,8 +158,8 @@ void World::check_mirrors_at_end() {
   if (!sim_.failed() && !has_converged(&why)) return sim_.fail("a killed node comes back", "{}", why);
   if (!wait_for_equal_mirrors()) return;
   // The mirror may have paused instead of taking over.
-  const cluster::PartitionHandling& handling = group_.partition;
-  const bool may_pause = !handling.preferred.empty() || (handling.mode == cluster::PartitionMode::pause_minority &&
+  const cluster::NetsplitHandling& handling = group_.partition;
+  const bool may_pause = !handling.preferred.empty() || (handling.mode == cluster::NetsplitMode::pause_minority &&
                                                          leader()->shard->catalog().node_count() <= 2);
   if (!may_pause) mirrors_.check_contents(leader()->shard->catalog());
   mirrors_.allow_loss(leader()->controller()->generation());

@@ -87,7 +87,7 @@ void World::slow_down_disk(ScenarioTarget target, const std::vector<NodeId>& hol
 void World::reset_stream_after_message() {
   if (!target_ || !target_->had || mirrors_.messages_at(target_->entity, target_->node) <= *target_->had) return;
   target_->had.reset();
-  if (Member* owner = running(target_->owner)) reset_stream(*owner, target_->node);
+  if (Member* owner = running(target_->owner)) reset_connection(*owner, target_->node);
 }
 
 void World::lose_power_everywhere() {

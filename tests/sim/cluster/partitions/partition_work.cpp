@@ -105,7 +105,7 @@ void World::partition_fault(Member& member) {
     case 1: return crash(member, CrashKind::process, random(kFaultMax));
     case 2: return member.up() && !member.leaving ? stop(member) : void();
     case 3:
-      if (const Member& other = any(); member.up() && other.up()) reset_stream(member, other.identity.self);
+      if (const Member& other = any(); member.up() && other.up()) reset_connection(member, other.identity.self);
       return;
     case 4: return crash(member, member.disc() ? CrashKind::power : CrashKind::process, random(kFaultMax));
     case 5:

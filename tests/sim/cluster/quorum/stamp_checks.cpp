@@ -36,12 +36,12 @@ void StampChecks::observe(const Member& member, ShardIndex index, const shard::S
     }
     for (const broker::AddressedCommand& addressed : send.batch.queue_commands)
       if (const auto* publish = std::get_if<broker::Enqueue>(&addressed.command); publish && publish->is_numbered())
-        queue_of_[{publish->publisher.node, publish->publisher.shard, publish->channel.generation}] = addressed.to.id;
+        queue_of_[{publish->publisher.node, publish->publisher.shard, publish->channel.serial}] = addressed.to.id;
     for (const broker::AddressedEvent& addressed : send.batch.session_events) {
       const auto* confirm = std::get_if<broker::PublishConfirmed>(&addressed.event);
       if (confirm == nullptr || addressed.to.id != broker::session_id(broker::Service::resender) || !has_same_catalog)
         continue;
-      const QueueId id = queue_of_[{addressed.to.node, addressed.to.shard, confirm->channel.generation}];
+      const QueueId id = queue_of_[{addressed.to.node, addressed.to.shard, confirm->channel.serial}];
       if (const broker::QueueDefinition* queue = find_with_members(catalog, id)) check_confirm(member, *queue);
     }
   }

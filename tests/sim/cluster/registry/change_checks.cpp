@@ -47,7 +47,7 @@ void ChangeChecks::check_read(std::size_t number, const std::string& content, co
 }
 
 void ChangeChecks::check_end(const Member& leader) {
-  const registry::Store& store = leader.shard->registry()->store();
+  const registry::RegistryStore& store = leader.shard->registry()->store();
   std::map<std::string, const Change*> winners;  // by the MD5 that they expected
   for (const Change& change : changes_) {
     if (change.acknowledged_at == kOpen) continue;

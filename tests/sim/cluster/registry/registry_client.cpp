@@ -20,7 +20,7 @@ bool have_equal_instances(const registry::InstanceList& one, const registry::Ins
   return std::ranges::equal(one.instances, other.instances, [](const auto& a, const auto& b) { return *a == *b; });
 }
 
-bool has_connection(const registry::Store& store, const Name& service, const Member& node, registry::ClientId client) {
+bool has_connection(const registry::RegistryStore& store, const Name& service, const Member& node, registry::ClientId client) {
   const auto found = store.services().all().find(service);
   return found != store.services().all().end() &&
          found->second.registrations.contains({{node.identity.self, node.identity.incarnation, client}, {}});
@@ -221,7 +221,7 @@ void RegistryClient::on(const registry::ListPtr& list) {
 // ---- the end ----
 
 std::string RegistryClient::difference(const Member& leader) const {
-  const registry::Store& store = leader.shard->registry()->store();
+  const registry::RegistryStore& store = leader.shard->registry()->store();
   const auto exists = [&](const Name& name) { return leader.shard->catalog().find_vhost(name.vhost) != nullptr; };
   const auto text = [&](std::string_view what, const Name& name) {
     return fmt::format("client {} {} {}", port_, what, name.name);

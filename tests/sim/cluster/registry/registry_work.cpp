@@ -10,7 +10,7 @@ namespace {
 
 constexpr Micros kRegistryRestsWithin = 30 * kSecond;
 
-const registry::Store& store_of(const Member& member) { return member.shard->registry()->store(); }
+const registry::RegistryStore& store_of(const Member& member) { return member.shard->registry()->store(); }
 
 }  // namespace
 
@@ -94,7 +94,7 @@ void RegistryWork::check_vhosts(const Member& member) {
       scene_.sim.fail("a deleted vhost takes its records along", "{} has {}", member.identity.name, name.name);
   };
   if (member.shard->catalog().find_vhost(kPassingVhost) != nullptr) return;
-  const registry::Store& store = store_of(member);
+  const registry::RegistryStore& store = store_of(member);
   for (const auto& [name, service] : store.services().all()) check(name);
   for (const auto& [name, value] : store.values().all()) check(name);
   for (const auto& [id, entry] : store.values().history()) check(entry->value.name);
@@ -113,9 +113,9 @@ void RegistryWork::on_start(const Member& member, shard::ShardSettings& settings
   settings.registry = settings_;
   settings.registry.is_on = member.identity.kind != broker::NodeKind::witness;
   settings.registry.has_probes = false;
-  registry::Store store;
+  registry::RegistryStore store;
   for (const auto& [key, record] : settings.raft_state)
-    if (registry::Store::has_key(key) && (!member.disc() || !store.restore(record)))
+    if (registry::RegistryStore::has_key(key) && (!member.disc() || !store.restore(record)))
       return scene_.sim.fail("only disc nodes store the registry", "{} has a wrong record", member.identity.name);
   std::vector<std::string> warnings;
   const cluster::StoredRaftState stored = cluster::read_raft_state(settings.raft_state, warnings);

@@ -221,7 +221,7 @@ const SwarmWork::Choice SwarmWork::kFaults[] = {
     {"lost batches",
      [](SwarmWork& work, Member& member) {
        const Member& other = work.world_.any();
-       if (member.up() && other.up()) work.world_.reset_stream(member, other.identity.self);
+       if (member.up() && other.up()) work.world_.reset_connection(member, other.identity.self);
      }},
     {"refused connections", [](SwarmWork& work, Member& member) { work.world_.reset_and_refuse_connections(member); }},
     {"new nodes",

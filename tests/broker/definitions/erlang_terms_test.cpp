@@ -1,4 +1,4 @@
-#include "broker/catalog/policies/erlang_terms.hpp"
+#include "broker/definitions/erlang_terms.hpp"
 
 #include "tests/broker/catalog/world.hpp"
 
