@@ -69,6 +69,7 @@ class Recovery {
   bool may_be_declared_later(QueueId queue) const;
   void keep_undeclared(broker::RecoveredQueue queue);
   const broker::QueueDefinition* definition_of(QueueId queue);
+  const broker::Catalog& next_catalog();
   using ReadRecord = std::function<bool(std::string_view key, std::string_view value)>;  // false: cannot be decoded
   persist::IoResult scan(StoreTable table, const ReadRecord& read, std::string_view what);
   void add_body_references(const std::vector<BodyId>& bodies, ShardIndex shard);
@@ -316,10 +317,8 @@ void Recovery::mark_copies_damaged() {
       queue.copy.trust = broker::Trust::damaged;
     }
   // A queue may have lost all its records, and is then not in the lists above. So every id that may have been declared
-  // counts: those in the log that is not applied yet, which this call reads into next_catalog_, or with an incomplete
-  // catalog all ids.
-  (void)definition_of(QueueId(catalog_.counters().queue.value + 1));
-  const QueueId last = may_lack_definitions_ ? kAllQueues : next_catalog_->counters().queue;
+  // counts: those in the log that is not applied yet, or with an incomplete catalog all ids.
+  const QueueId last = may_lack_definitions_ ? kAllQueues : next_catalog().counters().queue;
   damaged_through_ = std::max(damaged_through_, last);
   has_conclusions_ = true;
 }
@@ -382,12 +381,17 @@ const broker::QueueDefinition* Recovery::definition_of(QueueId queue) {
   if (const broker::QueueDefinition* definition = catalog_.queue(queue)) return definition;
   if (const auto found = discarded_.find(queue); found != discarded_.end()) return &found->second;
   if (queue <= catalog_.counters().queue) return nullptr;
+  return next_catalog().queue(queue);
+}
+
+// The catalog as it is after the last entry of the stored log.
+const broker::Catalog& Recovery::next_catalog() {
   if (next_catalog_ == nullptr) {
     next_catalog_ = std::make_unique<broker::Catalog>();
     catalog_image_->restore(*next_catalog_);
     apply_log_entries(raft_state_, *next_catalog_);
   }
-  return next_catalog_->queue(queue);
+  return *next_catalog_;
 }
 
 // Whether a queue without a definition may still get one, so that its messages are no garbage. There are three cases.
