@@ -159,7 +159,10 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
     if (progress.state == MirrorProgress::State::catching_up) catch_up(progress, queue, now, effects);
   }
   release_acked(effects);
-  quorum_.has_members() ? update_members(now.instant_ms, effects) : propose_joins(effects);
+  if (quorum_.has_members())
+    update_members(now.instant_ms, effects);
+  else
+    propose_joins(effects);
   propose_removals(now.instant_ms, effects);
 }
 

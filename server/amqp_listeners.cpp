@@ -116,7 +116,10 @@ void AmqpListeners::on_listening(const AmqpListener& listener) const {
       "warren {} listens for AMQP{} on port {} ({}), data in {}; stop it with Ctrl-C or SIGTERM", settings_.name,
       listener.settings().tls ? " over TLS" : "", listener.port(), listener.settings().address, settings_.data_dir);
   // A collector of JSON lines reads the console.
-  settings_.log.console_format == LogFormat::json ? log(std::move(line)) : fmt::print("{}\n", line);
+  if (settings_.log.console_format == LogFormat::json)
+    log(std::move(line));
+  else
+    fmt::print("{}\n", line);
   std::fflush(stdout);
   if (std::ranges::all_of(listeners_, [](const auto& one) { return one->is_listening(); }))
     notify_service_manager("READY=1");

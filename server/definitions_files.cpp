@@ -48,7 +48,9 @@ struct FileImport {
 void import_from(const std::shared_ptr<FileImport>& import, std::size_t next) {
   if (next == import->requests.size()) return import->done();
   import->gateway.on_request(import->requests[next], kFileAuthor, [import, next](const manage::AdminResult& result) {
-    result ? import_from(import, next + 1) : import->fail(result.error().message);
+    if (result)
+import_from(import, next + 1);
+  else import->fail(result.error().message);
 });
 }  // namespace
 

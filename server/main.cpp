@@ -78,8 +78,14 @@ int report_valid(const warren::server::Settings& settings) {
 int main(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   for (const std::string& argument : arguments) {
-    if (argument == "--help") return fmt::print("{}", warren::server::usage()), 0;
-    if (argument == "--version") return fmt::print("warren {}\n", WARREN_VERSION), 0;
+    if (argument == "--help") {
+      fmt::print("{}", warren::server::usage());
+      return 0;
+    }
+    if (argument == "--version") {
+      fmt::print("warren {}\n", WARREN_VERSION);
+      return 0;
+    }
   }
   const auto read_settings = [&arguments] {
     return warren::server::read_settings(arguments, {read_file, list_folder, environment, list_variables},

@@ -293,7 +293,12 @@ void Server::set_serving(bool on) {
   if (on && start_.file_import != FileImportState::done) return import_files();
   if (registry_) registry_->set_serving(on);
   // A witness votes, but serves no clients.
-  if (identity_.kind != broker::NodeKind::witness) on ? amqp_listeners_->open() : amqp_listeners_->close();
+  if (identity_.kind != broker::NodeKind::witness) {
+    if (on)
+      amqp_listeners_->open();
+    else
+      amqp_listeners_->close();
+  }
   if (on && identity_.kind == broker::NodeKind::witness) notify_service_manager("READY=1");
   // Tools wait for this line, whose words are RabbitMQ's.
   if (on) log("Server startup complete; 0 plugins started.");

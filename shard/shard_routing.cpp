@@ -96,7 +96,10 @@ void Shard::deliver_outgoing(std::span<broker::AddressedCommand> commands) {
       continue;
     }
     const ShardAddress owner = resender_.number(*publish, *queue);
-    shard_sender_.is_local(owner) ? deliver_or_forward({&command, 1}) : shard_sender_.send(owner, std::move(command));
+    if (shard_sender_.is_local(owner))
+      deliver_or_forward({&command, 1});
+    else
+      shard_sender_.send(owner, std::move(command));
     if (shard_sender_.full() && shard_sender_.windows().full(owner)) sessions_.pause_publisher(publisher, owner);
   }
 }

@@ -77,7 +77,10 @@ void Client::on_bytes(std::string_view input) {
       return fail(protocol_failure());
     if (frame.is(amqp::FrameType::heartbeat)) continue;
     if (is_open()) waiting_since_ = now_.instant_ms;
-    frame.is(amqp::FrameType::method) ? on_method(frame) : on_content(frame);
+    if (frame.is(amqp::FrameType::method))
+      on_method(frame);
+    else
+      on_content(frame);
   }
 }
 
@@ -93,7 +96,10 @@ void Client::on_method(const amqp::Frame& frame) {
   }
   amqp::Method method;
   if (amqp::decode_method(frame.payload, method) != amqp::DecodeStatus::ok) return fail(protocol_failure());
-  frame.channel == 0 ? on_connection_method({0, method}) : on_channel_method({frame.channel, method});
+  if (frame.channel == 0)
+    on_connection_method({0, method});
+  else
+    on_channel_method({frame.channel, method});
 }
 
 void Client::on_content(const amqp::Frame& frame) {

@@ -264,8 +264,10 @@ void Link::consume(amqp::BasicConsume method, std::uint64_t prefetch_max, Then t
       report(error);
     };
   source().call(kDataChannel, amqp::BasicQos{.prefetch_count = prefetch});
-  source().call(
-      kDataChannel, method, [then](const Received&) { then ? then() : void(); }, std::move(on_error));
+  const auto on_consuming = [then](const Received&) {
+    if (then) then();
+  };
+  source().call(kDataChannel, method, on_consuming, std::move(on_error));
 }
 
 void Link::cancel() {

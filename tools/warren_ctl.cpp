@@ -98,8 +98,16 @@ int main(int argc, char** argv) {
   const warren::ctl::ToolEnvironment tool_environment{
       .program = program,
       .version = version_of(program),
-      .out = [&progress](std::string_view text) { progress.hide(), print(stdout, text); },
-      .err = [&progress](std::string_view text) { progress.hide(), print(stderr, text); },
+      .out =
+          [&progress](std::string_view text) {
+            progress.hide();
+            print(stdout, text);
+          },
+      .err =
+          [&progress](std::string_view text) {
+            progress.hide();
+            print(stderr, text);
+          },
       .read_password = read_password,
       .open = open_node,
       .open_url = [](const warren::ctl::NodeUrl& url) { return std::make_unique<warren::ctl::HttpNodeClient>(url); },

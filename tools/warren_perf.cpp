@@ -26,8 +26,14 @@ int report_error(const std::string& message, int code) {
 int main(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   for (const std::string& argument : arguments) {
-    if (argument == "--help") return fmt::print("{}", warren::perf::usage()), 0;
-    if (argument == "--version") return fmt::print("warren-perf {}\n", WARREN_VERSION), 0;
+    if (argument == "--help") {
+      fmt::print("{}", warren::perf::usage());
+      return 0;
+    }
+    if (argument == "--version") {
+      fmt::print("warren-perf {}\n", WARREN_VERSION);
+      return 0;
+    }
   }
   const auto plan = warren::perf::read_plan(arguments);
   if (!plan) return report_error(plan.error(), kUsage);

@@ -81,7 +81,10 @@ void MembershipOperations::run(std::uint64_t request, const Reset& command, cons
   if (!command.force && view.is_only_disc_node())
     return effects.replies.push_back({request, membership_error(resetting_only_disc_node)});
   change_ = {.request = request};
-  command.force ? join_or_found(effects) : leave(view, effects);
+  if (command.force)
+    join_or_found(effects);
+  else
+    leave(view, effects);
 }
 
 void MembershipOperations::run(std::uint64_t request, const ChangeNodeType& command, const MembershipView& view,

@@ -33,7 +33,10 @@ std::optional<AdminRequest> MembershipService::on_request(std::uint64_t rpc_id, 
 JoinResponse MembershipService::join_response(std::string_view name) const {
   JoinResponse answer;
   const broker::NodeDefinition* node = catalog_.find_node(name);
-  if (node == nullptr) return answer.error = "the node was removed while it joined", answer;
+  if (node == nullptr) {
+    answer.error = "the node was removed while it joined";
+    return answer;
+  }
   answer.node_id = node->id.value;
   answer.generation = identity_.generation;
   answer.nodes = node_infos(catalog_);

@@ -96,7 +96,10 @@ const broker::NodeDefinition* MembershipView::most_current_node() const {
     const bool is_disc = node.kind == broker::NodeKind::disc;
     if (!is_disc && (node.kind != broker::NodeKind::ram || last == raft::LogId{})) return;
     const std::tuple rank(is_disc, last, is_self);
-    if (best == nullptr || rank > best_rank) best = &node, best_rank = rank;
+    if (best == nullptr || rank > best_rank) {
+      best = &node;
+      best_rank = rank;
+    }
   });
   return best;
 }

@@ -53,7 +53,10 @@ Raft::Raft(InitialState start, Instant now)
   WARREN_CHECK(commit_ <= log().last_index(), "the applied index is in the log");
   state_.term = std::max(state_.term, log().last().term);
   log_incomplete_ = is_volatile() && log().last() < state_.last_acked;
-  if (mutant("raft_forget_acked_log_id")) log_incomplete_ = false, state_.last_acked = log().last();
+  if (mutant("raft_forget_acked_log_id")) {
+    log_incomplete_ = false;
+    state_.last_acked = log().last();
+  }
   reset_election_timer();
   // The only voter wins every election: campaign at once.
   const Member* member = configuration().find(self());

@@ -85,7 +85,10 @@ class Exporter final : public TextSource {
       case Section::queues:
       case Section::exchanges:
       case Section::bindings:
-        if (!is_collected_) return collect(), true;
+        if (!is_collected_) {
+          collect();
+          return true;
+        }
         if (!write_some()) return true;
         break;
       case Section::registry:

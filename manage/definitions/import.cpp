@@ -14,10 +14,10 @@
 #include "base/limits.hpp"
 #include "base/password.hpp"
 #include "base/work_budget.hpp"
-#include "broker/catalog/checks.hpp"
-#include "broker/exchange/types/delayed_exchange.hpp"
-#include "broker/exchange/types.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
+#include "broker/catalog/checks.hpp"
+#include "broker/exchange/types.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/session/checks/queue_defaults.hpp"
@@ -110,8 +110,10 @@ class ImportReader::Reader {
     const ListKind& list = lists()[list_];
     const JsonValue* value = only_.empty() || list.in_vhost ? file_.if_contains(list.name) : nullptr;
     const JsonList* objects = value == nullptr ? nullptr : value->if_array();
-    if (value != nullptr && !value->is_null() && objects == nullptr)
-      return error_ = fmt::format("'{}' must be a list", list.name), false;
+    if (value != nullptr && !value->is_null() && objects == nullptr) {
+      error_ = fmt::format("'{}' must be a list", list.name);
+      return false;
+    }
     if (objects == nullptr || next_ == objects->size()) {
       ++list_;
       next_ = 0;
@@ -120,7 +122,10 @@ class ImportReader::Reader {
     ObjectReader object((*objects)[next_++], list.kind);
     if (object.error().empty()) (this->*list.read)(object);
     if (object.error().empty()) return true;
-    if (on_invalid_) return on_invalid_(list.name, next_ - 1, object.error()), true;
+    if (on_invalid_) {
+      on_invalid_(list.name, next_ - 1, object.error());
+      return true;
+    }
     // In a file of one line the number would not help.
     const std::uint32_t line = lines_.line_of(list.name, next_ - 1);
     error_ = line > 1 ? fmt::format("{} (line {})", object.error(), line) : object.error();
@@ -135,11 +140,12 @@ class ImportReader::Reader {
 
   std::string read_vhost_of(ObjectReader& object) {
     if (!only_.empty()) return only_;
-    if (!object.has("vhost"))
-      return object.fail(
-                 "'vhost' is missing. A file with the definitions of one virtual host can only be imported into "
-                 "a virtual host"),
-             std::string();
+    if (!object.has("vhost")) {
+      object.fail(
+          "'vhost' is missing. A file with the definitions of one virtual host can only be imported into "
+          "a virtual host");
+      return std::string();
+    }
     std::string vhost = object.text("vhost");
     if (!vhosts_.contains(vhost) && catalog_.find_vhost(vhost) == nullptr)
       object.fail("this virtual host does not exist and is not in the file");

@@ -56,7 +56,10 @@ void ImportRun::add_warning(std::string warning) {
 bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) {
   if (command.vhost.empty()) return true;
   const broker::VhostDefinition* vhost = catalog.find_vhost(command.vhost);
-  if (vhost == nullptr) return fail(fmt::format("virtual host '{}' was deleted", command.vhost)), false;
+  if (vhost == nullptr) {
+    fail(fmt::format("virtual host '{}' was deleted", command.vhost));
+    return false;
+  }
   if (auto* declare = std::get_if<broker::DeclareExchange>(&command.command)) {
     declare->exchange.vhost = vhost->id;
     return catalog.find_exchange(vhost->id, declare->exchange.name) == nullptr;
@@ -67,7 +70,10 @@ bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) 
     queue.type =
         broker::session::wanted_type(queue, broker::default_type_of(vhost->metadata, placement_.defaults.type));
     // The file was checked without the node's default type.
-    if (const auto error = broker::check_new_queue(queue, vhost->name)) return fail(error->text), false;
+    if (const auto error = broker::check_new_queue(queue, vhost->name)) {
+      fail(error->text);
+      return false;
+    }
     broker::session::add_defaults(catalog, placement_.defaults, queue);
     // Queues are spread over the shards, as those of many clients would be.
     next_shard_ = static_cast<ShardIndex>((next_shard_ + 1) % placement_.shards);

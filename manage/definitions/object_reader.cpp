@@ -48,7 +48,10 @@ void ObjectReader::fail_type(std::string_view name, std::string_view expected) {
 }
 
 std::string ObjectReader::text(std::string_view name) {
-  if (!has(name)) return fail(fmt::format("'{}' is missing", name)), std::string();
+  if (!has(name)) {
+    fail(fmt::format("'{}' is missing", name));
+    return std::string();
+  }
   return text(name, {});
 }
 
@@ -56,7 +59,8 @@ std::string ObjectReader::text(std::string_view name, std::string_view fallback)
   const JsonValue* value = find(name);
   if (value == nullptr) return std::string(fallback);
   if (const auto* text = value->if_string()) return std::string(*text);
-  return fail_type(name, "text"), std::string();
+  fail_type(name, "text");
+  return std::string();
 }
 
 bool ObjectReader::flag(std::string_view name, bool fallback) {
@@ -64,7 +68,10 @@ bool ObjectReader::flag(std::string_view name, bool fallback) {
   if (value == nullptr) return fallback;
   if (const bool* flag = value->if_bool()) return *flag;
   const auto* text = value->if_string();
-  if (text == nullptr || (*text != "true" && *text != "false")) return fail_type(name, "true or false"), false;
+  if (text == nullptr || (*text != "true" && *text != "false")) {
+    fail_type(name, "true or false");
+    return false;
+  }
   return *text == "true";
 }
 
@@ -78,7 +85,8 @@ std::int64_t ObjectReader::number(std::string_view name, std::int64_t fallback) 
     const auto read = std::from_chars(text->data(), end, parsed);
     if (read.ec == std::errc() && read.ptr == end) return parsed;
   }
-  return fail_type(name, "a whole number"), 0;
+  fail_type(name, "a whole number");
+  return 0;
 }
 
 amqp::Table ObjectReader::table(std::string_view name) {
@@ -107,7 +115,10 @@ std::vector<std::string> ObjectReader::words(std::string_view name) {
   if (const JsonList* list = value->if_array()) {
     for (const JsonValue& element : *list) {
       const auto* word = element.if_string();
-      if (word == nullptr) return fail_type(name, "a list of texts"), words;
+      if (word == nullptr) {
+        fail_type(name, "a list of texts");
+        return words;
+      }
       add(*word);
     }
   } else if (const auto* text = value->if_string()) {

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "manage/core/errors.hpp"
 #include "amqp/json_values.hpp"
+#include "manage/core/errors.hpp"
 
 namespace warren::manage {
 namespace {
@@ -92,8 +92,14 @@ Result<MessageQuery, AdminError> read_message_query(const JsonMap& arguments, Wa
   };
   if (arguments.contains("headers") && !parse_conditions(arguments, filter.headers))
     error = "'headers' must be name=value, or a JSON object with 1 to 16 names";
-  read("routing_key", "a key that is not empty", [&](auto text) { return filter.routing_key = text, true; });
-  read("body", "a text of 1 to 16384 bytes", [&](auto text) { return filter.body_text = text, true; });
+  read("routing_key", "a key that is not empty", [&](auto text) {
+    filter.routing_key = text;
+    return true;
+  });
+  read("body", "a text of 1 to 16384 bytes", [&](auto text) {
+    filter.body_text = text;
+    return true;
+  });
   read("older_than", kAge, [&](auto text) { return parse_age(text, now_s, filter.before_s); });
   read("newer_than", kAge, [&](auto text) { return parse_age(text, now_s, filter.since_s); });
   read_number("count", "a positive number", 1, INT64_MAX, query.count);
@@ -103,7 +109,8 @@ Result<MessageQuery, AdminError> read_message_query(const JsonMap& arguments, Wa
   read("since", "an age such as 15m, or seconds since 1970", [&](auto text) {
     std::uint32_t time_s = 0;
     if (!parse_whole(text, time_s)) return parse_age(text, now_s, query.arrived_since_s);
-    return query.arrived_since_s = time_s, true;
+    query.arrived_since_s = time_s;
+    return true;
   });
   read_number("truncate", "a number of up to 1048576", 0, kShownPayloadBytesMax, query.payload_bytes);
   if (!error.empty()) return invalid_argument(std::move(error));

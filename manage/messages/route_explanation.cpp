@@ -9,7 +9,6 @@
 #include "base/text/utf8.hpp"
 #include "broker/exchange/exchange_type.hpp"
 #include "manage/core/columns.hpp"
-#include "base/text/utf8.hpp"
 
 namespace warren::manage {
 namespace {
@@ -32,7 +31,10 @@ class RouteExplainer {
     reach(start);
     for (std::size_t next = 0; next < exchanges_.size(); ++next) {
       const broker::Exchange& exchange = *exchanges_[next];
-      exchange.is_default() ? visit_default(exchange) : visit(exchange);
+      if (exchange.is_default())
+        visit_default(exchange);
+      else
+        visit(exchange);
       if (work_.spent()) return std::nullopt;
     }
     std::ranges::sort(queues_);
@@ -94,7 +96,10 @@ class RouteExplainer {
     const bool is_to_queue = binding.queue != nullptr;
     const std::string& destination = is_to_queue ? binding.queue->definition.name : binding.exchange->definition.name;
     if (is_to_queue && !only_.empty() && destination != only_) return;
-    if (++shown_[matches] > kExplainedMax) return (void)++omitted_;
+    if (++shown_[matches] > kExplainedMax) {
+      ++omitted_;
+      return;
+    }
     const std::string reason = matches              ? ""
                                : binding.has_effect ? binding.source->type->explain_mismatch(binding, input_)
                                                     : "the arguments of the binding are invalid";

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "broker/catalog/assignment/mirror_spec.hpp"
-#include "broker/definitions/mirror_keys.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
+#include "broker/definitions/mirror_keys.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "manage/core/columns.hpp"
@@ -219,7 +219,10 @@ void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
   if (examined.definition.is_delayed()) return find_delayed_problems(examined, problems);
   QueueRules rules(examined, problems);
   rules.examine_mirrors();
-  examined.queue.describe().stream_log != nullptr ? rules.examine_retention() : rules.examine_consumers();
+  if (examined.queue.describe().stream_log != nullptr)
+    rules.examine_retention();
+  else
+    rules.examine_consumers();
   rules.examine_losses();
   if (!examined.definition.is_hidden()) rules.examine_dead_letter_target();
   find_partition_problems(examined, problems);

@@ -52,7 +52,10 @@ bool RegistryExport::write_some(const registry::RegistryStore& store, const Writ
     const auto& services = store.services().all();
     for (auto at = services.lower_bound(next_); at != services.end(); ++at) {
       if (at->first != next_) next_instance_.reset();
-      if (work_.spent() || !write_service(at->first, at->second, write)) return next_ = at->first, false;
+      if (work_.spent() || !write_service(at->first, at->second, write)) {
+        next_ = at->first;
+        return false;
+      }
       work_.spend(kVisitedServiceUnits);
     }
     has_all_services_ = true;
@@ -60,7 +63,10 @@ bool RegistryExport::write_some(const registry::RegistryStore& store, const Writ
   }
   const auto& values = store.values().all();
   for (auto at = values.lower_bound(next_); at != values.end(); ++at) {
-    if (work_.spent()) return next_ = at->first, false;
+    if (work_.spent()) {
+      next_ = at->first;
+      return false;
+    }
     write(config_definition(*at->second), at->first.vhost);
     work_.spend(kExportedRecordUnits + at->second->content.size());
   }
@@ -75,7 +81,10 @@ bool RegistryExport::write_service(const registry::Name& name, const registry::S
   if (service.kind() != registry::ServiceKind::persistent) return true;
   const auto& all = service.registrations;
   for (auto at = next_instance_ ? all.lower_bound(*next_instance_) : all.begin(); at != all.end(); ++at) {
-    if (work_.spent()) return next_instance_ = at->first, false;
+    if (work_.spent()) {
+      next_instance_ = at->first;
+      return false;
+    }
     const registry::Instance& instance = at->second->instances.front();
     write(instance_definition("instance", name, instance), name.vhost);
     if (const auto found = service.overrides.find(instance.address); found != service.overrides.end())

@@ -26,7 +26,10 @@ registry::Real read_real(ObjectReader& object, std::string_view name, double fal
 registry::Metadata read_labels(ObjectReader& object) {
   registry::Metadata metadata;
   for (const auto& [key, value] : object.map("metadata")) {
-    if (!value.is_string()) return object.fail("the values of 'metadata' must be texts"), metadata;
+    if (!value.is_string()) {
+      object.fail("the values of 'metadata' must be texts");
+      return metadata;
+    }
     metadata.push_back({std::string(key), std::string(value.get_string())});
   }
   return metadata;

@@ -132,7 +132,12 @@ void FileStore::unpin_bodies() {
 }
 
 void FileStore::release(const std::vector<BodyLocation>& bodies) {
-  for (const BodyLocation& location : bodies) pinned_ ? pinned_->push_back(location) : body_file_.release(location);
+  for (const BodyLocation& location : bodies) {
+    if (pinned_)
+      pinned_->push_back(location);
+    else
+      body_file_.release(location);
+  }
   reusable_bytes_.store(body_file_.reusable_bytes(), std::memory_order_relaxed);
 }
 

@@ -42,7 +42,10 @@ void GrpcSession::on_stream_message(const Payload& payload) {
 }
 
 bool GrpcSession::on_request(const GrpcStreams::Message& message, const Payload& payload, std::vector<Input>& inputs) {
-  const auto respond = [&](Text response) { return streams_.send(message.stream, std::move(response)), false; };
+  const auto respond = [&](Text response) {
+    streams_.send(message.stream, std::move(response));
+    return false;
+  };
   if (!shared_.is_serving || is_ending_)
     return respond(error_response({}, {Status::unavailable, "this node does not serve clients at present"}));
   if (payload.type == "ServerCheckRequest")
@@ -75,7 +78,12 @@ bool GrpcSession::on_request(const GrpcStreams::Message& message, const Payload&
 void GrpcSession::change_filter(const Subscribe& call, const std::string& clusters) {
   const std::pair key(call.service, clusters);
   const bool has_changed = call.on ? subscriptions_.insert(key).second : subscriptions_.erase(key) != 0;
-  if (has_changed && !clusters.empty()) call.on ? ++filters_ : --filters_;
+  if (has_changed && !clusters.empty()) {
+    if (call.on)
+      ++filters_;
+    else
+      --filters_;
+  }
   if (!call.on) changed_lists_.erase(key);
 }
 

@@ -77,7 +77,10 @@ struct GrpcStreams::Callbacks {
       nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_NO_ERROR);
     return 0;
   }
-  static int on_close(nghttp2_session*, StreamId id, std::uint32_t, void* self) { return of(self).on_closed(id), 0; }
+  static int on_close(nghttp2_session*, StreamId id, std::uint32_t, void* self) {
+    of(self).on_closed(id);
+    return 0;
+  }
 
   static ssize_t read(nghttp2_session* session, StreamId id, std::uint8_t* to, std::size_t bytes, std::uint32_t* flags,
                       nghttp2_data_source*, void* self) {

@@ -32,7 +32,10 @@ void update_address(Service& service, const Address& address) {
   const auto found = service.addresses.find(address);
   if (found == service.addresses.end()) return;
   auto& [registered, listed] = found->second;
-  if (registered.empty()) return (void)service.addresses.erase(found);
+  if (registered.empty()) {
+    service.addresses.erase(found);
+    return;
+  }
   listed = registered.rbegin()->second;
   if (const auto values = service.overrides.find(address); values != service.overrides.end())
     listed = overridden_instance(*listed, values->second.instance);
@@ -114,7 +117,10 @@ MaybeError Services::apply(const SetHealth& command, RecordWriter& writer) {
   const auto& index = beating_.contains(command.registration) ? beating_ : persistent_;
   const auto found = index.find(command.registration);
   if (found == index.end()) return {};
-  if (command.health == Health::expired) return deregister(found->second, writer), MaybeError();
+  if (command.health == Health::expired) {
+    deregister(found->second, writer);
+    return MaybeError();
+  }
   Registration changed = *found->second;
   Instance& instance = changed.instances.front();
   const bool is_unhealthy = command.health == Health::unhealthy;
@@ -185,7 +191,10 @@ void Services::on_changed(const Name& name, RecordWriter& writer) {
   writer.changes.services.insert(name);
   const auto service = services_.find(name);
   service->second.list.reset();
-  if (!service->second.overrides.empty()) return (void)overridden_.insert(name);
+  if (!service->second.overrides.empty()) {
+    overridden_.insert(name);
+    return;
+  }
   overridden_.erase(name);
   if (!service->second.exists()) services_.erase(service);
 }

@@ -221,7 +221,10 @@ void AdminGateway::run_query(RequestId id, manage::ShardQueryStep step) {
     request->second.unanswered.insert(unanswered.begin(), unanswered.end());
     run_step(id, manage::next_step(step, std::move(rows), context(request->second.user)));
   };
-  local_only ? admin_.run_local(query, on_rows) : admin_.run(query, on_rows);
+  if (local_only)
+    admin_.run_local(query, on_rows);
+  else
+    admin_.run(query, on_rows);
 }
 
 void AdminGateway::produce_part(const std::shared_ptr<LongText>& text, manage::Rows rows, PartHandler on_part) {

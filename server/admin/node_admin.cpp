@@ -391,7 +391,10 @@ void NodeAdmin::apply_effects(cluster::FormationServiceEffects effects) {
 
 bool NodeAdmin::on_rpc(std::uint64_t rpc_id, const std::string& request) {
   cluster::FormationServiceEffects effects;
-  if (formation_service_.on_request(rpc_id, request, view(), effects)) return apply_effects(std::move(effects)), true;
+  if (formation_service_.on_request(rpc_id, request, view(), effects)) {
+    apply_effects(std::move(effects));
+    return true;
+  }
   return forwarder_.on_rpc(rpc_id, request) || on_query(rpc_id, request);
 }
 

@@ -70,7 +70,10 @@ void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
                                     takes_long, threads_.front()->context().get_executor(),
                                     [text = std::move(text)] { return rows_in_response(text); },
                                     [this, number, name](std::optional<manage::Rows> rows) {
-                                      rows ? on_rows(number, std::move(*rows)) : on_unanswered(number, name);
+                                      if (rows)
+                                        on_rows(number, std::move(*rows));
+                                      else
+                                        on_unanswered(number, name);
                                     });
                               });
   run_local(query, [this, number](manage::Rows rows) { on_rows(number, std::move(rows)); });
@@ -165,7 +168,10 @@ bool NodeAdmin::on_query(std::uint64_t rpc_id, const std::string& request) {
   const auto* rows = cluster::decode(request, message) ? std::get_if<cluster::QueryRequest>(&message) : nullptr;
   if (rows == nullptr) return false;
   const std::optional<manage::ShardQuery> wanted = manage::decode_query(rows->line);
-  if (!wanted) return peer_driver_.peers().reply(rpc_id, {}), true;
+  if (!wanted) {
+    peer_driver_.peers().reply(rpc_id, {});
+    return true;
+  }
   run_local(*wanted, [this, rpc_id](manage::Rows found) {
     const bool takes_long = found.size() > kEncodedRowsMax;
     offload_if(

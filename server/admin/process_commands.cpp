@@ -155,7 +155,10 @@ manage::NodeReply ProcessCommands::on(const manage::ReleaseMemory&) {
 }
 
 manage::NodeReply ProcessCommands::on(const manage::AcceptClients& command) {
-  command.on ? listeners_.resume() : listeners_.suspend();
+  if (command.on)
+    listeners_.resume();
+  else
+    listeners_.suspend();
   if (std::string why = listeners_.error(); !why.empty())
     return manage::AdminError{std::move(why), manage::kUnavailable, "listener_failed", {}};
   return Done{};

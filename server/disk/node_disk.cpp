@@ -113,7 +113,10 @@ NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
   lock_ = std::make_unique<persist::FolderLock>(or_throw(persist::FolderLock::take(folder)));
   if (const std::optional<IdentityOnDisk> stored = read_identity(folder)) {
     if (!stored->error.empty()) log({stored->error, LogLevel::error});
-    if (stored->erase_data) erase_data_files(folder), finish_restore();
+    if (stored->erase_data) {
+      erase_data_files(folder);
+      finish_restore();
+    }
     if (stored->is_given_up()) {
       erase_identity(folder);
     } else if (stored->erase_data || !stored->error.empty()) {

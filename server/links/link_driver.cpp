@@ -85,7 +85,10 @@ void LinkDriver::apply(shovel::Connect& connect) {
   LinkSocket& socket =
       *(sockets_[connect.socket] = std::make_shared<LinkSocket>(thread_.context(), connect.socket, owner));
   if (sockets_.size() > sockets_max_) return socket.fail("the node has too few file descriptors for further links");
-  connect.uri.is_local() ? socket.connect(thread_, std::move(connect.client)) : socket.connect(std::move(connect.uri));
+  if (connect.uri.is_local())
+    socket.connect(thread_, std::move(connect.client));
+  else
+    socket.connect(std::move(connect.uri));
 }
 
 void LinkDriver::apply(broker::Command& command) {

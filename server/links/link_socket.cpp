@@ -48,14 +48,23 @@ void LinkSocket::resolve() {
     return connect(Lookup::Results::create(tcp::endpoint(address, uri_.port), {}, {}));
   lookup_ = Lookup::start(socket_.get_executor(), uri_.host, uri_.port,
                           [weak = weak_from_this()](error_code failed, const Lookup::Results& found) {
-                            if (const std::shared_ptr<LinkSocket> self = weak.lock())
-                              failed ? self->fail(failed) : self->connect(found);
+                            if (const std::shared_ptr<LinkSocket> self = weak.lock()) {
+                              if (failed)
+                                self->fail(failed);
+                              else
+                                self->connect(found);
+                            }
                           });
 }
 
 void LinkSocket::connect(const Lookup::Results& addresses) {
   asio::async_connect(socket_, addresses, [self = shared_from_this()](error_code error, const tcp::endpoint&) {
-    if (self->owner_ != nullptr) error ? self->fail(error) : self->start();
+    if (self->owner_ != nullptr) {
+      if (error)
+        self->fail(error);
+      else
+        self->start();
+    }
   });
 }
 

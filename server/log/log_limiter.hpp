@@ -23,7 +23,10 @@ class LogLimiter {
   bool admits(LogCategory category, Instant now) {
     constexpr std::int64_t kCost_ms = 1000 / kLinesPerSecond;
     Instant& full_at = full_at_ms_[static_cast<std::size_t>(category)];
-    if (full_at - now > (kLinesAtOnce - 1) * kCost_ms) return leave_out(category), false;
+    if (full_at - now > (kLinesAtOnce - 1) * kCost_ms) {
+      leave_out(category);
+      return false;
+    }
     full_at = std::max(full_at, now) + kCost_ms;
     return true;
   }

@@ -31,7 +31,10 @@ class BatchStream {
   // Bytes received since the last acknowledgement.
   std::size_t bytes_since_ack() const { return bytes_since_ack_; }
   bool needs_ack() const { return last_ack_sent_ != received_; }
-  void on_ack_sent() { last_ack_sent_ = received_, bytes_since_ack_ = 0; }
+  void on_ack_sent() {
+    last_ack_sent_ = received_;
+    bytes_since_ack_ = 0;
+  }
   // False: the peer acknowledges frames that were never sent.
   [[nodiscard]] bool on_ack(std::uint64_t up_to);
   const std::deque<FrameBytes>& unacked_frames() const { return unacked_frames_; }

@@ -8,8 +8,8 @@
 namespace warren::server {
 
 using boost::system::error_code;
-using cluster::PeerFrame;
 using cluster::ConnectionPurpose;
+using cluster::PeerFrame;
 using std::chrono::milliseconds;
 
 namespace {
@@ -51,7 +51,10 @@ void PeerConnection::connect() {
 void PeerConnection::on_connected(std::shared_ptr<FrameSocket> socket, const std::string& error) {
   const bool is_refused = std::exchange(connector_, nullptr)->is_refused();
   if (socket) return set_socket(std::move(socket));
-  is_refused ? on_refused(error) : on_error(error);
+  if (is_refused)
+    on_refused(error);
+  else
+    on_error(error);
 }
 
 void PeerConnection::connect_later() {
@@ -99,7 +102,8 @@ void PeerConnection::on_stream_state(std::string_view payload) {
   backoff_ = kBackoffMin;
   last_error_.clear();
   refusal_ = {};
-  if (purpose_ == ConnectionPurpose::control) context_.events.log(fmt::format("peer: connected to node {}", address_.name));
+  if (purpose_ == ConnectionPurpose::control)
+    context_.events.log(fmt::format("peer: connected to node {}", address_.name));
   if (!handler_.on_established(sent_state_, remote)) on_error("inconsistent stream state");
 }
 

@@ -14,11 +14,23 @@ class GrpcConnection final : public RegistryClient, public std::enable_shared_fr
   GrpcConnection(registry::ClientId id, ByteStream stream, std::string address, RegistryContext& context);
 
   void start() override { run_later(); }
-  void on(registry::Response response) override { session_.on(std::move(response)), run_later(); }
-  void on_changed(const registry::ListPtr& list) override { session_.on_changed(list), run_later(); }
-  void on_changed(const registry::Name& value) override { session_.on_changed(value), run_later(); }
+  void on(registry::Response response) override {
+    session_.on(std::move(response));
+    run_later();
+  }
+  void on_changed(const registry::ListPtr& list) override {
+    session_.on_changed(list);
+    run_later();
+  }
+  void on_changed(const registry::Name& value) override {
+    session_.on_changed(value);
+    run_later();
+  }
   bool tick(Instant now) override;
-  void end() override { session_.end(), run_later(); }
+  void end() override {
+    session_.end();
+    run_later();
+  }
   void close() override;
   bool has_login() const override { return session_.has_login(); }
   std::size_t held_output_bytes() const override { return held_bytes_; }

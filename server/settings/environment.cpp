@@ -45,13 +45,21 @@ constexpr VariableRow kDefaultVariables[] = {
     {"NODE_PORT", [](std::string_view v, Settings& s) { return parse_port(v, s.amqp_port); }},
     {"NODE_IP_ADDRESS", [](std::string_view v, Settings& s) { return parse_address(v, s.listen_address); }},
     {"DIST_PORT",
-     [](std::string_view v, Settings& s) { return s.cluster.port_given = true, parse_port(v, s.cluster.port); }},
+     [](std::string_view v, Settings& s) {
+       s.cluster.port_given = true;
+       return parse_port(v, s.cluster.port);
+     }},
     {"MNESIA_BASE",
      [](std::string_view v, Settings& s) {
-       return s.data_dir = fmt::format("{}/{}", v, s.name), parse_text(v, s.data_base_dir);
+       s.data_dir = fmt::format("{}/{}", v, s.name);
+       return parse_text(v, s.data_base_dir);
      }},
     {"MNESIA_DIR", [](std::string_view v, Settings& s) { return parse_text(v, s.data_dir); }},
-    {"LOG_BASE", [](std::string_view v, Settings& s) { return s.log.file = fmt::format("{}/", v), true; }},
+    {"LOG_BASE",
+     [](std::string_view v, Settings& s) {
+       s.log.file = fmt::format("{}/", v);
+       return true;
+     }},
     {"PID_FILE", [](std::string_view v, Settings& s) { return parse_text(v, s.pid_file); }},
 };
 

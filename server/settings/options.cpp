@@ -38,29 +38,44 @@ using OptionTarget = Settings&;
 
 constexpr OptionRow kOptionRows[] = {
     {"--name", "NAME", "name of the node (warren@ and the host name)",
-     [](OptionText v, OptionTarget s) { return s.name_given = true, parse_text(v, s.name); }},
+     [](OptionText v, OptionTarget s) {
+       s.name_given = true;
+       return parse_text(v, s.name);
+     }},
     {"--data-dir", "DIR", "where the node keeps its data (./var)",
      [](OptionText v, OptionTarget s) { return parse_text(v, s.data_dir); }},
     {"--amqp-port", "[ADDRESS:]PORT", "where AMQP clients connect (5672)", parse_amqp_port},
     {"--cluster-port", "PORT", "where other nodes connect (the AMQP port + 20000)",
-     [](OptionText v, OptionTarget s) { return s.cluster.port_given = true, parse_port(v, s.cluster.port); }},
+     [](OptionText v, OptionTarget s) {
+       s.cluster.port_given = true;
+       return parse_port(v, s.cluster.port);
+     }},
     {"--port", "auto", "ports that are taken move to free ones",
      [](OptionText v, OptionTarget s) { return s.port_auto = v == "auto"; }},
     {"--node-type", "TYPE", "disc, ram or witness: node type in a cluster (disc)",
      [](OptionText v, OptionTarget s) { return cluster::parse_node_kind(v, s.cluster.kind); }},
     {"--cluster-name", "NAME", "new nodes on one host with the same cluster name form a cluster",
-     [](OptionText v, OptionTarget s) { return s.cluster.name_given = true, parse_text(v, s.session.cluster_name); }},
+     [](OptionText v, OptionTarget s) {
+       s.cluster.name_given = true;
+       return parse_text(v, s.session.cluster_name);
+     }},
     {"--join", "NODE[:PORT]", "seed nodes that a new node joins, separated by commas", parse_seed_list},
     {"--cluster-secret-file", "FILE", "shared secret of the cluster (~/.warren_secret)",
      [](OptionText v, OptionTarget s) { return parse_text(v, s.cluster.secret_file); }},
     {"--shards", "N", "threads that serve clients and queues",
      [](OptionText v, OptionTarget s) { return parse_number<std::uint16_t>(v, 1, 256, s.shards); }},
     {"--compact", "yes|no", "gives unused space of the store back to the disk before starting (no)",
-     [](OptionText v, OptionTarget s) { return s.compact = v == "yes", v == "yes" || v == "no"; }},
+     [](OptionText v, OptionTarget s) {
+       s.compact = v == "yes";
+       return v == "yes" || v == "no";
+     }},
     {"--config", "FILE", "settings in the format of rabbitmq.conf; also reads conf.d/*.conf beside it",
      [](OptionText v, OptionTarget s) { return parse_text(v, s.config_file); }},
     {"--check-config", "FILE", "reports all errors in the configuration, and does not start the node",
-     [](OptionText v, OptionTarget s) { return s.checks_config = true, parse_text(v, s.config_file); }},
+     [](OptionText v, OptionTarget s) {
+       s.checks_config = true;
+       return parse_text(v, s.config_file);
+     }},
 };
 
 }  // namespace

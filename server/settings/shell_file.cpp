@@ -48,7 +48,10 @@ class ShellReader {
     while (accept(" ") || accept("\t") || accept("\r") || accept("\\\n")) {}
     if (rest_.starts_with('#')) take(rest_.find('\n'));
   }
-  bool is_at_end_of_statement() { return skip_blanks(), rest_.empty() || rest_[0] == '\n' || rest_[0] == ';'; }
+  bool is_at_end_of_statement() {
+    skip_blanks();
+    return rest_.empty() || rest_[0] == '\n' || rest_[0] == ';';
+  }
 
   // All words of a statement must be assignments. Before a command, they would apply to that command only.
   void read_statement() {
@@ -82,9 +85,10 @@ class ShellReader {
         word += take_until('\'');
       else if (letter == '\\')
         word += take_escaped(is_quoted);
-      else if (letter == '`')
-        take_until('`'), obstacle_ = kNoCommands;
-      else
+      else if (letter == '`') {
+        take_until('`');
+        obstacle_ = kNoCommands;
+      } else
         word += letter == '$' ? take_expansion() : std::string(1, letter);
     }
     if (is_quoted) obstacle_ = "its quotation mark is not closed";
@@ -100,7 +104,8 @@ class ShellReader {
   std::string take_expansion() {
     if (accept("(")) {
       for (int open = 1; open > 0 && !rest_.empty(); take(1)) open += (rest_[0] == '(') - (rest_[0] == ')');
-      return obstacle_ = kNoCommands, "";
+      obstacle_ = kNoCommands;
+      return "";
     }
     const bool has_braces = accept("{");
     const std::string name = take_name();

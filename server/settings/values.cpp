@@ -92,7 +92,10 @@ bool parse_log_level(std::string_view text, LogLevel& out) {
       {"alert", LogLevel::critical},  {"none", LogLevel::none},   {"emergency", LogLevel::critical}};
   text.remove_prefix(std::min(text.find_first_not_of("=<!>"), text.size()));  // a form of older versions: "<=notice"
   for (const auto& [name, level] : kLevels)
-    if (text == name) return out = level, true;
+    if (text == name) {
+      out = level;
+      return true;
+    }
   return false;
 }
 

@@ -36,7 +36,10 @@ bool parse_number(std::string_view text, Number least, Number most, Number& out)
 
 bool parse_flag(std::string_view text, bool& out);         // true or false
 bool parse_text(std::string_view text, std::string& out);  // not empty
-inline bool parse_text(std::string_view text, Secret& out) { return out = std::string(text), !text.empty(); }
+inline bool parse_text(std::string_view text, Secret& out) {
+  out = std::string(text);
+  return !text.empty();
+}
 // A regular expression for names.
 bool parse_pattern(std::string_view text, std::string& out);
 bool parse_port(std::string_view text, std::uint16_t& out);

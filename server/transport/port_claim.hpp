@@ -31,7 +31,10 @@ class PortClaim {
     std::memcpy(address.sun_path + 1, name.data(), name.size());
     const auto bytes = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name.size());
     socket_ = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (::bind(socket_, reinterpret_cast<const sockaddr*>(&address), bytes) != 0) return release(), false;
+    if (::bind(socket_, reinterpret_cast<const sockaddr*>(&address), bytes) != 0) {
+      release();
+      return false;
+    }
     port_ = port;
     return true;
   }

@@ -56,7 +56,10 @@ bool is_tls_record(std::string_view bytes) {
 
 TlsSession::TlsSession(const TlsContext& context, TlsSide side, int socket) : tls_(new_session(context)) {
   WARREN_CHECK(SSL_set_fd(tls_.get(), socket) == 1, "the machine has memory for a connection");
-  side == TlsSide::accepting ? SSL_set_accept_state(tls_.get()) : SSL_set_connect_state(tls_.get());
+  if (side == TlsSide::accepting)
+    SSL_set_accept_state(tls_.get());
+  else
+    SSL_set_connect_state(tls_.get());
 }
 
 bool TlsSession::expect_server(const std::string& name) {

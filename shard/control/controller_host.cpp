@@ -151,7 +151,10 @@ void ControllerHost::advance_applied(raft::LogId id, bool is_transient) {
 
 // The log has a transient command durably, and no message depends on it, so what it has changed may be synced late.
 void ControllerHost::write_applied(const broker::DefinitionWrite& write) {
-  applies_transient_ ? wal_tracker_.write_transient_definition(write) : wal_tracker_.write_definition(write);
+  if (applies_transient_)
+    wal_tracker_.write_transient_definition(write);
+  else
+    wal_tracker_.write_definition(write);
 }
 
 void ControllerHost::apply_registry_batch(const cluster::CommittedCommand& item, Instant now) {
@@ -272,7 +275,10 @@ void ControllerHost::continue_snapshot(Instant now) {
 
 void ControllerHost::on_catalog_restored(const broker::RestoreReport& report, LogLines& log) {
   // A manifest lacks the predeclared exchanges on purpose, and the leader's snapshot replaces it.
-  if (!keeps_definitions()) return void(manifest_.emplace(settings_.identity.self, catalog_));
+  if (!keeps_definitions()) {
+    manifest_.emplace(settings_.identity.self, catalog_);
+    return;
+  }
   for (const std::string& warning : report.warnings) log.push_back({warning, LogLevel::warning});
   write(report.writes);
 }

@@ -48,7 +48,10 @@ void Timeline::add(const cluster::NodeEvent& event, const Now& now) {
 void Timeline::add(const broker::Catalog& catalog, const broker::OwnerChanged& change, WallMs time) {
   if (change.from == change.to) return;
   for (std::size_t i = entries_.size(); i-- > 0 && time - entries_[i].time < 1000;)
-    if (entries_[i].from == change.from && entries_[i].to == change.to) return (void)++entries_[i].more_queues;
+    if (entries_[i].from == change.from && entries_[i].to == change.to) {
+      ++entries_[i].more_queues;
+      return;
+    }
   add({time,
        fmt::format("{} from {} to {}", catalog.node_running(change.from) ? "moved" : "failed over",
                    manage::node_name(catalog, change.from), manage::node_name(catalog, change.to)),

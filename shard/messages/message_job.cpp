@@ -101,12 +101,18 @@ void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
   const broker::Removal removal{found.place.position, found.message->body_bytes()};
   const broker::QueueDefinition* destination = query_.destination ? catalog.queue(query_.destination) : nullptr;
   // In the destination, its time to live would begin again.
-  if (query_.action != JobAction::purge && found.has_expired(context.now)) return (void)++skipped_;
+  if (query_.action != JobAction::purge && found.has_expired(context.now)) {
+    ++skipped_;
+    return;
+  }
   if (query_.action == JobAction::redrive) {
     std::optional<broker::RedrivenMessage> redriven = broker::make_redriven(*found.message);
     const broker::QueueDefinition* source = catalog.queue(queue_.id);
     if (redriven && source != nullptr) destination = catalog.find_queue(source->vhost, redriven->queue);
-    if (destination == nullptr) return (void)++skipped_;
+    if (destination == nullptr) {
+      ++skipped_;
+      return;
+    }
     found.message = std::move(redriven->message);
   }
   if (query_.is_dry_run) {

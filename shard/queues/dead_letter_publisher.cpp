@@ -162,7 +162,10 @@ void DeadLetterPublisher::on_confirmed(QueueId target, LetterId id, Instant now,
   finish(id, true, queue_commands);
   const auto backlog = backlogs_.find(target);
   if (backlog == backlogs_.end()) return;
-  if (backlog->second.deferred.empty()) return (void)backlogs_.erase(backlog);
+  if (backlog->second.deferred.empty()) {
+    backlogs_.erase(backlog);
+    return;
+  }
   backlog->second.delay = kBacklogDelayMin_ms;
   backlog->second.due = now + kBacklogDelayMin_ms;
   next_due_ = std::min(next_due_, backlog->second.due);

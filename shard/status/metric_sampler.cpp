@@ -18,7 +18,10 @@ void sample_queue(const Shard& shard, QueueId id, manage::MetricSamples& samples
   const broker::QueueStats stats = shard.queues().queue(id).stats();
   manage::QueueListing queue{shard.catalog(), *definition, &stats};
   queue.traffic = shard.queues().traffic(id);
-  definition->is_delayed() ? samples.add(manage::DelayedStats{queue}) : samples.add(queue);
+  if (definition->is_delayed())
+    samples.add(manage::DelayedStats{queue});
+  else
+    samples.add(queue);
 }
 
 // Every member reports the queue, because its owner may be down.

@@ -63,7 +63,10 @@ void ChunkRepairs::step(const Now& now, RepairEffects effects) {
 bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& now, RepairEffects& effects) {
   const broker::QueueDefinition* queue = catalog_.queue(key.queue);
   const std::optional<broker::PositionSet> missing = missing_of(key, repair);
-  if (queue == nullptr || !missing) return reply_to_waiting(repair, false), true;
+  if (queue == nullptr || !missing) {
+    reply_to_waiting(repair, false);
+    return true;
+  }
   const auto line = [&](const std::string& result) {
     return fmt::format("store: queue '{}': {}; {}", queue->name, repair.error.message, result);
   };
@@ -90,7 +93,8 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
     if (repair.waiting.empty() && silent.empty())
       effects.log.push_back(fault_line(LastingFault::data_damaged,
                                        line(fmt::format("no other copy has {} of its messages", missing->count()))));
-    return reply_to_waiting(repair, false), true;
+    reply_to_waiting(repair, false);
+    return true;
   }
   if (repair.asked_at == kNever || now.instant_ms >= repair.asked_at + kAskAgain_ms) {
     repair.asked_at = now.instant_ms;
@@ -141,8 +145,10 @@ void ChunkRepairs::take_rewrites(std::vector<broker::ChunkWrite>& rewrites) {
 
 bool ChunkRepairs::on_replication(NodeId from, const mirror::ReplicationMessage& message, const Now& now,
                                   RepairEffects effects) {
-  if (const auto* request = std::get_if<mirror::RepairRequest>(&message.content))
-    return on(from, message.queue, *request, now, effects), true;
+  if (const auto* request = std::get_if<mirror::RepairRequest>(&message.content)) {
+    on(from, message.queue, *request, now, effects);
+    return true;
+  }
   const auto* response = std::get_if<mirror::RepairResponse>(&message.content);
   if (response != nullptr) on(from, message.queue.id, *response, now);
   return response != nullptr;

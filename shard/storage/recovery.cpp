@@ -290,7 +290,10 @@ void Recovery::give_up_raft_log() {
   // The only voter has no leader to get a snapshot from.
   if (!has_peers || is_only_voter(raft_state_, identity_.self)) return;
   const auto write = [this](broker::DefinitionWrite change) {
-    change.erased ? void(raft_state_.erase(change.key)) : void(raft_state_[change.key] = change.value);
+    if (change.erased)
+      raft_state_.erase(change.key);
+    else
+      raft_state_[change.key] = change.value;
     definitions_[change.key] = change;
   };
   std::vector<broker::DefinitionWrite> erases = cluster::raft_state_erases(1, 0);

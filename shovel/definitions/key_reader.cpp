@@ -84,7 +84,10 @@ std::vector<Uri> KeyReader::uris(std::string_view key, std::string_view default_
   }
   for (const JsonValue& text : texts) {
     Result<Uri, std::string> uri = read_uri(text.is_string() ? std::string_view(text.get_string()) : "", default_vhost);
-    uri ? uris.push_back(std::move(*uri)) : fail(fmt::format("{} is not a valid URI: {}", key, uri.error()));
+    if (uri)
+      uris.push_back(std::move(*uri));
+    else
+      fail(fmt::format("{} is not a valid URI: {}", key, uri.error()));
   }
   return uris;
 }

@@ -92,7 +92,10 @@ class ExchangeLink final : public Link {
         [this] { bind_queue(); },
         [this](const amqp::ChannelClose& error) {
           const Failure failure{error.reply_code, std::string(error.reply_text)};
-          learn_from(failure) ? fill(side_, false) : fail(failure.text);
+          if (learn_from(failure))
+            fill(side_, false);
+          else
+            fail(failure.text);
         });
   }
 
@@ -127,11 +130,18 @@ class ExchangeLink final : public Link {
     while (unanswered_ < kUnansweredBindsMax) {
       std::optional<UpstreamBindings::Change> change = bindings_->take_change();
       if (!change) break;
-      change->binds ? send<amqp::ExchangeBind>(*change) : send<amqp::ExchangeUnbind>(*change);
+      if (change->binds)
+        send<amqp::ExchangeBind>(*change);
+      else
+        send<amqp::ExchangeUnbind>(*change);
     }
     if (unanswered_ == 0 && std::exchange(is_filling_, false))
-      call(amqp::ExchangeDelete{.exchange = internal_name(1 - side_)},
-           [this] { may_be_stale_ ? fill(1 - side_, false) : set_running(); });
+      call(amqp::ExchangeDelete{.exchange = internal_name(1 - side_)}, [this] {
+        if (may_be_stale_)
+          fill(1 - side_, false);
+        else
+          set_running();
+      });
     return kNever;
   }
 

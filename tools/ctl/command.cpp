@@ -211,7 +211,7 @@ int CommandRun::print_error(const ConnectError& error) {
                                      invocation_.operation->name, client_.name(), timeout_ms()),
                          manage::kTemporary);
     case ConnectError::Kind::broken: return print_error("Error:\n" + error.why, manage::kUnavailable);
-    case ConnectError::Kind::denied: return environment_.err(error.why), manage::kUnavailable;
+    case ConnectError::Kind::denied: environment_.err(error.why); return manage::kUnavailable;
     case ConnectError::Kind::unreachable: break;
   }
   if (is("ping"))

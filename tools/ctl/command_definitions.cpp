@@ -18,7 +18,10 @@ int CommandRun::export_definitions() {
   if (!*answer) return print_error(answer->error());
   const auto* text = (*answer)->if_string();
   if (text == nullptr) return print_error("Error:\nthe node sent no definitions", manage::kUnavailable);
-  if (!to_file) return environment_.out(*text), manage::kOk;
+  if (!to_file) {
+    environment_.out(*text);
+    return manage::kOk;
+  }
   if (environment_.write_file(file, *text)) return manage::kOk;
   return print_error(fmt::format("Error:\nfile '{}' cannot be written", file), manage::kDataError);
 }

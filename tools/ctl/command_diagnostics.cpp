@@ -60,7 +60,10 @@ int CommandRun::print_from_status() {
   if (status == nullptr) return print_error("Error:\nthe node sent no status", manage::kUnavailable);
   const bool as_json = invocation_.common.format == Format::json;
   if (is("memory_breakdown")) {
-    if (as_json) return environment_.out(to_json(map_of(*status, "memory")) + '\n'), manage::kOk;
+    if (as_json) {
+      environment_.out(to_json(map_of(*status, "memory")) + '\n');
+      return manage::kOk;
+    }
     environment_.out(memory_lines(*status, text_of(invocation_.arguments, "unit")));
   } else if (is("is_booting")) {
     const std::string_view waits_for = text_of(*status, "waits_for");
@@ -70,7 +73,10 @@ int CommandRun::print_from_status() {
   } else if (is("server_version")) {
     environment_.out(fmt::format("{}\n", text_of(*status, "rabbitmq_version")));
   } else {
-    if (as_json) return environment_.out(to_json(list_of(*status, "log_files")) + '\n'), manage::kOk;
+    if (as_json) {
+      environment_.out(to_json(list_of(*status, "log_files")) + '\n');
+      return manage::kOk;
+    }
     for (const JsonValue& file : list_of(*status, "log_files")) environment_.out(cell(file) + '\n');
   }
   return manage::kOk;

@@ -107,7 +107,10 @@ std::optional<int> run_offline(const Invocation& invocation, const ToolEnvironme
       if (command.name == name) return run_plugin_command(invocation, environment);
     return std::nullopt;
   }
-  if (!text) return environment.err(text.error().text), text.error().code;
+  if (!text) {
+    environment.err(text.error().text);
+    return text.error().code;
+  }
   const bool has_banner = !invocation.operation->banner.empty() && !invocation.common.quiet;
   if (has_banner && invocation.common.format != Format::json) environment.out(banner(invocation, {}) + '\n');
   if (!text->empty() && !text->ends_with('\n')) *text += '\n';

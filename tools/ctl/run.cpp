@@ -21,33 +21,51 @@ bool contains_any(const std::vector<std::string>& words, std::initializer_list<s
 bool wants_help(const std::vector<std::string>& words) { return contains_any(words, {"--help", "-?"}); }
 
 int help(std::string_view about, const std::vector<std::string>& words, const ToolEnvironment& environment) {
-  if (contains_any(words, {"--list-commands"})) return environment.out(command_list(environment.program)), manage::kOk;
-  if (about.empty()) return environment.out(usage(environment.program)), manage::kOk;
-  if (const std::string text = subject_usage(environment.program, about); !text.empty())
-    return environment.out(text), manage::kOk;
+  if (contains_any(words, {"--list-commands"})) {
+    environment.out(command_list(environment.program));
+    return manage::kOk;
+  }
+  if (about.empty()) {
+    environment.out(usage(environment.program));
+    return manage::kOk;
+  }
+  if (const std::string text = subject_usage(environment.program, about); !text.empty()) {
+    environment.out(text);
+    return manage::kOk;
+  }
   const manage::Operation* operation = find_command(environment.program, about);
-  if (operation == nullptr) return environment.err(unknown_command(environment.program, about)), manage::kUsage;
-  return environment.out(usage(environment.program, *operation)), manage::kOk;
+  if (operation == nullptr) {
+    environment.err(unknown_command(environment.program, about));
+    return manage::kUsage;
+  }
+  environment.out(usage(environment.program, *operation));
+  return manage::kOk;
 }
 
 // Returns the exit code; negative: the command needs a node.
 int without_node(std::string_view command, const std::vector<std::string>& words, const ToolEnvironment& environment) {
-  if (contains_any(words, {"--version"}) || command == "version")
-    return environment.out(environment.version + '\n'), manage::kOk;
+  if (contains_any(words, {"--version"}) || command == "version") {
+    environment.out(environment.version + '\n');
+    return manage::kOk;
+  }
   if (command == "help") {
     const auto at = std::ranges::find(words, "help");
     return help(command_of({at + 1, words.end()}), words, environment);
   }
   if (!command.empty()) return wants_help(words) ? help(command, words, environment) : -1;
   if (wants_help(words)) return help({}, words, environment);
-  return environment.err(usage(environment.program)), manage::kUsage;
+  environment.err(usage(environment.program));
+  return manage::kUsage;
 }
 
 int run_on_node(const Invocation& invocation, const ToolEnvironment& environment) {
   const CommonOptions& common = invocation.common;
   if (!common.url.empty()) {
     auto url = read_url(common.url);
-    if (!url) return environment.err(fmt::format("Error: {}\n", url.error())), manage::kUsage;
+    if (!url) {
+      environment.err(fmt::format("Error: {}\n", url.error()));
+      return manage::kUsage;
+    }
     return CommandRun(invocation, *environment.open_url(*url), environment).run();
   }
   const std::unique_ptr<NodeClient> client = environment.open(common.node, common.has_long_names);
@@ -79,12 +97,20 @@ int run_to_file(const Invocation& invocation, const ToolEnvironment& environment
 int run(const std::vector<std::string>& words, const ToolEnvironment& environment) {
   const std::string_view command = command_of(words);
   if (const int code = without_node(command, words, environment); code >= 0) return code;
-  if (const std::string_view why = why_unsupported(command); !why.empty())
-    return environment.err(fmt::format("Error:\n{} is not supported: {}\n", command, why)), manage::kUnavailable;
+  if (const std::string_view why = why_unsupported(command); !why.empty()) {
+    environment.err(fmt::format("Error:\n{} is not supported: {}\n", command, why));
+    return manage::kUnavailable;
+  }
   const manage::Operation* operation = find_command(environment.program, command);
-  if (operation == nullptr) return environment.err(unknown_command(environment.program, command)), manage::kUsage;
+  if (operation == nullptr) {
+    environment.err(unknown_command(environment.program, command));
+    return manage::kUsage;
+  }
   auto invocation = read_invocation(environment.program, *operation, words, environment.read_password);
-  if (!invocation) return environment.err(invocation.error().text), invocation.error().code;
+  if (!invocation) {
+    environment.err(invocation.error().text);
+    return invocation.error().code;
+  }
   // The node has another working directory.
   if (const std::string_view folder = text_of(invocation->arguments, "directory"); !folder.empty())
     invocation->arguments["directory"] = std::filesystem::absolute(folder).string();

@@ -32,13 +32,19 @@ bool dump_value(persist::Store& store, StoreTable table, std::string_view key, s
 bool dump_store(const std::string& path, std::size_t quote_max, const Print& print) {
   ReadOnlyFolder folder(path);
   const auto store = persist::FileStore::open(folder, path, {.read_only = true});
-  if (!store) return print(store.error().message), false;
+  if (!store) {
+    print(store.error().message);
+    return false;
+  }
   for (const std::string& message : (*store)->messages()) print(message);
   bool is_intact = (*store)->messages().empty();
   for (std::uint8_t number = persist::kTableFirst; number <= persist::kTableLast; ++number) {
     const auto table = static_cast<StoreTable>(number);
     std::vector<std::string> keys;
-    (void)(*store)->scan_keys(table, {}, [&](std::string_view key) { return keys.emplace_back(key), true; });
+    (void)(*store)->scan_keys(table, {}, [&](std::string_view key) {
+      keys.emplace_back(key);
+      return true;
+    });
     for (const std::string& key : keys) is_intact &= dump_value(**store, table, key, quote_max, print);
   }
   return is_intact;

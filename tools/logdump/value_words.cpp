@@ -232,7 +232,7 @@ bool print_value(persist::StoreTable table, std::string_view key, std::string_vi
                  const Print& print) {
   switch (table) {
     case persist::StoreTable::meta: return print_meta(key, value, print);
-    case persist::StoreTable::catalog: return print("catalog: " + definition_text(key, value, false)), true;
+    case persist::StoreTable::catalog: print("catalog: " + definition_text(key, value, false)); return true;
     case persist::StoreTable::queues: return print_queue(key, value, print);
     case persist::StoreTable::chunks: return print_chunk(key, value, print);
     case persist::StoreTable::bodies: break;

@@ -47,7 +47,10 @@ class SegmentDump {
       : file_(file), segment_(segment), quote_max_(quote_max), print_(print), opened_(view_.select(folder, segment)) {}
 
   bool run() {
-    if (!opened_) return print_("  " + opened_.error().message), false;
+    if (!opened_) {
+      print_("  " + opened_.error().message);
+      return false;
+    }
     std::uint64_t position = segment_.header.first_lsn;
     while (true) {
       std::optional<BatchView> batch = view_.batch_at(position);
@@ -122,7 +125,10 @@ struct SegmentEntry {
 
 bool dump_wal_file(persist::Folder& folder, std::string_view name, std::size_t quote_max, const Print& print) {
   auto file = folder.open(name);
-  if (!file) return print(file.error().message), false;
+  if (!file) {
+    print(file.error().message);
+    return false;
+  }
   const Headers headers = read_headers(**file);
   if (!headers.header) {
     print(fmt::format("{}: {} bytes, {}", name, (*file)->size(),
@@ -130,8 +136,10 @@ bool dump_wal_file(persist::Folder& folder, std::string_view name, std::size_t q
     return headers.blank;
   }
   const SegmentHeader& header = *headers.header;
-  if (header.version != persist::kWalVersion)
-    return print(fmt::format("{}: written by another version of Warren, format {}", name, header.version)), false;
+  if (header.version != persist::kWalVersion) {
+    print(fmt::format("{}: written by another version of Warren, format {}", name, header.version));
+    return false;
+  }
   print(fmt::format("{}: {} bytes, shard {}, segment {}, begins at LSN {}, durable up to {}{}", name, (*file)->size(),
                     header.shard, header.number, header.first_lsn, header.durable_lsn,
                     headers.both ? "" : ", one copy of its header is CORRUPT"));
@@ -141,7 +149,10 @@ bool dump_wal_file(persist::Folder& folder, std::string_view name, std::size_t q
 
 bool dump_wal_folder(persist::Folder& folder, std::size_t quote_max, const Print& print) {
   const auto names = folder.list();
-  if (!names) return print(names.error().message), false;
+  if (!names) {
+    print(names.error().message);
+    return false;
+  }
   std::vector<SegmentEntry> files;
   for (const std::string& name : *names) {
     const auto slot = persist::parse_segment_file_name(name);

@@ -86,8 +86,12 @@ void SnapshotBuilder::on_applied(const CatalogChanges& applied) {
 }
 
 void SnapshotBuilder::set_all(std::vector<DefinitionWrite> writes) {
-  for (DefinitionWrite& write : writes)
-    write.erased ? void(records_.erase(write.key)) : set(std::move(write.key), std::move(write.value));
+  for (DefinitionWrite& write : writes) {
+    if (write.erased)
+      records_.erase(write.key);
+    else
+      set(std::move(write.key), std::move(write.value));
+  }
 }
 
 bool SnapshotBuilder::read_exchange(const Exchange& exchange, WorkBudget& work) {

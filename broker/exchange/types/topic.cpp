@@ -49,7 +49,10 @@ class PatternWords {
   bool more() const { return single_ > 0 || any_ || literal_ || words_.more(); }
   std::string_view take() {
     if (single_ == 0 && !any_ && !literal_) read_run();
-    if (single_ > 0) return --single_, kOneWord;
+    if (single_ > 0) {
+      --single_;
+      return kOneWord;
+    }
     if (std::exchange(any_, false)) return kAnyWords;
     return *std::exchange(literal_, std::nullopt);
   }

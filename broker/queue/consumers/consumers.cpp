@@ -91,7 +91,12 @@ void Consumers::remove(QueueConsumer& consumer) {
   --size_;
   leave_group(left);
   if (exclusive_ == left.handle) exclusive_ = {};
-  if (active_ == left.handle) is_chosen_outside_ ? void(active_ = {}) : elect_active();
+  if (active_ == left.handle) {
+    if (is_chosen_outside_)
+      active_ = {};
+    else
+      elect_active();
+  }
   if (size_ == 0) {
     entries_ = std::vector<QueueConsumer>();
     free_entries_ = std::vector<std::uint32_t>();
@@ -134,7 +139,10 @@ void Consumers::on_delivered(QueueConsumer& consumer, const Message& message, Wi
 
 void Consumers::end_batch(Instant now, bool has_backlog) {
   const std::uint32_t delivered = std::exchange(in_batch_, 0);
-  if (size_ < kRunConsumersMin) return void(run_ = 1);
+  if (size_ < kRunConsumersMin) {
+    run_ = 1;
+    return;
+  }
   if (now - flood_seen_at_ > kFloodPause_ms) flood_ = 0;
   if (delivered >= kFloodBatchMin || has_backlog) {
     flood_ = std::min(flood_ + delivered, kFloodMax);

@@ -113,7 +113,10 @@ Instant DelayedMessages::cold_due(Position chunk) const {
 
 void DelayedMessages::set_cold_due(Position chunk, Instant due) {
   cold_.erase({cold_due(chunk), chunk});
-  if (due == kNever) return (void)cold_dues_.erase(chunk);
+  if (due == kNever) {
+    cold_dues_.erase(chunk);
+    return;
+  }
   cold_dues_[chunk] = due;
   cold_.emplace(due, chunk);
 }

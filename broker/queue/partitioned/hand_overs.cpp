@@ -118,7 +118,10 @@ std::optional<std::vector<Slot>> HandOvers::busy_slots(const HandOver& hand_over
   unacked.for_each([&](const UnackedMessage& one) {
     // Parked messages belong to slots that arrive here, and a slot has only one hand-over at a time.
     if (!is_known || one.queued.position >= hand_over.fence || hold_reason(one) == HoldReason::hand_over) return;
-    if (!one.queued.message) return void(is_known = false);
+    if (!one.queued.message) {
+      is_known = false;
+      return;
+    }
     const std::optional<Slot> slot = message_slot(role_->queue_name, *one.queued.message);
     if (!slot || std::ranges::count(busy, *slot) != 0 || mutant("release_fence_early")) return;
     const SlotRange& range = role_->slots->range_of(*slot);

@@ -19,7 +19,10 @@ Position DeliveryCounts::next(Position after) const {
 void DeliveryCounts::set(CountRun run) {
   erase(run.first, run.last);
   const auto before = runs_.find(run.first - 1);
-  if (before == runs_.end() || !before->second.extend(run)) return (void)runs_.emplace(run.last, run);
+  if (before == runs_.end() || !before->second.extend(run)) {
+    runs_.emplace(run.last, run);
+    return;
+  }
   auto extended = runs_.extract(before);
   extended.key() = run.last;
   runs_.insert(std::move(extended));
@@ -29,7 +32,10 @@ void DeliveryCounts::erase(Position first, Position last) {
   for (auto at = runs_.lower_bound(first); at != runs_.end() && at->second.first <= last; at = runs_.erase(at)) {
     CountRun& run = at->second;
     if (run.first < first) runs_.emplace_hint(at, first - 1, CountRun{run.first, first - 1, run.count});
-    if (run.last > last) return void(run.first = last + 1);
+    if (run.last > last) {
+      run.first = last + 1;
+      return;
+    }
   }
 }
 

@@ -65,7 +65,10 @@ void SenderTable::on_rejected(const Enqueue& publish) { reject_last(*find(publis
 // replaced by the coarser statement that everything up to it is doubtful.
 void SenderTable::reject_last(Sender& sender) {
   std::vector<Numbers>& ranges = sender.rejected;
-  if (!ranges.empty() && ranges.back().last + 1 == sender.last) return void(ranges.back().last = sender.last);
+  if (!ranges.empty() && ranges.back().last + 1 == sender.last) {
+    ranges.back().last = sender.last;
+    return;
+  }
   while (ranges.size() >= kRejectedRangesMax / senders_.size()) {
     sender.last_doubtful = std::max(sender.last_doubtful, ranges.front().last);
     ranges.erase(ranges.begin());

@@ -53,7 +53,10 @@ class VarintReader {
   void mark_invalid() { fail(); }
 
   std::string_view bytes(std::uint64_t count) {
-    if (count > static_cast<std::uint64_t>(end_ - at_)) return fail(), std::string_view();
+    if (count > static_cast<std::uint64_t>(end_ - at_)) {
+      fail();
+      return std::string_view();
+    }
     const std::string_view view(at_, count);
     at_ += count;
     return view;

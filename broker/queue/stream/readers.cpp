@@ -99,7 +99,10 @@ void StreamReaders::on(const Cancel& cancel) {
   const auto is_named = [&](const QueueConsumer& one) {
     return one.session == cancel.session && one.id == cancel.consumer;
   };
-  if (!cancel.handle) return void(erase_if(is_named));
+  if (!cancel.handle) {
+    erase_if(is_named);
+    return;
+  }
   Reader* reader = find(cancel.handle);
   if (reader == nullptr || !is_named(reader->consumer)) return;
   lines_[reader->line].erase(lines_[reader->line].iterator_to(*reader));

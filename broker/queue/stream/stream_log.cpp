@@ -41,7 +41,10 @@ Position StreamLog::seek(WallMs time, const Now& now) const {
       if (is_earlier) found = std::max(found, piece.first);
       return false;
     });
-    is_earlier ? low = middle + 1 : high = middle;
+    if (is_earlier)
+      low = middle + 1;
+    else
+      high = middle;
   }
   return found;
 }
@@ -99,7 +102,10 @@ void StreamLog::record_offsets(bool mirrors_have_map, QueueEffects& effects) {
   if (is_durable_) effects.wal.offsets(ref_.id, encoded.view());
   if (!is_mirrored_) return;
   // A mirror must not know this owner's run before it has the same messages.
-  mirrors_have_map ? effects.replication->offsets(ref_.id, encoded.view()) : effects.replication->touch(ref_.id);
+  if (mirrors_have_map)
+    effects.replication->offsets(ref_.id, encoded.view());
+  else
+    effects.replication->touch(ref_.id);
 }
 
 void StreamLog::flush(QueueEffects& effects) {

@@ -18,7 +18,10 @@ namespace {
 void reset_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue,
                     bool is_available = true) {
   // `first` is set for a subscription to a partition, which takes no turns in the shared prefetch.
-  consumer.first ? reset_subscription(ctx, consumer, is_available) : enter_shared_prefetch(ctx, consumer);
+  if (consumer.first)
+    reset_subscription(ctx, consumer, is_available);
+  else
+    enter_shared_prefetch(ctx, consumer);
   if (!consumer.no_ack) expect_acks(ctx, queue, consumer.prefetch);
   consumer.queue = queue.ref;
   consumer.owner_node = queue.owner;

@@ -191,7 +191,10 @@ void remove_subscription(MethodContext& ctx, ConsumerId id) {
   const Channel& channel = ctx.channel;
   const ConsumerId first = channel.consumers.find(id)->first;
   const PartitionedConsumer& consumer = channel.partitions->consumers.at(first);
-  if (consumer.is_cancelled && id == consumer.subscriptions.back()) return (void)pop_subscription(ctx, first);
+  if (consumer.is_cancelled && id == consumer.subscriptions.back()) {
+    pop_subscription(ctx, first);
+    return;
+  }
   // The consumer cannot continue without one of its partitions, so all its subscriptions end.
   do {
     const ChannelConsumer& last = *channel.consumers.find(consumer.subscriptions.back());
@@ -225,7 +228,10 @@ void abandon_partitions(MethodContext& ctx) {
 
 bool admit_delivery(MethodContext& ctx, ChannelConsumer& subscription, Delivery& delivery) {
   if (subscription.no_ack) return true;
-  if (subscription.paused) return refuse(subscription, delivery), false;
+  if (subscription.paused) {
+    refuse(subscription, delivery);
+    return false;
+  }
   PartitionedConsumer& consumer = consumer_of(ctx, subscription);
   // A delivery must not overtake held ones, even if there is room.
   if (consumer.held.empty() && has_room(ctx.channel, consumer)) {
@@ -283,7 +289,8 @@ void on_active_consumer(MethodContext& ctx, const ActiveConsumer& announced) {
   // This consumer is active again, and still has messages from before. The partition cannot know whether some of them
   // are on their way back, and would wait for all acks. The confirmation says that nothing more will be returned.
   if (announced.active == consumer.shares.self() && subscription->unacked != 0)
-    ctx.send(subscription->queue, PartitionClaim{ctx.session.self, ctx.channel.ref, subscription->id, 0, announced.activation});
+    ctx.send(subscription->queue,
+             PartitionClaim{ctx.session.self, ctx.channel.ref, subscription->id, 0, announced.activation});
   consumer.shares.on_announced(subscription->partition, announced.active);
   claim_share(ctx, consumer);
 }

@@ -2,8 +2,8 @@
 #include <string>
 #include <utility>
 
-#include "broker/catalog/checks.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
+#include "broker/catalog/checks.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/session/channel/stream_consumers.hpp"
@@ -148,8 +148,10 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
   if (method.passive) {
     if (MethodError failure = check_any_queue_permission(ctx, clean)) return failure;
     Result<const QueueDefinition*, ClientError> queue = find_usable_queue(ctx, clean);
-    if (!queue && lacks_owner(ctx, ctx.step.catalog.find_queue(session.vhost, clean)))
-      return reply_declared(ctx, method, clean, 0, 0), MethodError();
+    if (!queue && lacks_owner(ctx, ctx.step.catalog.find_queue(session.vhost, clean))) {
+      reply_declared(ctx, method, clean, 0, 0);
+      return MethodError();
+    }
     if (!queue) return queue.error();
     if (!ctx.awaits_other_shards()) inspect(ctx, method, **queue);
     return {};
@@ -274,7 +276,10 @@ MethodError on(MethodContext& ctx, const amqp::QueuePurge& method) {
   Result<const QueueDefinition*, ClientError> queue = find_usable_queue(ctx, *name);
   if (!queue) return queue.error();
   if (MethodError failure = refuse_for_stream(ctx, **queue, "queue.purge")) return failure;
-  if (!(*queue)->is_partition()) return ctx.request(**queue, Purge{ctx.session.self, ctx.channel.ref}), MethodError();
+  if (!(*queue)->is_partition()) {
+    ctx.request(**queue, Purge{ctx.session.self, ctx.channel.ref});
+    return MethodError();
+  }
   if (MethodError failure = check_all_owners_up(ctx, **queue)) return failure;
   const std::optional<PartitionTotals> totals = purge_partitions(ctx, **queue);
   if (totals && !method.nowait) ctx.reply(amqp::QueuePurgeOk{.message_count = totals->ready});

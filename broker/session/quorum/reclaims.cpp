@@ -38,8 +38,10 @@ void remember_ack(MethodContext& ctx, const RecentAcks::Range& acked) {
   // Consecutive acks share a range. Rejections do not: each may become a dead letter, so their ranges stay short.
   if (!ranges.empty() && acked.outcome == AckOutcome::acked) {
     RecentAcks::Range& last = ranges.back();
-    if (last.queue == acked.queue && last.outcome == acked.outcome && last.last + 1 == acked.first)
-      return void(last.last = acked.last);
+    if (last.queue == acked.queue && last.outcome == acked.outcome && last.last + 1 == acked.first) {
+      last.last = acked.last;
+      return;
+    }
   }
   if (ranges.size() >= ctx.channel.recent_acks->limit) ranges.pop_front();
   ranges.push_back(acked);

@@ -84,7 +84,10 @@ void HealthMonitor::step(const CheckHealth& input, const ClusterView& view, Inst
   if (!view.is_leader() || view.is_recovering || !view.has_peers) return dissents_.clear();
   const std::vector<NodeDisk> disks = known_disks(input.own_disk, view);
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    if (!node.running || node.kind == broker::NodeKind::witness) return void(dissents_.erase(node.id));
+    if (!node.running || node.kind == broker::NodeKind::witness) {
+      dissents_.erase(node.id);
+      return;
+    }
     NodeHealth seen = disk_health(node.id, disks, view.detector.settings());
     if (seen == NodeHealth::healthy && has_broken_connection(node.id, view)) seen = NodeHealth::partly_reachable;
     judge(node, seen, view, now, effects);
@@ -94,7 +97,10 @@ void HealthMonitor::step(const CheckHealth& input, const ClusterView& view, Inst
 
 void HealthMonitor::judge(const broker::NodeDefinition& node, NodeHealth seen, const ClusterView& view, Instant now,
                           StepEffects& effects) {
-  if (seen == node.health) return void(dissents_.erase(node.id));
+  if (seen == node.health) {
+    dissents_.erase(node.id);
+    return;
+  }
   const bool is_worse = seen > node.health;
   Dissent& dissent = dissents_.try_emplace(node.id, Dissent{is_worse, now}).first->second;
   if (dissent.is_worse != is_worse) dissent = {is_worse, now};
@@ -116,7 +122,8 @@ void HealthMonitor::hand_over_leadership(const ClusterView& view, Instant now, S
     const broker::NodeDefinition* node = view.catalog.node(member.id);
     if (node == nullptr || node->health != NodeHealth::healthy || !is_staying_disc_voter(member, view)) continue;
     next_hand_over_at_ = now + kHandOverEach_ms;
-    return void(effects.raft_inputs.emplace_back(raft::TransferLeadership{0, member.id}));
+    effects.raft_inputs.emplace_back(raft::TransferLeadership{0, member.id});
+    return;
   }
 }
 

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "manage/protocol/names.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/catalog_slices.hpp"
 #include "manage/core/sorted_runs.hpp"
@@ -14,6 +13,7 @@
 #include "manage/http/api_rows.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/responses.hpp"
+#include "manage/protocol/names.hpp"
 #include "manage/topology/exchange_rows.hpp"
 
 namespace warren::manage {
@@ -49,7 +49,10 @@ class BindingList final : public TextSource {
     has_begun_ = true;
     const broker::VhostDefinition* vhost =
         vhost_ < vhosts_.size() ? context.catalog.find_vhost(vhosts_[vhost_]) : nullptr;
-    if (vhost_ == vhosts_.size()) return text += ']', TextEnds{};
+    if (vhost_ == vhosts_.size()) {
+      text += ']';
+      return TextEnds{};
+    }
     if (vhost == nullptr || !step_in(*vhost, context.catalog, text)) {
       names_.clear();
       queue_.clear();
@@ -65,7 +68,10 @@ class BindingList final : public TextSource {
  private:
   // False: all bindings of the vhost have been written.
   bool step_in(const broker::VhostDefinition& vhost, const broker::Catalog& catalog, std::string& text) {
-    if (!is_collected_) return collect(vhost, catalog), true;
+    if (!is_collected_) {
+      collect(vhost, catalog);
+      return true;
+    }
     WorkBudget work;
     work.refill(kBindingRowsUnits);
     Rows rows;
@@ -93,7 +99,12 @@ class BindingList final : public TextSource {
       cursor_.add_rows(catalog, exchange->incoming, columns_, work, rows);
     else
       cursor_ = {};
-    if (!cursor_.is_midway()) queue_.empty() ? exchanges_.pop_back() : queue_.clear();
+    if (!cursor_.is_midway()) {
+      if (queue_.empty())
+        exchanges_.pop_back();
+      else
+        queue_.clear();
+    }
   }
 
   void collect(const broker::VhostDefinition& vhost, const broker::Catalog& catalog) {

@@ -209,7 +209,10 @@ TextProgress QueueList::collect_some(const AdminContext& context, WorkBudget& wo
     query.only = queried_;
     return TextQuery{std::move(query)};
   }
-  needs_keys ? add_keys({}, context) : entries_.add(std::exchange(unsorted_, {}), page_ ? page_->end() : SIZE_MAX);
+  if (needs_keys)
+    add_keys({}, context);
+  else
+    entries_.add(std::exchange(unsorted_, {}), page_ ? page_->end() : SIZE_MAX);
   return TextContinues{};
 }
 
@@ -281,8 +284,14 @@ TextProgress QueueList::select(const AdminContext& context, std::string& text) {
     queried_.push_back(queue->ref.id);
   }
   if (queried_.empty() && work.spent()) return TextContinues{};
-  if (queried_.empty()) return write_end(text), TextEnds{};
-  if (!need_stats(columns_)) return write({}, context, text), TextContinues{};
+  if (queried_.empty()) {
+    write_end(text);
+    return TextEnds{};
+  }
+  if (!need_stats(columns_)) {
+    write({}, context, text);
+    return TextContinues{};
+  }
   phase_ = Phase::awaiting_rows;
   ShardQuery query = query_for(request_, columns_);
   query.only = queried_;

@@ -31,14 +31,24 @@ class TermParser {
     skip_blanks();
     out.line = line_;
     if (depth > kTermDepthMax) return fail("terms are nested too deeply");
-    if (accept("[")) return out.kind = Term::Kind::list, read_items(out, "]", depth);
-    if (accept("{")) return out.kind = Term::Kind::tuple, read_items(out, "}", depth);
+    if (accept("[")) {
+      out.kind = Term::Kind::list;
+      return read_items(out, "]", depth);
+    }
+    if (accept("{")) {
+      out.kind = Term::Kind::tuple;
+      return read_items(out, "}", depth);
+    }
     if (accept("#{")) return read_map(out, depth);
     if (accept("<<")) return read_binary(out);
-    if (peek() == '"') return out.kind = Term::Kind::string, read_strings(out.text);
+    if (peek() == '"') {
+      out.kind = Term::Kind::string;
+      return read_strings(out.text);
+    }
     if (peek() == '\'') return read_quoted(out.text);
     if (peek() >= 'a' && peek() <= 'z') return read_word(out);
-    return out.kind = Term::Kind::number, read_number(out.text);
+    out.kind = Term::Kind::number;
+    return read_number(out.text);
   }
 
   // Takes the token if it is next.
@@ -48,8 +58,14 @@ class TermParser {
     rest_.remove_prefix(token.size());
     return true;
   }
-  bool is_at_end() { return skip_blanks(), rest_.empty(); }
-  bool fail(std::string why) { return error_ = {line_, std::move(why)}, false; }
+  bool is_at_end() {
+    skip_blanks();
+    return rest_.empty();
+  }
+  bool fail(std::string why) {
+    error_ = {line_, std::move(why)};
+    return false;
+  }
 
   std::string_view rest() const { return rest_; }
   const SyntaxError& error() const { return error_; }
@@ -130,7 +146,10 @@ class TermParser {
     const char quote = take();
     while (!rest_.empty() && peek() != quote)
       if (!read_character(out)) return false;
-    if (rest_.empty()) return line_ = first_line, fail("a quotation mark is not closed");
+    if (rest_.empty()) {
+      line_ = first_line;
+      return fail("a quotation mark is not closed");
+    }
     take();
     return true;
   }
@@ -140,7 +159,10 @@ class TermParser {
     constexpr std::string_view kNames = "bdefnrstv";
     constexpr std::string_view kMeanings = "\b\x7f\x1b\f\n\r \t\v";
     const char letter = take();
-    if (letter != '\\' || rest_.empty()) return out += letter, true;
+    if (letter != '\\' || rest_.empty()) {
+      out += letter;
+      return true;
+    }
     std::string digits;
     while (digits.size() < 3 && peek() >= '0' && peek() <= '7') digits += take();
     if (!digits.empty()) return append_byte(digits, 8, out);
@@ -157,9 +179,15 @@ class TermParser {
   // An atom without quotes, or a function.
   bool read_word(Term& out) {
     std::string word = take_while(is_atom_letter);
-    if (word != "fun") return out.text = std::move(word), true;
+    if (word != "fun") {
+      out.text = std::move(word);
+      return true;
+    }
     out.kind = Term::Kind::function;
-    const auto accept_name = [this] { return skip_blanks(), !take_while(is_atom_letter).empty(); };
+    const auto accept_name = [this] {
+      skip_blanks();
+      return !take_while(is_atom_letter).empty();
+    };
     return (accept_name() && accept(":") && accept_name() && accept("/") && accept_name()) ||
            fail("expected 'fun module:name/arity'");
   }
@@ -169,12 +197,16 @@ class TermParser {
       take();
       std::string character;
       if (!read_character(character)) return false;
-      return out = std::to_string(static_cast<unsigned char>(character.front())), true;
+      out = std::to_string(static_cast<unsigned char>(character.front()));
+      return true;
     }
     if ((peek() == '-' || peek() == '+') && take() == '-') out = "-";
     if (!is_decimal_digit(peek())) return fail("expected a term");
     const std::string digits = take_digits();
-    if (peek() == '#') return take(), read_in_base(digits, out);
+    if (peek() == '#') {
+      take();
+      return read_in_base(digits, out);
+    }
     out += digits;
     if (peek() != '.' || !is_decimal_digit(peek(1))) return true;
     out += take();
@@ -183,7 +215,8 @@ class TermParser {
     out += take();
     if (peek() == '-' || peek() == '+') out += take();
     if (!is_decimal_digit(peek())) return fail("expected an exponent");
-    return out += take_digits(), true;
+    out += take_digits();
+    return true;
   }
 
   std::string take_digits() {
@@ -199,7 +232,8 @@ class TermParser {
     std::erase(digits, '_');
     const std::optional<std::uint64_t> number = number_in_base(digits, static_cast<int>(base));
     if (!number) return fail("expected a number");
-    return out += std::to_string(*number), true;
+    out += std::to_string(*number);
+    return true;
   }
 
   std::string_view rest_;

@@ -67,7 +67,10 @@ constexpr SettingRow kAccountRows[] = {
     {"loopback_users.NAME", "true or false", "this user may connect from the node's host only (guest = true)",
      parse_loopback_user},
     {"loopback_users", "none", "every user may connect from any host",
-     [](V v, S s) { return s.session.loopback_users.clear(), v.text == "none"; }},
+     [](V v, S s) {
+       s.session.loopback_users.clear();
+       return v.text == "none";
+     }},
     {"shard_poll_time", "microseconds", "for which a busy shard polls before it sleeps; 0 saves processor time (60)",
      [](V v, S s) { return parse_number(v.text, 0, 1000, s.poll_time_us); }},
     {"shard_affinity", "true or false", "a connection moves to the shard of the first queue that it uses (true)",
@@ -116,7 +119,10 @@ bool parse_channel_max(const SettingValue& value, Settings& settings) {
 
 // A timeout in milliseconds, or `never`.
 bool parse_timeout(std::string_view text, std::string_view never, std::int64_t never_ms, std::int64_t& out) {
-  if (text == never) return out = never_ms, true;
+  if (text == never) {
+    out = never_ms;
+    return true;
+  }
   return parse_number<std::int64_t>(text, 1, kForever_ms, out);
 }
 
@@ -136,7 +142,10 @@ bool parse_locator(const SettingValue& value, Settings& settings) {
 }
 
 bool parse_limit(std::string_view text, std::optional<std::uint32_t>& out) {
-  if (text == "infinity") return out.reset(), true;
+  if (text == "infinity") {
+    out.reset();
+    return true;
+  }
   return parse_number(text, 0u, kMost, out.emplace());
 }
 
@@ -159,7 +168,10 @@ constexpr SettingRow kSessionRows[] = {
      [](V v, S s) { return parse_timeout(v.text, "undefined", 0, s.session.consumer_timeout_ms); }},
     {"consumer_max_per_channel", "integer or 'infinity'", "consumers per channel (infinity)",
      [](V v, S s) {
-       if (v.text == "infinity") return s.session.consumer_max_per_channel = 0, true;
+       if (v.text == "infinity") {
+         s.session.consumer_max_per_channel = 0;
+         return true;
+       }
        return parse_number(v.text, 1u, kMost, s.session.consumer_max_per_channel);
      }},
     {"queue_master_locator", "client-local, min-masters or random", "default placement of new queues (client-local)",

@@ -18,7 +18,10 @@ bool parse_discovery(const SettingValue& value, Settings& settings) {
   if (name == "classic" || name == "config") name = backend_text(classic_config);
   if (name == "kubernetes") name = backend_text(k8s);
   for (const DiscoveryBackend backend : {classic_config, dns, k8s})
-    if (name == backend_text(backend)) return settings.cluster.discovery.backend = backend, true;
+    if (name == backend_text(backend)) {
+      settings.cluster.discovery.backend = backend;
+      return true;
+    }
   return false;
 }
 
@@ -58,7 +61,10 @@ constexpr SettingRow kClusterRows[] = {
        return parse_netsplit_mode(v.text, s.cluster.partition.mode);
      }},
     {"cluster_partition_handling.pause_if_all_down.nodes.N", "node name", "a node that reaches none of these pauses",
-     [](V v, S s) { return s.cluster.partition.preferred.emplace_back(v.text), !v.text.empty(); }},
+     [](V v, S s) {
+       s.cluster.partition.preferred.emplace_back(v.text);
+       return !v.text.empty();
+     }},
     ignored("cluster_partition_handling.pause_if_all_down.recover", "nodes always rejoin by themselves"),
     {"cluster_heartbeat_interval", "milliseconds", "between heartbeats of nodes (100)",
      [](V v, S s) { return parse_number<std::int64_t>(v.text, 10, 60'000, s.cluster.heartbeat_ms); }},

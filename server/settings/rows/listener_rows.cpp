@@ -16,10 +16,18 @@ bool add_amqp_listener(std::string_view text, bool tls, Settings& settings) {
 
 bool parse_certificate_name(std::string_view text, AmqpListenerSettings::CertificateName& out) {
   using Name = AmqpListenerSettings::CertificateName;
-  if (text == "distinguished_name") return out = Name::distinguished_name, true;
-  if (text == "common_name") return out = Name::common_name, true;
-  if (text == "subject_alternative_name" || text == "subject_alt_name")
-    return out = Name::subject_alternative_name, true;
+  if (text == "distinguished_name") {
+    out = Name::distinguished_name;
+    return true;
+  }
+  if (text == "common_name") {
+    out = Name::common_name;
+    return true;
+  }
+  if (text == "subject_alternative_name" || text == "subject_alt_name") {
+    out = Name::subject_alternative_name;
+    return true;
+  }
   return false;
 }
 
@@ -31,7 +39,10 @@ bool parse_alternative_name(std::string_view text, AmqpListenerSettings::Alterna
                                                           {"uri", Name::uri},
                                                           {"other_name", Name::other_name}};
   for (const auto& [name, value] : kNames)
-    if (text == name) return out = value, true;
+    if (text == name) {
+      out = value;
+      return true;
+    }
   return false;
 }
 
@@ -50,7 +61,11 @@ constexpr std::string_view kSocketDefaults = "Warren chooses the options of its 
 constexpr SettingRow kListenerRows[] = {
     {"listeners.tcp.NAME", "port or address:port", "where AMQP clients connect (default = 5672)",
      [](V v, S s) { return add_amqp_listener(v.text, false, s); }},
-    {"listeners.tcp", "none", "no listener without TLS", [](V v, S s) { return s.amqp_port = 0, v.text == "none"; }},
+    {"listeners.tcp", "none", "no listener without TLS",
+     [](V v, S s) {
+       s.amqp_port = 0;
+       return v.text == "none";
+     }},
     {"listeners.ssl.NAME", "port or address:port", "where AMQP clients connect with TLS, usually 5671 (none)",
      [](V v, S s) { return add_amqp_listener(v.text, true, s); }},
     {"listeners.ssl", "none", {}, [](V v, S) { return v.text == "none"; }},

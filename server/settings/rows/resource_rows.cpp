@@ -20,7 +20,10 @@ constexpr SettingRow kResourceRows[] = {
      [](V v, S s) { return parse_bytes(v.text, s.memory_total_bytes); }},
     {"disk_free_limit.absolute", "bytes, with a unit",
      "publishers are blocked when the data folder's disk has less (50MB)",
-     [](V v, S s) { return s.disk_free_limit_relative = 0, parse_bytes(v.text, s.disk_free_limit_bytes); }},
+     [](V v, S s) {
+       s.disk_free_limit_relative = 0;
+       return parse_bytes(v.text, s.disk_free_limit_bytes);
+     }},
     {"disk_free_limit.relative", "number", "the same as a multiple of the host's memory",
      [](V v, S s) { return parse_number(v.text, 0.0, 1000.0, s.disk_free_limit_relative); }},
     {"queue_hot_memory.absolute", "bytes, with a unit", "ready messages kept in memory before paging out (32MiB)",

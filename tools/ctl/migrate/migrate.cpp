@@ -243,7 +243,10 @@ class Migration {
     for (std::int64_t refreshed_ms = began_ms; !is_timed_out();
          client_.pause_ms(kWatchEach_ms + std::ssize(source.messages) / 5)) {
       const JsonList rows = rows_of(source);
-      if (brokers_.ok() && has_run && rows.empty()) return say("The migration has ended."), manage::kOk;
+      if (brokers_.ok() && has_run && rows.empty()) {
+        say("The migration has ended.");
+        return manage::kOk;
+      }
       has_run |= !rows.empty();
       const std::int64_t failed = count_in_state(rows, "failed");
       const bool has_started = failed != 0
@@ -378,7 +381,10 @@ int run_migrate(const Invocation& invocation, NodeClient& client, const ToolEnvi
     url = std::string("migrate needs either --from URL or --to URL, also with --check and --finish");
   if (count({"check", "no_wait", "finish", "cancel"}) > 1 || count({"force"}) > count({"finish"}))
     url = std::string("--check, --no-wait, --finish and --cancel exclude each other, and --force needs --finish");
-  if (!url) return environment.err(fmt::format("Error:\n{}\n", url.error())), manage::kUsage;
+  if (!url) {
+    environment.err(fmt::format("Error:\n{}\n", url.error()));
+    return manage::kUsage;
+  }
   // The node has another working directory.
   if (const std::string_view file = text_of(arguments, "cacertfile"); !file.empty())
     url->ca_file = std::filesystem::absolute(file).string();

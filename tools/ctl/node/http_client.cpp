@@ -52,8 +52,10 @@ class Exchange {
  private:
   void shake_hands(const NodeUrl& url) {
     asio::ssl::context authorities(asio::ssl::context::tls_client);
-    url.ca_file.empty() ? authorities.set_default_verify_paths(error_)
-                        : authorities.load_verify_file(url.ca_file, error_);
+    if (url.ca_file.empty())
+      authorities.set_default_verify_paths(error_);
+    else
+      authorities.load_verify_file(url.ca_file, error_);
     if (error_) return;
     tls_.emplace(stream_, authorities);
     tls_->set_verify_mode(asio::ssl::verify_peer);
@@ -64,7 +66,12 @@ class Exchange {
   template <class Start>
   void transfer(const Start& start) {
     const auto done = [this](error_code error, std::size_t) { error_ = error; };
-    run([&](auto) { tls_ ? start(*tls_, done) : start(stream_, done); });
+    run([&](auto) {
+      if (tls_)
+        start(*tls_, done);
+      else
+        start(stream_, done);
+    });
   }
   template <class Start>
   void run(Start&& start) {

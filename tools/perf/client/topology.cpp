@@ -28,8 +28,14 @@ Topology::Topology(const Plan& plan) : plan_(plan), kind_(kind_of(plan)) {
   if (!plan.exchange.empty()) exchange_ = plan.prefix + ".exchange";
   bindings_ = plan.bindings != 0 ? plan.bindings : plan.queues;
   switch (kind_) {
-    case Kind::by_name: bindings_ = 0, keys_ = plan.queues; break;
-    case Kind::to_all: bindings_ = plan.queues, keys_ = 1; break;
+    case Kind::by_name:
+      bindings_ = 0;
+      keys_ = plan.queues;
+      break;
+    case Kind::to_all:
+      bindings_ = plan.queues;
+      keys_ = 1;
+      break;
     case Kind::given:
       if (!plan.bind_keys.empty()) bindings_ = std::max(plan.bind_keys.size(), plan.queues);
       if (plan.exchange.empty()) bindings_ = 0;

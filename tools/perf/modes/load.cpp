@@ -30,7 +30,10 @@ template <class Clients>
 double least_share(const Clients& clients) {
   std::uint64_t least = kUnlimited;
   std::uint64_t total = 0;
-  for (const auto& client : clients) least = std::min(least, client->messages()), total += client->messages();
+  for (const auto& client : clients) {
+    least = std::min(least, client->messages());
+    total += client->messages();
+  }
   return total == 0 ? 1 : static_cast<double>(least * clients.size()) / static_cast<double>(total);
 }
 
