@@ -12,6 +12,7 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
+#include "broker/queue/move_timeouts.hpp"
 #include "broker/queue/storage/position_set.hpp"
 #include "broker/queue/storage/types.hpp"
 #include "mirror/messages.hpp"
@@ -86,10 +87,6 @@ struct MirrorProgress {
     caught_up,
   };
 
-  // How long a batch may take to become durable on a mirror before the owner proposes to take it out of the in-sync
-  // set.
-  static constexpr Instant kLagMax_ms = 5000;
-
   explicit MirrorProgress(NodeId mirror_node) : node(mirror_node) {}
 
   // Begins again under a new replication id, and forgets all progress under the former one. `next_position`: the one
@@ -152,7 +149,7 @@ struct MirrorProgress {
     is_lagging |= now >= lagging_at;
     if (lagging_at != kNever || (has_caught_up() && durable_index >= last_index)) return;
     awaited_index = last_index;
-    lagging_at = now + kLagMax_ms;
+    lagging_at = now + broker::timeouts::kMirrorLag_ms;
   }
 
   // The number of the last batch that was sent under the present replication id.
@@ -175,7 +172,8 @@ struct MirrorProgress {
   bool is_offline = false;        // a member that is down or unreachable; then the state is disconnected
   bool is_member = false;         // it counts for the majority: the queue has members, and this one is not joining
   bool is_leaving = false;        // a member that should go
-  // Only if the queue has members: the last batch that was timed took more than kLagMax_ms to become durable there.
+  // Only if the queue has members: the last batch that was timed took more than broker::timeouts::kMirrorLag_ms to
+  // become durable there.
   bool is_lagging = false;
   std::uint64_t awaited_index = 0;  // the batch that is timed
   Instant lagging_at = kNever;      // when that batch is late; kNever: none is timed

@@ -7,14 +7,9 @@
 #include "base/check.hpp"
 #include "base/mutants.hpp"
 #include "broker/catalog/assignment/members.hpp"
+#include "broker/queue/move_timeouts.hpp"
 
 namespace warren::mirror {
-namespace {
-
-// Clients wait during a transfer, so a queue that has not moved after this time stays.
-constexpr Instant kTransferTimeout_ms = 2000;
-
-}  // namespace
 
 bool OwnerTransfers::is_possible(const broker::QueueDefinition& definition, NodeId to) const {
   const broker::NodeDefinition* node = catalog_.node(to);
@@ -26,7 +21,7 @@ bool OwnerTransfers::is_possible(const broker::QueueDefinition& definition, Node
 void OwnerTransfers::start(QueueId queue, NodeId to, Instant begin, const Now& now) {
   WARREN_CHECK(!running_.contains(queue), "a queue has one transfer at a time");
   begin = std::max(begin, now.instant_ms);
-  running_.insert(queue, Transfer{to, begin, begin + kTransferTimeout_ms, begin == now.instant_ms});
+  running_.insert(queue, Transfer{to, begin, begin + broker::timeouts::kTransfer_ms, begin == now.instant_ms});
 }
 
 void OwnerTransfers::step(QueueRef queue, const Replicator* replicator, const Now& now, TransferEffects effects) {

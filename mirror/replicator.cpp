@@ -5,6 +5,7 @@
 
 #include "base/mutants.hpp"
 #include "broker/catalog/assignment/members.hpp"
+#include "broker/queue/move_timeouts.hpp"
 
 namespace warren::mirror {
 
@@ -12,13 +13,8 @@ using broker::QueueDefinition;
 
 namespace {
 
-// How long the mirror of a classic queue may delay clients before its removal from the in-sync set is proposed.
-constexpr Instant kRemovalDelay_ms = MirrorProgress::kLagMax_ms;
 // A mirror whose disk is behind is asked again after this time.
 constexpr Instant kRestFor_ms = 1000;
-// After this time, waiting publishes are rejected and events leave without the acks of the mirrors. Normally the
-// controller has removed a silent mirror long before, but without a majority it cannot.
-constexpr Instant kEventTimeout_ms = 10'000;
 constexpr Instant kTimeoutCheckEach_ms = 500;
 // Initial buffer for the records of a batch.
 constexpr std::size_t kInitialRecordBytes = 256;
@@ -357,8 +353,9 @@ Instant Replicator::removal_due_at() const {
   if (!pending_events_.empty()) since = std::min(since, pending_events_.front().since);
   if (since == kNever) return kNever;
   // Members are not removed, so only the timeout is due.
-  if (quorum_.has_members()) return std::max(since + kEventTimeout_ms, removals_proposed_at_ + kTimeoutCheckEach_ms);
-  return std::max(since, removals_proposed_at_) + kRemovalDelay_ms;
+  if (quorum_.has_members())
+    return std::max(since + broker::timeouts::kWithoutMirrors_ms, removals_proposed_at_ + kTimeoutCheckEach_ms);
+  return std::max(since, removals_proposed_at_) + broker::timeouts::kMirrorLag_ms;
 }
 
 Instant Replicator::deadline() const {
@@ -374,9 +371,10 @@ Instant Replicator::deadline() const {
 // Whether a confirm or event has waited for this mirror longer than the removal delay.
 bool Replicator::is_behind(const MirrorProgress& progress, Instant now) const {
   const bool delays_confirms = !pending_confirms_.empty() &&
-                               pending_confirms_.front().since + kRemovalDelay_ms <= now &&
+                               pending_confirms_.front().since + broker::timeouts::kMirrorLag_ms <= now &&
                                pending_confirms_.waits_beyond(progress.durable_batch());
-  const bool delays_events = !pending_events_.empty() && pending_events_.front().since + kRemovalDelay_ms <= now &&
+  const bool delays_events = !pending_events_.empty() &&
+                             pending_events_.front().since + broker::timeouts::kMirrorLag_ms <= now &&
                              progress.received_batch() < pending_events_.front().index;
   return broker::blocks_confirms(progress) && (delays_confirms || delays_events);
 }
@@ -387,7 +385,7 @@ bool Replicator::is_behind(const MirrorProgress& progress, Instant now) const {
 void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
   if (removal_due_at() > now) return;
   removals_proposed_at_ = now;
-  release_overdue(now - kEventTimeout_ms, effects);
+  release_overdue(now - broker::timeouts::kWithoutMirrors_ms, effects);
   for (MirrorProgress& progress : mirrors_) {
     if (quorum_.has_members() || !is_behind(progress, now)) continue;
     if (progress.in_sync)
@@ -397,7 +395,7 @@ void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
   }
   // release_stalled() does not cover a mirror whose node follows another generation. That node processes what it is
   // sent, so it does not count as stalled, but its mirror never acks.
-  while (!pending_confirms_.empty() && pending_confirms_.front().since + kEventTimeout_ms <= now &&
+  while (!pending_confirms_.empty() && pending_confirms_.front().since + broker::timeouts::kWithoutMirrors_ms <= now &&
          pending_confirms_.waits_beyond(durable_batch()))
     effects.events.push_back(to_rejection(pending_confirms_.pop()));
 }

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/mutants.hpp"
+#include "broker/queue/move_timeouts.hpp"
 #include "shard/queues/queue_host.hpp"
 
 namespace warren::shard {
@@ -14,8 +15,6 @@ namespace {
 
 // A queue that could not move to the owner that its policy wants tries again after this time.
 constexpr Instant kTransferRetry_ms = 15'000;
-// Commands that were sent to the former owner have arrived by then (order_barriers.cpp).
-constexpr Instant kTransferPause_s = 3;
 
 // Whether mirrors catch up without a command.
 bool syncs_automatically(const broker::PolicyList::EffectivePolicyPtr& policy) {
@@ -100,7 +99,8 @@ void QueueHost::reconcile_as_owner(const broker::QueueDefinition& definition, co
   else if (is_new_epoch)  // Consumers subscribe again; unacked messages are requeued.
     create(definition, now, take_contents(id, effects));
   const OpenQueue hosted = open(id, effects);
-  if (has_moved) hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + kTransferPause_s);
+  if (has_moved)
+    hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + broker::timeouts::kStayAfterMove_s);
   if (is_new_epoch) begin_epoch(*hosted, definition, now, effects);
   update_replicator(*hosted, definition, effects);
   // A conversion changes its type, and a new slot map its role among the partitions.

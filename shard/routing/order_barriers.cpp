@@ -5,15 +5,13 @@
 #include <utility>
 #include <variant>
 
+#include "broker/queue/move_timeouts.hpp"
+
 namespace warren::shard {
 namespace {
 
-// Far more than a message needs for two hops, and less than clients wait.
-constexpr Instant kBarrierTimeout_ms = 2000;
-// Longer than an owner waits for a slow mirror.
-constexpr Instant kForwardedTimeout_ms = 6000;
 // So a route is not abandoned before its publishes would be nacked anyway.
-constexpr int kBarrierTimeoutsMax = kForwardedTimeout_ms / kBarrierTimeout_ms;
+constexpr int kBarrierTimeoutsMax = broker::timeouts::kForwardedPublish_ms / broker::timeouts::kBarrier_ms;
 
 // Whether the command is a publish, or must find the earlier publishes in the queue. The others concern consumers.
 bool follows_publishes(const broker::AddressedCommand& addressed) {
@@ -43,8 +41,8 @@ std::optional<ShardAddress> OrderBarriers::start(const QueueRef& queue, NodeId o
     existing->second.owner = owner;
     return existing->second.old_route;
   }
-  if (barriers_.empty()) first_deadline_ms_ = now + kBarrierTimeout_ms;
-  if (route) barriers_.emplace(queue.id, Hold{queue, *route, owner, now + kBarrierTimeout_ms});
+  if (barriers_.empty()) first_deadline_ms_ = now + broker::timeouts::kBarrier_ms;
+  if (route) barriers_.emplace(queue.id, Hold{queue, *route, owner, now + broker::timeouts::kBarrier_ms});
   return route;
 }
 
@@ -102,7 +100,7 @@ std::vector<OrderBarriers::Probe> OrderBarriers::expire(Instant now) {
       }
       release_consumers(barrier);
       probes.push_back({barrier.queue, barrier.old_route});
-      barrier.deadline_ms += kBarrierTimeout_ms;
+      barrier.deadline_ms += broker::timeouts::kBarrier_ms;
     }
     first_deadline_ms_ = std::min(first_deadline_ms_, barrier.deadline_ms);
   }
@@ -116,7 +114,7 @@ void OrderBarriers::release_consumers(Hold& barrier) {
 }
 
 void OrderBarriers::on_owner_change(NodeId owner, Instant now) {
-  forwarding_until_[owner] = now + kForwardedTimeout_ms;
+  forwarding_until_[owner] = now + broker::timeouts::kForwardedPublish_ms;
 }
 
 std::vector<NodeId> OrderBarriers::take_expired_owners(Instant now) {

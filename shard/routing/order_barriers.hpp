@@ -57,7 +57,8 @@ class OrderBarriers {
   // A queue has moved to this owner, and the former owner forwards publishes to it. A reset of the link between the two
   // loses such publishes, and neither of them reports that.
   void on_owner_change(NodeId owner, Instant now);
-  // Returns each noted owner once, 6 s after its last note: it will not confirm forwarded publishes any more.
+  // Returns each noted owner once, timeouts::kForwardedPublish_ms after its last note: it will not confirm forwarded
+  // publishes any more.
   std::vector<NodeId> take_expired_owners(Instant now);
   // Handles barriers whose reply is late: from now on they let the commands of consumers pass, and their Barrier is
   // sent again, because a link may have lost it. The third time, the route is abandoned.

@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "broker/queue/move_timeouts.hpp"
 #include "mirror/replicator.hpp"
 #include "mirror/verification.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
@@ -286,7 +287,7 @@ TEST_CASE_FIXTURE(TwoMirrors, "a member leaves the in-sync set when it has lacke
   start_caught_up(QueueType::quorum, {kFast, kSlow});
   confirm();
   ack(kFast);
-  advance(MirrorProgress::kLagMax_ms - 1);
+  advance(broker::timeouts::kMirrorLag_ms - 1);
   CHECK(proposals.empty());
   advance(1);
   CHECK(proposed(false) == Nodes{kSlow});

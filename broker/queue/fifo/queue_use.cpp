@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "broker/queue/move_timeouts.hpp"
 
 namespace warren::broker {
 
@@ -39,7 +40,7 @@ void QueueUse::remove_consumers(NodeId node, std::size_t count) {
 }
 
 void QueueUse::await(NodeId node, Instant now) {
-  find_or_add(node) = {.consumers = 0, .check_at = now + kRecheck_ms, .was_away = true};
+  find_or_add(node) = {.consumers = 0, .check_at = now + timeouts::kAwaitConsumers_ms, .was_away = true};
 }
 
 bool QueueUse::on_node_down(NodeId node, bool has_ended, Instant now) {
@@ -66,7 +67,7 @@ bool QueueUse::check_awaited(std::span<const NodeId> away_nodes, Instant now) {
     Presence& presence = presence_[index];
     if (presence.check_at > now) continue;
     const bool is_away = contains(away_nodes, nodes_[index]);
-    presence.check_at = now + kRecheck_ms;
+    presence.check_at = now + timeouts::kAwaitConsumers_ms;
     if (!std::exchange(presence.was_away, is_away) && !is_away) erase(presence);
   }
   return nodes_.size() != before;

@@ -12,15 +12,12 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "broker/queue/move_timeouts.hpp"
 
 namespace warren::broker {
 
 class QueueUse {
  public:
-  // The interval at which the queue looks for the nodes that it awaits, and asks again for its deletion. It is longer
-  // than a node needs to subscribe its consumers again, or to count as unreachable again.
-  static constexpr Instant kRecheck_ms = 3000;
-
   // A consumer on that node was added. The node's other consumers return together with the first one.
   void add_consumer(NodeId node);
   // Requires: the node has this many.
@@ -43,7 +40,7 @@ class QueueUse {
   // When the queue must ask for its deletion, if it counts as unused from `unused_from` on. kNever: it is in use.
   Instant deletion_due(Instant unused_from) const;
   // The queue has asked. It does so again later, because the controller may refuse.
-  void on_deletion_requested(Instant now) { not_before_ = now + kRecheck_ms; }
+  void on_deletion_requested(Instant now) { not_before_ = now + timeouts::kAwaitConsumers_ms; }
 
  private:
   struct Presence {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/catalog/assignment/members.hpp"
+#include "broker/queue/move_timeouts.hpp"
 #include "cluster/controller/members/resignation.hpp"
 
 namespace warren::cluster {
@@ -20,8 +21,6 @@ constexpr Instant kLastWriteAtMost_ms = 1000;
 constexpr Instant kStallCheckAtMost_ms = 2000;
 // A stopping node stays for this time after its queues have moved.
 constexpr Instant kLinger_ms = 300;
-// Limit for moving queues before the stop is announced. The remaining ones wait for the node's return.
-constexpr Instant kHandOverAtMost_ms = 2500;
 
 broker::NodeUp node_up(const ClusterView& view, Epoch epochs) {
   const NodeIdentity& self = view.identity;
@@ -121,17 +120,17 @@ void Announcements::step(const ServeClients& input, const ClusterView& view, Ins
   up_ = 0;
   announce_down_by_ = 0;
   if (input.on) return announce_up(view, now, effects);
-  announce_down_by_ = now + kHandOverAtMost_ms;
+  announce_down_by_ = now + broker::timeouts::kTransfersAtStop_ms;
   announce_down(view, now, effects);
 }
 
 void Announcements::step(const ProcessStops&, const ClusterView& view, Instant now, StepEffects& effects) {
   // A single node has no peer to inform: its next start cleans up.
   if (std::exchange(is_shutting_down_, true) || view.is_only_member()) return;
-  leave_by_ = now + kHandOverAtMost_ms + kLinger_ms + kLeaveAtMost_ms;
+  leave_by_ = now + broker::timeouts::kTransfersAtStop_ms + kLinger_ms + kLeaveAtMost_ms;
   transfer_leadership(view, effects);
   if (!serves_ && announce_down_by_ == 0) return;
-  announce_down_by_ = now + kHandOverAtMost_ms;
+  announce_down_by_ = now + broker::timeouts::kTransfersAtStop_ms;
   announce_down(view, now, effects);
 }
 
@@ -141,7 +140,7 @@ void Announcements::announce_down(const ClusterView& view, Instant now, StepEffe
   // catalog lists this node as running again, and the stop is announced once more.
   const bool is_listed = !serves_ && !is_shutting_down_ && view.has_registered() && view.self()->running;
   if (is_listed && announce_down_by_ == 0 && !view.proposals.contains(down_) && !is_losing_queues(view))
-    announce_down_by_ = now + kHandOverAtMost_ms;
+    announce_down_by_ = now + broker::timeouts::kTransfersAtStop_ms;
   if (announce_down_by_ == 0) return;
   if (now < announce_down_by_ && has_queues_to_transfer(view)) {
     // The node stays a little after the last transfer. Replies of the new owners are still on their way to its clients,

@@ -3,6 +3,8 @@
 
 #include "tests/broker/queue/queue_fixture.hpp"
 
+#include "broker/queue/move_timeouts.hpp"
+
 namespace warren::queue_lifetime_test {
 
 using namespace warren::broker;
@@ -136,7 +138,7 @@ TEST_CASE("an unused queue keeps its messages, and asks for its deletion again u
   f.cancel(1, f.consume(1));
   f.publish("a");
   CHECK(f.deletions.size() == 1);
-  f.advance(QueueUse::kRecheck_ms);
+  f.advance(broker::timeouts::kAwaitConsumers_ms);
   f.end_batch();
   CHECK(f.deletions.size() == 2);
   f.consume(2);

@@ -7,6 +7,7 @@
 
 #include "base/rng.hpp"
 
+#include "broker/queue/move_timeouts.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 
 namespace warren::queue_peer_lost_test {
@@ -69,13 +70,13 @@ TEST_CASE("a queue is not unused while consumers of an unreachable node may retu
     };
     lose_contact();
     // The consumer returns.
-    pass(QueueUse::kRecheck_ms);
+    pass(broker::timeouts::kAwaitConsumers_ms);
     consume_remotely(f, 1);
     CHECK(f.deletions.empty());
     CHECK(f.queue.next_deadline() == kNever);
     // The node returns without it.
     lose_contact();
-    pass(2 * QueueUse::kRecheck_ms + 100);
+    pass(2 * broker::timeouts::kAwaitConsumers_ms + 100);
     CHECK(std::exchange(f.deletions, {}).size() == 1);
     // The node's process ends.
     lose_contact();
@@ -122,7 +123,7 @@ TEST_CASE("an auto-delete queue is deleted when the node of its last consumer is
 TEST_CASE("a durable auto-delete queue awaits its consumer for some seconds after the node counts as ended") {
   QueueFixture f({.auto_delete = true, .durable = true});
   const auto wait_for_check = [&f] {
-    f.advance(QueueUse::kRecheck_ms);
+    f.advance(broker::timeouts::kAwaitConsumers_ms);
     f.end_batch();
   };
   consume_remotely(f, 1);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/limits.hpp"
+#include "broker/queue/move_timeouts.hpp"
 
 namespace warren::broker::testing {
 namespace {
@@ -379,7 +380,7 @@ void QueueModel::enforce_length_limit() {
 void QueueModel::request_deletion_if_due() {
   if (deletion_due() > now_) return;
   ++deletion_requests_;
-  asks_again_at_ = now_ + QueueUse::kRecheck_ms;
+  asks_again_at_ = now_ + broker::timeouts::kAwaitConsumers_ms;
 }
 
 }  // namespace warren::broker::testing
