@@ -63,9 +63,6 @@ if cpp.get_linker_id() == 'ld.bfd'
 endif
 # In a large group of sources GCC reaches its limit for inlining (40 % of growth) before it has inlined what messages pass through.
 message_path_args = cpp.get_id() == 'gcc' and get_option('optimization') == '3' ? ['--param=inline-unit-growth=200'] : []
-if get_option('mutants')
-  add_project_arguments('-DWARREN_MUTANTS', language: 'cpp')
-endif
 add_project_arguments('-DWARREN_VERSION="' + meson.project_version() + '"', language: 'cpp')
 
 # For code that no message passes through: settings, administration, the controller and tools. It compiles in half the time of -O3.

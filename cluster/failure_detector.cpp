@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/mutants.hpp"
 #include "cluster/raft/limits.hpp"
 
 namespace warren::cluster {
@@ -133,7 +132,6 @@ bool FailureDetector::has_recent_report(const Peer& peer) const {
 }
 
 bool FailureDetector::is_silent(const Peer& peer) const {
-  if (mutant("report_silent_node_as_reachable")) return false;
   return !peer.is_unreachable && (!peer.has_sent || now_ - peer.last_received_at > settings_.silent_after_ms());
 }
 

@@ -9,7 +9,6 @@
 #include <ranges>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "mirror/replicator.hpp"
 
 namespace warren::mirror {
@@ -73,9 +72,8 @@ bool Replicator::on(NodeId from, MirrorPositions& reported, const broker::QueueM
   // The mirror's surplus was acked here while it was away, or was accepted by a former owner and never reached this
   // one. The removals join the open batch, which goes to all mirrors; those without the messages ignore them.
   const PositionSet surplus = theirs.without(ours);
-  if (!mutant("keep_stale_mirror_messages"))
-    for (const PositionRange& range : surplus.ranges()) records().removed(queue_.id, range.first, range.last);
-  progress->missing = mutant("accept_incomplete_mirror") ? PositionSet{} : ours.without(theirs);
+  for (const PositionRange& range : surplus.ranges()) records().removed(queue_.id, range.first, range.last);
+  progress->missing = ours.without(theirs);
   progress->missing_at_start = progress->missing.count();
   // `ha-sync-mode: manual` spares a queue the load of filling a new, empty mirror. It does not apply to a mirror that
   // has messages or had caught up before, nor once the queue has left its first epoch.
@@ -126,13 +124,10 @@ void Replicator::finish_catch_up(MirrorProgress& progress, const broker::QueueMe
                                  ReplicatorEffects& effects) {
   // The search has found none of the positions that may be left, so they cannot be sent.
   progress.missing = {};
-  progress.state =
-      mutant("count_sent_as_received") ? MirrorProgress::State::caught_up : MirrorProgress::State::finishing;
+  progress.state = MirrorProgress::State::finishing;
   send(progress, encode_state(queue), true, effects);
   progress.on_batch_sent(batch_index_, 0);
-  // The mutant waits neither for this batch nor for the one before it, which has the last messages.
-  progress.final_batch =
-      progress.last_batch - (mutant("sync_before_last_batch") ? std::min<std::uint64_t>(progress.last_batch, 2) : 0);
+  progress.final_batch = progress.last_batch;
 }
 
 // A scan of all messages in memory is expensive, so one scan collects messages for many batches.

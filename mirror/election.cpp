@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <tuple>
 
-#include "base/mutants.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/members.hpp"
 
@@ -19,13 +18,9 @@ constexpr Instant kRepeatAfter_ms = 1000;
 // another entry in the controller's log.
 constexpr Instant kAwaitVote_ms = 200;
 
-bool is_damaged(const StampResponse& state) {
-  return state.copy.trust == Trust::damaged && !mutant("trust_damaged_copy");
-}
+bool is_damaged(const StampResponse& state) { return state.copy.trust == Trust::damaged; }
 
-bool is_verified(const StampResponse& state) {
-  return state.copy.trust == Trust::verified || (!is_damaged(state) && mutant("trust_unverified_copy"));
-}
+bool is_verified(const StampResponse& state) { return state.copy.trust == Trust::verified; }
 
 bool is_healthy(const broker::Catalog& catalog, NodeId id) {
   const broker::NodeDefinition* node = catalog.node(id);
@@ -62,7 +57,7 @@ std::vector<NodeId> voters_of(const broker::Catalog& catalog, const broker::Queu
 
 bool Election::is_needed(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Trust trust) {
   // The first epoch has no predecessor whose confirms could be missing.
-  if (queue.ref.epoch == broker::kFirstEpoch || mutant("skip_election")) return false;
+  if (queue.ref.epoch == broker::kFirstEpoch) return false;
   if (queue.has_members()) return broker::seats_of(queue) > 1;
   // A verified copy of a classic queue has not been through a restart since it caught up, and so has lost nothing.
   if (trust == Trust::verified || !queue.survives_restart()) return false;

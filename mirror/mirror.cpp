@@ -4,7 +4,6 @@
 #include <iterator>
 #include <set>
 
-#include "base/mutants.hpp"
 #include "broker/queue/storage/message_codec.hpp"
 
 namespace warren::mirror {
@@ -88,7 +87,6 @@ void Mirror::on(const StartReplication& start, MirrorEffects& effects) {
   // A second start may be followed by messages that this disk has had and removed.
   gets_new_positions_ &= !std::exchange(has_started_, true);
   has_caught_up_ = false;
-  if (mutant("stamp_before_catch_up")) copy_ = {{ref_.epoch}, broker::Trust::verified};
   deferred_.clear();
   deferred_bytes_ = 0;
   replication_id_ = start.replication_id;
@@ -96,7 +94,6 @@ void Mirror::on(const StartReplication& start, MirrorEffects& effects) {
   unacked_batches_.clear();
   // The WAL write of the current batch, or the last one before it.
   positions_write_ = effects.wal.empty() ? std::max<std::uint64_t>(effects.next_write, 1) - 1 : effects.next_write;
-  if (mutant("ack_undurable_mirror_contents")) positions_write_ = 0;
   const broker::PositionSet ranges = positions();
   const std::vector<PositionRange>& all = ranges.ranges();
   std::size_t at = 0;
@@ -129,7 +126,7 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
     return report_gap(replication_id_, effects);
   }
   // From here on the messages change. The last batch of the catch-up brings the table that matches them.
-  if (!has_caught_up_ && storage_ != nullptr && !mutant("apply_catch_up_at_once")) storage_->forget_senders();
+  if (!has_caught_up_ && storage_ != nullptr) storage_->forget_senders();
   has_caught_up_ |= batch.completes;
   const auto is_applied = [&](const auto& records) {
     return records == nullptr || apply(records->view(), now, effects);
@@ -140,8 +137,7 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
     return report_gap(replication_id_, effects);
   }
   gets_new_positions_ |= batch.completes;
-  if (batch.completes || mutant("drop_stale_chunk_early"))
-    drop_stale([](const ChunkStart&) { return true; }, now, effects);
+  if (batch.completes) drop_stale([](const ChunkStart&) { return true; }, now, effects);
   flush(effects);
   if (has_caught_up_) advance_stamp(batch, effects);
   // A batch without persistent messages needs no sync of its own.
@@ -172,7 +168,7 @@ Position Mirror::known_end() const {
 }
 
 bool Mirror::defer(const ReplicationBatch& batch) {
-  if (has_caught_up_ || batch.completes || senders() == nullptr || mutant("apply_catch_up_at_once")) return false;
+  if (has_caught_up_ || batch.completes || senders() == nullptr) return false;
   deferred_bytes_ += sizeof(ReplicationBatch) + (batch.records == nullptr ? 0 : batch.records->size());
   if (deferred_bytes_ > kDeferredBytesMax) return false;
   deferred_.push_back(batch.records);
@@ -190,8 +186,7 @@ void Mirror::report_gap(ReplicationId replication_id, MirrorEffects& effects) {
 
 void Mirror::ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& replies) {
   std::uint64_t number = 0;
-  while (!unacked_batches_.empty() &&
-         (unacked_batches_.front().write <= durable_write || mutant("mirror_ack_before_durable")))
+  while (!unacked_batches_.empty() && (unacked_batches_.front().write <= durable_write))
     number = unacked_batches_.pop_front().number;
   if (replication_id_ == 0 || (number == 0 && acked_batch_ == received_batch_)) return;
   acked_batch_ = received_batch_;
@@ -208,15 +203,12 @@ bool Mirror::apply(std::string_view records, const Now& now, MirrorEffects& effe
       case broker::RecordTag::enqueue_same:
         if (!enqueue(*record, now, effects)) return false;
         break;
-      case broker::RecordTag::removed:
-        if (!mutant("omit_acks_from_mirrors")) remove_range(record->first, record->last, now, effects);
-        break;
+      case broker::RecordTag::removed: remove_range(record->first, record->last, now, effects); break;
       case broker::RecordTag::delivery_count:
         storage().on_counted({record->first, record->last, record->count}, durable_);
         break;
       case broker::RecordTag::delivered:
-        if (record->level < levels_ && !mutant("omit_deliveries_from_mirrors"))
-          storage().on_delivered(record->level, record->last, durable_);
+        if (record->level < levels_) storage().on_delivered(record->level, record->last, durable_);
         break;
       case broker::RecordTag::senders:
         // During a catch-up that is applied batch by batch, the owner's table would claim messages that are still

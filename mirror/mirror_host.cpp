@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "base/check.hpp"
-#include "base/mutants.hpp"
 
 namespace warren::mirror {
 
@@ -54,13 +53,10 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
       effects.outbound_replication.push_back({from, {message.queue, StampResponse{broker::kDroppedCopy}}});
     return;
   }
-  if (mutant("ignore_fence") && std::holds_alternative<StartReplication>(message.content))
-    hosted->mirror.set_epoch(std::max(hosted->mirror.ref(), message.queue));
-  const bool is_unfenced = mutant("ignore_fence") && std::holds_alternative<StampRequest>(message.content);
   // The fence. A former owner gets no ack, and so confirms nothing. A new owner whose epoch this node has not learned
   // yet gets no answer either.
-  if (hosted->mirror.ref().epoch != message.queue.epoch && !is_unfenced) return;
-  if (!is_unfenced) hosted->owner = from;
+  if (hosted->mirror.ref().epoch != message.queue.epoch) return;
+  hosted->owner = from;
   const bool was_damaged = hosted->mirror.copy().trust == broker::Trust::damaged;
   std::vector<ReplicationMessage> replies;
   MirrorEffects out{

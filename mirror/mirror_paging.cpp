@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "mirror/mirror.hpp"
 
 namespace warren::mirror {
@@ -68,7 +67,7 @@ void Mirror::on_chunk_written(Level level, Position chunk) {
 }
 
 void Mirror::take_changed_chunks(std::vector<broker::ChunkMeta>& changed, std::vector<broker::ChunkKey>& erased) {
-  if (storage_ == nullptr || mutant("forget_mirror_chunk_acks")) return;
+  if (storage_ == nullptr) return;
   storage_->chunks().take_changed_meta(ref_.id, changed);
   storage_->chunks().take_erased(ref_.id, erased);
 }
@@ -81,7 +80,7 @@ void Mirror::drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& e
                   const broker::PositionSet& reserved) {
   // Without its messages the copy must not win an election by its old stamp.
   if (durable_ && copy_.stamp.epoch) wal.stamp(ref_.id, broker::kDroppedCopy);
-  if (durable_ && !mutant("forget_dropped_mirror")) wal.removed_below(ref_.id, next_position_, reserved);
+  if (durable_) wal.removed_below(ref_.id, next_position_, reserved);
   messages_.clear();
   memory_bytes_ = 0;
   if (storage_ == nullptr) return;

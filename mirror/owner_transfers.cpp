@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "base/mutants.hpp"
 #include "broker/catalog/assignment/members.hpp"
 #include "broker/queue/move_timeouts.hpp"
 
@@ -39,11 +38,7 @@ void OwnerTransfers::step(QueueRef queue, const Replicator* replicator, const No
 void OwnerTransfers::end(QueueId queue, TransferEffects effects) {
   if (!running_.contains(queue)) return;
   HeldCommands held = running_.take(queue).held_commands;
-  if (mutant("drop_commands_during_transfer")) return;
-  if (!mutant("reorder_commands_after_transfer")) return held.release(catalog_, effects.requeued_commands);
-  std::vector<broker::AddressedCommand> late;
-  held.release(catalog_, late);
-  std::ranges::move(late, std::back_inserter(effects.queue_commands));
+  held.release(catalog_, effects.requeued_commands);
 }
 
 bool OwnerTransfers::hold(QueueId queue, std::span<broker::AddressedCommand> commands) {

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/limits.hpp"
-#include "base/mutants.hpp"
 #include "broker/catalog/assignment/members.hpp"
 
 namespace warren::mirror {
@@ -40,7 +39,7 @@ bool Quorum::is_member_after(const Change& change, const MirrorProgress& progres
 std::uint64_t Quorum::reached_by_majority(const Change& change, Mirrors mirrors, std::uint64_t last_index,
                                           BatchOf batch_of) const {
   const std::size_t needed = seats_after(change) / 2;  // beside the owner
-  if (needed == 0 || mutant("confirm_on_minority")) return last_index;
+  if (needed == 0) return last_index;
   std::array<std::uint64_t, limits::kNodesMax> storage;
   std::size_t count = 0;
   for (const MirrorProgress& progress : mirrors)
@@ -53,7 +52,7 @@ std::uint64_t Quorum::reached_by_majority(const Change& change, Mirrors mirrors,
 
 std::uint64_t Quorum::reached_by_both(Mirrors mirrors, std::uint64_t last_index, BatchOf batch_of) const {
   const std::uint64_t by_old = reached_by_majority(std::nullopt, mirrors, last_index, batch_of);
-  if (!change_ || mutant("ignore_new_members")) return by_old;
+  if (!change_) return by_old;
   return std::min(by_old, reached_by_majority(change_, mirrors, last_index, batch_of));
 }
 
@@ -72,7 +71,7 @@ void Quorum::plan_change(Mirrors mirrors) {
   const auto follows = [](const MirrorProgress& one) { return one.has_caught_up() && !one.is_lagging; };
   const auto plan = [&](ChangeKind kind, NodeId node) {
     change_ = broker::ChangeMembers{queue_, mirrors_version_, kind, node};
-    return is_majority_after(change_, mirrors, follows) || mutant("change_members_early");
+    return is_majority_after(change_, mirrors, follows);
   };
   // Additions come first, so that a member that is replaced stays until its successor counts.
   bool has_joining = false;
@@ -92,7 +91,7 @@ std::optional<broker::ChangeMembers> Quorum::take_proposal(Mirrors mirrors, std:
   const auto has_all = [&](const MirrorProgress& one) {
     return one.has_caught_up() && one.durable_batch() >= confirmed_index;
   };
-  is_proposed_ = is_majority_after(change_, mirrors, has_all) || mutant("change_members_early");
+  is_proposed_ = is_majority_after(change_, mirrors, has_all);
   return is_proposed_ ? change_ : std::nullopt;
 }
 

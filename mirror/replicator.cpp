@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "broker/catalog/assignment/members.hpp"
 #include "broker/queue/move_timeouts.hpp"
 
@@ -270,8 +269,7 @@ bool Replicator::on(NodeId from, const ReplicationGap& gap, Instant now) {
 bool Replicator::on_peer_reset(NodeId node) {
   MirrorProgress* progress = find(node);
   if (progress == nullptr) return false;
-  if (mutant("ignore_unreachable_mirror")) progress->in_sync = false;
-  if (!mutant("ignore_replication_gap")) progress->state = MirrorProgress::State::disconnected;
+  progress->state = MirrorProgress::State::disconnected;
   return true;
 }
 
@@ -341,7 +339,7 @@ void Replicator::propose_joins(ReplicatorEffects& effects) {
     if (progress.in_sync || progress.join_proposed || progress.state != MirrorProgress::State::caught_up) continue;
     // Confirms did not wait for the mirror during its catch-up. If that ended at index 50 while the owner had confirmed
     // up to 53, the mirror lacks confirmed messages until 53 is durable there.
-    if (progress.durable_index < confirmed_index_ && !mutant("propose_lagging_mirror")) continue;
+    if (progress.durable_index < confirmed_index_) continue;
     progress.join_proposed = true;
     effects.proposals.add(broker::SetInSync{queue_.id, queue_.epoch, mirrors_version_, progress.node, true});
   }

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "base/mutants.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
 #include "shard/sessions/close_reasons.hpp"
 
@@ -190,7 +189,6 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
       // process have arrived. PeerReset comes at the right time.
       if (up->restarted) actions.push_back(RestartPeer{up->node});
       actions.push_back(ResolvePeer{{up->node, up->restarted}});
-      if (mutant("drop_batches_of_restarted_node") && up->restarted) actions.push_back(DropPeer{{up->node}});
       return;
     }
     lists_former_process_ &= !is_registered();
@@ -200,7 +198,7 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
       // streams stay: each peer has reset its own at that time, and has held this node's batches since. A reset now
       // would lose what the peers send as soon as they list this node as running.
       actions.push_back(ReconcileQueues{.hosted = true});
-    } else if (is_registered() || mutant("start_queues_early")) {
+    } else if (is_registered()) {
       queues_run_ = true;
       actions.push_back(StartQueues{});
     }

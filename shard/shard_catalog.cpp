@@ -2,7 +2,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/mutants.hpp"
 #include "shard/shard.hpp"
 
 namespace warren::shard {
@@ -56,7 +55,7 @@ void Shard::execute(const DropPeer& action) {
   pending_.held_batches.drop(node);
   order_barriers_.on_peer_reset(node);
   release_barriers();
-  if (!mutant("keep_unacked_of_down_node")) queues_.on_peer_reset(node, now_, host_effects(), action.lost.ended);
+  queues_.on_peer_reset(node, now_, host_effects(), action.lost.ended);
   queues_.dead_letter_publisher().on_peer_reset(node, now_.instant_ms);
   resender_.on_peer_lost(node, now_.instant_ms);
   sessions_.notify(action.lost);

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "broker/session/session_state.hpp"
 
 namespace warren::shovel {
@@ -88,7 +87,7 @@ void Relay::publish_next() {
   held.answer = Answer::none;
   held.is_returned = false;
   held.redelivered = true;  // a queue may keep a message that it nacks
-  const bool acks_now = settings_.ack_mode == AckMode::on_publish || mutant("ack_before_confirm");
+  const bool acks_now = settings_.ack_mode == AckMode::on_publish;
   if (acks_now && !std::exchange(held.is_acked, true)) ack(held.tag);
   sent_.push_back(std::move(held));
 }

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "cluster/controller/controller.hpp"
 #include "shovel/links/links.hpp"
 
@@ -91,13 +90,12 @@ void Supervisor::set_conditions(const Conditions& conditions) {
   if (conditions == conditions_) return;
   const auto is_new = [this](NodeId node) { return std::ranges::count(conditions_.absent, node) == 0; };
   const bool could_run_links = conditions_.is_serving && !has_yielded_;
-  has_yielded_ =
-      (conditions.is_cut_off || (has_yielded_ && !conditions.has_leader)) && !mutant("run_links_in_minority");
+  has_yielded_ = (conditions.is_cut_off || (has_yielded_ && !conditions.has_leader));
   // A node that returns gets its links back from other ones. These learn of that at once, unless they were cut off a
   // moment before.
   const bool has_returned =
       !could_run_links && conditions.is_serving && !has_yielded_ && has_majority_without_one(environment_.catalog);
-  if ((has_returned || std::ranges::any_of(conditions.absent, is_new)) && !mutant("take_over_links_at_once"))
+  if ((has_returned || std::ranges::any_of(conditions.absent, is_new)))
     starts_held_until_ = now + conditions.yields_within_ms;
   conditions_ = conditions;
   needs_pass_ = true;
@@ -159,8 +157,7 @@ void Supervisor::on_plan(Plan plan) {
   // As for a node that returns: the former one may be cut off, and not know of the change.
   const bool is_taken_from_running_node =
       plan.node == self_ && entry.plan.node != self_ && environment_.catalog.node_running(entry.plan.node);
-  if (is_taken_from_running_node && has_majority_without_one(environment_.catalog) &&
-      !mutant("take_over_links_at_once"))
+  if (is_taken_from_running_node && has_majority_without_one(environment_.catalog))
     starts_held_until_ = environment_.now.instant_ms + conditions_.yields_within_ms;
   entry.plan = std::move(plan);
   entry.pass = passes_ + 1;

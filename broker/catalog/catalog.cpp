@@ -4,7 +4,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/mutants.hpp"
 #include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
 #include "broker/catalog/checks.hpp"
@@ -27,7 +26,6 @@ const QueueDefinition* find_superseded(const Catalog& catalog, const Command& co
   return std::visit(
       [&]<class Kind>(const Kind& known) -> const QueueDefinition* {
         if constexpr (OwnerCommand<Kind>) {
-          if (std::same_as<Kind, DeleteOwnedQueue> && mutant("delete_as_former_owner")) return nullptr;
           const QueueDefinition* queue = catalog.queue(known.decided_in().id);
           if (queue != nullptr && queue->ref != known.decided_in()) return queue;
         }

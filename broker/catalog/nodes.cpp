@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/limits.hpp"
-#include "base/mutants.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/member_commands.hpp"
@@ -152,7 +151,7 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
 }
 
 void Catalog::NodeCommands::restart_process(NodeDefinition& node, bool unnoticed) {
-  if (unnoticed && !mutant("keep_restarted_mirror_in_sync")) {
+  if (unnoticed) {
     node.running = false;
     leave_all_queues(node, NodeExit::failure);
     node.running = true;

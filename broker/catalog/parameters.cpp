@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/limits.hpp"
-#include "base/mutants.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/tenants.hpp"
 
@@ -92,8 +91,6 @@ Tenants::ApplyResult Tenants::execute(const SetProgress& command) {
   Parameters* parameters = parameters_of(command.vhost);
   if (parameters == nullptr) return unknown_vhost(command.vhost);
   const auto found = parameters->find({command.component, command.name});
-  if (found == parameters->end() && mutant("progress_restores_parameter"))
-    return execute(SetParameter{command.vhost, command.component, command.name, "{}"});
   if (found == parameters->end() || found->second.id != command.id) return CatalogChanges();
   if (command.is_finished) return execute(ClearParameter{command.vhost, command.component, command.name});
   std::vector<ProgressMark>& progress = found->second.progress;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/limits.hpp"
-#include "base/mutants.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
@@ -166,7 +165,7 @@ bool Catalog::TopologyCommands::applies(const Catalog& catalog, const DeleteOwne
   const QueueDefinition* queue = catalog.queue(command.queue.id);
   if (queue == nullptr || queue->is_partition()) return false;
   const NodeDefinition* owner = catalog.node(queue->owner);
-  return (owner != nullptr && owner->incarnation == command.incarnation) || mutant("delete_as_former_owner");
+  return owner != nullptr && owner->incarnation == command.incarnation;
 }
 
 CheckError Catalog::TopologyCommands::execute(const DeleteExclusiveQueues& command) {

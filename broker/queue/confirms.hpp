@@ -20,7 +20,6 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "base/mutants.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
 #include "broker/queue/effects.hpp"
@@ -36,7 +35,7 @@ class BatchConfirms {
   // `is_recorded`: the queue has written a record of the message, for the WAL or for its mirrors. That record is only
   // in a buffer until the batch ends, so the confirm must wait for it. Without a record there is nothing to wait for.
   void accept(const Enqueue& publish, bool is_recorded) {
-    add(publish, is_recorded && !mutant("confirm_before_durable") ? Answer::confirm_recorded : Answer::confirm);
+    add(publish, is_recorded ? Answer::confirm_recorded : Answer::confirm);
   }
   // Rejections wait for nothing: there is no message to lose.
   void reject(const Enqueue& publish) { add(publish, Answer::reject); }
@@ -90,9 +89,7 @@ bool blocks_confirms(const Mirror& mirror) {
 template <class Mirrors>
 std::uint64_t durable_on_mirrors(const Mirrors& mirrors, std::uint64_t last_batch) {
   for (const auto& mirror : mirrors)
-    if (blocks_confirms(mirror) && !mutant("confirm_without_mirrors") &&
-        !(mutant("skip_silent_in_sync_mirrors") && !mirror.has_caught_up()))
-      last_batch = std::min(last_batch, mirror.durable_batch());
+    if (blocks_confirms(mirror)) last_batch = std::min(last_batch, mirror.durable_batch());
   return last_batch;
 }
 
@@ -128,7 +125,7 @@ class PendingConfirms {
     std::uint64_t released = 0;
     while (!pending_.empty()) {
       const Pending& next = pending_.front();
-      const bool is_synced = next.write <= durable_write_ || (next.batch != 0 && mutant("confirm_without_own_wal"));
+      const bool is_synced = next.write <= durable_write_;
       if (!is_synced || next.batch > durable_batch) break;
       released = next.batch;
       events.push_back(pop());

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "cluster/controller/disc_rule.hpp"
 
 namespace warren::cluster {
@@ -28,8 +27,6 @@ raft::InitialState start_of(const NodeIdentity& identity, const raft::RaftSettin
   start.boot_id = identity.boot_id;
   start.seed = seed;
   start.state = stored.hard_state;
-  if (start.state && mutant("forget_vote")) start.state->vote = {};
-  if (start.state && mutant("forget_acked_log_id")) start.state->last_acked = {};
   if (stored.applied) {
     AppliedState& applied = *stored.applied;
     start.snapshot = {applied.log_id, applied.configuration, std::move(snapshot)};
@@ -154,8 +151,7 @@ void RaftDriver::commit_log(std::vector<CommittedItem>& committed) {
   if (status_.applied < log.base().index && raft_->snapshot().bytes)
     committed.push_back(CommittedSnapshot{raft_->snapshot()});
   const raft::Index applied = std::max(status_.applied, log.base().index);
-  for (raft::Index index = applied + 1; index <= log.last_index() && !mutant("recover_without_unapplied_entries");
-       ++index)
+  for (raft::Index index = applied + 1; index <= log.last_index(); ++index)
     committed.push_back(committed_item(log.at(index)));
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "base/record_tags.hpp"
 #include "base/records.hpp"
 
@@ -47,7 +46,6 @@ void RemovedNodes::keep_members(const raft::Configuration& group) {
 }
 
 bool ProposalDedup::record(const LogCommand& command) {
-  if (mutant("apply_proposal_twice")) return true;
   auto found = std::ranges::find(applied_, command.proposer, &AppliedProposals::node);
   if (found == applied_.end()) {
     // The limit is higher than the number of members, so the oldest proposer has left the cluster.
@@ -59,7 +57,6 @@ bool ProposalDedup::record(const LogCommand& command) {
     *found = {command.proposer, command.incarnation, 0, found->incarnation};
   if (is_applied(command.proposer, command.incarnation, command.seq)) return false;
   std::erase_if(found->rejected, [&](const RejectedProposal& refused) { return refused.seq < command.lowest_pending; });
-  if (mutant("skip_delayed_proposal")) found->applied_up_to = command.seq;
   std::vector<ProposalSeq>& later = found->out_of_order;
   later.insert(std::ranges::upper_bound(later, command.seq), command.seq);
   if (command.lowest_pending > found->applied_up_to + 1) found->applied_up_to = command.lowest_pending - 1;

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "base/rng.hpp"
 
 namespace warren::cluster {
@@ -59,7 +58,7 @@ bool may_continue_alone(const ClusterView& view) {
   const raft::Member* self = configuration.find(view.identity.self);
   // The configuration must be applied. An uncommitted or outdated one may hide a third member (see
   // Peers::commit_index), with which the peer may have a majority.
-  const bool certain = configuration == view.applied_configuration || mutant("recover_uncommitted_configuration");
+  const bool certain = configuration == view.applied_configuration;
   return certain && self != nullptr && self->voter && view.raft.promoted && view.has_registered() &&
          view.identity.kind == broker::NodeKind::disc;
 }
@@ -159,7 +158,7 @@ void ForcedRecovery::step(const OtherGenerationSeen& input, const ClusterView&, 
 }
 
 void ForcedRecovery::step(const AnnounceGeneration& input, const ClusterView& view, Instant, StepEffects& effects) {
-  if (!view.is_leader() || (view.self() == nullptr && !view.is_only_member()) || mutant("hide_generation")) return;
+  if (!view.is_leader() || (view.self() == nullptr && !view.is_only_member())) return;
   for (const broker::NodeDefinition& peer : input.peers)
     if (view.raft.configuration.find(peer.id) == nullptr) send_generation(peer.id, effects);
 }

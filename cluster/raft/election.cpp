@@ -1,7 +1,6 @@
 // Elections: paper, 5.2 and 5.4.1. Pre-votes: thesis, 9.6.
 #include <algorithm>
 
-#include "base/mutants.hpp"
 #include "cluster/raft/raft.hpp"
 
 namespace warren::raft {
@@ -91,9 +90,9 @@ void Raft::become_leader() {
 // does may not have arrived, and the candidate may need the vote. The response carries the member id, so the
 // candidate checks it.
 void Raft::handle(const MessageHeader& header, VoteRequest& request) {
-  const bool free = state_.vote == header.from || (!state_.vote && !leader_) || mutant("raft_vote_twice");
+  const bool free = state_.vote == header.from || (!state_.vote && !leader_);
   const bool allowed = request.pre_vote ? !has_live_leader() : free;
-  const bool granted = allowed && (request.last >= min_log_for_vote() || mutant("raft_vote_for_short_log"));
+  const bool granted = allowed && request.last >= min_log_for_vote();
   if (granted && !request.pre_vote) {
     state_.vote = header.from;
     reset_election_timer();

@@ -1,6 +1,5 @@
 // Follower: appends the leader's entries (paper, 5.3).
 #include "base/check.hpp"
-#include "base/mutants.hpp"
 #include "cluster/raft/limits.hpp"
 #include "cluster/raft/raft.hpp"
 
@@ -12,8 +11,7 @@ void Raft::handle(const MessageHeader& header, AppendEntries& append) {
   // The entries up to the base are committed, so they match.
   if (append.prev_log.index < log().base().index)
     return send_after_persist(header.from, AppendResponse{true, commit_, {}});
-  const bool continues = mutant("raft_ignore_previous_term") ? log().term_at(append.prev_log.index).has_value()
-                                                             : log().contains(append.prev_log);
+  const bool continues = log().contains(append.prev_log);
   if (!continues) {
     const LogId hint = log().find_conflict_by_term(append.prev_log.index, append.prev_log.term);
     return send_after_persist(header.from, AppendResponse{false, append.prev_log.index, hint});

@@ -1,5 +1,4 @@
 // Leader: accepts proposals, replicates and commits entries (paper, 5.3 and 5.4.2; thesis, 6.2).
-#include "base/mutants.hpp"
 #include "cluster/raft/limits.hpp"
 #include "cluster/raft/raft.hpp"
 
@@ -30,8 +29,7 @@ void Raft::on(Propose& input) {
 // Returns why the leader cannot accept an entry now. `no_required_member` comes first, because no other
 // leader could accept it either.
 std::optional<ProposalError> Raft::rejection_reason(bool is_guarded, std::size_t bytes) const {
-  if (is_guarded && settings_.rule.required != MemberKind::none && !required_member_alive_ &&
-      !mutant("raft_accept_without_disc"))
+  if (is_guarded && settings_.rule.required != MemberKind::none && !required_member_alive_)
     return ProposalError::no_required_member;
   if (role_ != Role::leader) return ProposalError::not_leader;
   if (transfer_.to) return ProposalError::transferring_leadership;

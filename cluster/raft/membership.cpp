@@ -1,5 +1,4 @@
 // Membership changes (thesis, 4) and leadership transfer (thesis, 3.10).
-#include "base/mutants.hpp"
 #include "cluster/raft/raft.hpp"
 
 namespace warren::raft {
@@ -17,8 +16,7 @@ void Raft::on(ChangeMembership& input) {
   // One change at a time, and none before an entry of this term is committed. Otherwise two disjoint majorities could
   // exist.
   const bool is_committed = log_.configurations().current_since() <= commit_ && log().term_at(commit_) == state_.term;
-  if (!is_committed && !mutant("raft_overlap_membership_changes"))
-    return deny(ProposalError::membership_change_pending);
+  if (!is_committed) return deny(ProposalError::membership_change_pending);
   Result<Configuration, MembershipError> next = configuration().with_change(input.change, settings_.rule.required);
   if (!next) return deny(ProposalError::not_allowed, next.error());
   if (input.change.op == MembershipChange::Op::promote && peers_.match_index(*member) < commit_)

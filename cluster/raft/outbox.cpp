@@ -4,15 +4,13 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "base/mutants.hpp"
 #include "cluster/raft/limits.hpp"
 
 namespace warren::raft {
 
 std::uint64_t Outbox::end_step(bool persists, Index last) {
   if (persists) pending_writes_.push_back({++last_write_, last});
-  for (OutboundMessage& letter : step_messages_)
-    held_messages_.push_back({mutant("raft_respond_before_persist") ? 0 : last_write_, std::move(letter)});
+  for (OutboundMessage& letter : step_messages_) held_messages_.push_back({last_write_, std::move(letter)});
   step_messages_.clear();
   // Raft tolerates lost messages. If the disk is stuck for long, drop the oldest ones to bound the memory.
   while (held_messages_.size() > limits::kHeldResponsesMax) held_messages_.pop_front();

@@ -5,8 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/mutants.hpp"
-
 namespace warren::raft {
 
 const Peer* Peers::find(NodeId id) const {
@@ -62,7 +60,7 @@ Index Peers::quorum_index(const Configuration& configuration) const {
 Index Peers::commit_index(const ConfigurationHistory& history, Index commit) const {
   const Index replicated = quorum_index(history.current());
   const Index since = history.current_since();
-  if (rule_.required == MemberKind::none || since <= commit || mutant("count_new_voter_early")) return replicated;
+  if (rule_.required == MemberKind::none || since <= commit) return replicated;
   const Configuration& before = history.at(since - 1);
   if (before.voter_count() != 2 || history.current().voter_count() <= 2) return replicated;
   const bool known = std::ranges::all_of(before.members(), [&](const Member& member) {
@@ -75,7 +73,7 @@ Index Peers::commit_index(const ConfigurationHistory& history, Index commit) con
 }
 
 Index Peers::required_index(const Configuration& configuration) const {
-  const bool any = rule_.required == MemberKind::none || mutant("raft_commit_without_disc");
+  const bool any = rule_.required == MemberKind::none;
   Index held = 0;
   for (const Member& member : configuration.members())
     if (member.voter && (any || member.kind == rule_.required)) held = std::max(held, match_index(member));

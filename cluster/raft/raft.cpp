@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "base/mutants.hpp"
 
 namespace warren::raft {
 namespace {
@@ -14,7 +13,7 @@ constexpr LogId kFoundingLogId{1, 1};
 
 HardState recovered_state(const InitialState& start) {
   const bool trusted = start.state && (start.settings.storage == LogStorage::disk || start.state->is_final ||
-                                       start.state->boot_id == start.boot_id || mutant("raft_trust_ram_after_reboot"));
+                                       start.state->boot_id == start.boot_id);
   HardState state = trusted ? *start.state : HardState{};
   if (std::exchange(state.is_final, false)) state.boot_id = start.boot_id;
   if (trusted) return state;
@@ -53,10 +52,6 @@ Raft::Raft(InitialState start, Instant now)
   WARREN_CHECK(commit_ <= log().last_index(), "the applied index is in the log");
   state_.term = std::max(state_.term, log().last().term);
   log_incomplete_ = is_volatile() && log().last() < state_.last_acked;
-  if (mutant("raft_forget_acked_log_id")) {
-    log_incomplete_ = false;
-    state_.last_acked = log().last();
-  }
   reset_election_timer();
   // The only voter wins every election: campaign at once.
   const Member* member = configuration().find(self());

@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "persist/wal/format.hpp"
 #include "persist/wal/quarantine.hpp"
 #include "persist/wal/segment_scan.hpp"
@@ -54,7 +53,6 @@ class WalReader {
   std::uint64_t report_damaged_part(std::uint64_t begin, std::uint64_t end);
   void rename_unreadable();
   void fill_tail(WalStart start);
-  bool next_is_last();
 
   Folder* folder_;
   std::uint32_t shard_;
@@ -75,7 +73,6 @@ IoResult WalReader::read_batches() {
     }
     if (next_lsn_ >= segment.header.first_lsn) {
       if (IoResult outcome = segment_reader_.select(*folder_, segment); !outcome) return outcome;
-      if (mutant("drop_last_wal_batch") && at + 1 == segments().size() && next_is_last()) break;
       if (visit_next(segment)) continue;
       if (segment_reader_.error()) return *segment_reader_.error();
     }
@@ -84,12 +81,6 @@ IoResult WalReader::read_batches() {
     if (!*passed) break;
   }
   return Done{};
-}
-
-// The mutant drop_last_wal_batch needs to know whether the next batch is the last one.
-bool WalReader::next_is_last() {
-  const auto batch = segment_reader_.batch_at(next_lsn_);
-  return batch && !segment_reader_.batch_at(batch->end_lsn);
 }
 
 bool WalReader::visit_next(const WalSegment& segment) {

@@ -2,14 +2,12 @@
 
 #include <algorithm>
 
-#include "base/mutants.hpp"
-
 namespace warren::registry {
 
 MaybeError Values::apply(SetValue command, RecordWriter& writer) {
   Value& added = command.value;
   const ValuePtr former = find(added.name);
-  const bool is_compared = former && !command.expected_md5.empty() && !mutant("ignore_expected_md5");
+  const bool is_compared = former && !command.expected_md5.empty();
   if (is_compared && former->md5 != command.expected_md5)
     return Error{Status::conflict, "Cas publish fail, server md5 may have changed."};
   if (!former && values_.size() >= writer.limits.values)

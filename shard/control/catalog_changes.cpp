@@ -4,7 +4,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/mutants.hpp"
 #include "broker/catalog/assignment/members.hpp"
 #include "broker/catalog/codec/command_codec.hpp"
 #include "shard/control/control_plane.hpp"
@@ -84,7 +83,7 @@ void ControlPlane::apply_committed(std::vector<cluster::CommittedItem> items) {
     items = host_.controller().take_committed(now_ms());
   }
   host_.on_batch_applied(now_ms());
-  if (!must_halt() && !mutant("strand_early_batches")) shard_.follower.release_held_batches();
+  if (!must_halt()) shard_.follower.release_held_batches();
 }
 
 void ControlPlane::apply(cluster::CommittedCommand& item) {
@@ -97,7 +96,6 @@ void ControlPlane::apply(cluster::CommittedCommand& item) {
   host_.advance_applied(item.log_id, logged.transient);
   // A proposal that was sent twice is in the log twice.
   if (!controller.begin_apply(item, now_ms())) return;
-  if (mutant("ignore_node_down") && std::holds_alternative<broker::NodeDown>(command) && self == NodeId(2)) return;
   // A forced recovery commits the rest of the log. This node must stay a member, because it is the only one to
   // continue.
   if (const auto* removal = std::get_if<broker::RemoveNode>(&command);

@@ -6,7 +6,6 @@
 #include <iterator>
 #include <memory>
 
-#include "base/mutants.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
 
 namespace warren::shard {
@@ -136,7 +135,6 @@ void ControllerHost::persist_snapshot(const raft::Snapshot& snapshot) {
 // Stores which log entry the catalog on disk corresponds to. Entries up to it are not needed any more.
 void ControllerHost::persist_applied(raft::LogId id) {
   if (!settings_.storage.enabled || !keeps_definitions()) return;
-  if (mutant("advance_applied_index")) ++id.index;
   write_applied(cluster::applied_write(
       {id, controller_->applied_configuration(), controller_->applied_proposals(), controller_->removed_nodes()}));
 }
@@ -213,15 +211,13 @@ void ControllerHost::on_snapshot_applied(const raft::Snapshot& snapshot, cluster
 }
 
 raft::SnapshotBytes ControllerHost::snapshot() const {
-  const auto proposals = mutant("omit_proposals_from_snapshot") ? std::vector<cluster::AppliedProposals>{}
-                                                                : controller_->applied_proposals();
-  return std::make_shared<const std::string>(encode(cluster::ControllerSnapshot{
-      proposals, broker::catalog_snapshot(catalog_), controller_->removed_nodes(), registry_.store().snapshot()}));
+  return std::make_shared<const std::string>(
+      encode(cluster::ControllerSnapshot{controller_->applied_proposals(), broker::catalog_snapshot(catalog_),
+                                         controller_->removed_nodes(), registry_.store().snapshot()}));
 }
 
 bool ControllerHost::new_member_needs_snapshot() const {
-  return unlogged_after_ != 0 && applied_.index > unlogged_after_ && !controller_->is_alone() &&
-         !mutant("omit_unlogged_changes");
+  return unlogged_after_ != 0 && applied_.index > unlogged_after_ && !controller_->is_alone();
 }
 
 // A new member has an empty log, so it starts with the latest snapshot. The entry that adds its node comes before.
@@ -327,7 +323,7 @@ void ControllerHost::write_changes(const broker::CatalogChanges& applied) {
 }
 
 void ControllerHost::write_manifest() {
-  if (keeps_definitions() || !stores_definitions() || mutant("omit_snapshot_of_ram_node")) return;
+  if (keeps_definitions() || !stores_definitions()) return;
   for (const broker::DefinitionWrite& write : manifest_->replace(catalog_)) wal_tracker_.write_definition(write);
 }
 
@@ -350,7 +346,7 @@ void ControllerHost::write_all_definitions(const broker::CatalogImage& image, co
 void ControllerHost::store_divergent(const broker::CatalogImage& next) {
   for (DivergentQueue& queue :
        find_divergent_queues(catalog_, next, settings_.identity.self, wal_tracker_.highest_epoch())) {
-    if (settings_.storage.enabled && queue.definition.survives_restart() && !mutant("forget_divergent_messages"))
+    if (settings_.storage.enabled && queue.definition.survives_restart())
       wal_tracker_.write_definition(divergent_queue_write(queue));
     divergent_[queue.key] = queue;
   }

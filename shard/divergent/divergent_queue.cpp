@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/hash.hpp"
-#include "base/mutants.hpp"
 #include "base/record_tags.hpp"
 #include "base/records.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
@@ -126,7 +125,7 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
                                                   NodeId self, Epoch stored_epoch) {
   const broker::CatalogCounters& counters = former.counters();
   std::vector<DivergentQueue> queues;
-  if (counters.generations.ids == next.generations().ids || mutant("drop_divergent_messages")) return queues;
+  if (counters.generations.ids == next.generations().ids) return queues;
   broker::Catalog winner;
   (void)next.restore(winner);
   const Epoch known = former.last_epoch();

@@ -6,7 +6,6 @@
 #include <variant>
 
 #include "base/limits.hpp"
-#include "base/mutants.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/queue/undeliverable.hpp"
 
@@ -69,10 +68,9 @@ std::string automatic_deletion_text(const broker::Catalog& catalog, const broker
 
 void QueueDeletions::start(broker::DeletionRequest request, DeletionEffects effects) {
   const auto [deletion, is_new] = running_.insert(request.queue.id, Deletion{request.queue, request.cause});
-  const bool is_for_peer = request.reply && request.reply->to.node != self_.node;
   // The result of a running deletion may be far away if it holds nothing any more. Only a CancelOk can come then.
   if (request.reply) (deletion->is_holding ? deletion->replies : effects.events).push_back(*std::move(request.reply));
-  if (!is_new || (is_for_peer && mutant("leave_deletion_to_requester"))) return;
+  if (!is_new) return;
   // A snapshot may lack a queue that is still here. The command then has no effect, but it has a result.
   const broker::QueueDefinition* queue = catalog_.queue(request.queue.id);
   if (queue != nullptr) deletion->log_text = automatic_deletion_text(catalog_, *queue, request.cause);

@@ -6,7 +6,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/mutants.hpp"
 #include "broker/queue/move_timeouts.hpp"
 #include "shard/queues/queue_host.hpp"
 
@@ -78,7 +77,7 @@ void QueueHost::reconcile_as_mirror(const broker::QueueDefinition& definition, N
   } else if (mirror != nullptr && (is_mirror || may_be_needed(*mirror, definition)) &&
              mirror->ref().epoch != definition.ref.epoch) {
     // This fences the former owner: the mirror acks none of its batches from now on, so it can confirm nothing more.
-    if (!mutant("ignore_fence")) mirror->set_epoch(definition.ref);
+    mirror->set_epoch(definition.ref);
   }
   mirror = mirrors_.find(id);
   const bool is_kept = is_mirror || (mirror != nullptr && may_be_needed(*mirror, definition));
@@ -122,8 +121,6 @@ broker::QueueContents QueueHost::take_contents(QueueId id, HostEffects effects) 
   LocalQueue& hosted = *open(id, effects);
   transfers_.end(hosted.ref.id, effects.of_transfers());
   end_election(hosted, effects);
-  if (hosted.replicator != nullptr && mutant("confirm_on_takeover"))
-    hosted.replicator->release_all(effects.session_events);
   if (hosted.replicator != nullptr) hosted.replicator->reject_pending(effects.session_events);
   broker::QueueContents contents = hosted.queue->take_contents();
   contents.copy = hosted.copy;

@@ -6,7 +6,6 @@
 #include <memory>
 #include <variant>
 
-#include "base/mutants.hpp"
 #include "broker/queue/storage/message_codec.hpp"
 
 namespace warren::shard {
@@ -39,7 +38,7 @@ const broker::ChunkIndex* index_with(const broker::QueueMessages* messages, cons
 bool ChunkRepairs::on_damaged(ChunkReply& reply) {
   const broker::ChunkKey key{reply.load.queue.id, reply.load.level, reply.load.first};
   // A chunk may have been erased while it was read.
-  if (index_with(host_.messages_of(key.queue), key) == nullptr || mutant("skip_chunk_repair")) return false;
+  if (index_with(host_.messages_of(key.queue), key) == nullptr) return false;
   const bool waits = needs_all_messages(reply.load);
   if (!waits && !repairs_.contains(key) && repairs_.size() >= kUnawaitedRepairsMax) return false;
   const auto [at, is_new] = repairs_.try_emplace(key, Repair{last_id_ + 1, *reply.error});

@@ -6,7 +6,6 @@
 #include <string_view>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "broker/catalog/codec/definition_records.hpp"
 
 namespace warren::shard {
@@ -42,8 +41,7 @@ QueueManifest::Writes QueueManifest::filter(const Writes& writes, const broker::
       if (stored_.erase(write.key) != 0) kept.push_back(write);
     } else if (key.tag == DefinitionTag::queue) {
       put_queue(*catalog.queue(QueueId(key.number)), catalog, kept);
-    } else if (key.tag == DefinitionTag::node || key.tag == DefinitionTag::counters ||
-               (key.tag == DefinitionTag::user && mutant("store_users_on_ram_node"))) {
+    } else if (key.tag == DefinitionTag::node || key.tag == DefinitionTag::counters) {
       put(write.key, write.value, kept);
     }
   }

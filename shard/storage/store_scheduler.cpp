@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "broker/queue/storage/erases.hpp"
 
 namespace warren::shard {
@@ -64,7 +63,6 @@ std::optional<StoreJob> StoreScheduler::next(const Now& now) {
   job.definitions = wal_tracker_.take_definitions();
   if (!job.definitions.empty()) definitions_ms_ = now.instant_ms + kDefinitionsWait_ms;
   paging_ = !job.writes.empty();
-  if (mutant("free_before_stored")) host_.on_job_committed(job);
   if (!is_awaited && job.empty() && !has_new_progress()) return std::nullopt;
   progress_ = WalProgress{shard_, wal_tracker_.synced_lsn(), wal_tracker_.stored_lsn(), is_stopping_};
   job.progress.push_back(*progress_);
@@ -97,8 +95,6 @@ void StoreScheduler::flush_oldest_segment(const Now& now, StoreJob& job) {
     std::ranges::sort(unflushed_ranges_, std::greater<>(), [](const auto& one) { return one.first; });
     wal_tracker_.oldest_ranges().clear();
   }
-  if (mutant("recycle_needed_segment") && unflushed_ranges_.size() > 1)
-    unflushed_ranges_.erase(unflushed_ranges_.begin());
   const std::size_t bytes_max = wal_tracker_.settings().job_bytes;
   std::size_t bytes = 0;
   for (std::size_t left = kQueuesPerJobMax; left > 0 && !unflushed_ranges_.empty() && bytes < bytes_max; --left) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/check.hpp"
-#include "base/mutants.hpp"
 #include "persist/wal/format.hpp"
 #include "shard/storage/store_codec.hpp"
 
@@ -100,7 +99,7 @@ void WalTracker::on_stored(std::vector<broker::AddressedEvent>& events) {
 }
 
 void WalTracker::release_confirms(std::vector<broker::AddressedEvent>& events) {
-  const bool waits = !direct_writes_.empty() && !mutant("confirm_before_direct_write");
+  const bool waits = !direct_writes_.empty();
   // A write whose messages the store lacks holds back all later ones too, so that durability stays a single number.
   pending_confirms_.on_wal_durable(waits ? std::min(synced_write_, direct_writes_.front().write - 1) : synced_write_);
   const std::size_t before = unsynced_bytes_;

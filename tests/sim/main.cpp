@@ -6,7 +6,6 @@
 #include <optional>
 #include <string_view>
 
-#include "base/mutants.hpp"
 #include "tests/sim/workloads/run.hpp"
 
 using namespace warren::sim;
@@ -24,7 +23,6 @@ void print_usage() {
   fmt::print("usage: warren-sim [--seeds N] [--seed FIRST] [--mix NAME] [--story]\nmixes:");
   for (const Mix& mix : mixes()) fmt::print(" {}", mix.name);
   fmt::print("; without --mix the seed picks one\n");
-  fmt::print("--mutant NAME, in a build with -Dmutants=true: enables a known bug (base/mutants.hpp)\n");
 }
 
 std::optional<Options> read_options(int count, char** words) {
@@ -41,8 +39,7 @@ std::optional<Options> read_options(int count, char** words) {
       options.seeds = std::strtoull(value, nullptr, 10);
     else if (word == "--seed")
       options.first = std::strtoull(value, nullptr, 10);
-    else if (word == "--mutant" ? !warren::enable_mutant(value)
-                                : word != "--mix" || (options.mix = find_mix(value)) == nullptr)
+    else if (word != "--mix" || (options.mix = find_mix(value)) == nullptr)
       return std::nullopt;
   }
   return options;

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the simulators on all cores. The last line is 'N passed, N failed, N skipped'.
 
-`run` checks seeds; a seed is a test. `mutants` checks that a simulator finds each mutant of base/mutants.hpp, with a seed that has no
+`run` checks seeds; a seed is a test. `mutants` checks that a simulator finds each mutant of tests/mutants, with a seed that has no
 violation without the mutant. chosen_seeds.txt remembers these seeds.
 """
 
@@ -12,6 +12,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import tomllib
 
 HERE = pathlib.Path(__file__).resolve().parent
 CHOSEN = HERE / "chosen_seeds.txt"
@@ -33,24 +34,23 @@ SIMULATORS = {
 # Seeds per simulator when the command line names none. They take one to two minutes of CPU time.
 USUAL_COUNTS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30}
 USUAL_COUNTS |= {"registry": 30, "quorum": 30, "disks": 50, "shovels": 40, "swarm": 400}
-# The simulator for each group of mutants, and how many seeds it may need.
-SEARCHES = {"queue": "node", "storage": "durable", "raft": "raft", "cluster": "cluster", "mirrors": "mirrors", "failovers": "failovers"}
-SEARCHES |= {"partitions": "partitions", "registry": "registry", "quorum": "quorum", "shovels": "shovels", "swarm": "swarm"}
-SEARCHES |= {"disks": "disks"}
+# The most seeds that the search for one mutant tries.
 SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10
 
 
-def command(folder, simulator, seed, count=1, mutant=None):
+def command(folder, simulator, seed, count=1):
     program, *options = SIMULATORS[simulator].split()
-    return [str(folder / program), *options, "--seed", str(seed), "--seeds", str(count), *(["--mutant", mutant] if mutant else [])]
+    return [str(folder / program), *options, "--seed", str(seed), "--seeds", str(count)]
 
 
 def violations(folder, simulator, first, count=1, mutant=None):
     """Returns {seed: what failed}. A process that crashes leaves its other seeds unchecked, so they are tried one by one."""
-    done = subprocess.run(command(folder, simulator, first, count, mutant), capture_output=True, text=True, errors="replace", check=False)
+    environment = os.environ | {"WARREN_MUTANT": mutant or ""}
+    words = command(folder, simulator, first, count)
+    done = subprocess.run(words, env=environment, capture_output=True, text=True, errors="replace", check=False)
     if done.returncode == 64:
-        raise SystemExit(f"FAIL {' '.join(done.args)}: wrong options, or not a build with mutants")
+        raise SystemExit(f"FAIL {' '.join(done.args)}: wrong options")
     if done.returncode == 0:
         return {}
     named = re.findall(r"^seed (\d+)\b(.*)", done.stdout, re.MULTILINE)
@@ -94,8 +94,10 @@ def find(folder, simulator, mutant, known):
 
 
 def mutants(options, pool):
-    table = re.findall(r'\{"(\w+)",\s+"(\w+)"', (HERE.parents[1] / "base/mutants.hpp").read_text())
-    simulators = {mutant: SEARCHES[group] for group, mutant in table}
+    if not (options.folder.parent / f"{options.folder.name}-sources").is_dir():
+        raise SystemExit(f"FAIL {options.folder} is no build with mutants; tools/build mutants makes one")
+    tables = sorted((HERE.parent / "mutants").glob("*.toml"))
+    simulators = {mutant: table.stem for table in tables for mutant in tomllib.loads(table.read_text())}
     wanted = [mutant for mutant in simulators if re.search(options.only, mutant)]
     chosen = {mutant: row for mutant, row in chosen_seeds().items() if mutant in simulators}
     known = {mutant: seed for mutant, (_, seed) in chosen.items()}

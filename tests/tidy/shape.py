@@ -1,4 +1,4 @@
-"""The shape of the tree: a README per module, tests per component, numbers of decisions, and mutants in use."""
+"""The shape of the tree: a README per module, tests per component, and numbers of decisions."""
 
 import pathlib
 import re
@@ -15,16 +15,6 @@ def check_tree(sources):
     yield from check_folders(paths)
     yield from check_decisions(paths)
     yield from check_tests(paths)
-    yield from check_mutants(sources)
-
-
-def check_mutants(sources):
-    """A mutant that no code asks for can never be found."""
-    used = {name for source in sources for name in re.findall(r'mutant\("(\w+)"', source.text)}
-    for source in (source for source in sources if source.path == "base/mutants.hpp"):
-        for row in re.finditer(r'\{"\w+", "(\w+)"', source.text):
-            if row[1] not in used:
-                yield Violation(source.path, "mutant", source.line_at(row.start()), f"no code has the mutant {row[1]}")
 
 
 def check_folders(paths):

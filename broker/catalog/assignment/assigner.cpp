@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/limits.hpp"
-#include "base/mutants.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
@@ -30,8 +29,7 @@ MirrorSpec spec_for(const Catalog& catalog, const QueueRecord& queue) {
 void elect_owner(QueueAssignment& assignment, bool allow_unsynced) {
   auto next_owner =
       std::ranges::find_if(assignment.mirrors, [&](NodeId node) { return contains(assignment.in_sync, node); });
-  if (next_owner == assignment.mirrors.end() && (allow_unsynced || mutant("promote_lagging_mirror")))
-    next_owner = assignment.mirrors.begin();
+  if (next_owner == assignment.mirrors.end() && allow_unsynced) next_owner = assignment.mirrors.begin();
   if (next_owner == assignment.mirrors.end()) return;
   assignment.owner = *next_owner;
   drop(assignment, assignment.owner);
@@ -307,8 +305,7 @@ void Catalog::Assigner::fork_epochs(bool is_by_operator) {
     // with members is suspended instead, unless an operator has forced the recovery, or the other side may not know of
     // its conversion and still serve it as a classic queue.
     const bool serves_on_both_sides = !definition.has_members() || definition.group->is_converted || is_by_operator;
-    if (serves_on_both_sides && !mutant("hide_deliveries_of_other_side"))
-      definition.history.edit().contested = definition.ref.epoch;
+    if (serves_on_both_sides) definition.history.edit().contested = definition.ref.epoch;
     std::vector<Epoch>& forks = definition.history.edit().fork_epochs;
     if (forks.size() == kGenerationsMax) forks.erase(forks.begin());
     forks.push_back(definition.ref.epoch);

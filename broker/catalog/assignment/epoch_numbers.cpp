@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/nodes.hpp"
@@ -46,11 +45,9 @@ CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   generations.suspends_members = true;
   if (generations.ids.size() > kGenerationsMax) generations.ids.erase(generations.ids.begin());
   if (generations.starts.size() > kGenerationsMax) generations.starts.erase(generations.starts.begin());
-  if (!mutant("repeat_epochs_after_fork")) {
-    counters_.epoch_offset = next_epoch_offset(counters_.epoch_offset, generation.founder);
-    counters_.queue.value += 1 + generation.id % kQueuesSkippedMax;
-    Assigner(*this, changes).fork_epochs(generation.is_by_operator);
-  }
+  counters_.epoch_offset = next_epoch_offset(counters_.epoch_offset, generation.founder);
+  counters_.queue.value += 1 + generation.id % kQueuesSkippedMax;
+  Assigner(*this, changes).fork_epochs(generation.is_by_operator);
   generations.queues = counters_.queue;
   // The floor rises even if no queue has got a new epoch, so a node that reports this epoch was part of this
   // generation.

@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
@@ -96,7 +95,7 @@ CheckError Catalog::MemberCommands::execute(const SetMember& command) {
     if (!catalog_.node_running(node) || catalog_.node(node)->kind == NodeKind::witness)
       return precondition_failed("a new member of " + phrase + " must be a running node, and no witness");
     roles.assignment.mirrors.push_back(node);
-    if (!mutant("count_joining_member")) roles.group.joining.push_back(node);
+    roles.group.joining.push_back(node);
   } else if (contains(roles.group.joining, node)) {
     roles.forget(node);  // it has never counted, so it can go at once
   } else if (has_copy && !contains(roles.group.leaving, node)) {

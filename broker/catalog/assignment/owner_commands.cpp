@@ -1,7 +1,6 @@
 // Catalog commands about the owner and the mirrors of a queue.
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/checks.hpp"
@@ -12,8 +11,7 @@ Catalog::ApplyResult Catalog::execute(const SetInSync& command) {
   CatalogChanges applied;
   QueueRecord* queue = topology_.queue(command.queue);
   if (queue == nullptr) return applied;
-  if (queue->definition.mirrors_version != command.mirrors_version && !mutant("apply_outdated_in_sync_set"))
-    return applied;
+  if (queue->definition.mirrors_version != command.mirrors_version) return applied;
   QueueAssignment assignment = assignment_of(queue->definition);
   if (!contains(assignment.mirrors, command.node) || contains(assignment.in_sync, command.node) == command.in_sync ||
       contains(queue->definition.group->joining, command.node))

@@ -20,8 +20,6 @@ constexpr std::size_t kRunsPerShareMin = 4;
 constexpr std::uint32_t kFloodBatchMin = 32;
 constexpr std::uint32_t kFloodMax = 1 << 30;
 
-std::int64_t first_window_bytes() { return mutant("ignore_window_updates") ? 2048 : limits::kConsumerWindowBytes; }
-
 // The upper half of a handle is a serial number that is never reused, the lower half the consumer's index in entries_.
 ConsumerHandle make_handle(std::uint32_t serial, std::size_t index) {
   return ConsumerHandle(std::uint64_t{serial} << 32 | index);
@@ -48,7 +46,7 @@ ConsumerHandle Consumers::add(const Consume& consume) {
   QueueConsumer& consumer = entries_[index];
   consumer = QueueConsumer{consume.session, consume.channel, consume.consumer, make_handle(++last_serial_, index)};
   consumer.identity = consumer_identity(consume.session, consume.channel, consume.tag);
-  consumer.window_bytes = first_window_bytes();
+  consumer.window_bytes = limits::kConsumerWindowBytes;
   consumer.priority = consume.priority;
   // Deliveries without acks are never unacked, so the prefetch limit does not apply.
   consumer.unacked_max = consume.no_ack || consume.prefetch == 0 ? kNoMaximum : consume.prefetch;
@@ -160,7 +158,6 @@ void Consumers::on_acked(ConsumerHandle handle) {
 }
 
 void Consumers::add_window(ConsumerHandle handle, std::int64_t bytes) {
-  if (mutant("ignore_window_updates") && ++window_updates_ % 4 == 0) return;
   QueueConsumer* consumer = find(handle);
   if (consumer == nullptr) return;
   consumer->add_window(bytes);

@@ -6,13 +6,12 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "base/mutants.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
 #include "broker/message.hpp"
-#include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/consumers/deferred_consumers.hpp"
 #include "broker/queue/consumers/window_reserve.hpp"
+#include "broker/queue/queue_protocol.hpp"
 
 namespace warren::broker {
 
@@ -34,10 +33,7 @@ struct QueueConsumer {
   bool is_in_line = false;   // is in the line of its priority
 
   // The window must only be above zero, so the last delivery may exceed it.
-  bool can_receive() const {
-    return !paused && !is_deferred && window_bytes > 0 &&
-           unacked < std::uint64_t{unacked_max} + (mutant("exceed_prefetch") ? 1 : 0);
-  }
+  bool can_receive() const { return !paused && !is_deferred && window_bytes > 0 && unacked < unacked_max; }
   // Counts a delivery. A consumer that has used up its window borrows from `reserve`, if there is one.
   void on_delivered(const Message& message, WindowReserve* reserve, bool is_mirrored) {
     window_bytes -= delivery_window_bytes(message);
@@ -155,8 +151,7 @@ class Consumers {
   std::size_t first_group_ = 0;        // all lines before it are empty
   std::size_t size_ = 0;
   std::uint32_t last_serial_ = 0;
-  std::uint32_t window_updates_ = 0;  // for the mutant ignore_window_updates only
-  ConsumerHandle active_;               // with single_active: the consumer that receives
+  ConsumerHandle active_;  // with single_active: the consumer that receives
   ConsumerHandle exclusive_;
   Instant flood_seen_at_ = 0;
   std::uint32_t flood_ = 0;     // deliveries of the present flood

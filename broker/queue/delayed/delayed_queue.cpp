@@ -4,10 +4,9 @@
 #include <utility>
 #include <variant>
 
-#include "base/mutants.hpp"
+#include "broker/queue/confirms.hpp"
 #include "broker/queue/delayed/delay_headers.hpp"
 #include "broker/queue/delayed/delayed_messages.hpp"
-#include "broker/queue/confirms.hpp"
 
 namespace warren::broker {
 namespace {
@@ -168,7 +167,6 @@ void DelayedQueue::tick(const Now& now, QueueEffects& effects) {
                                          .channel = {},
                                          .consumer = {},
                                          .redelivered = queued.redelivered != 0 || may_be_repeated});
-    if (mutant("remove_delayed_early")) messages_.remove(queued.position, is_durable_);
   }
 }
 

@@ -3,16 +3,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/mutants.hpp"
 #include "broker/queue/fifo/fifo_queue.hpp"
 
 namespace warren::broker {
 namespace {
-
-// The mutant lose_confirmed loses confirmed messages at multiples of this position.
-constexpr Position kLostConfirmedEvery = 64;
-// The mutant lose_requeued loses requeued messages at multiples of this position.
-constexpr Position kLostRequeuedEvery = 16;
 
 std::uint32_t as_count(std::size_t size) { return static_cast<std::uint32_t>(size); }
 
@@ -41,8 +35,6 @@ void FifoQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   if (is_recorded && messages_.needs_wal(*queued.message)) effects.count_disk_write();
   if (is_recorded) messages_.record_enqueued(queued, now, effects);
   if (consumer != nullptr) return deliver(*consumer, std::move(queued), effects, is_recorded);
-  if (mutant("lose_confirmed") && enqueue.sequence != 0 && queued.position % kLostConfirmedEvery == 0)
-    return messages_.forget(queued);
   if (is_dead_lettered) return discard(std::move(queued), DeathReason::maxlen, effects);
   const bool head_is_cold = !messages_.ready().empty() && !messages_.ready().available();
   messages_.ready().push(std::move(queued));
@@ -356,7 +348,6 @@ void FifoQueue::finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, Q
       if (delivery_order_.undo_delivery(messages_.level_of(queued), queued.position)) queued.redelivered = 1;
       break;
   }
-  if (mutant("lose_requeued") && queued.position % kLostRequeuedEvery == 0) return messages_.remove(queued);
   const Level level = messages_.level_of(queued);
   messages_.ready().requeue(level, {std::move(queued)});
 }

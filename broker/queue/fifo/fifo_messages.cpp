@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "broker/queue/fifo/cold_ranges.hpp"
 
 namespace warren::broker {
@@ -108,8 +107,7 @@ void FifoMessages::set_mirrored(bool on) {
 }
 
 void FifoMessages::load(QueueContents contents) {
-  const bool reuses = mutant("reuse_positions_in_epoch") || mutant("reuse_positions_after_restart");
-  next_position_ = std::max(contents.next_position, first_position(reuses ? Epoch(1) : ref_.epoch));
+  next_position_ = std::max(contents.next_position, first_position(ref_.epoch));
   repeated_end_ = next_position_;
   storage_ = std::move(contents.storage);
   if (storage_ != nullptr) storage_->set_mirrored(mirrored_);

@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "base/check.hpp"
-#include "base/mutants.hpp"
 
 namespace warren::broker {
 namespace {
@@ -205,7 +204,7 @@ bool FifoQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effects,
   if (came_back) end_requeue(RequeueCause::channel_end, !ended, now, effects);
   // The end of a process may be a guess from refused connections (decision 33). A wrong one would cost a durable
   // queue its confirmed messages, so such a queue awaits the consumers for some seconds in any case.
-  const bool are_consumers_gone = (ended && !messages_.is_durable()) || mutant("delete_as_former_owner");
+  const bool are_consumers_gone = ended && !messages_.is_durable();
   const bool was_used = use_ != nullptr && use_->on_node_down(node, are_consumers_gone, now.instant_ms);
   if (was_used) touch(now.instant_ms);
   if (left) on_consumers_removed(now, effects);
@@ -232,7 +231,7 @@ bool FifoQueue::take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRe
 }
 
 std::uint32_t FifoQueue::on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
-                                            const Now& now, QueueEffects& effects) {
+                                         const Now& now, QueueEffects& effects) {
   if (messages_.chunks() == nullptr) return 0;
   effects.count_disk_reads(messages.size());
   const std::uint32_t lost = messages_.on_chunk_loaded(level, chunk, messages, now, [&](QueuedMessage rejected) {
@@ -253,7 +252,7 @@ bool FifoQueue::visit_ready(Level level, Position after, ReadyVisitor& visitor) 
 }
 
 std::size_t FifoQueue::remove_ready(Level level, std::span<const Removal> removals, const Now& now,
-                                       QueueEffects& effects) {
+                                    QueueEffects& effects) {
   for (DeliveryRule* rule : rules()) rule->release(removals);
   const std::vector<QueuedMessage> taken = messages_.ready().take(removals, {messages_.chunks(), level});
   for (const QueuedMessage& queued : taken) {

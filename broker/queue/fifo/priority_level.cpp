@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/mutants.hpp"
-
 namespace warren::broker {
 
 void PriorityLevel::push(QueuedMessage queued) {
@@ -14,7 +12,6 @@ void PriorityLevel::push(QueuedMessage queued) {
 }
 
 void PriorityLevel::requeue(RequeuedMessages::Entry entry) {
-  if (mutant("append_requeued") && entry.queued.message) return push(std::move(entry.queued));
   ++size_;
   if (requeued_ == nullptr) requeued_ = std::make_unique<RequeuedMessages>();
   requeued_->insert(std::move(entry));

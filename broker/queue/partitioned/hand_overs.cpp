@@ -4,7 +4,6 @@
 #include <set>
 
 #include "base/check.hpp"
-#include "base/mutants.hpp"
 #include "broker/queue/fifo/held_back.hpp"
 
 namespace warren::broker {
@@ -57,7 +56,7 @@ bool HandOvers::is_flushed(HandOverId id) const {
 }
 
 bool HandOvers::accepts(const SlotRange& range) const {
-  if (range.partition == role_->number || mutant("accept_old_slot_map")) return true;
+  if (range.partition == role_->number) return true;
   const auto found = std::ranges::find(open_, range.hand_over, &HandOver::id);
   return range.is_leaving(role_->number) && found != open_.end() && found->fence == 0;
 }
@@ -123,7 +122,7 @@ std::optional<std::vector<Slot>> HandOvers::busy_slots(const HandOver& hand_over
       return;
     }
     const std::optional<Slot> slot = message_slot(role_->queue_name, *one.queued.message);
-    if (!slot || std::ranges::count(busy, *slot) != 0 || mutant("release_fence_early")) return;
+    if (!slot || std::ranges::count(busy, *slot) != 0) return;
     const SlotRange& range = role_->slots->range_of(*slot);
     if (range.is_leaving(role_->number) && range.hand_over == hand_over.id) busy.push_back(*slot);
     is_known = busy.size() <= EndHandOver::kBusyMax;

@@ -6,7 +6,6 @@
 
 #include "base/check.hpp"
 #include "base/hash.hpp"
-#include "base/mutants.hpp"
 #include "broker/queue/proposals.hpp"
 
 namespace warren::broker {
@@ -94,7 +93,7 @@ bool Partition::prepare_head() {
 // ---- consumers ----
 
 bool Partition::may_serve(const Receiver& receiver) const {
-  return messages_.unacked().size() == parked_.size() || receiver_ == receiver || mutant("share_partition");
+  return messages_.unacked().size() == parked_.size() || receiver_ == receiver;
 }
 
 bool Partition::may_serve(const QueueConsumer* consumer) const {

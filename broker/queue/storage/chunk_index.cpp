@@ -1,7 +1,6 @@
 #include "broker/queue/storage/chunk_index.hpp"
 
 #include "base/check.hpp"
-#include "base/mutants.hpp"
 
 namespace warren::broker {
 
@@ -17,8 +16,7 @@ void ChunkIndex::put(const ChunkWrite& write) {
     ++expected;
     chunk.body_bytes += stored.message->body_bytes();
     chunk.earliest_deadline = std::min(chunk.earliest_deadline, stored.deadline);
-    if (!stored.message->traits().persistent && !mutant("keep_transient_after_restart"))
-      chunk.transient.set(stored.position - first, span);
+    if (!stored.message->traits().persistent) chunk.transient.set(stored.position - first, span);
   }
   // A removed chunk that began here is not erased from the store yet. The new one overwrites it and must not be erased.
   std::erase(erased_, ChunkStart{write.key.level, first});

@@ -4,8 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "base/mutants.hpp"
-
 namespace warren::broker {
 namespace {
 
@@ -30,8 +28,6 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
   QueueContents contents;
   contents.next_position = recovered.meta.next_position;
   contents.copy = recovered.copy;
-  if (mutant("reuse_positions_after_restart"))
-    contents.next_position = recovered.messages.empty() ? 1 : recovered.messages.back().position + 1;
   contents.storage = std::make_unique<QueueStorage>();
   QueueStorage& storage = *contents.storage;
   if (recovered.meta.clock) storage.restore_clock(*recovered.meta.clock, now);

@@ -2,13 +2,8 @@
 
 #include <algorithm>
 
-#include "base/mutants.hpp"
-
 namespace warren::broker {
 namespace {
-
-// The mutant omit_acks_from_wal writes no removal record for runs that begin at multiples of this position.
-constexpr Position kLostRemovalEvery = 7;
 
 // Capacity that is kept from batch to batch.
 constexpr std::size_t kRemovedRunsKept = 64;
@@ -51,11 +46,9 @@ void QueueStorage::flush(QueueId queue, WalRecordWriter& wal, WalRecordWriter* r
     for (const CountRun& run : std::exchange(counted_->for_mirrors, {}))
       if (replication != nullptr) replication->delivery_count(queue, run);
   }
-  for (const Level level : newly_delivered_)
-    if (!mutant("omit_deliveries_from_wal")) wal.delivered(queue, level, delivered_[level]);
+  for (const Level level : newly_delivered_) wal.delivered(queue, level, delivered_[level]);
   newly_delivered_.clear();
-  for (const Run& run : removed_)
-    if (!mutant("omit_acks_from_wal") || run.first % kLostRemovalEvery != 0) wal.removed(queue, run.first, run.last);
+  for (const Run& run : removed_) wal.removed(queue, run.first, run.last);
   removed_.clear();
   if (removed_.capacity() > kRemovedRunsKept) removed_ = std::vector<Run>();
   if (replication != nullptr) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/mutants.hpp"
 #include "broker/queue/storage/varint.hpp"
 
 namespace warren::broker {
@@ -44,7 +43,7 @@ SenderTable::Verdict SenderTable::admit(const Enqueue& publish, Epoch epoch) {
   // A repeat marks the table as changed too. That causes a replication batch, for which its confirm can wait; the ack
   // of that batch shows that the mirrors have caught up, and so have the first copy.
   has_changed_ = true;
-  if (number <= sender->last && !mutant("accept_repeated_publishes")) {
+  if (number <= sender->last) {
     const bool was_rejected = std::ranges::any_of(
         sender->rejected, [number](const Numbers& range) { return range.first <= number && number <= range.last; });
     return was_rejected || number <= sender->last_doubtful ? Verdict::is_doubtful : Verdict::is_accepted;

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "base/mutants.hpp"
 #include "broker/queue/dropped_messages.hpp"
 
 namespace warren::broker {
@@ -27,9 +26,7 @@ void StreamLog::apply_settings(const QueueSettings& settings) {
       static_cast<std::size_t>(std::max(settings.segment_bytes.value_or(INT64_MAX), kStreamChunkBytesMin));
 }
 
-Position StreamLog::readable_end() const {
-  return mutant("read_uncommitted_offset") ? next_position_ : offsets_.position_of(offsets_.committed());
-}
+Position StreamLog::readable_end() const { return offsets_.position_of(offsets_.committed()); }
 
 Position StreamLog::seek(WallMs time, const Now& now) const {
   Position found = first_readable();

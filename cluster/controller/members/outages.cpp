@@ -1,19 +1,16 @@
 #include "cluster/controller/members/outages.hpp"
 
-#include "base/mutants.hpp"
-
 namespace warren::cluster {
 
 void Outages::on_port_refused(NodeId node, std::uint64_t incarnation, Instant now) {
   refusals_[node] = {incarnation, now};
-  if (mutant("trust_refused_port")) replacements_[node] = {incarnation, now};
 }
 
 void Outages::on_connected(NodeId node, std::uint64_t incarnation, std::uint64_t listed, Instant now) {
   on_sign_of_life(node);
   if (listed != 0 && listed != incarnation) {
     replacements_[node] = {listed, now};
-  } else if (!mutant("trust_refused_port")) {
+  } else {
     // The listed process has connected, so it has not been replaced. An earlier entry may be wrong: a node that was
     // stalled may read the handshake of a former process when its catalog already lists the next one.
     replacements_.erase(node);

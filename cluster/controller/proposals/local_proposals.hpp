@@ -7,10 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "base/mutants.hpp"
 #include "base/time.hpp"
-#include "broker/definitions/commands.hpp"
 #include "broker/client_error.hpp"
+#include "broker/definitions/commands.hpp"
 #include "broker/session/session_messages.hpp"
 #include "cluster/controller/disc_rule.hpp"
 #include "cluster/controller/log_command.hpp"
@@ -59,9 +58,7 @@ struct LocalProposal {
   // Removing a node decides about the cluster as it is now, so it does not wait for a quorum to return.
   bool removes_node() const;
   // Definitions are done when a disc node has them, topology when it is applied.
-  bool is_done() const {
-    return applied && (committed || type == kTopology || !has_requester() || mutant("report_before_disc_node"));
-  }
+  bool is_done() const { return applied && (committed || type == kTopology || !has_requester()); }
 };
 
 class LocalProposals {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/mutants.hpp"
 #include "broker/catalog/codec/command_codec.hpp"
 #include "cluster/controller/disc_rule.hpp"
 #include "cluster/controller/proposals/command_kind.hpp"
@@ -137,7 +136,7 @@ void Proposals::on_isolated(Instant now) { expiry_resumes_at_ = now + kExpiryPau
 // instead be applied just when the clients of the other nodes can reach the queue again.
 std::optional<ClientError> Proposals::reason_to_keep(const broker::DeleteOwnedQueue& deletion, const ClusterView& view,
                                                      Instant now) const {
-  if (deletion.cause == broker::DeletionCause::request || mutant("delete_as_former_owner")) return std::nullopt;
+  if (deletion.cause == broker::DeletionCause::request) return std::nullopt;
   if (deletion.cause == broker::DeletionCause::expiry && now < expiry_resumes_at_)
     return precondition_error("this node was out of contact a moment ago");
   if (may_have_second_owner(deletion.queue.id, view.catalog))
@@ -226,7 +225,7 @@ std::optional<ClientError> Proposals::reason_to_fail(const LocalProposal& own, c
   const bool is_awaited = own.deletion               ? !own.deletion->is_reported
                           : own.type == kDefinitions ? own.has_requester()
                                                      : own.admin_request != 0;
-  if (!is_awaited || (is_automatic && mutant("delete_as_former_owner"))) return std::nullopt;
+  if (!is_awaited) return std::nullopt;
   std::optional<ClientError> why = rejection_reason(own.type, view);
   // A proposal waits only once for a lost quorum, even if the quorum is lost repeatedly.
   const bool may_wait = now < own.created_at + Outages::kQuorumGrace_ms && !own.removes_node();

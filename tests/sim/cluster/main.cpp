@@ -8,7 +8,6 @@
 #include <string>
 #include <string_view>
 
-#include "base/mutants.hpp"
 #include "tests/sim/abort_report.hpp"
 #include "tests/sim/cluster/world.hpp"
 
@@ -48,7 +47,7 @@ std::optional<Options> read_options(int count, char** arguments) {
       options.nodes = std::strtoull(value, nullptr, 10);
     else if (const auto mix = kMixes.find(value); argument == "--mix" && mix != kMixes.end())
       options.mix = mix->second;
-    else if (argument != "--mutant" || !warren::enable_mutant(value))
+    else
       return std::nullopt;
   }
   if (options.nodes != 0 && (options.nodes < 3 || options.nodes > warren::limits::kNodesMax)) return std::nullopt;
@@ -65,7 +64,6 @@ int main(int count, char** arguments) {
     fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix MIX] [--story]\n");
     fmt::print("MIX: mirrors, failovers, membership, partitions, registry, quorum, disks, shovels or swarm\n");
     fmt::print("--count-messages NODES: counts the messages between that many nodes, at least three\n");
-    fmt::print("--mutant NAME, in a build with -Dmutants=true: enables a known bug (base/mutants.hpp)\n");
     return 64;
   }
   const auto [first, seeds, nodes, story, mix] = *options;

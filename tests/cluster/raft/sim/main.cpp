@@ -1,5 +1,5 @@
-// raft-sim [--seed S] [--seeds N] [--mutant NAME]: runs the seeds one after another, prints failures, and exits with 1
-// if there are any. In a build with -Dmutants=true, `--mutant` enables a mutant (base/mutants.hpp).
+// raft-sim [--seed S] [--seeds N]: runs the seeds one after another, prints failures, and exits with 1 if there are
+// any.
 #include <fmt/core.h>
 
 #include <cstdlib>
@@ -7,7 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "base/mutants.hpp"
 #include "tests/cluster/raft/sim/world.hpp"
 
 int main(int count, char** words) {
@@ -15,10 +14,6 @@ int main(int count, char** words) {
   std::uint64_t seeds = 1000;
   for (int i = 1; i + 1 < count; i += 2) {
     const std::string_view name = words[i];
-    if (name == "--mutant") {
-      if (!warren::enable_mutant(words[i + 1])) return 64;
-      continue;
-    }
     (name == "--seed" ? first : seeds) = std::strtoull(words[i + 1], nullptr, 10);
     if (name == "--seed") seeds = 1;
   }
