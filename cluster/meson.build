@@ -63,5 +63,5 @@ cluster_sources = files(
   'raft/raft.cpp',
   'raft/snapshots.cpp',
 )
-cluster_lib = static_library('cluster', cluster_sources, override_options: lightly_optimised, cpp_pch: '../broker/pch/broker.hpp', dependencies: broker_dep)
+cluster_lib = static_library('cluster', cluster_sources, override_options: lightly_optimised, cpp_pch: '../broker/catalog/pch/broker.hpp', dependencies: broker_dep)
 cluster_dep = declare_dependency(link_with: cluster_lib, dependencies: broker_dep)

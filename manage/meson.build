@@ -130,7 +130,7 @@ manage_sources = files(
   'topology/topology_metrics.cpp',
   'topology/topology_operations.cpp',
 )
-manage_lib = static_library('manage', manage_sources, override_options: lightly_optimised, cpp_pch: '../broker/pch/broker.hpp', dependencies: [cluster_dep, shovel_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep])
+manage_lib = static_library('manage', manage_sources, override_options: lightly_optimised, cpp_pch: '../broker/catalog/pch/broker.hpp', dependencies: [cluster_dep, shovel_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep])
 manage_dep = declare_dependency(link_with: manage_lib, dependencies: [cluster_dep, shovel_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep])
 
 # Only the build and the tests need the generated texts.

@@ -12,5 +12,5 @@ mirror_sources = files(
   'replicator.cpp',
   'verification.cpp',
 )
-mirror_lib = static_library('mirror', mirror_sources, include_directories: root_include, cpp_pch: '../broker/pch/broker.hpp', dependencies: broker_dep)
+mirror_lib = static_library('mirror', mirror_sources, include_directories: root_include, cpp_pch: '../broker/catalog/pch/broker.hpp', dependencies: broker_dep)
 mirror_dep = declare_dependency(link_with: mirror_lib, dependencies: broker_dep)

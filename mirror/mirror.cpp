@@ -186,7 +186,7 @@ void Mirror::report_gap(ReplicationId replication_id, MirrorEffects& effects) {
 
 void Mirror::ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& replies) {
   std::uint64_t number = 0;
-  while (!unacked_batches_.empty() && (unacked_batches_.front().write <= durable_write))
+  while (!unacked_batches_.empty() && unacked_batches_.front().write <= durable_write)
     number = unacked_batches_.pop_front().number;
   if (replication_id_ == 0 || (number == 0 && acked_batch_ == received_batch_)) return;
   acked_batch_ = received_batch_;

@@ -90,12 +90,12 @@ void Supervisor::set_conditions(const Conditions& conditions) {
   if (conditions == conditions_) return;
   const auto is_new = [this](NodeId node) { return std::ranges::count(conditions_.absent, node) == 0; };
   const bool could_run_links = conditions_.is_serving && !has_yielded_;
-  has_yielded_ = (conditions.is_cut_off || (has_yielded_ && !conditions.has_leader));
+  has_yielded_ = conditions.is_cut_off || (has_yielded_ && !conditions.has_leader);
   // A node that returns gets its links back from other ones. These learn of that at once, unless they were cut off a
   // moment before.
   const bool has_returned =
       !could_run_links && conditions.is_serving && !has_yielded_ && has_majority_without_one(environment_.catalog);
-  if ((has_returned || std::ranges::any_of(conditions.absent, is_new)))
+  if (has_returned || std::ranges::any_of(conditions.absent, is_new))
     starts_held_until_ = now + conditions.yields_within_ms;
   conditions_ = conditions;
   needs_pass_ = true;

@@ -13,11 +13,11 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "broker/catalog/assignment/assignment.hpp"
-#include "broker/definitions/commands.hpp"
 #include "broker/catalog/records.hpp"
 #include "broker/catalog/tenants.hpp"
 #include "broker/catalog/topology.hpp"
 #include "broker/client_error.hpp"
+#include "broker/definitions/commands.hpp"
 
 namespace warren::broker {
 

@@ -4,8 +4,8 @@
 #include <iterator>
 
 #include "broker/catalog/catalog.hpp"
-#include "broker/exchange/types/delayed_exchange.hpp"
 #include "broker/exchange/types.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/settings.hpp"
 

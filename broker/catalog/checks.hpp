@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
-#include "broker/definitions/commands.hpp"
 #include "broker/catalog/records.hpp"
 #include "broker/client_error.hpp"
+#include "broker/definitions/commands.hpp"
 
 namespace warren::broker {
 

@@ -5,8 +5,8 @@
 #include <memory>
 
 #include "base/intrusive_list.hpp"
-#include "broker/definitions/definitions.hpp"
 #include "broker/catalog/policies/policy_list.hpp"
+#include "broker/definitions/definitions.hpp"
 
 namespace warren::broker {
 

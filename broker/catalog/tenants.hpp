@@ -13,9 +13,9 @@
 #include "base/hash_index.hpp"
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "broker/definitions/commands.hpp"
 #include "broker/catalog/policies/policy_list.hpp"
 #include "broker/client_error.hpp"
+#include "broker/definitions/commands.hpp"
 
 namespace warren::broker {
 

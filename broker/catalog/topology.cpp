@@ -8,8 +8,8 @@
 #include "base/work_budget.hpp"
 #include "broker/catalog/binding_identity.hpp"
 #include "broker/catalog/checks.hpp"
-#include "broker/exchange/types/delayed_exchange.hpp"
 #include "broker/exchange/types.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
 
 namespace warren::broker {
 namespace {

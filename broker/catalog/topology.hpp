@@ -12,8 +12,8 @@
 
 #include "base/hash_index.hpp"
 #include "base/ids.hpp"
-#include "broker/definitions/commands.hpp"
 #include "broker/catalog/records.hpp"
+#include "broker/definitions/commands.hpp"
 
 namespace warren::broker {
 

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/out_of_line.hpp"
+#include "broker/client_error.hpp"
 #include "broker/definitions/changes.hpp"
 #include "broker/definitions/definitions.hpp"
-#include "broker/client_error.hpp"
 #include "broker/definitions/deletion_cause.hpp"
 
 namespace warren::broker {

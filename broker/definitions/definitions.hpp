@@ -14,8 +14,8 @@
 #include "base/ids.hpp"
 #include "base/secret.hpp"
 #include "broker/definitions/policy.hpp"
-#include "broker/definitions/sparse.hpp"
 #include "broker/definitions/slot_map.hpp"
+#include "broker/definitions/sparse.hpp"
 
 namespace warren::broker {
 

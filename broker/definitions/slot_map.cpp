@@ -145,4 +145,9 @@ SlotMap SlotMap::ended(PartitionNumber source, HandOverId hand_over, std::span<c
   return next_map(std::move(slots), version);
 }
 
+PartitionNumber partition_count(const amqp::Value* value) {
+  const std::int64_t count = value == nullptr ? 0 : amqp::as_integer(*value).value_or(0);
+  return count > 0 && count <= std::int64_t{kPartitionsMax} ? static_cast<PartitionNumber>(count) : 0;
+}
+
 }  // namespace warren::broker

@@ -7,6 +7,7 @@
 #include <span>
 #include <vector>
 
+#include "amqp/table.hpp"
 #include "broker/definitions/slots.hpp"
 
 namespace warren::broker {
@@ -89,5 +90,8 @@ struct SlotMap {
     visit.number(2, self.version);
   }
 };
+
+// The number in x-partitions or in the policy key. Zero: the value is null or invalid.
+PartitionNumber partition_count(const amqp::Value* value);
 
 }  // namespace warren::broker

@@ -4,8 +4,8 @@
 #include <functional>
 #include <utility>
 
-#include "broker/queue/delayed/delay_headers.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
+#include "broker/queue/delayed/delay_headers.hpp"
 
 namespace warren::broker {
 namespace {

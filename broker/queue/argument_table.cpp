@@ -4,7 +4,7 @@
 #include <initializer_list>
 
 #include "base/limits.hpp"
-#include "broker/catalog/assignment/partitions.hpp"
+#include "broker/definitions/slot_map.hpp"
 #include "broker/queue/queue_types.hpp"
 
 namespace warren::broker {

@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 
-#include "broker/exchange/types/delayed_exchange.hpp"
-#include "broker/queue/queue_types.hpp"
 #include "broker/queue/argument_table.hpp"
+#include "broker/queue/delayed/delayed_queue.hpp"
+#include "broker/queue/queue_types.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "broker/queue/stream/stream_type.hpp"
 

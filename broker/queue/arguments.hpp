@@ -7,8 +7,8 @@
 
 #include "amqp/table.hpp"
 #include "base/result.hpp"
-#include "broker/definitions/definitions.hpp"
 #include "broker/client_error.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "broker/queue/settings.hpp"
 
 namespace warren::broker {

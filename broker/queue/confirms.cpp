@@ -34,7 +34,7 @@ bool BatchConfirms::admit(const Enqueue& publish, SenderTable& senders, QueueRef
       // A repeat of a publish that the queue has. The first copy may be neither synced nor replicated yet, so the
       // confirm waits like that of a new message. An empty record makes sure that there is a write to wait for.
       if (is_durable) effects.wal.touch(queue.id);
-      accept(publish, (is_durable || effects.replication != nullptr));
+      accept(publish, is_durable || effects.replication != nullptr);
       break;
     case is_doubtful: reject(publish); break;
     case is_early: effects.events.push_back({publish.publisher, ResendRequested{producer_of(publish.channel)}}); break;

@@ -18,8 +18,9 @@ struct RuleKind {
 // clients have, it keeps the commands from the partition that depend on this.
 constexpr std::array<RuleKind, DeliveryRules::kKinds> kRuleKinds{{
     {[](const QueueSettings& settings) { return settings.quorum.has_value(); },
-     [](FifoMessages& messages, HeldBack& held_back, bool follows_owner, const Now&)
-         -> std::unique_ptr<DeliveryRule> { return std::make_unique<QuorumRule>(messages, held_back, follows_owner); }},
+     [](FifoMessages& messages, HeldBack& held_back, bool follows_owner, const Now&) -> std::unique_ptr<DeliveryRule> {
+       return std::make_unique<QuorumRule>(messages, held_back, follows_owner);
+     }},
     {[](const QueueSettings& settings) { return settings.partition != nullptr; },
      [](FifoMessages& messages, HeldBack& held_back, bool, const Now& now) -> std::unique_ptr<DeliveryRule> {
        return std::make_unique<Partition>(messages, held_back, now);

@@ -42,7 +42,7 @@ struct MessageBreakdown {
   std::uint64_t persistent = 0;  // includes all paged-out messages of a durable queue
 };
 
-// What operators can see of a queue besides its counts. The pointers are valid until the queue's next input.
+// The state of a queue that operators can see besides its counts. The pointers are valid until the queue's next input.
 struct QueueDescription {
   const Message* next_message = nullptr;           // null: no message is ready, or the first one is paged out
   bool can_deliver = false;                        // a consumer can receive now

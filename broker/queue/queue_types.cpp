@@ -4,8 +4,8 @@
 #include <iterator>
 
 #include "broker/queue/delayed/delayed_queue.hpp"
-#include "broker/queue/stream/stream_type.hpp"
 #include "broker/queue/fifo/fifo_queue.hpp"
+#include "broker/queue/stream/stream_type.hpp"
 #include "broker/queue/unavailable_queue.hpp"
 
 namespace warren::broker {
@@ -28,8 +28,8 @@ const QueueTypeInfo kClassicQueue{.erlang_name = "rabbit_classic_queue",
                                   .not_consumer_arguments = kStreamArguments,
                                   .make = make_fifo_queue};
 
-// The same class. The settings give it the quorum rule (delivery_rules.cpp), so a queue can change between the two
-// types while it runs.
+// A quorum queue is a FifoQueue too. The settings give it the quorum rule (delivery_rules.cpp), so a queue can change
+// between the two types while it runs.
 const QueueTypeInfo kQuorumQueue{.erlang_name = "rabbit_quorum_queue",
                                  .arguments = quorum_argument_specs(),
                                  .not_arguments = non_quorum_arguments(),

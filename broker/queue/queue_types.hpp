@@ -9,9 +9,9 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/definitions/definitions.hpp"
+#include "broker/queue/argument_table.hpp"
 #include "broker/queue/queue.hpp"
 #include "broker/queue/settings.hpp"
-#include "broker/queue/argument_table.hpp"
 
 namespace warren::broker {
 

@@ -15,8 +15,8 @@
 #include "base/ids.hpp"
 #include "base/log_line.hpp"
 #include "base/time.hpp"
-#include "broker/definitions/definitions.hpp"
 #include "broker/counts/removals.hpp"
+#include "broker/definitions/definitions.hpp"
 
 namespace warren::broker {
 

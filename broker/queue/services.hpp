@@ -1,4 +1,4 @@
-// The components of a shard that talk to queues as a client's session does.
+// The components of a shard that send commands to queues as a client's session does.
 //
 // A command names the session that gets its reply, and replies find their way by node, shard and session id. A service
 // uses the same way: it has a session id that no client gets, the same on every shard.

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "amqp/frame_writer.hpp"
+#include "broker/queue/undeliverable.hpp"
 #include "broker/session/channel/consumers.hpp"
 #include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/checks/client_limits.hpp"
@@ -14,7 +15,6 @@
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/waiting_method.hpp"
 #include "broker/session/stale_events.hpp"
-#include "broker/queue/undeliverable.hpp"
 
 namespace warren::broker::session {
 namespace {

@@ -8,8 +8,8 @@
 #include <variant>
 
 #include "base/ids.hpp"
-#include "broker/definitions/commands.hpp"
 #include "broker/client_error.hpp"
+#include "broker/definitions/commands.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/proposals.hpp"
 #include "broker/queue/queue_protocol.hpp"

@@ -12,9 +12,9 @@
 #include "amqp/wire/frame_rules.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "broker/session/client_counts.hpp"
 #include "broker/session/checks/permissions.hpp"
 #include "broker/session/checks/topic_permissions.hpp"
+#include "broker/session/client_counts.hpp"
 #include "broker/session/context.hpp"
 #include "broker/session/output.hpp"
 

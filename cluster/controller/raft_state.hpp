@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "broker/catalog/codec/catalog_image.hpp"
-#include "broker/definitions/definitions.hpp"
 #include "broker/client_error.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "cluster/controller/log_command.hpp"
 #include "cluster/controller/node_info.hpp"
 #include "cluster/raft/limits.hpp"

@@ -45,7 +45,7 @@ void NetsplitHandler::step(const CheckNetsplits& input, const ClusterView& view,
 }
 
 void NetsplitHandler::report_partials(const NetsplitSurvey& survey, const ClusterView& view, Instant now,
-                                       StepEffects& effects) {
+                                      StepEffects& effects) {
   std::erase_if(partials_, [&](const auto& held) {
     const bool over = std::ranges::find(survey.partials, held.first, &PartialNetsplit::node) == survey.partials.end();
     if (over && held.second.is_reported) {
@@ -70,7 +70,7 @@ void NetsplitHandler::report_partials(const NetsplitSurvey& survey, const Cluste
 // A pause ends only after the cluster has applied its announcement. That shows that the node is in contact with a
 // leader again, and has the current definitions.
 void NetsplitHandler::update_pause(const NetsplitSurvey& survey, const ClusterView& view, Instant now,
-                                    StepEffects& effects) {
+                                   StepEffects& effects) {
   // A starting node does not pause: it serves no clients before it is announced.
   const bool is_up = view.has_registered() && view.is_serving && !view.is_shutting_down;
   if (!is_up && !is_paused_) return;

@@ -15,7 +15,7 @@ Instant partial_for_ms(const DetectorSettings& settings) {
 }
 
 std::vector<PartialNetsplit> find_partial_netsplits(NodeId self, const std::vector<MemberView>& members,
-                                                      const FailureDetector& detector) {
+                                                    const FailureDetector& detector) {
   std::vector<PartialNetsplit> partials;
   for (const MemberView& target : members) {
     if (target.is_reachable) continue;

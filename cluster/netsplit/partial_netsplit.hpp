@@ -35,6 +35,6 @@ struct NetsplitSurvey {
 
 // In the order of the members. A node that no other node reaches is down and not included.
 std::vector<PartialNetsplit> find_partial_netsplits(NodeId self, const std::vector<MemberView>& members,
-                                                      const FailureDetector& detector);
+                                                    const FailureDetector& detector);
 
 }  // namespace warren::cluster

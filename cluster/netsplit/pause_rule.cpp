@@ -23,8 +23,7 @@ bool PauseRule::update(const NetsplitHandling& handling, const std::vector<Membe
   return paused_;
 }
 
-bool PauseRule::lacks_required_members(const NetsplitHandling& handling,
-                                       const std::vector<MemberView>& members) const {
+bool PauseRule::lacks_required_members(const NetsplitHandling& handling, const std::vector<MemberView>& members) const {
   const auto seen = static_cast<std::size_t>(std::ranges::count(members, true, &MemberView::is_reachable));
   if (handling.mode == NetsplitMode::pause_minority)
     return until_all_reachable_ ? seen < members.size() : seen * 2 <= members.size();

@@ -3,9 +3,9 @@
 
 #include <string_view>
 
+#include "base/text/json.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "manage/core/columns.hpp"
-#include "base/text/json.hpp"
 
 namespace warren::manage {
 

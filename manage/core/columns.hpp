@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "amqp/table.hpp"
+#include "base/text/json.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "base/text/json.hpp"
 #include "manage/protocol/operation.hpp"
 
 namespace warren::manage {

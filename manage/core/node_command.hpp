@@ -11,8 +11,8 @@
 
 #include "base/out_of_line.hpp"
 #include "base/secret.hpp"
-#include "broker/definitions/commands.hpp"
 #include "broker/client_error.hpp"
+#include "broker/definitions/commands.hpp"
 #include "cluster/membership/commands.hpp"
 #include "manage/definitions/import.hpp"
 #include "manage/protocol/request.hpp"

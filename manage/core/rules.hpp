@@ -3,9 +3,9 @@
 #pragma once
 
 #include "broker/catalog/catalog.hpp"
-#include "broker/session/client_counts.hpp"
 #include "broker/counts/queue_traffic.hpp"
 #include "broker/queue/queue.hpp"
+#include "broker/session/client_counts.hpp"
 #include "manage/core/problem.hpp"
 #include "manage/protocol/status.hpp"
 

@@ -4,9 +4,9 @@
 #include <memory>
 #include <string>
 
+#include "base/text/json.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "manage/core/text_source.hpp"
-#include "base/text/json.hpp"
 
 namespace warren::manage {
 

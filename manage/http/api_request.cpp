@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/url.hpp"
 #include "manage/core/arguments.hpp"
 #include "manage/http/multipart.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/limits.hpp"
-#include "base/text/url.hpp"
 
 namespace warren::manage {
 namespace {

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/url.hpp"
 #include "manage/clients/session_rows.hpp"
 #include "manage/http/api_rows.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/routes.hpp"
-#include "base/text/url.hpp"
 #include "manage/queues/queue_rows.hpp"
 
 namespace warren::manage {

@@ -9,14 +9,14 @@
 #include <utility>
 #include <vector>
 
-#include "manage/protocol/names.hpp"
+#include "base/text/url.hpp"
 #include "manage/core/count_cells.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/rates.hpp"
 #include "manage/http/responses.hpp"
-#include "base/text/url.hpp"
+#include "manage/protocol/names.hpp"
 #include "manage/web/assets.hpp"
 
 namespace warren::manage {
@@ -301,7 +301,7 @@ RequestStep first_step(const ApiRequest& request, const AdminContext& context) {
 }
 
 bool takes_long_to_respond(const ApiRequest& request, const AdminResult& result) {
-  return request.query.contains("use_regex") || is_long_json(result);
+  return request.query.contains("use_regex") || is_long(result);
 }
 
 HttpResponse respond(const ApiRequest& request, const AdminResult& result, const std::vector<std::string>& unanswered) {

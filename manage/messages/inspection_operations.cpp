@@ -5,17 +5,17 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/url.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/session/checks/permissions.hpp"
-#include "manage/protocol/names.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/messages/message_arguments.hpp"
 #include "manage/messages/partition_results.hpp"
 #include "manage/messages/route_explanation.hpp"
-#include "base/text/url.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::manage {
 namespace {

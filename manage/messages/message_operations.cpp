@@ -5,11 +5,11 @@
 
 #include "amqp/properties.hpp"
 #include "base/base64.hpp"
-#include "manage/protocol/names.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/messages/message_rows.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::manage {
 namespace {

@@ -10,7 +10,6 @@
 #include "base/limits.hpp"
 #include "manage/core/arguments.hpp"
 #include "manage/core/columns.hpp"
-#include "amqp/json_values.hpp"
 
 namespace warren::manage {
 namespace {

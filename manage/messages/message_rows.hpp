@@ -10,7 +10,6 @@
 #include "base/text/json.hpp"
 #include "broker/message.hpp"
 #include "manage/core/amqp_task.hpp"
-#include "base/text/json.hpp"
 
 namespace warren::manage {
 

@@ -7,8 +7,8 @@
 #include <optional>
 #include <utility>
 
-#include "broker/counts/history.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
+#include "broker/counts/history.hpp"
 #include "broker/session/checks/permissions.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"

@@ -3,8 +3,8 @@
 
 #include <cctype>
 
-#include "broker/queue/partitioned/partition.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
+#include "broker/queue/partitioned/partition.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/rules.hpp"
 #include "manage/replication/member_state.hpp"

@@ -12,8 +12,8 @@
 
 #include "amqp/properties.hpp"
 #include "broker/queue/arguments.hpp"
-#include "broker/queue/queue_types.hpp"
 #include "broker/queue/consumers/consumers.hpp"
+#include "broker/queue/queue_types.hpp"
 #include "manage/clients/session_rows.hpp"
 #include "manage/core/count_cells.hpp"
 #include "manage/core/erlang_cells.hpp"
@@ -88,7 +88,8 @@ JsonValue consumer_capacity(const QueueListing& listing) {
 }
 
 JsonValue active_consumer(const QueueListing& listing) {
-  const broker::QueueConsumer* const active = listing.queue == nullptr ? nullptr : listing.queue->describe().active_consumer;
+  const broker::QueueConsumer* const active =
+      listing.queue == nullptr ? nullptr : listing.queue->describe().active_consumer;
   return active == nullptr ? JsonValue() : JsonValue(consumer_key(active->session, active->channel.number, active->id));
 }
 

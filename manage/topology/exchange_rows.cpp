@@ -2,8 +2,8 @@
 
 #include <fmt/core.h>
 
-#include "manage/core/columns.hpp"
 #include "base/text/json.hpp"
+#include "manage/core/columns.hpp"
 #include "manage/protocol/names.hpp"
 #include "manage/topology/binding_keys.hpp"
 #include "manage/topology/policy_rows.hpp"

@@ -8,7 +8,6 @@
 #include "broker/catalog/catalog.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/shard_query.hpp"
-#include "base/text/json.hpp"
 
 namespace warren::manage {
 

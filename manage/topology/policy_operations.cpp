@@ -10,8 +10,8 @@
 #include "amqp/json_values.hpp"
 #include "base/regex.hpp"
 #include "base/work_budget.hpp"
-#include "broker/definitions/erlang_terms.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
+#include "broker/definitions/erlang_terms.hpp"
 #include "broker/queue/stream/reader_arguments.hpp"
 #include "broker/queue/stream/stream_type.hpp"
 #include "manage/core/arguments.hpp"
@@ -21,7 +21,6 @@
 #include "manage/http/api_rows.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
-#include "amqp/json_values.hpp"
 #include "manage/replication/member_changes.hpp"
 #include "manage/topology/policy_rows.hpp"
 

@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "manage/core/columns.hpp"
 #include "base/text/json.hpp"
+#include "manage/core/columns.hpp"
 
 namespace warren::manage {
 

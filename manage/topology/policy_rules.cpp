@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <cctype>
 
-#include "broker/definitions/mirror_keys.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
+#include "broker/definitions/mirror_keys.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/rules.hpp"
 #include "shovel/definitions/definitions.hpp"

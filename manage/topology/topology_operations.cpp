@@ -5,11 +5,10 @@
 
 #include "amqp/json_values.hpp"
 #include "broker/session/checks/placement.hpp"
-#include "manage/protocol/names.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
-#include "amqp/json_values.hpp"
+#include "manage/protocol/names.hpp"
 #include "manage/topology/binding_keys.hpp"
 
 namespace warren::manage {

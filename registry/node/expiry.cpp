@@ -25,7 +25,7 @@ void Expiry::on_beats(std::span<const RecordId> registrations, Instant now) {
 std::vector<Command> Expiry::check(const RegistryStore& store, const Settings& settings, const View& view) {
   const Instant now = view.now.instant_ms;
   const bool has_paused = now - std::exchange(checked_at_, now) > 3 * kCheckEach_ms;
-  if ((has_paused || !view.is_leader())) {
+  if (has_paused || !view.is_leader()) {
     last_beat_.clear();
     lost_since_.clear();
     unused_since_.clear();
@@ -38,7 +38,7 @@ std::vector<Command> Expiry::check(const RegistryStore& store, const Settings& s
   });
   // Beats are lost between the failure of a node or connection and the moment when the other nodes notice it.
   const bool have_routes_changed = running != running_ || view.unreachable != unreachable_;
-  if ((have_routes_changed || !view.gets_all_beats)) last_beat_.clear();
+  if (have_routes_changed || !view.gets_all_beats) last_beat_.clear();
   running_ = std::move(running);
   unreachable_ = view.unreachable;
   check_processes(store, settings.grace_ms, view, commands);

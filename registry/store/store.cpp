@@ -23,7 +23,7 @@ const Name* added_name(const Command& command) {
 }  // namespace
 
 std::vector<MaybeError> RegistryStore::apply(const Batch& batch, std::vector<Command> commands,
-                                     const broker::Catalog& catalog) {
+                                             const broker::Catalog& catalog) {
   writer_.limits = batch.limits;
   writer_.ended_instances = 0;
   writer_.counters.time_ms = std::max(writer_.counters.time_ms + 1, batch.time_ms);

@@ -22,7 +22,8 @@ Connector::Connector(asio::io_context& context, const PeerIdentity& self, cluste
       deadline_(context) {}
 
 std::shared_ptr<Connector> Connector::start(asio::io_context& context, const PeerIdentity& self,
-                                            cluster::ConnectionPurpose purpose, ConnectTarget to, ConnectHandler outcome) {
+                                            cluster::ConnectionPurpose purpose, ConnectTarget to,
+                                            ConnectHandler outcome) {
   auto connector = std::make_shared<Connector>(context, self, purpose, std::move(to), std::move(outcome));
   connector->deadline_.expires_after(connector->target_.timeout);
   connector->deadline_.async_wait([connector](error_code error) {

@@ -35,8 +35,8 @@ class Connector : public std::enable_shared_from_this<Connector> {
   // The attempt has failed although a process answered: one side did not accept the other.
   bool is_refused() const { return is_refused_; }
 
-  Connector(boost::asio::io_context& context, const PeerIdentity& self, cluster::ConnectionPurpose purpose, ConnectTarget to,
-            ConnectHandler outcome);
+  Connector(boost::asio::io_context& context, const PeerIdentity& self, cluster::ConnectionPurpose purpose,
+            ConnectTarget to, ConnectHandler outcome);
   ~Connector();
 
  private:

@@ -9,8 +9,8 @@
 
 namespace warren::server {
 
-using cluster::PeerFrame;
 using cluster::ConnectionPurpose;
+using cluster::PeerFrame;
 
 PeerHandshake::PeerHandshake(PeerIdentity self, ConnectionPurpose purpose, std::string expected)
     : self_(std::move(self)), connecting_(true), expected_(std::move(expected)) {

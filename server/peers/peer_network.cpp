@@ -11,8 +11,8 @@
 namespace warren::server {
 
 namespace asio = boost::asio;
-using cluster::PeerFrame;
 using cluster::ConnectionPurpose;
+using cluster::PeerFrame;
 
 PeerNetwork::PeerNetwork(asio::io_context& io, PeerSettings settings, PeerEvents events)
     : context_{io, std::move(settings.identity), settings.incarnation, std::move(events), settings.shards},

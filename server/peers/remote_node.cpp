@@ -13,8 +13,8 @@
 namespace warren::server {
 
 using boost::system::error_code;
-using cluster::PeerFrame;
 using cluster::ConnectionPurpose;
+using cluster::PeerFrame;
 using cluster::StreamState;
 
 namespace {

@@ -8,8 +8,8 @@ namespace warren::server {
 
 namespace asio = boost::asio;
 using boost::system::error_code;
-using cluster::PeerFrame;
 using cluster::ConnectionPurpose;
+using cluster::PeerFrame;
 
 namespace {
 
@@ -36,12 +36,13 @@ struct RpcEndpoint::OutboundCall : std::enable_shared_from_this<OutboundCall> {
     });
     ConnectTarget target = to;
     target.timeout = std::min<std::chrono::milliseconds>(to.timeout, kRpcConnectTimeout);
-    connector = Connector::start(endpoint.context_.io, endpoint.context_.identity, ConnectionPurpose::rpc, std::move(target),
-                                 [this](std::shared_ptr<FrameSocket> created, const std::string& error) {
-                                   if (!created) return finish(false, error);
-                                   socket = std::move(created);
-                                   send();
-                                 });
+    connector =
+        Connector::start(endpoint.context_.io, endpoint.context_.identity, ConnectionPurpose::rpc, std::move(target),
+                         [this](std::shared_ptr<FrameSocket> created, const std::string& error) {
+                           if (!created) return finish(false, error);
+                           socket = std::move(created);
+                           send();
+                         });
   }
   void send() {
     socket->set_handler({{},

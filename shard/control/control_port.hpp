@@ -1,7 +1,7 @@
 // The way from a shard to the control plane of its node.
 //
 // A node has one control plane: the controller with its Raft log, the registry, and the decisions about other nodes. It
-// runs on the thread of shard 0, but Shard does not know which shard it is. It talks to a ControlPort, of which there
+// runs on the thread of shard 0, but Shard does not know which shard it is. It calls a ControlPort, of which there
 // are two kinds:
 //
 //   shard 0        Shard --ControlPort--> ControlPlane

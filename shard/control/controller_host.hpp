@@ -167,7 +167,8 @@ class ControllerHost {
   void store_divergent(const broker::CatalogImage& next);
   void persist_applied(raft::LogId id);
   void write_applied(const broker::DefinitionWrite& write);
-  void write_all_definitions(const broker::CatalogImage& image, const registry::RegistryStore& store, raft::Index index);
+  void write_all_definitions(const broker::CatalogImage& image, const registry::RegistryStore& store,
+                             raft::Index index);
   // Returns those of a disc node's writes that this node makes.
   std::vector<broker::DefinitionWrite> select_writes(std::vector<broker::DefinitionWrite> writes);
   void write(std::vector<broker::DefinitionWrite> writes);

@@ -90,7 +90,8 @@ cluster::EventMessage event_message(const registry::Event& event) {
 
 void RegistryHost::restore(const cluster::RaftStateRecords& records) {
   for (const auto& [key, record] : records)
-    if (registry::RegistryStore::has_key(key)) WARREN_CHECK(store_.restore(record), "recovery has checked the registry");
+    if (registry::RegistryStore::has_key(key))
+      WARREN_CHECK(store_.restore(record), "recovery has checked the registry");
   // The former process may have lost changes, or have followed another generation.
   if (!records.empty()) registry_.renew_lists(store_.time_ms());
 }

@@ -19,15 +19,15 @@
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "cluster/controller/status/node_event.hpp"
-#include "shard/queues/confirmed_publisher.hpp"
 #include "shard/divergent/divergent_messages.hpp"
+#include "shard/queues/confirmed_publisher.hpp"
 #include "shard/queues/queue_host.hpp"
 
 namespace warren::shard {
 
 // Acts like a client with publisher confirms, with one channel for each queue. So the winning queue counts, limits and
 // replicates the messages like any other ones. The shard calls step() at deadline(), and passes the replies for
-// kPublisher to on_reply().
+// Service::divergent_replay to on_reply().
 class DivergentReplay {
  public:
   // Reports since the last take_results().

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "shard/control/control_port.hpp"
-#include "shard/routing/publish_windows.hpp"
-#include "shard/routing/order_barriers.hpp"
 #include "shard/queues/queue_host.hpp"
+#include "shard/routing/order_barriers.hpp"
+#include "shard/routing/publish_windows.hpp"
 #include "shard/sessions/session_host.hpp"
 #include "shard/status/alarms.hpp"
 #include "shard/storage/store_scheduler.hpp"

@@ -36,7 +36,7 @@ broker::ScanCursor browsing_start(const manage::MessageQuery& query, const broke
 
 // The offset and arrival of a stream's message; empty for other queues. None: the query does not want the message.
 std::optional<JsonMap> stream_cells(const manage::MessageQuery& query, const broker::Queue& queue,
-                                            const broker::FoundMessage& found, const Now& now) {
+                                    const broker::FoundMessage& found, const Now& now) {
   if (queue.describe().stream_log == nullptr) return JsonMap();
   const std::optional<broker::Offset> offset = queue.describe().stream_log->offsets().offset_of(found.place.position);
   const WallMs arrival = broker::arrival_of(std::min(to_wall(found.deadline, now), found.stored_deadline));

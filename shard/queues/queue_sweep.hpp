@@ -87,10 +87,10 @@ class QueueSweep {
 
   WorkBudget work_;
   std::vector<QueueId> unvisited_;
-  bool is_due_ = false;              // all queues must be visited after unvisited_
+  bool is_due_ = false;             // all queues must be visited after unvisited_
   std::vector<PeerEvent> changes_;  // that some queue may have missed
-  std::uint32_t first_change_ = 0;   // the number of changes before them
-  std::size_t swept_changes_ = 0;    // all queues have this many of them when unvisited_ is empty
+  std::uint32_t first_change_ = 0;  // the number of changes before them
+  std::size_t swept_changes_ = 0;   // all queues have this many of them when unvisited_ is empty
 };
 
 }  // namespace warren::shard

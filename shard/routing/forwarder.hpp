@@ -2,8 +2,8 @@
 #pragma once
 
 #include "shard/pending_messages.hpp"
-#include "shard/sessions/session_host.hpp"
 #include "shard/routing/shard_sender.hpp"
+#include "shard/sessions/session_host.hpp"
 #include "shard/shard_settings.hpp"
 
 namespace warren::shard {

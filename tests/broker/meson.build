@@ -59,6 +59,7 @@ broker_tests = files(
   'queue/consumers/consumers_test.cpp',
   'queue/consumers/window_reserve_test.cpp',
   'queue/dead_letter_test.cpp',
+  'queue/delayed/delayed_queue_test.cpp',
   'queue/dropped_messages_test.cpp',
   'queue/fifo/dead_lettering_test.cpp',
   'queue/fifo/dead_messages_test.cpp',

@@ -1,29 +1,23 @@
-"""Which module may include which, and which modules may do I/O (ARCHITECTURE.md, modules)."""
+"""The order of the modules, and which of them may do I/O (ARCHITECTURE.md, modules)."""
 
-# Longer names first: a file belongs to the first that fits.
-MAY_INCLUDE = {
-    "persist/store": {"persist", "base"},
-    "persist/disk": {"persist", "base"},
-    "manage/local": {"manage/local", "base"},
-    "manage/http": {"manage", "broker", "base"},
-    "manage": {"manage", "shovel", "cluster", "registry", "broker", "amqp", "base"},
-    "registry/nacos": {"registry", "manage/protocol", "base"},
-    "registry": {"registry", "broker", "base"},
-    "shovel": {"shovel", "cluster", "broker", "amqp", "base"},
-    "base": {"base"},
-    "amqp": {"amqp", "base"},
-    "mirror": {"mirror", "broker", "amqp", "base"},
-    "cluster/raft": {"cluster/raft", "base"},
-    "cluster": {"cluster", "broker", "amqp", "base"},
-    "persist": {"persist", "base"},
-    "broker": {"broker", "amqp", "base"},
-    "shard": {"shard", "manage", "broker", "mirror", "registry", "cluster", "persist", "amqp", "base"},
-    "server": {"server", "registry", "shard", "manage", "broker", "mirror", "cluster", "persist", "amqp", "base"}
-    | {"shovel"},
-    "tools/logdump": {"tools/logdump", "shard/storage", "broker", "persist", "amqp", "base"},
-    "tools": {"tools", "persist", "manage", "amqp", "base"},
-}
-IO_MODULES = {"persist/disk", "persist/store", "manage/http", "manage/local", "server", "tools", "tools/logdump"}
+# Lowest first. A module includes only itself and modules of lower levels. It has the files of its folders, unless a longer
+# folder of this list has them.
+LEVELS = [
+    ["base"],
+    ["amqp", "persist", "cluster/raft"],
+    ["broker"],  # messages, definitions and counters
+    ["broker/queue"],
+    ["broker/catalog broker/exchange"],  # one module: the catalog has the exchanges, and their routing reads it
+    ["broker/session"],
+    ["cluster", "mirror", "registry"],
+    ["shovel"],
+    ["manage"],
+    ["shard"],
+    ["server", "tools"],
+]
+LEVEL_OF = {module: level for level, modules in enumerate(LEVELS) for module in modules}
+MODULE_OF_FOLDER = {folder: module for module in LEVEL_OF for folder in module.split()}
+IO_FOLDERS = ("persist/disk/", "persist/store/", "manage/http/", "manage/local/", "server/", "tools/")
 FOLDERS = [
     "amqp",
     "base",
@@ -59,7 +53,14 @@ PURE_LIBRARIES |= {"registry/nacos/payload": "protozero/", "registry/nacos/grpc_
 
 
 def module_of(path):
-    return next((module for module in MAY_INCLUDE if path.startswith(module + "/")), None)
+    """Returns None for a file of no module, such as a test."""
+    folders = [folder for folder in MODULE_OF_FOLDER if path.startswith(folder + "/")]
+    return MODULE_OF_FOLDER[max(folders, key=len)] if folders else None
+
+
+def may_include(module, path):
+    included = module_of(path)
+    return included is not None and (included == module or LEVEL_OF[included] < LEVEL_OF[module])
 
 
 def check(source):
@@ -68,9 +69,9 @@ def check(source):
         return
     for include in source.includes():
         if include.own:
-            if not any(include.name.startswith(allowed + "/") for allowed in MAY_INCLUDE[module]):
+            if not may_include(module, include.name):
                 yield source.violation("include", include.line, f"{module} may not include {include.name}")
-        elif module not in IO_MODULES and not is_pure(source.path, include.name):
+        elif not source.path.startswith(IO_FOLDERS) and not is_pure(source.path, include.name):
             yield source.violation("io", include.line, f"<{include.name}> in a module without I/O")
 
 

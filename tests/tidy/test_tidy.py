@@ -22,7 +22,7 @@ class TestIncludes:
         self.check("base/ids.hpp", '#include "amqp/table.hpp"', "include")
 
     def test_modules_of_one_level_do_not_include_each_other(self):
-        self.check("mirror/owner.cpp", '#include "cluster/raft/raft.hpp"', "include")
+        self.check("mirror/owner.cpp", '#include "cluster/failure_detector.hpp"', "include")
         self.check("persist/journal.cpp", '#include "amqp/table.hpp"', "include")
 
     def test_only_the_server_and_tests_include_the_server(self):
@@ -30,9 +30,10 @@ class TestIncludes:
         self.check("server/main.cpp", '#include "server/client_connection.hpp"')
         self.check("tests/server/output_buffers_test.cpp", '#include "server/output_buffers.hpp"')
 
-    def test_a_folder_of_a_module_may_have_its_own_rule(self):
-        self.check("manage/local/queues.cpp", '#include "manage/http/routes.hpp"', "include")
-        self.check("manage/http/routes.cpp", '#include "manage/queues/queues.hpp"')
+    def test_a_folder_may_be_a_module_of_its_own(self):
+        self.check("broker/queue/queue.cpp", '#include "broker/catalog/catalog.hpp"', "include")
+        self.check("broker/catalog/catalog.cpp", '#include "broker/queue/queue.hpp"')
+        self.check("cluster/raft/raft.cpp", '#include "amqp/table.hpp"', "include")
 
     def test_only_modules_with_io_include_headers_that_do_io(self):
         for header in (

@@ -27,11 +27,6 @@ std::string_view obstacle_of(const QueueDefinition& queue) {
 
 }  // namespace
 
-PartitionNumber partition_count(const amqp::Value* value) {
-  const std::int64_t count = value == nullptr ? 0 : amqp::as_integer(*value).value_or(0);
-  return count > 0 && count <= std::int64_t{kPartitionsMax} ? static_cast<PartitionNumber>(count) : 0;
-}
-
 CheckError check_partitionable(const QueueDefinition& queue, std::string_view vhost) {
   const std::string_view obstacle = obstacle_of(queue);
   if (obstacle.empty()) return {};

@@ -11,9 +11,6 @@
 
 namespace warren::broker {
 
-// The number in x-partitions or in the policy key. Zero: the value is null or invalid.
-PartitionNumber partition_count(const amqp::Value* value);
-
 // Returns why the queue cannot have partitions.
 CheckError check_partitionable(const QueueDefinition& queue, std::string_view vhost);
 

@@ -8,8 +8,8 @@
 #include "base/regex.hpp"
 #include "broker/definitions/erlang_terms.hpp"
 #include "broker/definitions/mirror_keys.hpp"
-#include "broker/exchange/types/delayed_exchange.hpp"
 #include "broker/definitions/slot_map.hpp"
+#include "broker/exchange/types/delayed_exchange.hpp"
 
 namespace warren::broker {
 namespace {

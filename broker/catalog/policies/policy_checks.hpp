@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/definitions/policy.hpp"
 #include "broker/client_error.hpp"
+#include "broker/definitions/policy.hpp"
 
 namespace warren::broker {
 

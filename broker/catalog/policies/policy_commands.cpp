@@ -8,8 +8,8 @@
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
-#include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
+#include "broker/catalog/policies/policy_checks.hpp"
 
 namespace warren::broker {
 namespace {

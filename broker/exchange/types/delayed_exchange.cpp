@@ -52,15 +52,6 @@ const ExchangeTypeInfo* routing_type_of(const ExchangeDefinition& exchange) {
   return is_delayed(exchange) ? &delayed_type(exchange.arguments) : find_exchange_type(exchange.type);
 }
 
-std::optional<std::int64_t> delayed_limit(const amqp::Table& arguments, const amqp::Table* policy) {
-  std::optional<std::int64_t> limit;
-  for (const amqp::Value* value :
-       {arguments.find(kMaxDelayedArgument), policy ? policy->find(kMaxDelayedKey) : nullptr})
-    if (const auto number = value == nullptr ? std::nullopt : amqp::as_integer(*value))
-      limit = std::min(*number, limit.value_or(*number));
-  return limit;
-}
-
 std::optional<std::int64_t> delayed_limit(const Catalog& catalog, const QueueDefinition& queue) {
   const PolicyList::EffectivePolicyPtr policy = catalog.policy_of(queue.ref.id);
   return delayed_limit(queue.arguments, policy == nullptr ? nullptr : &policy->settings);

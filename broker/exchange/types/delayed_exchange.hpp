@@ -7,14 +7,13 @@
 #include <string_view>
 
 #include "broker/exchange/exchange_type.hpp"
+#include "broker/queue/delayed/delayed_queue.hpp"
 
 namespace warren::broker {
 
 class Catalog;
 
 inline constexpr std::string_view kDelayedExchangeType = "x-delayed-message";
-inline constexpr std::string_view kMaxDelayedArgument = "x-max-delayed-messages";
-inline constexpr std::string_view kMaxDelayedKey = "max-delayed-messages";
 
 extern const ExchangeTypeInfo kDelayedExchange;
 
@@ -23,8 +22,7 @@ inline bool is_delayed(const ExchangeDefinition& exchange) { return exchange.typ
 // Returns the type that checks and matches the bindings of any exchange. Null: its own type is unknown.
 const ExchangeTypeInfo* routing_type_of(const ExchangeDefinition& exchange);
 
-// Returns how many messages an exchange with these arguments may hold; none: any number. `policy` may be null.
-std::optional<std::int64_t> delayed_limit(const amqp::Table& arguments, const amqp::Table* policy);
+// Returns how many messages the hidden queue of a delayed exchange may hold; none: any number.
 std::optional<std::int64_t> delayed_limit(const Catalog& catalog, const QueueDefinition& queue);
 
 }  // namespace warren::broker

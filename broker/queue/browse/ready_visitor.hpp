@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
-#include "broker/queue/storage/queued_message.hpp"
 #include "broker/queue/storage/position_set.hpp"
+#include "broker/queue/storage/queued_message.hpp"
 
 namespace warren::broker {
 

@@ -182,4 +182,13 @@ const QueueTypeInfo kDelayedQueue{.erlang_name = "delayed",
                                   .not_consumer_arguments = {},
                                   .make = make_delayed_queue};
 
+std::optional<std::int64_t> delayed_limit(const amqp::Table& arguments, const amqp::Table* policy) {
+  std::optional<std::int64_t> limit;
+  for (const amqp::Value* value :
+       {arguments.find(kMaxDelayedArgument), policy ? policy->find(kMaxDelayedKey) : nullptr})
+    if (const auto number = value == nullptr ? std::nullopt : amqp::as_integer(*value))
+      limit = std::min(*number, limit.value_or(*number));
+  return limit;
+}
+
 }  // namespace warren::broker

@@ -16,11 +16,11 @@
 #include <span>
 #include <vector>
 
-#include "broker/queue/fifo/held_back.hpp"
-#include "broker/queue/queue.hpp"
 #include "broker/queue/consumers/consumers.hpp"
-#include "broker/queue/fifo/queue_limits.hpp"
 #include "broker/queue/fifo/dead_lettering.hpp"
+#include "broker/queue/fifo/held_back.hpp"
+#include "broker/queue/fifo/queue_limits.hpp"
+#include "broker/queue/queue.hpp"
 
 namespace warren::broker {
 
@@ -59,7 +59,7 @@ class DeliveryRule {
   virtual bool pauses_deliveries(Consumers*) { return false; }
   // Whether the consumers may get the next message. The queue asks again after each command that may change this.
   virtual bool may_serve(const Consumers&) const { return true; }
-  // The same for a channel that calls basic.get.
+  // Whether a channel that calls basic.get may get the next message.
   virtual bool may_serve_get(const ConsumerChannel&) const { return true; }
 
   // ---- deliveries ----

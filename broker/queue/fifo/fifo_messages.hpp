@@ -10,11 +10,11 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/queue/effects.hpp"
-#include "broker/queue/settings.hpp"
 #include "broker/queue/fifo/dead_messages.hpp"
 #include "broker/queue/fifo/ready_messages.hpp"
 #include "broker/queue/fifo/rejected_messages.hpp"
 #include "broker/queue/fifo/unacked_messages.hpp"
+#include "broker/queue/settings.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
 #include "broker/queue/storage/queue_storage.hpp"
 

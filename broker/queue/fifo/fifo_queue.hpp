@@ -18,17 +18,17 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/queue/confirms.hpp"
+#include "broker/queue/consumers/consumers.hpp"
 #include "broker/queue/delivery_rules.hpp"
 #include "broker/queue/effects.hpp"
+#include "broker/queue/fifo/dead_lettering.hpp"
+#include "broker/queue/fifo/delivery_order.hpp"
+#include "broker/queue/fifo/fifo_messages.hpp"
+#include "broker/queue/fifo/queue_limits.hpp"
+#include "broker/queue/fifo/queue_use.hpp"
 #include "broker/queue/queue.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/settings.hpp"
-#include "broker/queue/consumers/consumers.hpp"
-#include "broker/queue/fifo/delivery_order.hpp"
-#include "broker/queue/fifo/queue_limits.hpp"
-#include "broker/queue/fifo/queue_use.hpp"
-#include "broker/queue/fifo/dead_lettering.hpp"
-#include "broker/queue/fifo/fifo_messages.hpp"
 
 namespace warren::broker {
 

@@ -14,9 +14,9 @@
 #include "base/work_budget.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/browse/ready_visitor.hpp"
-#include "broker/queue/storage/queued_message.hpp"
 #include "broker/queue/fifo/requeued_messages.hpp"
 #include "broker/queue/storage/chunk_index.hpp"
+#include "broker/queue/storage/queued_message.hpp"
 
 namespace warren::broker {
 

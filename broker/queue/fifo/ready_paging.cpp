@@ -15,7 +15,7 @@ constexpr std::size_t kFrontKeptBytes = 64 << 10;
 }  // namespace
 
 std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
-                                      std::vector<ChunkWrite>& writes) {
+                                   std::vector<ChunkWrite>& writes) {
   std::size_t taken = page_out_dead(bytes_max, chunk_bytes, now, writes);
   const std::size_t front_bytes = std::min(consumed_ ? kFrontKeptBytes : 0, 2 * chunk_bytes);
   for (std::size_t number = 0; number < ready_.level_count(); ++number) {
@@ -37,7 +37,7 @@ std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_byte
 }
 
 bool FifoMessages::flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes,
-                                      const Now& now, std::vector<ChunkWrite>& writes) {
+                                   const Now& now, std::vector<ChunkWrite>& writes) {
   std::vector<std::vector<StoredMessage>> by_level(ready_.level_count());
   const auto take = [&](const QueuedMessage& queued) {
     const Level level = level_of(queued);
@@ -84,7 +84,7 @@ bool FifoMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkReque
 }
 
 std::uint32_t FifoMessages::on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
-                                               const Now& now, const Discard& discard) {
+                                            const Now& now, const Discard& discard) {
   if (storage_ == nullptr) return 0;
   const std::uint32_t lost_dead = load_dead(level, chunk, messages);
   std::vector<QueuedMessage> loaded;
@@ -104,7 +104,7 @@ std::uint32_t FifoMessages::on_chunk_loaded(Level level, Position chunk, const s
 }
 
 void FifoMessages::remove_missing(Level level, Position first, Position last,
-                                     const std::vector<StoredMessage>& loaded_messages) {
+                                  const std::vector<StoredMessage>& loaded_messages) {
   for (Position position = first; position <= last; ++position) {
     const bool is_here = std::ranges::binary_search(loaded_messages, position, {}, &StoredMessage::position);
     if (!is_here && storage_->chunks().find_holding(level, position)) storage_->on_removed(level, position, durable_);

@@ -30,7 +30,7 @@ struct ConsumerChannel {
 };
 
 struct UnackedMessage {
-  QueuedMessage queued;   // without its message if it is paged out
+  QueuedMessage queued;     // without its message if it is paged out
   ConsumerHandle consumer;  // none: delivered by basic.get
   ConsumerChannel channel;
   // Only if the message is paged out.

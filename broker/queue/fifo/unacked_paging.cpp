@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "broker/queue/fifo/fifo_messages.hpp"
 #include "broker/queue/fifo/cold_ranges.hpp"
+#include "broker/queue/fifo/fifo_messages.hpp"
 
 namespace warren::broker {
 namespace {
@@ -20,7 +20,7 @@ constexpr std::size_t kRequeuedFrontBytes = 64 << 10;
 std::size_t FifoMessages::requeued_front_bytes() const { return consumed_ ? kRequeuedFrontBytes : 1; }
 
 std::size_t FifoMessages::page_out_unacked(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
-                                              std::vector<ChunkWrite>& writes) {
+                                           std::vector<ChunkWrite>& writes) {
   std::size_t taken = 0;
   while (taken < bytes_max && unacked_.has_in_memory()) {
     const UnackedMessages::Span span = unacked_.next_in_memory(chunk_bytes);
@@ -32,7 +32,7 @@ std::size_t FifoMessages::page_out_unacked(std::size_t bytes_max, std::size_t ch
 }
 
 std::size_t FifoMessages::page_out_requeued(Level at, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
-                                               std::vector<ChunkWrite>& writes) {
+                                            std::vector<ChunkWrite>& writes) {
   const RequeuedMessages* returned = ready_.level(at).requeued();
   std::size_t taken = 0;
   if (returned == nullptr) return taken;
@@ -50,7 +50,7 @@ std::size_t FifoMessages::page_out_requeued(Level at, std::size_t bytes_max, std
 // Writes all messages at these positions that are or were unacked and are in no chunk, because chunks must not overlap.
 // Messages in a stored chunk leave memory at once, all other messages in on_chunk_written().
 std::size_t FifoMessages::page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,
-                                            std::vector<ChunkWrite>& writes) {
+                                         std::vector<ChunkWrite>& writes) {
   const ChunkIndex& chunks = storage().chunks();
   std::vector<std::vector<StoredMessage>> by_level(ready_.level_count());
   const auto is_stored = [&](Level level, const QueuedMessage& queued) {
@@ -122,7 +122,7 @@ void FifoMessages::request_rejected(std::vector<ChunkRequest>& loads) {
 }
 
 std::uint32_t FifoMessages::load_rejected(Level level, Position chunk, const std::vector<StoredMessage>& messages,
-                                             const Discard& discard) {
+                                          const Discard& discard) {
   std::uint32_t lost = 0;
   if (rejected_ == nullptr || rejected_->requested_chunk != std::pair(level, chunk)) return lost;
   rejected_->requested_chunk.reset();
@@ -158,7 +158,7 @@ void FifoMessages::drop_stored_dead() {
 }
 
 std::size_t FifoMessages::page_out_dead(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
-                                           std::vector<ChunkWrite>& writes) {
+                                        std::vector<ChunkWrite>& writes) {
   if (dead_ == nullptr) return 0;
   drop_stored_dead();
   Position first = ~Position{0};

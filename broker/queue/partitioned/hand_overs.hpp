@@ -10,9 +10,9 @@
 
 #include "base/time.hpp"
 #include "broker/definitions/commands.hpp"
+#include "broker/queue/fifo/fifo_messages.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/settings.hpp"
-#include "broker/queue/fifo/fifo_messages.hpp"
 
 namespace warren::broker {
 

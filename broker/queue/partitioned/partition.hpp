@@ -14,8 +14,8 @@
 #include <memory>
 #include <optional>
 
-#include "broker/queue/partitioned/hand_overs.hpp"
 #include "broker/queue/fifo/delivery_rule.hpp"
+#include "broker/queue/partitioned/hand_overs.hpp"
 
 namespace warren::broker {
 

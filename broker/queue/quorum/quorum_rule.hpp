@@ -29,7 +29,9 @@ class QuorumRule final : public DeliveryRule {
   bool awaits_reclaims() const override { return takeover_ != nullptr; }
   bool pauses_deliveries(Consumers* consumers) override;
   void on_head_changed(const DeadLettering& dead_lettering, QueueEffects& effects) override;
-  std::uint32_t delivery_count(const QueuedMessage& queued) const override { return redeliveries_.delivery_count(queued); }
+  std::uint32_t delivery_count(const QueuedMessage& queued) const override {
+    return redeliveries_.delivery_count(queued);
+  }
 
   bool take_requeued(UnackedMessage& message) override;
   void end_requeue(RequeueCause cause, bool, const Now& now) override { redeliveries_.requeue(cause, now.instant_ms); }

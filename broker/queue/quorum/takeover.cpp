@@ -34,7 +34,8 @@ void Takeover::collect() {
   is_reading_ = false;
 }
 
-std::size_t Takeover::assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel, ConsumerHandle handle) {
+std::size_t Takeover::assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel,
+                             ConsumerHandle handle) {
   std::vector<UnackedMessage> taken;
   for (const PositionRange& range : ranges)
     unclaimed_.take(range.first, range.last, [&](UnackedMessage&& message) { taken.push_back(std::move(message)); });

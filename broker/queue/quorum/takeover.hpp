@@ -14,8 +14,8 @@
 #include <span>
 #include <vector>
 
-#include "broker/queue/fifo/held_back.hpp"
 #include "broker/queue/consumers/consumers.hpp"
+#include "broker/queue/fifo/held_back.hpp"
 
 namespace warren::broker {
 
@@ -25,7 +25,7 @@ class Takeover {
   // The takeover ends after this time even if a running node has not sent ReclaimsSent. Normally that takes
   // milliseconds.
   static constexpr Instant kWait_ms = 500;
-  // The same limit while delivered messages are still being read from the store.
+  // This limit applies instead while delivered messages are still being read from the store.
   static constexpr Instant kReadWait_ms = 2000;
   // At most this many messages are held back. Further ones cannot be reclaimed, and are redelivered.
   static constexpr std::size_t kMessagesMax = 65'536;

@@ -8,10 +8,10 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "broker/queue/storage/queued_message.hpp"
 #include "broker/queue/storage/chunk_index.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "broker/queue/storage/position_set.hpp"
+#include "broker/queue/storage/queued_message.hpp"
 #include "broker/queue/storage/types.hpp"
 
 namespace warren::broker {

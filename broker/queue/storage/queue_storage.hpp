@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/ids.hpp"
-#include "broker/queue/storage/delivery_counts.hpp"
 #include "broker/queue/storage/chunk_index.hpp"
+#include "broker/queue/storage/delivery_counts.hpp"
 #include "broker/queue/storage/types.hpp"
 #include "broker/queue/storage/wal_records.hpp"
 

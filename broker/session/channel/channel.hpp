@@ -17,11 +17,11 @@
 #include "base/ring.hpp"
 #include "broker/counts/counts.hpp"
 #include "broker/counts/history.hpp"
-#include "broker/session/channel/shares.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/session/channel/content_reader.hpp"
 #include "broker/session/channel/publish.hpp"
 #include "broker/session/channel/shared_prefetch.hpp"
+#include "broker/session/channel/shares.hpp"
 #include "broker/session/channel/transaction.hpp"
 #include "broker/session/channel/unacked.hpp"
 #include "broker/session/channel/unconfirmed.hpp"
@@ -40,8 +40,8 @@ struct StreamCursor {
 struct ChannelConsumer {
   ConsumerId id;
   std::string tag;
-  QueueRef queue;     // with the epoch in which the consumer is subscribed
-  NodeId owner_node;  // the queue's owner
+  QueueRef queue;         // with the epoch in which the consumer is subscribed
+  NodeId owner_node;      // the queue's owner
   ConsumerHandle handle;  // none until the queue has accepted the consumer
   bool no_ack = false;
   bool exclusive = false;

@@ -2,9 +2,9 @@
 
 #include <fmt/core.h>
 
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/exchange/exchange_type.hpp"
-#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/names.hpp"

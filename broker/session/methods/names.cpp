@@ -79,8 +79,8 @@ bool take_hex(std::string_view& rest, Number& out) {
 
 std::string print_reply_address(const ReplyAddress& address) {
   return fmt::format("{}.{:08x}{:04x}{:016x}{:04x}{:08x}.{}", kReplyQueueName, address.session.node.value,
-                     address.session.shard, address.session.id.value, address.channel.number,
-                     address.channel.serial, print_secret(address.secret));
+                     address.session.shard, address.session.id.value, address.channel.number, address.channel.serial,
+                     print_secret(address.secret));
 }
 
 std::optional<ReplyAddress> read_reply_address(std::string_view name) {

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "amqp/frame_writer.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/queue/delayed/delay_headers.hpp"
-#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"

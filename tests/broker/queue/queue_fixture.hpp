@@ -75,7 +75,7 @@ struct QueueFixture {
 
   // Adds a consumer on channel kChannel of the session. Returns its handle, or none if it was refused.
   ConsumerHandle consume(std::uint32_t id, const ConsumerOptions& options = {},
-                       const SessionRef& session = kConsumerSession) {
+                         const SessionRef& session = kConsumerSession) {
     const std::size_t before = events.size();
     run(Consume{session,
                 kChannel,
@@ -90,7 +90,9 @@ struct QueueFixture {
     const auto* attached = std::get_if<ConsumeOk>(&events.at(before).event);
     return attached == nullptr ? ConsumerHandle{} : attached->handle;
   }
-  void cancel(std::uint32_t id, ConsumerHandle handle) { run(Cancel{kConsumerSession, kChannel, ConsumerId(id), handle}); }
+  void cancel(std::uint32_t id, ConsumerHandle handle) {
+    run(Cancel{kConsumerSession, kChannel, ConsumerId(id), handle});
+  }
   void ack(Position first, Position last, AckOutcome outcome) {
     run(Ack{kConsumerSession, kChannel, first, last, outcome});
   }

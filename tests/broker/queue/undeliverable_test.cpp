@@ -1,5 +1,5 @@
-#include "broker/session/stale_events.hpp"
 #include "broker/queue/undeliverable.hpp"
+#include "broker/session/stale_events.hpp"
 
 #include <doctest/doctest.h>
 

@@ -41,6 +41,7 @@ struct CommandPrinter {
   std::string operator()(const PartitionClaim& c) { return fmt::format("claim for consumer {}", c.consumer.value); }
   std::string operator()(const Reclaim& c) { return fmt::format("reclaim {} range(s)", c.ranges.size()); }
   std::string operator()(const ReclaimsSent& c) { return fmt::format("reclaims sent by shard {}", c.shard); }
+  std::string operator()(const Barrier&) { return "barrier"; }
   std::string operator()(const RoutesFlushed& c) { return fmt::format("routes flushed {}", c.version); }
   std::string operator()(const Delete& c) {
     return "delete" + optional_word(c.if_unused, "if-unused") + optional_word(c.if_empty, "if-empty");

@@ -12,7 +12,6 @@
 #include "broker/session/session.hpp"
 #include "manage/clients/session_rows.hpp"
 #include "manage/core/shard_query.hpp"
-#include "base/text/json.hpp"
 #include "tests/broker/session/method_reader.hpp"
 #include "tests/broker/session/surroundings.hpp"
 

@@ -10,9 +10,7 @@
 namespace warren::server::testing {
 namespace {
 
-void answer_with_name(manage::OperationRequest request, ResultHandler answer) {
-  answer(JsonValue(request.operation));
-}
+void answer_with_name(manage::OperationRequest request, ResultHandler answer) { answer(JsonValue(request.operation)); }
 
 }  // namespace
 

@@ -5,8 +5,8 @@
 namespace warren::handshake_test {
 
 using namespace warren::server;
-using cluster::PeerFrame;
 using cluster::ConnectionPurpose;
+using cluster::PeerFrame;
 
 namespace {
 

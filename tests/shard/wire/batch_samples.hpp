@@ -146,7 +146,8 @@ inline ShardBatch sample_batch() {
   batch.catalog_revision = Revision(1000);
   batch.publish_bytes = 5'000'000'000;
   batch.credit_bytes = 64;
-  for (const QueueCommand& command : sample_commands(consumer, handle)) batch.queue_commands.push_back({kQueue, command});
+  for (const QueueCommand& command : sample_commands(consumer, handle))
+    batch.queue_commands.push_back({kQueue, command});
   const std::vector<QueueEvent> events = {
       Delivery{sample_message("there"), kQueue, 12, kChannel, consumer, true},
       PublishConfirmed{kChannel, 3, 9},

@@ -25,7 +25,9 @@ ConsumerHandle add(Consumers& consumers, std::uint32_t id, const ConsumerOptions
                         options.paused});
 }
 
-bool remove(Consumers& consumers, ConsumerHandle handle) { return consumers.erase({kConsumerSession, kChannel, {}, handle}); }
+bool remove(Consumers& consumers, ConsumerHandle handle) {
+  return consumers.erase({kConsumerSession, kChannel, {}, handle});
+}
 
 // Delivers this number of messages and returns the receivers; 0 stands for none.
 std::vector<std::uint32_t> deliver(Consumers& consumers, int messages) {

@@ -93,6 +93,7 @@ class QueueModel {
   void on(const RoutesFlushed&) {}
   void on(const Reclaim&) {}
   void on(const ReclaimsSent&) {}
+  void on(const Barrier&) {}
 
   void start_check(Instant now, const std::vector<AddressedEvent>& events, DeadLetters& dead_letters);
   std::string finish_check();

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "broker/queue/quorum/takeover.hpp"
 #include "tests/broker/queue/quorum/quorum_fixture.hpp"
 
 namespace warren::takeover_test {

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <map>
 
-#include "broker/queue/partitioned/partition.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
+#include "broker/queue/partitioned/partition.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {

@@ -20,7 +20,8 @@ bool have_equal_instances(const registry::InstanceList& one, const registry::Ins
   return std::ranges::equal(one.instances, other.instances, [](const auto& a, const auto& b) { return *a == *b; });
 }
 
-bool has_connection(const registry::RegistryStore& store, const Name& service, const Member& node, registry::ClientId client) {
+bool has_connection(const registry::RegistryStore& store, const Name& service, const Member& node,
+                    registry::ClientId client) {
   const auto found = store.services().all().find(service);
   return found != store.services().all().end() &&
          found->second.registrations.contains({{node.identity.self, node.identity.incarnation, client}, {}});
