@@ -135,6 +135,8 @@ ArgumentError check_retry_type(const Value& value, const Table& all) {
 // ---- effects; they require that the check has passed ----
 
 void no_effect(const Value&, QueueSettings&) {}
+// The argument decides where the queue is, which is no setting of the queue.
+void applied_by_catalog(const Value&, QueueSettings&) {}
 
 void set_expires(const Value& value, QueueSettings& settings) { settings.expires_ms = amqp::as_integer(value); }
 void set_ttl(const Value& value, QueueSettings& settings) { settings.message_ttl_ms = amqp::as_integer(value); }
@@ -189,66 +191,137 @@ void set_retry_max(const Value& value, QueueSettings& settings) {
 
 // ---- tables ----
 
-// Arguments of classic queues.
+constexpr QueueTypeSet kClassic = set_of(QueueType::classic);
+constexpr QueueTypeSet kQuorum = set_of(QueueType::quorum);
+constexpr QueueTypeSet kStream = set_of(QueueType::stream);
+
+// In the order in which RabbitMQ checks and compares them, which decides the error if several are wrong.
 constexpr ArgumentSpec kRows[] = {
-    {"x-expires", check_expires, set_expires},
-    {"x-message-ttl", check_ttl, set_ttl},
-    {kDeadLetterExchangeArgument, check_text, set_dead_letter_exchange},
-    {"x-dead-letter-routing-key", check_dead_letter_key, set_dead_letter_key},
-    {kStrategyArgument, check_strategy, set_strategy},
-    {"x-max-length", check_non_negative, set_length},
-    {"x-max-length-bytes", check_non_negative, set_bytes},
-    {"x-max-priority", check_priority_levels, set_priorities},
-    {"x-overflow", check_overflow, set_overflow},
-    {"x-queue-mode", check_mode, no_effect},
-    {"x-queue-version", check_version, no_effect},
-    {"x-single-active-consumer", check_single_active, set_single_active},
-    {kQueueTypeArgument, check_type, no_effect},
-    {kMasterLocatorArgument, check_master_locator, no_effect},
-    {"x-queue-leader-locator", check_leader_locator, no_effect},
-    {kPartitionsArgument, check_partitions, no_effect},  // the catalog applies it
+    {.name = "x-expires",
+     .check = check_expires,
+     .apply = set_expires,
+     .help = {"integer", "Deletes the queue when it has not been used for this many milliseconds."},
+     .accepted_by = kClassic | kQuorum},
+    {.name = "x-message-ttl",
+     .check = check_ttl,
+     .apply = set_ttl,
+     .help = {"integer", "A message expires after this many milliseconds in the queue."},
+     .accepted_by = kClassic | kQuorum},
+    {.name = kDeadLetterExchangeArgument,
+     .check = check_text,
+     .apply = set_dead_letter_exchange,
+     .help = {"text", "Gets the messages that expire, are rejected or exceed a limit."},
+     .accepted_by = kClassic | kQuorum},
+    {.name = "x-dead-letter-routing-key",
+     .check = check_dead_letter_key,
+     .apply = set_dead_letter_key,
+     .help = {"text", "Replaces the routing key of dead letters."},
+     .accepted_by = kClassic | kQuorum},
+    {.name = kStrategyArgument,
+     .check = check_strategy,
+     .apply = set_strategy,
+     .help = {"at-least-once at-most-once", "Whether a dead letter is kept until it is confirmed."},
+     .accepted_by = kClassic | kQuorum},
+    {.name = "x-max-length",
+     .check = check_non_negative,
+     .apply = set_length,
+     .help = {"integer", "The most ready messages; the overflow says what happens then."},
+     .accepted_by = kClassic | kQuorum},
+    {.name = "x-max-length-bytes",
+     .check = check_non_negative,
+     .apply = set_bytes,
+     .help = {"integer", "The most bytes in the bodies of ready messages, or the size of a stream."},
+     .accepted_by = kClassic | kQuorum | kStream},
+    {.name = "x-max-in-memory-length",
+     .check = check_non_negative,
+     .apply = no_effect,
+     .help = {"integer", kNotNeeded},
+     .accepted_by = kQuorum},
+    {.name = "x-max-in-memory-bytes",
+     .check = check_non_negative,
+     .apply = no_effect,
+     .help = {"integer", kNotNeeded},
+     .accepted_by = kQuorum},
+    {.name = "x-max-priority",
+     .check = check_priority_levels,
+     .apply = set_priorities,
+     .help = {"integer", "The highest priority of messages, up to 255."},
+     .accepted_by = kClassic},
+    {.name = "x-overflow",
+     .check = check_overflow,
+     .apply = set_overflow,
+     .help =
+         {"drop-head reject-publish reject-publish-dlx",
+          "A full queue drops its oldest message, or nacks the new one. In a quorum queue, reject-publish-dlx means "
+          "drop-head."},
+     .accepted_by = kClassic | kQuorum},
+    {.name = "x-queue-mode",
+     .check = check_mode,
+     .apply = no_effect,
+     .help = {"default lazy", kNotNeeded},
+     .accepted_by = kClassic},
+    {.name = "x-queue-version",
+     .check = check_version,
+     .apply = no_effect,
+     .help = {"integer", kNotNeeded},
+     .accepted_by = kClassic},
+    {.name = "x-single-active-consumer",
+     .check = check_single_active,
+     .apply = set_single_active,
+     .help = {"boolean", "Delivers to one consumer at a time."},
+     .accepted_by = kClassic | kQuorum},
+    {.name = kQueueTypeArgument,
+     .check = check_type,
+     .apply = no_effect,
+     .help = {"classic quorum stream", "The type of the queue."},
+     .accepted_by = kClassic | kQuorum | kStream},
+    {.name = "x-quorum-initial-group-size",
+     .check = check_group_size,
+     .apply = applied_by_catalog,
+     .help = {"integer", "The number of members at the declaration (3)."},
+     .accepted_by = kQuorum},
+    {.name = "x-delivery-limit",
+     .check = check_delivery_limit,
+     .apply = set_delivery_limit,
+     .help = {"integer", "A message that returns more often is dead-lettered or dropped."},
+     .accepted_by = kQuorum},
+    {.name = kMasterLocatorArgument,
+     .check = check_master_locator,
+     .apply = no_effect,
+     .help = {"client-local min-masters random", "Chooses the node that owns a new classic queue."},
+     .accepted_by = kClassic},
+    {.name = "x-queue-leader-locator",
+     .check = check_leader_locator,
+     .apply = no_effect,
+     .help = {"client-local balanced", "Chooses the node that owns a new queue."},
+     .accepted_by = kClassic | kQuorum | kStream},
+    {.name = "x-delayed-retry-type",
+     .check = check_retry_type,
+     .apply = set_retry_type,
+     .help = {"all failed returned disabled", "Which returned messages wait before their next delivery."},
+     .accepted_by = kQuorum,
+     .ignored_by = kStream},
+    {.name = kRetryMinArgument,
+     .check = check_ttl,
+     .apply = set_retry_min,
+     .help = {"integer", "A returned message waits for its delivery count times this many milliseconds."},
+     .accepted_by = kQuorum,
+     .ignored_by = kClassic | kStream},
+    {.name = "x-delayed-retry-max",
+     .check = check_ttl,
+     .apply = set_retry_max,
+     .help = {"integer", "The longest wait of a returned message, in milliseconds."},
+     .accepted_by = kQuorum,
+     .ignored_by = kClassic | kStream},
+    {.name = kPartitionsArgument,
+     .check = check_partitions,
+     .apply = applied_by_catalog,
+     .help = {"integer", "Spreads the queue over 1 to 256 partitions; each key keeps its order."},
+     .accepted_by = kClassic | kQuorum},
 };
 
-// Arguments that are valid only for quorum queues and streams.
-constexpr std::string_view kForeign[] = {
-    "x-max-in-memory-length",
-    "x-max-in-memory-bytes",
-    "x-quorum-initial-group-size",
-    "x-delivery-limit",
-    "x-delayed-retry-type",
-    "x-max-age",
-    "x-stream-max-segment-size-bytes",
-    "x-initial-cluster-size",
-    "x-stream-filter-size-bytes",
-};
-
-constexpr ArgumentSpec kQuorumRows[] = {
-    {"x-expires", check_expires, set_expires},
-    {"x-message-ttl", check_ttl, set_ttl},
-    {kDeadLetterExchangeArgument, check_text, set_dead_letter_exchange},
-    {"x-dead-letter-routing-key", check_dead_letter_key, set_dead_letter_key},
-    {kStrategyArgument, check_strategy, set_strategy},
-    {"x-max-length", check_non_negative, set_length},
-    {"x-max-length-bytes", check_non_negative, set_bytes},
-    {"x-max-in-memory-length", check_non_negative, no_effect},
-    {"x-max-in-memory-bytes", check_non_negative, no_effect},
-    {"x-overflow", check_overflow, set_overflow},
-    {"x-single-active-consumer", check_single_active, set_single_active},
-    {kQueueTypeArgument, check_type, no_effect},
-    {"x-quorum-initial-group-size", check_group_size, no_effect},  // the catalog applies it
-    {"x-delivery-limit", check_delivery_limit, set_delivery_limit},
-    {"x-queue-leader-locator", check_leader_locator, no_effect},
-    {"x-delayed-retry-type", check_retry_type, set_retry_type},
-    {kRetryMinArgument, check_ttl, set_retry_min},
-    {"x-delayed-retry-max", check_ttl, set_retry_max},
-    {kPartitionsArgument, check_partitions, no_effect},
-};
-
-constexpr std::string_view kForeignToQuorum[] = {
-    "x-max-priority",
-    "x-queue-mode",
-    "x-queue-version",
-    kMasterLocatorArgument,
+// stream/stream_type.cpp has their rows.
+constexpr std::string_view kOnlyForStreams[] = {
     "x-max-age",
     "x-stream-max-segment-size-bytes",
     "x-initial-cluster-size",
@@ -293,13 +366,20 @@ void add_dead_letter(const Table& policy, const Table& arguments, QueueSettings&
 
 }  // namespace
 
-std::span<const ArgumentSpec> argument_specs() { return kRows; }
+std::vector<ArgumentSpec> accepted_arguments(QueueType type) {
+  std::vector<ArgumentSpec> accepted;
+  for (const ArgumentSpec& row : kRows)
+    if ((row.accepted_by & set_of(type)) != 0) accepted.push_back(row);
+  return accepted;
+}
 
-std::span<const std::string_view> non_classic_arguments() { return kForeign; }
-
-std::span<const ArgumentSpec> quorum_argument_specs() { return kQuorumRows; }
-
-std::span<const std::string_view> non_quorum_arguments() { return kForeignToQuorum; }
+std::vector<std::string_view> refused_arguments(QueueType type) {
+  std::vector<std::string_view> refused;
+  for (const ArgumentSpec& row : kRows)
+    if (((row.accepted_by | row.ignored_by) & set_of(type)) == 0) refused.push_back(row.name);
+  if (type != QueueType::stream) refused.insert(refused.end(), std::begin(kOnlyForStreams), std::end(kOnlyForStreams));
+  return refused;
+}
 
 ArgumentError check_queue_type_name(const Value& value) {
   if (value.text() == nullptr) return unacceptable_type(value);

@@ -1,12 +1,14 @@
-// The x-arguments of classic and quorum queues, each with its check and effect, and the effect of policies.
+// The x-arguments of queues, each with its check, effect and help text, and the effect of policies.
 #pragma once
 
+#include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "amqp/table.hpp"
+#include "broker/definitions/policy.hpp"
 #include "broker/queue/settings.hpp"
 
 namespace warren::broker {
@@ -14,26 +16,38 @@ namespace warren::broker {
 // The detail of an error text; none if the value is valid.
 using ArgumentError = std::optional<std::string>;
 
+// One bit for each type that clients can declare.
+using QueueTypeSet = std::uint8_t;
+constexpr QueueTypeSet set_of(QueueType type) { return static_cast<QueueTypeSet>(1u << static_cast<unsigned>(type)); }
+
+// The web interface shows this beside the field for an argument, and for the policy key of the same name without "x-".
+struct ArgumentHelp {
+  std::string_view value;  // "integer", "text" or "boolean", or the choices with spaces between them
+  std::string_view meaning;
+};
+inline constexpr std::string_view kNotNeeded = "Accepted for RabbitMQ's clients; Warren does not need it.";
+
+// Everything about one argument. Declarations, redeclarations, conversions and the web interface follow from the rows.
 struct ArgumentSpec {
   std::string_view name;
   // `all` is the table with the value, because some arguments require others.
   ArgumentError (*check)(const amqp::Value& value, const amqp::Table& all);
   // Requires: the check has passed.
   void (*apply)(const amqp::Value& value, QueueSettings& settings);
+  ArgumentHelp help;
+  QueueTypeSet accepted_by = 0;
+  QueueTypeSet ignored_by = 0;  // treat it like an unknown argument; all remaining types refuse it
 };
 
 inline constexpr std::string_view kQueueTypeArgument = "x-queue-type";
 inline constexpr std::string_view kClassicType = "classic";
 
-// In the order in which RabbitMQ checks and compares them.
-std::span<const ArgumentSpec> argument_specs();
-
-// Arguments that are valid only for quorum queues and streams.
-std::span<const std::string_view> non_classic_arguments();
-
-// The arguments that quorum queues accept and reject. The effects require QueueSettings::quorum.
-std::span<const ArgumentSpec> quorum_argument_specs();
-std::span<const std::string_view> non_quorum_arguments();
+// Returns the rows of the arguments that a type accepts, in the order in which RabbitMQ checks and compares them.
+// Streams have further rows of their own. The effects for quorum queues require QueueSettings::quorum. Requires, like
+// the next function: clients can declare the type.
+std::vector<ArgumentSpec> accepted_arguments(QueueType type);
+// Returns the arguments that a type refuses, because they belong to other ones.
+std::vector<std::string_view> refused_arguments(QueueType type);
 
 // Arguments that only tune classic or quorum queues. A conversion removes them, and clients may still declare them.
 inline constexpr std::string_view kTuningArguments[] = {"x-queue-mode",           "x-queue-version",

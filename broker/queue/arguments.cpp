@@ -88,7 +88,7 @@ std::optional<ClientError> compare_types(const std::string& where, const QueueDe
                            given == nullptr && wanted.type != QueueType::classic ? &by_default : given, &current);
 }
 
-// Compares the arguments that a client which knows only classic queues can get right.
+// Compares the arguments that a client which knows only classic queues can get right. The list is RabbitMQ's.
 std::optional<ClientError> compare_relaxed(const std::string& where, const QueueDefinition& wanted,
                                            const QueueDefinition& existing) {
   for (const std::string_view name :

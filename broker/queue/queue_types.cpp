@@ -23,16 +23,16 @@ std::unique_ptr<Queue> make_fifo_queue(QueueRef ref, const QueueSettings& settin
 }
 
 const QueueTypeInfo kClassicQueue{.erlang_name = "rabbit_classic_queue",
-                                  .arguments = argument_specs(),
-                                  .not_arguments = non_classic_arguments(),
+                                  .arguments = accepted_arguments(QueueType::classic),
+                                  .not_arguments = refused_arguments(QueueType::classic),
                                   .not_consumer_arguments = kStreamArguments,
                                   .make = make_fifo_queue};
 
 // A quorum queue is a FifoQueue too. The settings give it the quorum rule (delivery_rules.cpp), so a queue can change
 // between the two types while it runs.
 const QueueTypeInfo kQuorumQueue{.erlang_name = "rabbit_quorum_queue",
-                                 .arguments = quorum_argument_specs(),
-                                 .not_arguments = non_quorum_arguments(),
+                                 .arguments = accepted_arguments(QueueType::quorum),
+                                 .not_arguments = refused_arguments(QueueType::quorum),
                                  .not_consumer_arguments = kStreamArguments,
                                  .make = make_fifo_queue};
 

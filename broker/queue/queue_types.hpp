@@ -4,6 +4,7 @@
 #include <memory>
 #include <span>
 #include <string_view>
+#include <vector>
 
 #include "amqp/table.hpp"
 #include "base/ids.hpp"
@@ -17,8 +18,8 @@ namespace warren::broker {
 
 struct QueueTypeInfo {
   std::string_view erlang_name;                              // in RabbitMQ's error texts
-  std::span<const ArgumentSpec> arguments;                   // accepted
-  std::span<const std::string_view> not_arguments;           // rejected, because they belong to other types
+  std::vector<ArgumentSpec> arguments;                       // accepted
+  std::vector<std::string_view> not_arguments;               // rejected, because they belong to other types
   std::span<const std::string_view> not_consumer_arguments;  // the same for basic.consume
   std::unique_ptr<Queue> (*make)(QueueRef ref, const QueueSettings& settings, const Now& now);
 };

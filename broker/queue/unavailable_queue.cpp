@@ -69,7 +69,7 @@ std::unique_ptr<Queue> make_unavailable_queue(QueueRef ref, const QueueSettings&
 
 // The only argument with an effect is x-max-priority: chunks are stored by level.
 const QueueTypeInfo kUnavailableQueue{.erlang_name = "unknown",
-                                      .arguments = argument_specs(),
+                                      .arguments = accepted_arguments(QueueType::classic),
                                       .not_arguments = {},
                                       .not_consumer_arguments = {},
                                       .make = make_unavailable_queue};

@@ -23,42 +23,16 @@ struct KeyHelp {
   std::string_view types = {};  // of a policy key; empty: those of the argument
 };
 
-constexpr std::string_view kNotNeeded = "Accepted for RabbitMQ's clients; Warren does not need it.";
+using broker::kNotNeeded;
+
+constexpr broker::QueueType kDeclaredTypes[] = {broker::QueueType::classic, broker::QueueType::quorum,
+                                                broker::QueueType::stream};
 constexpr std::string_view kFederated = "exchange classic quorum";
 
+// The arguments of queues have their help in their own rows (broker/queue/argument_table.cpp).
 constexpr KeyHelp kKeyHelp[] = {
-    {"expires", "integer", "Deletes the queue when it has not been used for this many milliseconds."},
-    {"message-ttl", "integer", "A message expires after this many milliseconds in the queue."},
-    {"dead-letter-exchange", "text", "Gets the messages that expire, are rejected or exceed a limit."},
-    {"dead-letter-routing-key", "text", "Replaces the routing key of dead letters."},
-    {"dead-letter-strategy", "at-least-once at-most-once", "Whether a dead letter is kept until it is confirmed."},
-    {"max-length", "integer", "The most ready messages; the overflow says what happens then."},
-    {"max-length-bytes", "integer", "The most bytes in the bodies of ready messages, or the size of a stream."},
-    {"overflow", "drop-head reject-publish reject-publish-dlx",
-     "A full queue drops its oldest message, or nacks the new one. In a quorum queue, reject-publish-dlx means "
-     "drop-head."},
-    {"max-priority", "integer", "The highest priority of messages, up to 255."},
-    {"single-active-consumer", "boolean", "Delivers to one consumer at a time."},
     {"consumer-timeout", "integer", "Closes a channel that leaves a message unacked for this many milliseconds."},
-    {"partitions", "integer", "Spreads the queue over 1 to 256 partitions; each key keeps its order."},
-    {"queue-type", "classic quorum stream", "The type of the queue."},
-    {"queue-master-locator", "client-local min-masters random", "Chooses the node that owns a new classic queue."},
-    {"queue-leader-locator", "client-local balanced", "Chooses the node that owns a new queue."},
-    {"queue-mode", "default lazy", kNotNeeded},
-    {"queue-version", "integer", kNotNeeded},
-    {"max-in-memory-length", "integer", kNotNeeded},
-    {"max-in-memory-bytes", "integer", kNotNeeded},
-    {"quorum-initial-group-size", "integer", "The number of members at the declaration (3)."},
     {"target-group-size", "integer", "The number of members at the declaration (3).", "quorum"},
-    {"delivery-limit", "integer", "A message that returns more often is dead-lettered or dropped."},
-    {"delayed-retry-type", "all failed returned disabled", "Which returned messages wait before their next delivery."},
-    {"delayed-retry-min", "integer", "A returned message waits for its delivery count times this many milliseconds."},
-    {"delayed-retry-max", "integer", "The longest wait of a returned message, in milliseconds."},
-    {"max-age", "text", "Removes older messages: a number and Y, M, D, h, m or s, such as 7D."},
-    {"stream-max-segment-size-bytes", "integer",
-     "Retention removes about 64 KiB at a time; a smaller value makes that less."},
-    {"stream-filter-size-bytes", "integer", kNotNeeded},
-    {"initial-cluster-size", "integer", "The number of members at the declaration (all nodes)."},
     {"ha-mode", "all exactly nodes", "Mirrors the queue on all nodes, or as ha-params says.", "classic"},
     {"ha-params", "json", "The number of copies for 'exactly', or a list of names for 'nodes'.", "classic"},
     {"ha-sync-mode", "automatic manual", "Whether a new mirror gets the old messages by itself.", "classic"},
@@ -90,8 +64,14 @@ JsonList words_of(std::string_view text) {
   return words;
 }
 
-const KeyHelp& help_for(std::string_view name) {
-  const KeyHelp* found = std::ranges::find(kKeyHelp, name.substr(name.starts_with("x-") ? 2 : 0), &KeyHelp::key);
+std::string_view without_prefix(std::string_view name) { return name.substr(name.starts_with("x-") ? 2 : 0); }
+
+KeyHelp help_for(std::string_view name) {
+  const std::string_view key = without_prefix(name);
+  for (const broker::QueueType type : kDeclaredTypes)
+    for (const broker::ArgumentSpec& argument : broker::queue_type_info(type).arguments)
+      if (without_prefix(argument.name) == key) return {key, argument.help.value, argument.help.meaning};
+  const KeyHelp* found = std::ranges::find(kKeyHelp, key, &KeyHelp::key);
   WARREN_CHECK(found != std::end(kKeyHelp), "every argument and policy key has a help text");
   return *found;
 }
@@ -100,7 +80,7 @@ const KeyHelp& help_for(std::string_view name) {
 JsonList& types_in(JsonList& rows, std::string_view name) {
   for (JsonValue& row : rows)
     if (text_of(row.get_object(), "name") == name) return row.get_object()["types"].get_array();
-  const KeyHelp& help = help_for(name);
+  const KeyHelp help = help_for(name);
   const bool has_choices = help.value.find(' ') != std::string_view::npos;
   rows.emplace_back(JsonMap{{"name", name},
                             {"meaning", help.meaning},
@@ -112,7 +92,7 @@ JsonList& types_in(JsonList& rows, std::string_view name) {
 
 JsonList queue_argument_rows() {
   JsonList rows;
-  for (const auto type : {broker::QueueType::classic, broker::QueueType::quorum, broker::QueueType::stream}) {
+  for (const broker::QueueType type : kDeclaredTypes) {
     for (const broker::ArgumentSpec& argument : broker::queue_type_info(type).arguments)
       types_in(rows, argument.name).emplace_back(broker::queue_type_name(type));
     types_in(rows, broker::session::kConsumerTimeoutArgument).emplace_back(broker::queue_type_name(type));

@@ -11,7 +11,8 @@ constexpr std::int64_t kSegmentBytesMax = 3'000'000'000;
 
 // The row of an argument that classic queues have too.
 ArgumentSpec shared_argument(std::string_view name) {
-  return *std::ranges::find(argument_specs(), name, &ArgumentSpec::name);
+  const std::vector<ArgumentSpec> shared = accepted_arguments(QueueType::stream);
+  return *std::ranges::find(shared, name, &ArgumentSpec::name);
 }
 
 ArgumentError check_max_age(const amqp::Value& value, const amqp::Table&) {
@@ -49,31 +50,25 @@ void set_no_stream_setting(const amqp::Value&, QueueSettings&) {}
 const ArgumentSpec kStreamRows[] = {
     shared_argument("x-max-length-bytes"),
     shared_argument(kQueueTypeArgument),
-    {"x-max-age", check_max_age, set_max_age},
-    {"x-stream-max-segment-size-bytes", check_segment_size, set_segment_size},
-    {"x-stream-filter-size-bytes", check_filter_size, set_no_stream_setting},  // filters are exact
-    {"x-initial-cluster-size", check_cluster_size, set_no_stream_setting},     // the catalog applies it
+    {.name = "x-max-age",
+     .check = check_max_age,
+     .apply = set_max_age,
+     .help = {"text", "Removes older messages: a number and Y, M, D, h, m or s, such as 7D."}},
+    {.name = "x-stream-max-segment-size-bytes",
+     .check = check_segment_size,
+     .apply = set_segment_size,
+     .help = {"integer", "Retention removes about 64 KiB at a time; a smaller value makes that less."}},
+    // Filters are exact, so they have no size.
+    {.name = "x-stream-filter-size-bytes",
+     .check = check_filter_size,
+     .apply = set_no_stream_setting,
+     .help = {"integer", kNotNeeded}},
+    // The catalog applies it.
+    {.name = "x-initial-cluster-size",
+     .check = check_cluster_size,
+     .apply = set_no_stream_setting,
+     .help = {"integer", "The number of members at the declaration (all nodes)."}},
     shared_argument("x-queue-leader-locator"),
-};
-
-constexpr std::string_view kNotOfStreams[] = {
-    "x-expires",
-    "x-message-ttl",
-    kDeadLetterExchangeArgument,
-    "x-dead-letter-routing-key",
-    "x-dead-letter-strategy",
-    "x-max-length",
-    "x-max-in-memory-length",
-    "x-max-in-memory-bytes",
-    "x-max-priority",
-    "x-overflow",
-    "x-queue-mode",
-    "x-queue-version",
-    "x-single-active-consumer",
-    "x-quorum-initial-group-size",
-    "x-delivery-limit",
-    kMasterLocatorArgument,
-    kPartitionsArgument,
 };
 
 constexpr std::string_view kNotOfStreamConsumers[] = {"x-priority"};
@@ -85,8 +80,8 @@ std::unique_ptr<Queue> make_stream_queue(QueueRef ref, const QueueSettings& sett
 }  // namespace
 
 const QueueTypeInfo kStreamQueue{.erlang_name = "rabbit_stream_queue",
-                                 .arguments = kStreamRows,
-                                 .not_arguments = kNotOfStreams,
+                                 .arguments = {std::begin(kStreamRows), std::end(kStreamRows)},
+                                 .not_arguments = refused_arguments(QueueType::stream),
                                  .not_consumer_arguments = kNotOfStreamConsumers,
                                  .make = make_stream_queue};
 

@@ -11,10 +11,11 @@ using namespace warren::broker;
 namespace {
 
 const ArgumentSpec& find_spec(std::string_view name) {
-  for (const ArgumentSpec& one : argument_specs())
+  static const std::vector<ArgumentSpec> specs = accepted_arguments(QueueType::classic);
+  for (const ArgumentSpec& one : specs)
     if (one.name == name) return one;
   FAIL("no row " << name);
-  return argument_specs().front();
+  return specs.front();
 }
 
 std::string error_of(std::string_view name, const amqp::Value& value) {
@@ -27,8 +28,8 @@ std::string error_of(std::string_view name, const amqp::Value& value) {
 
 TEST_CASE("no name is listed twice") {
   std::set<std::string_view> names;
-  for (const ArgumentSpec& one : argument_specs()) CHECK(names.insert(one.name).second);
-  for (const std::string_view name : non_classic_arguments()) CHECK(names.insert(name).second);
+  for (const ArgumentSpec& one : accepted_arguments(QueueType::classic)) CHECK(names.insert(one.name).second);
+  for (const std::string_view name : refused_arguments(QueueType::classic)) CHECK(names.insert(name).second);
 }
 
 TEST_CASE("integers of any width are accepted as integers, other types are not") {
