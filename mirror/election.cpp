@@ -12,7 +12,7 @@ using broker::Trust;
 
 namespace {
 
-// A request or a proposal is repeated after this time.
+// A StampRequest is repeated after this time.
 constexpr Instant kRepeatAfter_ms = 1000;
 // A candidate that could still win with the answer of a running member waits this long before it concedes, which costs
 // another entry in the controller's log.

@@ -41,10 +41,9 @@ class Quorum {
   // index of the owner's last batch.
   std::uint64_t durable_batch(Mirrors mirrors, std::uint64_t last_index) const;
   std::uint64_t received_batch(Mirrors mirrors, std::uint64_t last_index) const;
-  // Whether the owner and the members for which wanted(progress) is true are a majority.
-  template <class Wanted>
   // Whether the owner and the members for which wanted(progress) is true are a majority; during a change, both before
   // and after it.
+  template <class Wanted>
   bool is_majority(Mirrors mirrors, const Wanted& wanted) const {
     return is_majority_after(std::nullopt, mirrors, wanted) &&
            (!change_ || is_majority_after(change_, mirrors, wanted));
