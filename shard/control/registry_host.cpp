@@ -190,7 +190,7 @@ void RegistryHost::step(const Conditions& conditions, cluster::Controller& contr
   is_due_ = false;
   deadline_ = registry_.deadline();
   std::ranges::move(effects.outputs, std::back_inserter(outputs_));
-  send_beats(std::move(effects.beats), view.leader, controller.detector());
+  send_beats(std::move(effects.beats), view.leader, controller);
   for (registry::Proposal& proposal : effects.proposals)
     controller.propose(
         cluster::RegistryRequest{kRegistryRequest + proposal.number, proposal.is_definition, std::move(proposal.entry)},
@@ -204,17 +204,20 @@ void RegistryHost::step(const Conditions& conditions, cluster::Controller& contr
 // If only the connection between this node and the leader has failed, both keep running, and clients keep sending their
 // beats here. The other nodes then pass them on, so the leader can still see which instances are silent.
 void RegistryHost::send_beats(std::vector<registry::RecordId> beats, NodeId leader,
-                              const cluster::FailureDetector& detector) {
+                              const cluster::Controller& controller) {
+  const cluster::FailureDetector& detector = controller.detector();
   const NodeId self = identity_.self;
   std::vector<registry::RecordId> relayed = std::exchange(relayed_beats_, {});
-  if (!relayed.empty() && leader && leader != self)
-    control_messages_.emplace_back(leader, write_message(BeatMessage(BeatReport{std::move(relayed)})));
+  // The leader relies on this node even if this node reaches no majority, and `leader` is none for that reason.
+  if (const NodeId known = controller.status().leader; !relayed.empty() && known && known != self)
+    control_messages_.emplace_back(known, write_message(BeatMessage(BeatReport{std::move(relayed)})));
   if (beats.empty()) return;
   const bool reaches_leader = leader && !detector.is_unreachable(leader) &&
                               detector.reachability(leader, self) != cluster::Reachability::unreachable;
   const std::string message = write_message(BeatMessage(BeatReport{std::move(beats), !reaches_leader}));
   catalog_.for_each_node([&](const broker::NodeDefinition& node) {
-    const bool may_relay = !reaches_leader && node.id != self && node.running && !detector.is_unreachable(node.id);
+    // A node that sends nothing here may still receive, and the leader relies on it then.
+    const bool may_relay = !reaches_leader && node.id != self && node.running;
     if (node.id == leader || may_relay) control_messages_.emplace_back(node.id, message);
   });
 }

@@ -61,8 +61,8 @@ class RegistryHost {
  private:
   registry::Connection process() const { return {identity_.self, identity_.incarnation}; }
   Writes take_changes(bool are_own);
-  // `leader`: none if this node knows none.
-  void send_beats(std::vector<registry::RecordId> beats, NodeId leader, const cluster::FailureDetector& detector);
+  // `leader`: none if this node reaches no leader with a majority.
+  void send_beats(std::vector<registry::RecordId> beats, NodeId leader, const cluster::Controller& controller);
 
   const cluster::NodeIdentity& identity_;
   const broker::Catalog& catalog_;
