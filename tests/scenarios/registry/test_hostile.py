@@ -150,7 +150,7 @@ def test_data_after_a_reset_keeps_the_registrations(cluster):
     client = Grpc(single(cluster)).register("s", 1)
     for sent in (0, 3, len(HEALTH_CHECK)):
         client.write(stream := client.open(), HEALTH_CHECK[:sent])
-        client.h2.reset_connection(stream, 8)
+        client.h2.reset_stream(stream, 8)
         client.flush()
         client.socket.sendall(frame(DATA, END_STREAM, stream, HEALTH_CHECK[sent:]))
         assert client.ports("s") == [1]
