@@ -28,6 +28,18 @@ BatchReceived snapshot_after(const SingleShard& lone, const std::vector<broker::
   return arrived;
 }
 
+// Only the control plane reads snapshots from the log. Every other shard gets them in a batch, which a test can make.
+void continue_as_second_shard(SingleShard& lone) {
+  BatchReceived present = snapshot_after(lone, {});
+  ShardSettings settings;
+  settings.shard = 1;
+  settings.shards = 2;
+  settings.memory_high_watermark_bytes = 1 << 30;
+  settings.catalog_image = present.batch.catalog_image;
+  lone.shard = std::make_unique<Shard>(std::move(settings));
+  lone.step(std::move(present));
+}
+
 // The other node never acknowledges that this one is up: the shard does not wait for it for long.
 bool serves_before_timeout(SingleShard& lone) {
   CHECK_FALSE(lone.shard->serving());
@@ -83,6 +95,7 @@ TEST_CASE("the driver gets the list of the other nodes") {
 
 TEST_CASE("a node that ended while the catalog was behind is lost") {
   SingleShard lone;
+  continue_as_second_shard(lone);
   lone.publish(lone.connect(), "far", "x");
   lone.step(snapshot_after(lone, {}));
   CHECK(lone.sent_methods == "");
@@ -92,6 +105,7 @@ TEST_CASE("a node that ended while the catalog was behind is lost") {
 
 TEST_CASE("a node that was down and up again while the catalog was behind is lost") {
   SingleShard lone;
+  continue_as_second_shard(lone);
   lone.publish(lone.connect(), "far", "x");
   lone.step(
       snapshot_after(lone, {broker::NodeDown{kOtherNode, 9, false, true}, broker::NodeUp{kOtherNode, 9, "h", 2}}));
