@@ -10,6 +10,7 @@
 // a consumer.
 #pragma once
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -23,6 +24,12 @@
 #include "broker/queue/queue.hpp"
 
 namespace warren::broker {
+
+// The commands that mean something only to a rule. A queue without that rule ignores them: their sender may not know
+// yet that the queue was converted.
+template <class Command>
+concept RuleCommand = std::same_as<Command, PartitionClaim> || std::same_as<Command, RoutesFlushed> ||
+    std::same_as<Command, Reclaim> || std::same_as<Command, ReclaimsSent>;
 
 class DeliveryRule {
  public:

@@ -86,11 +86,8 @@ class FifoQueue final : public Queue {
   void on(const Purge& purge, const Now& now, QueueEffects& effects);
   void on(const Delete& del, const Now& now, QueueEffects& effects);
   void on(const Barrier& barrier, const Now& now, QueueEffects& effects);
-  // These mean something only to a rule, which has seen them already.
-  void on(const PartitionClaim&, const Now&, QueueEffects&) {}
-  void on(const RoutesFlushed&, const Now&, QueueEffects&) {}
-  void on(const Reclaim&, const Now&, QueueEffects&) {}
-  void on(const ReclaimsSent&, const Now&, QueueEffects&) {}
+  // The rules have seen it already.
+  void on(const RuleCommand auto&, const Now&, QueueEffects&) {}
 
   // ---- publishes ----
 
