@@ -1,5 +1,6 @@
 #include "shard/routing/shard_sender.hpp"
 
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -8,7 +9,7 @@ namespace {
 
 // Each batch has new lists. They grow in few steps, because doubling would move each item once more.
 template <class Item>
-void append_item(std::vector<Item>& list, Item&& item) {
+void append_item(std::vector<Item>& list, std::type_identity_t<Item>&& item) {
   constexpr std::size_t kFactor = 8;
   constexpr std::size_t kItemsOfOneRead = 4096;
   if (list.size() == list.capacity() && list.size() < kItemsOfOneRead) list.reserve(list.size() * kFactor);
