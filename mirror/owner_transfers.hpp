@@ -27,7 +27,7 @@ struct TransferEffects {
 // A plain change of the owner would nack the publishes that wait for mirrors, and repeat the last deliveries. A
 // transfer avoids that by bringing the queue to rest first:
 //
-//   1. It holds all new commands of the queue.
+//   1. It holds all new commands of the queue. Its host also holds the chunks that arrive from the store.
 //   2. It waits until no confirm or event is pending, and the mirror has every batch on its disk.
 //   3. It proposes TransferOwner.
 //   4. When that is committed, the host calls end(), and the held commands go to the new owner.

@@ -36,6 +36,8 @@ bool Shard::route_all() {
         queues_.on_replication(from, message, now_, host_effects());
   }
   repair_chunks();
+  if (queues_.has_held_chunks()) [[unlikely]]
+    for (const ChunkReply& reply : queues_.take_released_chunks()) deliver_chunk(reply);
   replay_divergent(may_serve);
   sessions_.end_sender();
   if (!deferred_consumers_.idle() && may_serve && !delivery_.interrupted()) resume_deferred_consumer();

@@ -253,6 +253,10 @@ class QueueHost {
   }
   // A requested chunk, possibly corrupt. Returns the number of lost messages.
   std::uint32_t on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects);
+  // Returns the chunks that on_chunk_loaded() has kept during a transfer, if that has ended. They must be passed to it
+  // again.
+  std::vector<ChunkReply> take_released_chunks();
+  bool has_held_chunks() const { return !held_chunks_.empty(); }
 
   bool has(QueueId id) const { return queues_.contains(id); }
   bool has_any(QueueId id) const { return has(id) || mirrors_.find(id) != nullptr; }
@@ -375,6 +379,7 @@ class QueueHost {
   std::vector<QueueId> dirty_;
   std::vector<QueueId> may_need_chunks_;  // had input since the last request_chunks()
   std::vector<QueueId> recheck_chunks_;   // to check again when the store has written something
+  std::vector<ChunkReply> held_chunks_;   // at most those that the queues had requested when their transfers began
   broker::RemovalRecorder removals_;
   DeadLetterPublisher dead_letter_publisher_;
   std::vector<broker::DeadLetter> at_most_once_dead_letters_;  // in this batch
