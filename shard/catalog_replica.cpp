@@ -211,9 +211,11 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
     if (removed->node.id != self_) return actions.push_back(DropPeer{{removed->node.id}});
     actions.push_back(CloseSessions{kNodeRemovedReason});
   } else if (const auto* health = std::get_if<broker::NodeHealthChanged>(&change)) {
-    // The queues here look for a better owner.
-    if (health->node == self_ && queues_run_) actions.push_back(ReconcileQueues{.hosted = true});
+    // The queues here look for a better owner. Some may have waited for this node as their next one.
+    const bool has_recovered = catalog_.node(health->node)->health == broker::NodeHealth::healthy;
+    if ((health->node == self_ || has_recovered) && queues_run_) actions.push_back(ReconcileQueues{.hosted = true});
   } else if (const auto* draining = std::get_if<broker::NodeDraining>(&change)) {
+    if (!catalog_.node(draining->node)->draining && queues_run_) actions.push_back(ReconcileQueues{.hosted = true});
     if (draining->node != self_ || is_serving()) return;
     actions.push_back(CloseSessions{kMaintenanceReason});
     actions.push_back(TransferQueues{});
