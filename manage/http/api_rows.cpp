@@ -9,6 +9,7 @@
 #include "manage/http/lists/page.hpp"
 #include "manage/http/rates.hpp"
 #include "manage/http/routes.hpp"
+#include "manage/protocol/names.hpp"
 #include "manage/topology/binding_keys.hpp"
 
 namespace warren::manage {
