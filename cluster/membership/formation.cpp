@@ -28,6 +28,11 @@ std::string seed_name(std::string_view configured) {
   return std::string(is_node_name(configured) ? configured.substr(0, configured.rfind(':')) : configured);
 }
 
+std::string wrong_responder_text(std::string_view seed, const FormationResponse& response) {
+  if (!is_node_name(seed) || seed_name(seed) == response.name) return {};
+  return fmt::format("node {} answers there", response.name);
+}
+
 std::vector<std::string> stateful_set_seeds(std::string_view node, std::uint32_t first, std::uint32_t count) {
   const std::size_t at = node.find('@');
   if (at == std::string_view::npos) return {};
@@ -72,12 +77,11 @@ void Formation::on_response(const std::string& seed, const FormationResponse& an
   Peer& peer = found->second;
   peer.has_pending_request = false;
   peer.was_queried = true;
-  const bool is_other = is_node_name(seed) && answer.name != seed;
-  peer.error = is_other ? fmt::format("node {} answers there", answer.name) : std::string();
+  peer.error = wrong_responder_text(seed, answer);
   peer.next_request_at = now + kPollInterval_ms;
   peer.responded_at = now;
   peer.response = answer;
-  has_found_cluster_ |= !is_other && !answer.is_forming;
+  has_found_cluster_ |= peer.error.empty() && !answer.is_forming;
 }
 
 void Formation::on_failure(const std::string& seed, std::string why, Instant now) {

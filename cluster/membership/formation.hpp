@@ -104,6 +104,9 @@ class Formation {
 
 // Returns the configured text that identifies a seed: a node name loses its port.
 std::string seed_name(std::string_view configured);
+// Returns an error text if the seed names a node, and the response comes from another one; otherwise it is empty. While
+// a seed does not run, any node of its host may have its port.
+std::string wrong_responder_text(std::string_view seed, const FormationResponse& response);
 
 // The seeds of a pod of a StatefulSet, such as "rabbit@mq-2.nodes": its siblings from the ordinal `first` on, at least
 // `count` and up to itself. Empty if the first label of its host does not end with such an ordinal.

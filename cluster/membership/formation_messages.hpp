@@ -48,6 +48,7 @@ struct FormationResponse {
   std::uint64_t lost_incarnation = 0;
   std::string first_seed = {};     // of a new node, in the order of its configuration
   bool is_unused_founder = false;  // of a member: see MembershipView
+  bool is_only_member = false;     // of its cluster
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -60,6 +61,7 @@ struct FormationResponse {
     visit.number(8, self.lost_incarnation);
     visit.text(9, self.first_seed);
     visit.flag(10, self.is_unused_founder);
+    visit.flag(11, self.is_only_member);
   }
 };
 

@@ -30,6 +30,7 @@ bool FormationService::on_request(std::uint64_t rpc_id, std::string_view request
     response.incarnation = self_.incarnation;
     response.membership = membership(*question, view);
     response.is_unused_founder = view.is_unused_founder();
+    response.is_only_member = !view.is_clustered();
     if (response.membership == MemberState::lost_data)
       response.lost_incarnation = view.catalog().find_node(question->name)->incarnation;
     effects.replies.push_back({rpc_id, encode(response)});

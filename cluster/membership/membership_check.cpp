@@ -25,6 +25,10 @@ std::string address_of(const broker::NodeDefinition& member) {
   return fmt::format("{}:{}", member.host, member.cluster_port);
 }
 
+bool is_member(const std::string& seed, const std::vector<broker::NodeDefinition>& members) {
+  return std::ranges::find(members, seed_name(seed), &broker::NodeDefinition::name) != members.end();
+}
+
 }  // namespace
 
 MembershipCheck::MembershipCheck(NodeIdentity self, std::vector<std::string> seeds) : self_(std::move(self)) {
@@ -34,6 +38,14 @@ MembershipCheck::MembershipCheck(NodeIdentity self, std::vector<std::string> see
 void MembershipCheck::set_seeds(std::vector<std::string> seeds) {
   seeds_ = std::move(seeds);
   std::erase_if(seeds_, [&](const std::string& seed) { return seed_name(seed) == self_.name; });
+}
+
+std::vector<std::string> MembershipCheck::seeds_elsewhere(const MembershipView& view) const {
+  const std::vector<broker::NodeDefinition> members = view.controller().peers();
+  std::vector<std::string> found;
+  for (const std::string& seed : seeds_)
+    if (seeds_elsewhere_.contains(seed) && !is_member(seed, members)) found.push_back(seed);
+  return found;
 }
 
 void MembershipCheck::step(const MembershipView& view, Instant now, MembershipCheckEffects& effects) {
@@ -62,9 +74,8 @@ void MembershipCheck::report_majority(const std::string& no_majority, Instant no
 
 void MembershipCheck::query_seeds(const MembershipView& view, MembershipCheckEffects& effects) {
   const std::vector<broker::NodeDefinition> members = view.controller().peers();
-  std::erase_if(seeds_, [&](const std::string& seed) {
-    return std::ranges::find(members, seed_name(seed), &broker::NodeDefinition::name) != members.end();
-  });
+  std::erase_if(seeds_, [&](const std::string& seed) { return is_member(seed, members); });
+  std::erase_if(seeds_elsewhere_, [&](const std::string& seed) { return std::ranges::count(seeds_, seed) == 0; });
   for (const std::string& seed : seeds_) query({seed, true}, seed, effects);
 }
 
@@ -97,6 +108,7 @@ void MembershipCheck::on_result(const RpcResult& result, const MembershipView& v
 
 void MembershipCheck::on_seed_failure(const std::string& seed, const std::string& why,
                                       MembershipCheckEffects& effects) {
+  seeds_elsewhere_.erase(seed);
   if (std::ranges::find(logged_seeds_, seed) != logged_seeds_.end()) return;
   logged_seeds_.push_back(seed);
   effects.log.push_back(
@@ -106,6 +118,9 @@ void MembershipCheck::on_seed_failure(const std::string& seed, const std::string
 
 void MembershipCheck::on_seed_response(const std::string& seed, const FormationResponse& response,
                                        const MembershipView& view, MembershipCheckEffects& effects) {
+  if (const std::string why = wrong_responder_text(seed, response); !why.empty())
+    return on_seed_failure(seed, why, effects);
+  const bool was_elsewhere = seeds_elsewhere_.erase(seed) != 0;
   if (response.is_forming) return;  // it is about to join
   const bool is_elsewhere = response.membership == MemberState::other_cluster;
   if (is_elsewhere && view.is_unused_founder()) {
@@ -117,15 +132,20 @@ void MembershipCheck::on_seed_response(const std::string& seed, const FormationR
          LogLevel::warning});
     return;
   }
-  if (is_elsewhere && response.is_unused_founder) return;  // it is about to join
-  std::erase(seeds_, seed);
-  if (!is_elsewhere || !seeds_elsewhere_.insert(seed).second) return;
-  effects.log.push_back(fault_line(
-      LastingFault::seed_in_other_cluster,
-      fmt::format("formation: this node is not in the cluster of seed node {}, but in another one ({}). 'warrenctl -n "
-                  "{} join_cluster {}' moves it there, without its data",
-                  seed, names_of(view.controller().peers(), self_.name), self_.name, seed),
-      LogLevel::warning));
+  if (!is_elsewhere) {
+    std::erase(seeds_, seed);
+    return;
+  }
+  if (response.is_unused_founder) return;  // it is about to join
+  // The seed was removed and reset, or has yet to join. It is the node that is outside, and it reports that itself.
+  if (response.is_only_member && view.is_clustered()) return;
+  seeds_elsewhere_.insert(seed);
+  if (was_elsewhere) return;
+  effects.log.push_back(
+      {fmt::format("formation: this node is not in the cluster of seed node {}, but in another one ({}). 'warrenctl -n "
+                   "{} join_cluster {}' moves it there, without its data",
+                   seed, names_of(view.controller().peers(), self_.name), self_.name, seed),
+       LogLevel::warning});
 }
 
 }  // namespace warren::cluster

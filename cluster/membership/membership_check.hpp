@@ -38,6 +38,8 @@ class MembershipCheck {
   void on_result(const RpcResult& result, const MembershipView& view, MembershipCheckEffects& effects);
   // The majority has been unreachable for longer than a forced recovery takes.
   bool has_lost_majority(Instant now) const { return majority_.is_lost(now); }
+  // Returns the seeds that were in another cluster at their last response, and have not become members since.
+  std::vector<std::string> seeds_elsewhere(const MembershipView& view) const;
 
  private:
   struct PendingCall {
@@ -54,9 +56,9 @@ class MembershipCheck {
                         MembershipCheckEffects& effects);
 
   const NodeIdentity self_;
-  std::vector<std::string> seeds_;         // nodes whose cluster is not known yet
+  std::vector<std::string> seeds_;         // nodes that are not known to be in this node's cluster
   std::vector<std::string> logged_seeds_;  // unreachable seeds that were logged
-  std::set<std::string> seeds_elsewhere_;  // seeds in another cluster that were logged
+  std::set<std::string> seeds_elsewhere_;  // those of seeds_ that are in another cluster
   std::map<std::uint64_t, PendingCall> pending_calls_;
   std::uint64_t last_call_ = 0;
   unsigned steps_ = 0;

@@ -32,8 +32,6 @@ constexpr FaultRule kFaultRules[] = {
      "systemctl restart warren"},
     {LastingFault::import_failed, "import_failed", Severity::warning,
      "Correct the file of load_definitions, and restart the node.", "systemctl restart warren"},
-    {LastingFault::seed_in_other_cluster, "seed_in_other_cluster", Severity::warning,
-     "Let the node join that cluster, or remove the seed from the configuration and restart the node.", nullptr},
     {LastingFault::log_unwritable, "log_unwritable", Severity::warning,
      "Make the file writable, and reload the node. Until then it logs to standard error.", "systemctl reload warren"},
 };
@@ -78,6 +76,19 @@ void examine_files(const ProcessStatus& process, const ProcessFindings& findings
       });
 }
 
+void examine_seeds(const ProcessStatus& process, const ProcessFindings& findings, ProblemList& problems) {
+  for (const std::string& seed : findings.seeds_elsewhere)
+    problems.add("seed_in_other_cluster", Severity::warning, [&] {
+      Problem problem =
+          confidential(fmt::format("Node {} is not in the cluster of its seed node {}.", process.node, seed),
+                       {"If that is intended, remove the seed from the configuration, and restart the node."});
+      problem.remedies.push_back({"Or let the node join that cluster.",
+                                  {ctl_command({"-n", process.node, "join_cluster"}, {seed})},
+                                  "the definitions and messages that only this node has"});
+      return problem;
+    });
+}
+
 bool accepts_remote_clients(const ProcessStatus& process) {
   return std::ranges::any_of(process.listeners, [](const Listener& one) {
     const bool takes_logins = one.protocol.starts_with("amqp") || one.protocol == "http" || one.protocol == "https" ||
@@ -106,6 +117,7 @@ void find_process_problems(const ProcessStatus& process, const ProcessFindings& 
                            const broker::Catalog& catalog, ProblemList& problems) {
   for (const LoggedProblem& logged : findings.logged) examine_log_line(process, logged, problems);
   examine_files(process, findings, problems);
+  examine_seeds(process, findings, problems);
   if (process.app_running && accepts_remote_clients(process)) examine_passwords(findings, catalog, problems);
   for (const std::string& peer : findings.stalled_peers)
     problems.add("peer_stalled", Severity::critical, [&] {

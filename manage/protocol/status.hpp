@@ -85,6 +85,7 @@ struct ProcessFindings {
   std::string configuration_error = {};         // of the files as they are now; empty: they are valid
   std::set<std::string> loopback_users = {};    // may log in only from the node's host
   std::vector<std::string> stalled_peers = {};  // reachable nodes that do not process what this one sends
+  std::vector<std::string> seeds_elsewhere = {};  // seed nodes that are in another cluster
 };
 
 // Damage to the stored messages of a shard or a node. All but the first count since the start of the process.

@@ -121,6 +121,7 @@ void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
     manage::ProblemList problems;
     const manage::ProcessStatus status = process_status();
     manage::ProcessFindings findings = process_.findings();
+    findings.seeds_elsewhere = membership_check_.seeds_elsewhere(view());
     for (const NodeId id : shard().stalled_nodes())
       if (const broker::NodeDefinition* node = catalog().node(id);
           node != nullptr && !view().controller().detector().is_unreachable(id))

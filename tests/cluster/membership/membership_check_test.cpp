@@ -91,15 +91,45 @@ TEST_CASE("a seed node outside the cluster is reported once") {
   }
   SUBCASE("that has another cluster") {
     const MembershipCheckEffects effects = fixture.run(12'000, response("a@h", MemberState::other_cluster));
-    CHECK(effects.calls.size() == 1);
+    CHECK(effects.calls.size() > 1);
     REQUIRE(effects.log.size() == 1);
     CHECK(effects.log.front().text.find("this node is not in the cluster of seed node a@h") != std::string::npos);
   }
   SUBCASE("unless it is new") { CHECK(fixture.run(12'000, response("a@h", MemberState::unknown, true)).log.empty()); }
 }
 
-TEST_CASE("a provisional founder gives way to the cluster of a seed only while it is unused") {
+TEST_CASE("a seed counts as a node of another cluster only while it says so") {
+  CheckFixture fixture({NodeKind::disc}, {"a@h:5"});
+  fixture.run(5000, response("a@h", MemberState::other_cluster));
+  CHECK(fixture.check->seeds_elsewhere(fixture.view()) == std::vector<std::string>{"a@h:5"});
+  SUBCASE("it has joined") { fixture.run(5000, response("a@h", MemberState::member)); }
+  SUBCASE("it has stopped") { fixture.run(5000, {}); }
+  SUBCASE("it has lost its data") { fixture.run(5000, response("a@h", MemberState::unknown, true)); }
+  SUBCASE("DNS no longer lists it") { fixture.check->set_seeds({}); }
+  CHECK(fixture.check->seeds_elsewhere(fixture.view()).empty());
+}
+
+TEST_CASE("another node at the address of a seed says nothing about the cluster of the seed") {
   CheckFixture fixture({NodeKind::disc}, {"a@h"});
+  SUBCASE("to a member") {}
+  SUBCASE("to an unused founder") { fixture.cluster.node(1).identity.is_provisional = true; }
+  const MembershipCheckEffects effects = fixture.run(12'000, response("x@h", MemberState::other_cluster));
+  REQUIRE(effects.log.size() == 1);
+  CHECK(effects.log.front().text.ends_with("does not answer: node x@h answers there"));
+  CHECK(fixture.check->seeds_elsewhere(fixture.view()).empty());
+}
+
+TEST_CASE("a cluster does not report a seed that is alone, as it is after its removal") {
+  CheckFixture fixture({NodeKind::disc, NodeKind::disc}, {"a@h"});
+  FormationResponse other{.name = "a@h", .membership = MemberState::other_cluster, .is_only_member = true};
+  CHECK(fixture.run(5000, cluster::encode(other)).log.empty());
+  CHECK(fixture.check->seeds_elsewhere(fixture.view()).empty());
+  other.is_only_member = false;
+  CHECK(fixture.run(5000, cluster::encode(other)).log.size() == 1);
+}
+
+TEST_CASE("a provisional founder gives way to the cluster of a seed only while it is unused") {
+  CheckFixture fixture({NodeKind::disc}, {"10.0.0.1"});
   fixture.cluster.node(1).identity.is_provisional = true;
   const auto gives_way = [&](const std::string& name, bool is_unused) {
     const FormationResponse other{

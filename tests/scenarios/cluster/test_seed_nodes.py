@@ -5,6 +5,7 @@ import signal
 import subprocess
 
 from tests.support.clients import await_definition_change, confirming
+from tests.support.doctor import find
 from tests.support.paths import BUILD
 from tests.support.waiting import wait_for
 
@@ -115,6 +116,23 @@ def test_node_with_data_does_not_join_its_seed(cluster):
         b.launch("--join", f"{a.name}:{a.cluster_port}")
         wait_for(lambda: f"not in the cluster of seed node {a.name}" in b.log(), what="the log reports it")
         b.stop()
+
+
+def test_doctor_reports_only_seeds_that_are_in_another_cluster(cluster):
+    """doctor ignores another node at the port of a seed node, and reports a seed node until it has joined."""
+    a, b, x = cluster.standalone("abx")
+    config = cluster.folder / "listed.conf"
+    config.write_text(
+        f"cluster_formation.classic_config.nodes.1 = absent@localhost:{x.cluster_port}\n"
+        f"cluster_formation.classic_config.nodes.2 = {b.name}:{b.cluster_port}\n"
+    )
+    a.stop()
+    a.start("--config", str(config))
+    wait_for(lambda: f"node {x.name} answers there" in a.log(), what="the log names the other node")
+    (problem,) = wait_for(lambda: find(a, "seed_in_other_cluster"), what="doctor reports the seed")
+    assert b.name in problem["text"], problem
+    cluster.await_running(a, b.join(a))
+    assert find(a, "seed_in_other_cluster") == []
 
 
 def test_checks_fail_without_a_majority(cluster):
