@@ -21,6 +21,7 @@
 #include "server/named_files.hpp"
 #include "server/server.hpp"
 #include "server/settings/settings.hpp"
+#include "server/signals.hpp"
 
 namespace {
 
@@ -96,6 +97,7 @@ int main(int argc, char** argv) {
   if (settings->checks_config) return report_valid(*settings);
   // A closed log pipe or terminal must not end the broker.
   std::signal(SIGPIPE, SIG_IGN);
+  warren::server::block_signals();
   warren::server::reserve_descriptors();
   // glibc merges all blocks of its fast bins in one later malloc(). After another thread has freed a long list, that
   // would occupy a shard for more than 100 ms.
@@ -103,11 +105,11 @@ int main(int argc, char** argv) {
   int code = 0;
   try {
     using warren::server::Server;
-    for (auto reason = Server::StopReason::restart; reason == Server::StopReason::restart;) {
-      std::signal(SIGHUP, SIG_IGN);  // a running server reloads its configuration
-      Server server(*settings, read_settings);
-      reason = server.run();
-    }
+    bool is_restart = false;
+    do {
+      Server server(*settings, read_settings, is_restart);
+      is_restart = server.run() == Server::StopReason::restart;
+    } while (is_restart);
   } catch (const std::exception& error) { code = report_error(error.what(), kUnavailable); }
   warren::manage::remove_own_pid(settings->pid_file);
   return code;

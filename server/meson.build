@@ -109,6 +109,7 @@ server_control_sources = files(
   'settings/shell_file.cpp',
   'settings/source.cpp',
   'settings/values.cpp',
+  'signals.cpp',
 )
 server_registry_sources = files(
   'registry/grpc_connection.cpp',

@@ -59,7 +59,7 @@ void log_notices(const Settings& settings) {
 
 }  // namespace
 
-Server::Server(Settings settings, ReadSettings read_settings)
+Server::Server(Settings settings, ReadSettings read_settings, bool is_restart)
     : settings_(with_stored_name(std::move(settings))),
       log_writer_(settings_.log, settings_.name),
       read_settings_(std::move(read_settings)),
@@ -67,6 +67,7 @@ Server::Server(Settings settings, ReadSettings read_settings)
       run_dir_(manage::make_run_directory(
           manage::run_directories([](const char* name) -> const char* { return std::getenv(name); }))),
       start_{settings_.definitions_file.empty() ? FileImportState::done : FileImportState::pending},
+      signals_(context_, {SIGTERM, SIGINT, SIGHUP}, [this](int signal) { on_signal(signal); }),
       cluster_tls_(read_tls(context_, settings_.cluster.tls)) {
   const ShardIndex shards = settings_.shards != 0 ? settings_.shards : default_shards();
   auto startup = std::make_unique<StartupSocket>(settings_, run_dir_);
@@ -79,7 +80,7 @@ Server::Server(Settings settings, ReadSettings read_settings)
   process_commands_ = std::make_unique<ProcessCommands>(settings_, log_writer_, *amqp_listeners_);
   resources_ = std::make_unique<ResourceMonitor>(context_, settings_, *amqp_listeners_, *disk_, threads_);
   ClusterEntry entry(context_, settings_, run_dir_,
-                     [this] { return cluster_tls_ ? cluster_tls_->context() : nullptr; });
+                     [this] { return cluster_tls_ ? cluster_tls_->context() : nullptr; }, is_restart);
   shard::RecoveredNode recovered = disk_->recover(shards);
   identity_ = entry.find_identity(recovered.catalog_image->empty() && recovered.raft_state.empty(), *startup);
   settings_.registry.token_key = entry.secret().reveal();
@@ -160,18 +161,13 @@ void Server::open_peers(PeerSettings link) {
 
 ProcessControl Server::process_control() {
   ProcessControl process;
-  process.stop = [this] { asio::post(context_, [this] { stop(); }); };
-  process.restart = [this] {
-    asio::post(context_, [this] {
-      stop_.reason = StopReason::restart;
-      stop();
-    });
-  };
+  process.stop = [this] { asio::post(context_, [this] { stop(StopReason::stopped); }); };
+  process.restart = [this] { asio::post(context_, [this] { stop(StopReason::restart); }); };
   process.stop_with_error = [this](std::string why) {
     asio::post(context_, [this, why = std::move(why)] {
-      if (stop_.has_begun) return;
+      if (stop_.reason) return;
       stop_.fatal_error = why;
-      stop();
+      stop(StopReason::stopped);
     });
   };
   process.process_status = [this] { return process_status(); };
@@ -205,14 +201,15 @@ void Server::open_admin_interfaces(std::unique_ptr<StartupSocket> startup, const
                                             threads_.front()->context());
   control_socket_ =
       std::make_unique<ControlSocket>(context_, [this](manage::OperationRequest request, ResultHandler answer) {
+        // The shard may end before it has run the request. After this error, warrenctl sends it to the next Server.
+        if (stop_.reason == StopReason::restart)
+          return answer(manage::AdminError{"the node is restarting", manage::kTemporary, manage::kStarting, {}});
         asio::post(threads_.front()->context(), [this, request = std::move(request), answer = std::move(answer)] {
           gateway_->on_request(request, kToolAuthor, answer);
         });
       });
-  // From here on signals wait for run().
-  signals_.add(SIGTERM);
-  signals_.add(SIGINT);
   startup->keep_pid_file();
+  // From here on signals wait for run().
   startup.reset();
   const std::string error = control_socket_->open(run_dir_, settings_.name);
   if (!error.empty()) log(fault_line(LastingFault::listener_failed, error));
@@ -272,8 +269,6 @@ Server::StopReason Server::run() {
   resources_->start();
   if (registry_) registry_->start();
   publish_listeners();
-  for (const int signal : {SIGTERM, SIGINT, SIGHUP}) signals_.add(signal);
-  await_signal();
   context_.run();
   if (registry_) registry_->join();
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->join();
@@ -282,12 +277,15 @@ Server::StopReason Server::run() {
   disk_.reset();
   unregister_node(run_dir_, settings_.name);
   if (!stop_.fatal_error.empty()) throw std::runtime_error(stop_.fatal_error);
-  if (stop_.reason == StopReason::restart) control_socket_->keep_pid_file();
-  return stop_.reason;
+  if (stop_.reason == StopReason::stopped) return StopReason::stopped;
+  control_socket_->keep_pid_file();
+  // The next Server begins with the settings that the process had at its start, so it must repeat the reload.
+  if (has_had_sighup_) ::kill(::getpid(), SIGHUP);
+  return StopReason::restart;
 }
 
 void Server::set_serving(bool on) {
-  if (stop_.has_begun) return;
+  if (stop_.reason) return;
   start_.is_serving = on;
   if (on) disk_->finish_restore();
   if (on && start_.file_import != FileImportState::done) return import_files();
@@ -317,19 +315,17 @@ void Server::import_files() {
   });
 }
 
-void Server::await_signal() {
-  signals_.async_wait([this](error_code error, int signal) {
-    if (error) return;
-    if (signal != SIGHUP) return stop();
-    reload();
-    await_signal();
-  });
+void Server::on_signal(int signal) {
+  if (signal != SIGHUP) return stop(StopReason::stopped);
+  has_had_sighup_ = true;
+  if (!stop_.reason) reload();
 }
 
 // Only the memory watermark, the disk limit, the log and the certificates take effect now; other settings need a
 // restart.
 void Server::reload() {
-  notify_service_manager("RELOADING=1");
+  // READY=1 would end the start of a node that does not serve yet.
+  if (start_.is_serving) notify_service_manager("RELOADING=1");
   amqp_listeners_->reload_certificates();
   http_server_->reload_certificates();
   if (registry_) registry_->reload_certificates();
@@ -344,13 +340,15 @@ void Server::reload() {
     if (const std::vector<std::string> names = settings_awaiting_restart(settings_, *settings); !names.empty())
       log({fmt::format("changed settings that wait for a restart: {}", fmt::join(names, ", ")), LogLevel::notice});
   }
-  notify_service_manager("READY=1");
+  if (start_.is_serving) notify_service_manager("READY=1");
 }
 
-void Server::stop() {
+void Server::stop(StopReason reason) {
+  if (stop_.reason == StopReason::stopped) return;
+  if (reason == StopReason::stopped) notify_service_manager("STOPPING=1");
+  const bool has_begun = std::exchange(stop_.reason, reason).has_value();
+  if (has_begun) return;
   log("stopping: closing connections");
-  if (stop_.reason == StopReason::stopped) notify_service_manager("STOPPING=1");
-  stop_.has_begun = true;
   // Operators that connect again must reach the restarted process, if there is one.
   control_socket_->close();
   http_server_->close();
@@ -373,7 +371,6 @@ void Server::on_thread_ended() {
       for (const std::unique_ptr<ShardThread>& thread : threads_) thread->on_controller_shard_ended();
     if (stop_.ended_threads < threads_.size()) return;
     // Responses to operators are still sent. Idle connections are not waited for.
-    signals_.cancel();
     shutdown_timer_.expires_after(kLastResponsesDelay);
     shutdown_timer_.async_wait([this](error_code) { context_.stop(); });
   });

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <atomic>
-#include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +27,7 @@
 #include "server/resources/resource_monitor.hpp"
 #include "server/settings/settings.hpp"
 #include "server/shard_thread.hpp"
+#include "server/signals.hpp"
 
 namespace warren::server {
 
@@ -38,8 +39,9 @@ class Server {
   using ReadSettings = std::function<Result<Settings, std::string>()>;
 
   // Opens the data directory and the ports; a new node finds its cluster. Throws std::runtime_error with a message for
-  // the operator if that fails.
-  Server(Settings settings, ReadSettings read_settings);
+  // the operator if that fails. `is_restart`: an earlier Server of this process has asked for this one. Requires:
+  // block_signals() was called.
+  Server(Settings settings, ReadSettings read_settings, bool is_restart);
   ~Server();
 
   // Serves until SIGTERM or SIGINT, then closes all clients and returns after at most five seconds. Returns `restart`
@@ -54,8 +56,7 @@ class Server {
     bool is_serving = false;                   // clients wait only for that import
   };
   struct Stop {
-    bool has_begun = false;
-    StopReason reason = StopReason::stopped;
+    std::optional<StopReason> reason;  // none: the stop has not begun
     std::string fatal_error;  // why the node must not continue
     std::size_t ended_threads = 0;
   };
@@ -80,9 +81,10 @@ class Server {
   // Passes the open listeners to the controller, which sends them to the other nodes.
   void publish_listeners();
   manage::ProcessStatus process_status() const;
-  void await_signal();
+  void on_signal(int signal);
   void reload();
-  void stop();
+  // May be called again. The process then ends if any of the calls has asked for that.
+  void stop(StopReason reason);
   void on_thread_ended();
 
   Settings settings_;
@@ -93,9 +95,10 @@ class Server {
   cluster::NodeIdentity identity_;
   Stop stop_;
   Start start_;
+  bool has_had_sighup_ = false;
   boost::asio::io_context context_{1};
   boost::asio::io_context http_context_{1};
-  boost::asio::signal_set signals_{context_};
+  SignalReader signals_;
   boost::asio::steady_timer shutdown_timer_{context_};
   std::shared_ptr<TlsServer> cluster_tls_;    // null: connections between nodes are in plain text
   std::unique_ptr<RegistryServer> registry_;  // null: it is off. Outlives all that may hold its handlers

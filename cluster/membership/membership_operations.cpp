@@ -123,25 +123,60 @@ void MembershipOperations::run(std::uint64_t request, const ForgetNode& command,
   effects.proposals.push_back({request, broker::RemoveNode{node->id, node->incarnation}});
 }
 
-void MembershipOperations::run(std::uint64_t request, const StartApp&, const MembershipView&,
+void MembershipOperations::run(std::uint64_t request, const StartApp&, const MembershipView& view,
                                MembershipEffects& effects) {
-  pending_serving_.emplace_back(true, request);
-  effects.set_serving = true;
+  await_serving(request, true, effects);
+  if (!view.controller().serves()) waiting_.ends_maintenance = true;
 }
 
 void MembershipOperations::run(std::uint64_t request, const StopApp&, const MembershipView&,
                                MembershipEffects& effects) {
-  pending_serving_.emplace_back(false, request);
-  effects.set_serving = false;
+  await_serving(request, false, effects);
+}
+
+// ---- requests that wait for the broker ----
+
+void MembershipOperations::await_serving(std::uint64_t request, bool on, MembershipEffects& effects) {
+  if (waiting_.is_for_start != on)
+    reply_to_waiting(error_with(fmt::format("a later {} has cancelled this command on node {}",
+                                            on ? "start_app" : "stop_app", self_.name)),
+                     effects);
+  waiting_.is_for_start = on;
+  waiting_.requests.push_back(request);
+  effects.set_serving = on;
+}
+
+// A drained node runs without serving clients, so no ServingChanged ends its start. As in RabbitMQ, the start of a
+// stopped broker ends the maintenance mode, and start_app changes nothing on a broker that runs.
+void MembershipOperations::end_start_if_drained(const MembershipView& view, MembershipEffects& effects) {
+  if (!waiting_.is_for_start || !view.is_app_running() || !view.catalog().node(self_.self)->draining) return;
+  if (!waiting_.ends_maintenance) return reply_to_waiting(Done{}, effects);
+  for (const std::uint64_t request : waiting_.requests)
+    effects.proposals.push_back({request, broker::SetDraining{self_.self, false, self_.incarnation}});
+  waiting_ = {};
+}
+
+void MembershipOperations::on(const CheckWaiting& input, const MembershipView& view, MembershipEffects& effects) {
+  end_start_if_drained(view, effects);
+  if (!waiting_.is_for_start) return;
+  const std::string missing = view.no_majority();
+  waiting_.no_majority_since = missing.empty() ? kNever : std::min(waiting_.no_majority_since, input.now);
+  if (missing.empty() || input.now < waiting_.no_majority_since + kStartWithoutMajority_ms) return;
+  reply_to_waiting(error_with(fmt::format("node {} starts as soon as it reaches a majority of its cluster: {}",
+                                          self_.name, missing)),
+                   effects);
+}
+
+void MembershipOperations::reply_to_waiting(const MembershipReply& reply, MembershipEffects& effects) {
+  for (const std::uint64_t request : waiting_.requests) effects.replies.push_back({request, reply});
+  waiting_ = {};
 }
 
 // ---- the steps of a change ----
 
 void MembershipOperations::on(const ServingChanged& input, const MembershipView& view, MembershipEffects& effects) {
-  std::erase_if(pending_serving_, [&](const auto& pending) {
-    if (pending.first == input.on) effects.replies.push_back({pending.second, Done{}});
-    return pending.first == input.on;
-  });
+  if (waiting_.is_for_start == input.on) reply_to_waiting(Done{}, effects);
+  end_start_if_drained(view, effects);
   if (!change_ || change_->step != Step::stopping || input.on) return;
   if (!change_->gives_way) return leave(view, effects);
   // A client may have used the node until now.
@@ -265,6 +300,8 @@ void MembershipOperations::store(NodeIdentity identity, MembershipEffects& effec
 void MembershipOperations::on(const IdentityStored& input, const MembershipView&, MembershipEffects& effects) {
   if (!input.error.empty()) return fail(error_with(input.error), effects);
   effects.restart = true;
+  reply_to_waiting(error_with(fmt::format("node {} has changed its cluster before this command was done", self_.name)),
+                   effects);
   effects.replies.push_back({change_->request, Done{}});
 }
 

@@ -24,6 +24,10 @@ struct OperatorRequest {
 struct ServingChanged {
   bool on = false;
 };
+// The driver sends this a few times a second.
+struct CheckWaiting {
+  Instant now = 0;
+};
 struct IdentityStored {
   std::string error = {};  // empty: it is durable
 };
@@ -35,8 +39,8 @@ struct RemovedFromCluster {
 // A seed has a cluster. An unused founder deletes its data and starts again as a new node.
 struct ClusterFound {};
 
-using MembershipInput =
-    std::variant<OperatorRequest, ServingChanged, RpcResult, IdentityStored, RemovedFromCluster, ClusterFound>;
+using MembershipInput = std::variant<OperatorRequest, ServingChanged, CheckWaiting, RpcResult, IdentityStored,
+                                     RemovedFromCluster, ClusterFound>;
 
 // ---- effects ----
 
@@ -66,6 +70,9 @@ struct MembershipEffects {
 // confirms that the node has left it before another one adds it, and the node gives up its data last.
 class MembershipOperations {
  public:
+  // start_app fails after this time without a majority. The broker still starts when the majority is back.
+  static constexpr Instant kStartWithoutMajority_ms = 30'000;
+
   // `generation`: of the cluster that this node founds when it is reset; random.
   MembershipOperations(NodeIdentity self, std::uint64_t generation) : self_(std::move(self)), generation_(generation) {}
 
@@ -87,9 +94,17 @@ class MembershipOperations {
     bool was_serving = false;            // the broker starts again afterwards
     bool gives_way = false;              // to the cluster of a seed; no operator waits
   };
+  // Requests that wait for the broker. A request for the opposite state ends them, so all wait for the same one.
+  struct Waiting {
+    bool is_for_start = false;
+    bool ends_maintenance = false;  // the broker was stopped before this start
+    Instant no_majority_since = kNever;
+    std::vector<std::uint64_t> requests = {};
+  };
 
   void on(const OperatorRequest& input, const MembershipView& view, MembershipEffects& effects);
   void on(const ServingChanged& input, const MembershipView& view, MembershipEffects& effects);
+  void on(const CheckWaiting& input, const MembershipView& view, MembershipEffects& effects);
   void on(const RpcResult& input, const MembershipView& view, MembershipEffects& effects);
   void on(const IdentityStored& input, const MembershipView& view, MembershipEffects& effects);
   void on(const RemovedFromCluster& input, const MembershipView& view, MembershipEffects& effects);
@@ -99,11 +114,15 @@ class MembershipOperations {
   void run(std::uint64_t request, const Reset& command, const MembershipView& view, MembershipEffects&);
   void run(std::uint64_t request, const ChangeNodeType& command, const MembershipView& view, MembershipEffects&);
   void run(std::uint64_t request, const ForgetNode& command, const MembershipView& view, MembershipEffects&);
-  void run(std::uint64_t request, const StartApp&, const MembershipView&, MembershipEffects& effects);
+  void run(std::uint64_t request, const StartApp&, const MembershipView& view, MembershipEffects& effects);
   void run(std::uint64_t request, const StopApp&, const MembershipView&, MembershipEffects& effects);
   // Whether the operation was rejected because it would destroy queues of this node.
   bool rejects_queue_loss(std::uint64_t request, bool accept_loss, const MembershipView& view,
                           MembershipEffects&) const;
+
+  void await_serving(std::uint64_t request, bool on, MembershipEffects& effects);
+  void end_start_if_drained(const MembershipView& view, MembershipEffects& effects);
+  void reply_to_waiting(const MembershipReply& reply, MembershipEffects& effects);
 
   void on_checked(const RpcResult& result, const MembershipView& view, MembershipEffects& effects);
   void leave(const MembershipView& view, MembershipEffects& effects);
@@ -120,7 +139,7 @@ class MembershipOperations {
   const std::uint64_t generation_;
   std::optional<Change> change_;
   std::uint64_t last_call_ = 0;
-  std::vector<std::pair<bool, std::uint64_t>> pending_serving_;  // requests that wait for the broker to start or stop
+  Waiting waiting_;
   bool may_have_left_ = false;  // this node has asked its cluster to remove it, and was not rejected
 };
 

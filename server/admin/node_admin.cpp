@@ -356,6 +356,7 @@ void NodeAdmin::schedule_check() {
     cluster::MembershipCheckEffects effects;
     membership_check_.step(view(), read_clocks().instant_ms, effects);
     apply_effects(std::move(effects));
+    step(cluster::CheckWaiting{read_clocks().instant_ms});
     if (is_restoring()) continue_restore();
     if (conversion_ != 0) finish_conversion();
     schedule_check();

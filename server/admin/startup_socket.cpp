@@ -39,16 +39,12 @@ StartupSocket::StartupSocket(const Settings& settings, std::string run_dir)
       pid_file_(settings.pid_file),
       run_dir_(std::move(run_dir)),
       started_ms_(read_clocks().instant_ms),
+      signals_(context_, {SIGTERM, SIGINT}, [this](int) { end_process(); }),
       control_socket_(context_, [this](const manage::OperationRequest& request, const ResultHandler& answer) {
         on_request(request, answer);
       }) {
   // The node reports the error when it opens its own control socket.
   (void)control_socket_.open(run_dir_, name_);
-  signals_.add(SIGTERM);
-  signals_.add(SIGINT);
-  signals_.async_wait([this](boost::system::error_code error, int) {
-    if (!error) end_process();
-  });
   thread_ = std::thread([this] {
     auto work = boost::asio::make_work_guard(context_);
     context_.run();
@@ -70,6 +66,12 @@ void StartupSocket::set_status(std::string waits_for, std::vector<std::string> m
   ends_without_operator_ = false;
 }
 
+bool StartupSocket::end_search() {
+  const std::lock_guard lock(status_mutex_);
+  ends_without_operator_ = true;
+  return !is_app_stopped_;
+}
+
 void StartupSocket::end_process() {
   log("stopping: the node had not started yet");
   flush_log();
@@ -82,10 +84,8 @@ void StartupSocket::end_process() {
 
 void StartupSocket::on_request(const manage::OperationRequest& request, const ResultHandler& answer) {
   manage::AdminContext context{catalog_, name_, false, std::random_device()()};
-  bool ends_by_itself = false;
   {
     const std::lock_guard lock(status_mutex_);
-    ends_by_itself = ends_without_operator_;
     context.condition.waits_for = waits_for_;
     context.condition.no_majority = "it has not started";
   }
@@ -97,9 +97,15 @@ void StartupSocket::on_request(const manage::OperationRequest& request, const Re
   if (!std::holds_alternative<manage::AdminResult>(step)) step = result_without_shards(step);
   auto& result = std::get<manage::AdminResult>(step);
   // warrenctl retries errors of this kind.
-  if (!result && ends_by_itself) result.error().kind = manage::kStarting;
+  if (!result && is_worth_retrying(request)) result.error().kind = manage::kStarting;
   answer(std::move(result));
   if (request.operation == "stop") end_process();
+}
+
+// Scripts send start_app right after force_boot.
+bool StartupSocket::is_worth_retrying(const manage::OperationRequest& request) {
+  const std::lock_guard lock(status_mutex_);
+  return ends_without_operator_ || (is_forced_ && request.operation == "start_app");
 }
 
 manage::AdminResult StartupSocket::result_without_shards(const manage::RequestStep& step) {
@@ -139,12 +145,18 @@ NodeReply StartupSocket::reply_to(const manage::NodeCommand& request) {
     return status;
   }
   if (std::holds_alternative<manage::StopProcess>(request)) return Done{};
-  // A node that only reads its data would forget these two, and start as usual.
-  const bool forces_boot = std::holds_alternative<manage::ForceBoot>(request);
-  if (!ends_without_operator_ && (forces_boot || std::holds_alternative<cluster::StopApp>(request))) {
-    if (forces_boot) is_forced_ = true;
+  // A node that only reads its data would forget the following commands, and start as usual.
+  if (ends_without_operator_) return waiting_error(name_, waits_for_);
+  if (std::holds_alternative<cluster::StopApp>(request)) {
+    is_app_stopped_ = true;
     return Done{};
   }
+  if (std::holds_alternative<manage::ForceBoot>(request)) {
+    is_app_stopped_ = false;
+    is_forced_ = true;
+    return Done{};
+  }
+  if (std::holds_alternative<cluster::StartApp>(request)) is_app_stopped_ = false;
   return waiting_error(name_, waits_for_);
 }
 

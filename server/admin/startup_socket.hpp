@@ -3,7 +3,6 @@
 
 #include <atomic>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/signal_set.hpp>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -14,6 +13,7 @@
 #include "manage/core/request_step.hpp"
 #include "server/admin/control_socket.hpp"
 #include "server/settings/settings.hpp"
+#include "server/signals.hpp"
 
 namespace warren::server {
 
@@ -29,11 +29,16 @@ class StartupSocket {
   void set_status(std::string waits_for, std::vector<std::string> missing = {});
   // An operator wants the node to start without the missing nodes.
   bool is_forced() const { return is_forced_; }
+  // The node has found its cluster, so further commands wait for its own socket. Returns whether the broker should
+  // start; false: an operator has stopped it meanwhile.
+  bool end_search();
   // The node opens its own socket now: the pid file stays.
   void keep_pid_file() { control_socket_.keep_pid_file(); }
 
  private:
   void on_request(const manage::OperationRequest& request, const ResultHandler& answer);
+  // Whether the error of this request will end without an operator.
+  bool is_worth_retrying(const manage::OperationRequest& request);
   // Only `doctor` has a result; other steps that need shards end with an error.
   manage::AdminResult result_without_shards(const manage::RequestStep& step);
   manage::NodeReply reply_to(const manage::NodeCommand& request);
@@ -50,10 +55,11 @@ class StartupSocket {
   std::string waits_for_ = "its data to be read";
   bool ends_without_operator_ = true;  // the wait ends without an operator
   std::vector<std::string> missing_nodes_;
+  bool is_app_stopped_ = false;  // by stop_app, until start_app or force_boot
   std::atomic<bool> is_forced_ = false;
   const broker::Catalog catalog_;  // empty
   boost::asio::io_context context_{1};
-  boost::asio::signal_set signals_{context_};
+  SignalReader signals_;
   ControlSocket control_socket_;
   std::thread thread_;
 };

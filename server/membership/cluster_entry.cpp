@@ -40,15 +40,21 @@ void write_or_throw(const Settings& settings, const cluster::StoredIdentity& ide
 
 }  // namespace
 
-ClusterEntry::ClusterEntry(boost::asio::io_context& context, Settings& settings, std::string run_dir, CurrentTls tls)
+ClusterEntry::ClusterEntry(boost::asio::io_context& context, Settings& settings, std::string run_dir, CurrentTls tls,
+                           bool is_restart)
     : settings_(settings),
       run_dir_(std::move(run_dir)),
       tls_(std::move(tls)),
       secret_(read_secret(settings)),
       reserved_port_(context) {
-  if (const auto stored = read_identity(settings_.data_dir);
-      stored && stored->identity.cluster_port != 0 && !settings_.cluster.port_given)
+  std::optional<IdentityOnDisk> stored = read_identity(settings_.data_dir);
+  if (stored && stored->identity.cluster_port != 0 && !settings_.cluster.port_given)
     settings_.cluster.port = stored->identity.cluster_port;  // peers look for this node there
+  // A broker that was stopped for a change of membership stays stopped only until its process ends.
+  if (stored && !stored->identity.serves && !is_restart) {
+    stored->identity.serves = true;
+    write_or_throw(settings_, *stored);
+  }
   choose_port();
 }
 
@@ -113,12 +119,6 @@ cluster::NodeIdentity ClusterEntry::stored_identity(const cluster::StoredIdentit
   if (stored.identity.name != settings_.name)
     throw std::runtime_error(fmt::format("the data folder {} belongs to node {}: use --name {}, or another --data-dir",
                                          settings_.data_dir, stored.identity.name, stored.identity.name));
-  // A broker that was stopped for a membership change stays stopped for this start only.
-  if (!stored.identity.serves) {
-    cluster::StoredIdentity next = stored;
-    next.identity.serves = true;
-    write_or_throw(settings_, next);
-  }
   return stored.identity;
 }
 
@@ -136,7 +136,9 @@ cluster::NodeIdentity ClusterEntry::find_cluster(StartupSocket& startup) {
       choose_port();
       publish_address();
     }
-  return search->run();
+  cluster::NodeIdentity identity = search->run();
+  identity.serves = startup.end_search();
+  return identity;
 }
 
 }  // namespace warren::server

@@ -19,8 +19,9 @@ namespace warren::server {
 class ClusterEntry {
  public:
   // Chooses the port for peers, and sets it in `settings`. Functions throw std::runtime_error with a message for the
-  // operator.
-  ClusterEntry(boost::asio::io_context& context, Settings& settings, std::string run_dir, CurrentTls tls);
+  // operator. `is_restart`: see Server.
+  ClusterEntry(boost::asio::io_context& context, Settings& settings, std::string run_dir, CurrentTls tls,
+               bool is_restart);
 
   // `is_new`: the data directory has no data.
   cluster::NodeIdentity find_identity(bool is_new, StartupSocket& startup);

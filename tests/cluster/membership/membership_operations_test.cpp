@@ -242,6 +242,58 @@ TEST_CASE("start_app and stop_app are done when the broker has started or stoppe
   CHECK(is_done(fixture.step(ServingChanged{false})));
 }
 
+TEST_CASE("start_app and stop_app cancel the requests that wait for the opposite") {
+  OperationsFixture fixture({NodeKind::disc});
+  CHECK(fixture.request(cluster::StartApp{}).replies.empty());
+  const MembershipEffects stop = fixture.request(cluster::StopApp{});
+  CHECK(error_in(stop) == "a later stop_app has cancelled this command on node n1");
+  CHECK(stop.replies.front().request == 1);
+  CHECK(error_in(fixture.request(cluster::StartApp{})) == "a later start_app has cancelled this command on node n1");
+  CHECK(fixture.request(cluster::StartApp{}).replies.empty());
+  CHECK(fixture.step(ServingChanged{true}).replies.size() == 2);
+}
+
+TEST_CASE("start_app ends on a drained node, and ends the maintenance only if the broker was stopped") {
+  OperationsFixture fixture({NodeKind::disc});
+  const NodeIdentity& self = fixture.node().identity;
+  REQUIRE(fixture.node().catalog->apply(broker::SetDraining{self.self, true, self.incarnation}).ok());
+  fixture.request(cluster::StartApp{});
+  CHECK(is_done(fixture.step(ServingChanged{false})));
+  fixture.stop_app();
+  fixture.request(cluster::StartApp{});
+  CHECK(fixture.step(CheckWaiting{}).proposals.empty());
+  fixture.node().controller->set_serving(true, fixture.cluster.now);
+  fixture.cluster.advance(500);
+  const MembershipEffects started = fixture.step(CheckWaiting{});
+  REQUIRE(started.proposals.size() == 1);
+  CHECK(started.proposals.front().request == fixture.last_request);
+  CHECK_FALSE(std::get<broker::SetDraining>(started.proposals.front().command).draining);
+  CHECK(fixture.step(ServingChanged{true}).replies.empty());
+}
+
+TEST_CASE("start_app names the missing nodes when it has waited long for a majority") {
+  constexpr Instant kWait_ms = MembershipOperations::kStartWithoutMajority_ms;
+  OperationsFixture fixture({NodeKind::disc, NodeKind::disc, NodeKind::disc});
+  fixture.stop_app();
+  fixture.request(cluster::StartApp{});
+  CHECK(fixture.step(CheckWaiting{0}).replies.empty());
+  fixture.cluster.node(2).disconnected = fixture.cluster.node(3).disconnected = true;
+  fixture.cluster.advance(2000);
+  CHECK(fixture.step(CheckWaiting{kWait_ms}).replies.empty());
+  CHECK(fixture.step(CheckWaiting{2 * kWait_ms - 1}).replies.empty());
+  const MembershipEffects failed = fixture.step(CheckWaiting{2 * kWait_ms});
+  CHECK(error_in(failed).find("missing: n2, n3") != std::string::npos);
+  CHECK_FALSE(failed.set_serving.has_value());
+}
+
+TEST_CASE("a request that still waits for the broker gets its reply before the node restarts") {
+  OperationsFixture fixture({NodeKind::disc});
+  fixture.stop_app();
+  fixture.request(cluster::StopApp{});
+  fixture.request(cluster::Reset{});
+  CHECK(fixture.step(IdentityStored{}).replies.size() == 2);
+}
+
 TEST_CASE("a running node removes another one, but not itself") {
   OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
   CHECK(error_in(fixture.request(cluster::ForgetNode{"n1"})).find("must be stopped") != std::string::npos);

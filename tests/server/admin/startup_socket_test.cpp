@@ -40,6 +40,21 @@ TEST_CASE_FIXTURE(StartingNode, "force_boot ends the wait for other nodes") {
   CHECK(socket.is_forced());
 }
 
+TEST_CASE_FIXTURE(StartingNode, "stop_app holds beyond the search for a cluster, unless a later command cancels it") {
+  socket.set_status("node b@h", {"b@h"});
+  CHECK(send("stop_app").value().ok());
+  SUBCASE("no later command") { CHECK_FALSE(socket.end_search()); }
+  SUBCASE("start_app") {
+    CHECK(send("start_app").value().error().kind == "waiting");
+    CHECK(socket.end_search());
+  }
+  SUBCASE("force_boot") {
+    CHECK(send("force_boot").value().ok());
+    CHECK(socket.end_search());
+  }
+  CHECK_FALSE(accepts("stop_app"));
+}
+
 TEST_CASE_FIXTURE(StartingNode, "a waiting node responds to every operation, and doctor says what it waits for") {
   socket.set_status("node b@h", {"b@h"});
   for (const manage::Operation& operation : manage::operations())

@@ -157,10 +157,15 @@ std::optional<std::int64_t> SocketNodeClient::pid() {
   const std::string directory = find_run_directory(node_, directories_);
   if (directory.empty()) return std::nullopt;
   const Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const int error = connect_to(socket.number(), manage::socket_path(directory, node_));
+  // A node has no socket for a moment when it restarts after reset or join_cluster.
+  if (error == ENOENT) {
+    const std::optional<std::int64_t> process = manage::read_pid(manage::pid_path(directory, node_));
+    return process && is_running(*process) ? process : std::nullopt;
+  }
   ucred peer{};
   socklen_t bytes = sizeof peer;
-  if (connect_to(socket.number(), manage::socket_path(directory, node_)) != 0 ||
-      ::getsockopt(socket.number(), SOL_SOCKET, SO_PEERCRED, &peer, &bytes) != 0 || peer.pid <= 0)
+  if (error != 0 || ::getsockopt(socket.number(), SOL_SOCKET, SO_PEERCRED, &peer, &bytes) != 0 || peer.pid <= 0)
     return std::nullopt;
   return peer.pid;
 }
