@@ -5,9 +5,10 @@
 //   frame        length of the payload u32, kind u8, payload
 //
 // The connector sends `hello`, then the acceptor does. Then each proves that it knows the cluster's secret, the
-// connector first. The rest depends on the purpose: stream states and then control messages; stream states and then
-// batches; or one RPC request and its response. Either side may send `refusal` instead of any frame, which ends the
-// connection.
+// connector first. Its frame `proof` has one proof for each of its secrets, and the acceptor answers with the first of
+// these secrets that it has too. The rest depends on the purpose: stream states and then control messages; stream
+// states and then batches; or one RPC request and its response. Either side may send `refusal` instead of any frame,
+// which ends the connection.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +26,7 @@ inline constexpr std::size_t kPreambleBytes = 8;
 inline constexpr std::size_t kPeerFrameHeaderBytes = 5;
 inline constexpr std::size_t kNonceBytes = 32;
 inline constexpr std::size_t kProofBytes = 32;
+inline constexpr std::size_t kSecretsMax = 2;  // of one node: the old and the new one
 inline constexpr std::size_t kNodeNameBytesMax = 255;
 
 // Limits of payloads. Until both sides have proven that they know the secret, no frame above the handshake limit is

@@ -10,6 +10,7 @@
 
 #include "base/out_of_line.hpp"
 #include "base/result.hpp"
+#include "base/secret.hpp"
 #include "registry/commands.hpp"
 
 namespace warren::registry {
@@ -162,6 +163,11 @@ struct ProbeResult {
   bool is_reachable = false;
 };
 
+// Replaces the keys of tokens. The first one signs, and all are accepted. Requires: there is at least one.
+struct TokenKeys {
+  std::vector<Secret> keys;
+};
+
 struct ListPush {
   ListPtr list;
   std::vector<ClientId> clients;
@@ -176,7 +182,7 @@ struct Evict {
 };
 
 // Both keep their order.
-using Input = std::variant<Request, ClientGone, ProbeResult>;
+using Input = std::variant<Request, ClientGone, ProbeResult, TokenKeys>;
 using Output = std::variant<Response, ListPush, ValuePush, Evict, Probe>;
 
 }  // namespace warren::registry

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/secret.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "registry/commands.hpp"
 
@@ -18,11 +19,11 @@ struct Settings {
   Limits limits = {
       .instances = 100'000, .values = 10'000, .bytes = 32 << 20, .history_entries = 100, .history_bytes = 16 << 20};
   std::uint64_t value_bytes_max = 2 << 20;
-  std::string anonymous_user = {};  // empty: clients must log in
-  std::string token_key = {};       // secret, and the same on all nodes
-  Instant grace_ms = 15'000;        // for the instances of a lost node
-  bool is_on = false;               // this node has ports for clients
-  bool has_probes = true;           // for persistent instances
+  std::string anonymous_user = {};              // empty: clients must log in
+  std::vector<Secret> token_keys = {Secret()};  // until the first TokenKeys
+  Instant grace_ms = 15'000;                    // for the instances of a lost node
+  bool is_on = false;                           // this node has ports for clients
+  bool has_probes = true;                       // for persistent instances
 };
 
 // In the names of a node's listeners: "http/registry".

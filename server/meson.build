@@ -83,6 +83,7 @@ server_control_sources = files(
   'metrics/metrics_site.cpp',
   'named_files.cpp',
   'server.cpp',
+  'server_secrets.cpp',
   'server_sites.cpp',
   'service_manager.cpp',
   'settings/assignments.cpp',

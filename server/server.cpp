@@ -79,17 +79,17 @@ Server::Server(Settings settings, ReadSettings read_settings, bool is_restart)
   amqp_listeners_ = std::make_unique<AmqpListeners>(context_, settings_, threads_, [this] { publish_listeners(); });
   process_commands_ = std::make_unique<ProcessCommands>(settings_, log_writer_, *amqp_listeners_);
   resources_ = std::make_unique<ResourceMonitor>(context_, settings_, *amqp_listeners_, *disk_, threads_);
-  ClusterEntry entry(context_, settings_, run_dir_,
-                     [this] { return cluster_tls_ ? cluster_tls_->context() : nullptr; }, is_restart);
+  open_secret_file();
+  const CurrentTls tls = [this] { return cluster_tls_ ? cluster_tls_->context() : nullptr; };
+  ClusterEntry entry(context_, settings_, run_dir_, {settings_.name, current_secrets(), tls}, is_restart);
   shard::RecoveredNode recovered = disk_->recover(shards);
   identity_ = entry.find_identity(recovered.catalog_image->empty() && recovered.raft_state.empty(), *startup);
-  settings_.registry.token_key = entry.secret().reveal();
   make_shards(std::move(recovered), shards);
   open_peers(entry.peer_settings(identity_.incarnation));
   make_registry();
   if (const std::string why = registry_ ? registry_->open() : ""; !why.empty()) throw std::runtime_error(why);
   entry.publish_address();
-  open_admin_interfaces(std::move(startup), entry.secret());
+  open_admin_interfaces(std::move(startup));
 }
 
 Server::~Server() = default;
@@ -136,6 +136,7 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.disk_free_limit_bytes = limits.disk_free_limit_bytes;
   of_shard.identity = identity_;
   of_shard.registry = settings_.registry;
+  of_shard.registry.token_keys = secret_file_->in_use();
   of_shard.registry.is_on &= identity_.kind != broker::NodeKind::witness;
   of_shard.keeps_history = settings_.keeps_history;
   of_shard.controller.detector = {settings_.cluster.heartbeat_ms, settings_.cluster.down_after_ms};
@@ -177,8 +178,11 @@ ProcessControl Server::process_control() {
     return manage::ProcessFindings{
         .logged = log_writer_.problems(),
         .configuration_error = on_disk ? check_changed_tls(*on_disk, settings_) : on_disk.error(),
-        .loopback_users = settings_.session.loopback_users};
+        .loopback_users = settings_.session.loopback_users,
+        .secrets = secret_status()};
   };
+  process.secret_status = [this] { return secret_status(); };
+  process.reload_secrets = [this] { return reload_secrets(); };
   process.apply_setting = [this](const manage::SetSetting& wanted) { return resources_->apply(wanted); };
   process.run = [this](manage::ProcessCommand command, std::function<void(manage::NodeReply)> answer) {
     asio::post(context_, [this, command = std::move(command), answer = std::move(answer)] {
@@ -195,9 +199,9 @@ ProcessControl Server::process_control() {
 }
 
 // Serves operators. If that fails, the node still serves its clients.
-void Server::open_admin_interfaces(std::unique_ptr<StartupSocket> startup, const Secret& secret) {
+void Server::open_admin_interfaces(std::unique_ptr<StartupSocket> startup) {
   gateway_ = std::make_unique<AdminGateway>(*admin_, settings_.name, settings_.session,
-                                            LoginCookies{secret, settings_.management.login_lifetime_s},
+                                            LoginCookies{current_secrets(), settings_.management.login_lifetime_s},
                                             threads_.front()->context());
   control_socket_ =
       std::make_unique<ControlSocket>(context_, [this](manage::OperationRequest request, ResultHandler answer) {
@@ -321,8 +325,8 @@ void Server::on_signal(int signal) {
   if (!stop_.reason) reload();
 }
 
-// Only the memory watermark, the disk limit, the log and the certificates take effect now; other settings need a
-// restart.
+// Only the memory watermark, the disk limit, the log, the certificates and the cluster secret take effect now; other
+// settings need a restart.
 void Server::reload() {
   // READY=1 would end the start of a node that does not serve yet.
   if (start_.is_serving) notify_service_manager("RELOADING=1");
@@ -330,6 +334,7 @@ void Server::reload() {
   http_server_->reload_certificates();
   if (registry_) registry_->reload_certificates();
   if (cluster_tls_) cluster_tls_->reload();
+  asio::post(threads_.front()->context(), [this] { reload_secrets(); });
   if (const auto settings = read_settings_(); !settings) {
     log({fmt::format("configuration not reloaded: {}", settings.error()), LogLevel::error});
   } else {

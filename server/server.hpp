@@ -23,6 +23,7 @@
 #include "server/metrics/metrics_scraper.hpp"
 #include "server/metrics/metrics_site.hpp"
 #include "server/peers/peer_driver.hpp"
+#include "server/peers/secret.hpp"
 #include "server/registry/registry_server.hpp"
 #include "server/resources/resource_monitor.hpp"
 #include "server/settings/settings.hpp"
@@ -57,7 +58,7 @@ class Server {
   };
   struct Stop {
     std::optional<StopReason> reason;  // none: the stop has not begun
-    std::string fatal_error;  // why the node must not continue
+    std::string fatal_error;           // why the node must not continue
     std::size_t ended_threads = 0;
   };
 
@@ -65,7 +66,7 @@ class Server {
   shard::ShardSettings shard_settings(ShardIndex shard, ShardIndex shards) const;
   void open_peers(PeerSettings link);
   ProcessControl process_control();
-  void open_admin_interfaces(std::unique_ptr<StartupSocket> startup, const Secret& secret);
+  void open_admin_interfaces(std::unique_ptr<StartupSocket> startup);
   // Clients may connect once the node has the catalog.
   void set_serving(bool on);
   void import_files();
@@ -77,6 +78,13 @@ class Server {
   const TlsServer* tls_of(const manage::Listener& listener) const;
   void open_metrics();
   void make_registry();
+
+  // the cluster secret: server_secrets.cpp
+  void open_secret_file();
+  CurrentSecrets current_secrets() const;
+  // These two run on the thread of the first shard.
+  manage::SecretStatus secret_status() const;
+  manage::NodeReply reload_secrets();
 
   // Passes the open listeners to the controller, which sends them to the other nodes.
   void publish_listeners();
@@ -93,6 +101,8 @@ class Server {
   const Instant started_ms_;
   const std::string run_dir_;
   cluster::NodeIdentity identity_;
+  // Peers, logins and the registry all run on the thread of the first shard. After run() begins, only that one uses it.
+  std::optional<SecretFile> secret_file_;
   Stop stop_;
   Start start_;
   bool has_had_sighup_ = false;

@@ -66,6 +66,9 @@ struct SetSetting {
   std::string value;
 };
 
+// Reads the file of the cluster secret again. The reply is a text.
+struct ReloadClusterSecret {};
+
 // Copies the data of this node to a new or empty folder.
 struct WriteBackup {
   std::string folder;
@@ -110,7 +113,7 @@ using NodeCommandVariant =
     std::variant<ChangeCatalog, cluster::JoinCluster, cluster::Reset, cluster::ForgetNode, cluster::ChangeNodeType,
                  cluster::StartApp, cluster::StopApp, StopProcess, ForceBoot, SetMaintenance, SetSetting,
                  GetClusterStatus, GetProcessStatus, ImportDefinitions, ImportFile, ProcessCommand, WriteBackup,
-                 CheckPassword, ChangeCatalogTogether>;
+                 CheckPassword, ChangeCatalogTogether, ReloadClusterSecret>;
 using NodeCommand = OutOfLine<NodeCommandVariant>;
 
 // Whether the command changes nothing.

@@ -46,6 +46,7 @@ enum class QueryKind : std::uint8_t {
   federation_links,
   migrations,
   link_restart,  // of the shovel or link whose id is `name`; it gets a row
+  secrets,       // a row for each member, also for a stopped one; see secret_cells()
 };
 
 // The samples to add to counters, by the kinds of the HTTP API.
@@ -141,7 +142,7 @@ struct ShardQuery {
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
-    visit.choice(1, self.kind, QueryKind::link_restart);
+    visit.choice(1, self.kind, QueryKind::secrets);
     visit.text(2, self.vhost);
     visit.texts(3, self.columns);
     visit.records(4, self.transfers, limits::kTransfersMax);

@@ -1,6 +1,7 @@
 // Operations on the node and its cluster.
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/limits.hpp"
@@ -71,6 +72,22 @@ RequestStep get_cluster_name(const JsonMap&, const AdminContext&) {
   return NodeCommandStep{GetClusterStatus{}, {}, [](const ClusterStatus& status, const JsonMap&) -> AdminResult {
                            return JsonValue(JsonMap{{"name", status.cluster_name}});
                          }};
+}
+
+// A member that does not answer gets a row too, because a step of the change may not have reached it.
+RequestStep secrets_of_members(const Rows& answers, const JsonMap&, const AdminContext& context) {
+  Rows rows;
+  context.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    Row row{node.name, {{"node", node.name}, {"first", ""}, {"second", ""}, {"file", "unknown"}}};
+    if (const auto answer = std::ranges::find(answers, node.name, &Row::sort_key); answer != answers.end())
+      for (const auto& cell : answer->cells) row.cells[cell.key()] = cell.value();
+    rows.push_back(std::move(row));
+  });
+  return rows_result(std::move(rows));
+}
+
+RequestStep list_cluster_secrets(const JsonMap&, const AdminContext&) {
+  return ShardQueryStep{.query = {QueryKind::secrets, {}, {}}, .next_step = secrets_of_members};
 }
 
 // For commands without arguments.
@@ -221,6 +238,19 @@ const Operation kClusterOperations[] = {
      .run = get_cluster_name,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/cluster-name"}}},
+    {.name = "reload_cluster_secret",
+     .meaning = "Reads the node's file of the cluster secret again; a file that is not valid changes nothing",
+     .app = AppState::any,
+     .shape = ResultShape::text,
+     .banner = "Reloading the cluster secret of node {node} ...",
+     .run = run_command<ReloadClusterSecret>},
+    {.name = "list_cluster_secrets",
+     .meaning = "Lists the fingerprints of the cluster secrets that each member accepts, and the state of its file",
+     .app = AppState::any,
+     .shape = ResultShape::rows,
+     .banner = "Listing the cluster secrets of the members ...",
+     .columns = {"node", "first", "second", "file"},
+     .run = list_cluster_secrets},
     {.name = "await_online_nodes",
      .meaning = "Waits until at least this number of cluster nodes run",
      .arguments = {{"count"}},

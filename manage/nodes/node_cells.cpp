@@ -88,4 +88,9 @@ JsonMap node_cells(const ProcessStatus& process) {
   return cells;
 }
 
+JsonMap secret_cells(const SecretStatus& secrets) {
+  const char* file = !secrets.file_error.empty() ? "invalid" : secrets.is_file_changed ? "changed" : "loaded";
+  return {{"first", secrets.first}, {"second", secrets.second}, {"file", file}};
+}
+
 }  // namespace warren::manage

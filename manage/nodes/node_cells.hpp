@@ -17,4 +17,7 @@ inline constexpr std::string_view kMemoryParts = "memory";
 
 JsonMap node_cells(const ProcessStatus& process);
 
+// Returns the cells of a node in list_cluster_secrets, without its name.
+JsonMap secret_cells(const SecretStatus& secrets);
+
 }  // namespace warren::manage

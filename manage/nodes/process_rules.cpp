@@ -76,6 +76,23 @@ void examine_files(const ProcessStatus& process, const ProcessFindings& findings
       });
 }
 
+void examine_secrets(const ProcessStatus& process, const SecretStatus& secrets, ProblemList& problems) {
+  const std::string& node = process.node;
+  if (!secrets.second.empty())
+    problems.add("secret_change_unfinished", Severity::warning, [&] {
+      return Problem{fmt::format("Node {} accepts two cluster secrets, so the old one is still valid.", node),
+                     {{"Finish the change (docs/security.md). The listing shows how far each node is.",
+                       {ctl_command({"list_cluster_secrets"})}}}};
+    });
+  if (!secrets.is_file_changed && secrets.file_error.empty()) return;
+  problems.add("secret_not_reloaded", Severity::warning, [&] {
+    const std::string why = secrets.is_file_changed ? "the file has changed" : secrets.file_error;
+    return confidential(
+        fmt::format("Node {} does not use the cluster secret file that its next start will read: {}.", node, why),
+        {"Check the file, and reload it.", {ctl_command({"-n", node, "reload_cluster_secret"})}, {}, node});
+  });
+}
+
 void examine_seeds(const ProcessStatus& process, const ProcessFindings& findings, ProblemList& problems) {
   for (const std::string& seed : findings.seeds_elsewhere)
     problems.add("seed_in_other_cluster", Severity::warning, [&] {
@@ -117,6 +134,7 @@ void find_process_problems(const ProcessStatus& process, const ProcessFindings& 
                            const broker::Catalog& catalog, ProblemList& problems) {
   for (const LoggedProblem& logged : findings.logged) examine_log_line(process, logged, problems);
   examine_files(process, findings, problems);
+  examine_secrets(process, findings.secrets, problems);
   examine_seeds(process, findings, problems);
   if (process.app_running && accepts_remote_clients(process)) examine_passwords(findings, catalog, problems);
   for (const std::string& peer : findings.stalled_peers)

@@ -79,13 +79,22 @@ struct LoggedProblem {
   std::uint64_t count = 0;
 };
 
+// The cluster secrets that a process accepts, by their fingerprints.
+struct SecretStatus {
+  std::string first = {};
+  std::string second = {};       // empty: it has only one
+  bool is_file_changed = false;  // the file is valid, and differs from these secrets
+  std::string file_error = {};   // empty: the file is valid
+};
+
 // Facts about a process that only `doctor` needs.
 struct ProcessFindings {
   std::vector<LoggedProblem> logged = {};
-  std::string configuration_error = {};         // of the files as they are now; empty: they are valid
-  std::set<std::string> loopback_users = {};    // may log in only from the node's host
-  std::vector<std::string> stalled_peers = {};  // reachable nodes that do not process what this one sends
+  std::string configuration_error = {};           // of the files as they are now; empty: they are valid
+  std::set<std::string> loopback_users = {};      // may log in only from the node's host
+  std::vector<std::string> stalled_peers = {};    // reachable nodes that do not process what this one sends
   std::vector<std::string> seeds_elsewhere = {};  // seed nodes that are in another cluster
+  SecretStatus secrets = {};
 };
 
 // Damage to the stored messages of a shard or a node. All but the first count since the start of the process.

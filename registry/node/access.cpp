@@ -19,15 +19,20 @@ std::string resource_name(Subject subject, const Name& name) {
   return (resource += ':') += name.name;
 }
 
+TokenSigner signer_for(const Secret& key, const broker::UserDefinition& user) {
+  return {key.reveal(), "registry", user.password_hash};
+}
+
 }  // namespace
 
-TokenSigner Access::signer_for(const broker::UserDefinition& user) const {
-  return {settings_.token_key, "registry", user.password_hash};
+void Access::set_keys(std::vector<Secret> keys) {
+  keys_ = std::move(keys);
+  tokens_.clear();
 }
 
 Token Access::issue(const std::string& user, const View& view) const {
   const broker::UserDefinition& known = *view.catalog.find_user(user);
-  return {signer_for(known).sign({user, view.now.wall_s + kTokenLifetime_s}), user, kTokenLifetime_s,
+  return {signer_for(keys_.front(), known).sign({user, view.now.wall_s + kTokenLifetime_s}), user, kTokenLifetime_s,
           std::ranges::count(known.tags, "administrator") != 0};
 }
 
@@ -38,7 +43,8 @@ const LoginClaim* Access::verify(const std::string& token, const broker::Catalog
   }
   LoginClaim claim = claim_of(token);
   const broker::UserDefinition* user = catalog.find_user(claim.user);
-  if (user == nullptr || !signer_for(*user).has_signed(token)) return nullptr;
+  const auto has_signed = [&](const Secret& key) { return signer_for(key, *user).has_signed(token); };
+  if (user == nullptr || std::ranges::none_of(keys_, has_signed)) return nullptr;
   if (tokens_.size() == kCachedMax) tokens_.clear();
   return &tokens_.emplace(token, Verified{std::move(claim), std::string(user->password_hash)}).first->second.claim;
 }

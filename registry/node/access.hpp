@@ -6,6 +6,7 @@
 #include <string_view>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "broker/session/checks/login_token.hpp"
 #include "broker/session/checks/permissions.hpp"
@@ -17,13 +18,16 @@ namespace warren::registry {
 enum class Subject : std::uint8_t { service, config };
 using broker::session::Permission;
 
-// A token names its user and its end. It is signed with the settings' key and the user's password hash, so it holds on
+// A token names its user and its end. It is signed with a key of all nodes and the user's password hash, so it holds on
 // every node and across restarts, and ends with a change of the password. Requires: the settings outlive this.
 class Access {
  public:
   static constexpr WallSeconds kTokenLifetime_s = 18'000;
 
-  explicit Access(const Settings& settings) : settings_(settings) {}
+  explicit Access(const Settings& settings) : settings_(settings), keys_(settings.token_keys) {}
+
+  // The tokens of all other keys end. See TokenKeys.
+  void set_keys(std::vector<Secret> keys);
 
   // Returns the user; empty: an operator.
   Result<std::string, Error> authenticate(const Credentials& credentials, const View& view);
@@ -42,11 +46,11 @@ class Access {
     std::string password_hash;
   };
 
-  TokenSigner signer_for(const broker::UserDefinition& user) const;
   // Null: the token is not valid.
   const LoginClaim* verify(const std::string& token, const broker::Catalog& catalog);
 
   const Settings& settings_;
+  std::vector<Secret> keys_;
   // Both are caches of a limited size.
   std::unordered_map<std::string, Verified> tokens_;
   std::map<std::pair<VhostId, std::string>, broker::session::UserPermissions> permissions_;

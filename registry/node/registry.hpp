@@ -72,6 +72,7 @@ class Registry {
   void on(Request& request, const View& view);
   void on(const ClientGone& gone, const View& view);
   void on(const ProbeResult& result, const View& view);
+  void on(const TokenKeys& input, const View&) { access_.set_keys(input.keys); }
   // If the outbox is full, the next check makes the command again.
   void propose_own(const Command& command, bool is_check = false) {
     (void)ephemeral_.add(command, std::nullopt, is_check);

@@ -39,6 +39,8 @@ struct ProcessControl {
   std::function<std::uint32_t()> sync_latency_us;         // see cluster::DiskStatus
   std::function<manage::ProcessFindings()> findings;      // reads the configuration files
   std::function<Result<Done, std::string>(const manage::SetSetting&)> apply_setting;
+  std::function<manage::SecretStatus()> secret_status;  // reads the file of the cluster secret
+  std::function<manage::NodeReply()> reload_secrets;
   // Both call `answer` later, on the NodeAdmin's thread.
   std::function<void(manage::ProcessCommand, std::function<void(manage::NodeReply)> answer)> run;
   std::function<void(std::string folder, std::function<void(manage::NodeReply)> answer)> write_backup;
@@ -118,6 +120,7 @@ class NodeAdmin {
   void on(manage::ForceBoot& request, Requester& from);
   void on(manage::SetMaintenance& request, Requester& from);
   void on(manage::SetSetting& request, Requester& from);
+  void on(manage::ReloadClusterSecret&, Requester& from) { from.answer(process_.reload_secrets()); }
   void on(manage::ProcessCommand& request, Requester& from) {
     process_.run(std::move(request), std::move(from.answer));
   }

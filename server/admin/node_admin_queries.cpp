@@ -48,10 +48,11 @@ void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
   gathering.on_done = std::move(found);
   std::vector<const broker::NodeDefinition*> others;
   const std::set<NodeId> owners = owners_of(query.only, catalog());
+  const bool asks_all_members = query.kind == manage::QueryKind::problems || query.kind == manage::QueryKind::secrets;
   catalog().for_each_node([&](const broker::NodeDefinition& node) {
     // A node that is down, but whose process may still run, may also have clients.
     const bool is_silent = view().controller().detector().is_unreachable(node.id);
-    const bool has_rows = node.running || (node.may_return && is_silent) || query.kind == manage::QueryKind::problems;
+    const bool has_rows = node.running || (node.may_return && is_silent) || asks_all_members;
     if (node.id == identity_.self || !has_rows || (!query.only.empty() && !owners.contains(node.id))) return;
     if (is_silent)
       gathering.unanswered.push_back(node.name);
@@ -111,6 +112,8 @@ void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
     return collect_status([this, found = std::move(found)](const manage::ProcessStatus& status) {
       found({{identity_.name, node_cells(status)}});
     });
+  if (query.kind == manage::QueryKind::secrets)
+    return found({{identity_.name, manage::secret_cells(process_.secret_status())}});
   if (query.kind >= manage::QueryKind::shovels) return links_.run(query, std::move(found));
   const std::uint64_t number = ++last_id_;
   auto on_done = [found = std::move(found)](manage::Rows rows, const std::vector<std::string>&) {

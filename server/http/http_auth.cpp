@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <optional>
 #include <utility>
@@ -25,7 +26,8 @@ TokenSigner cookie_signer(const Secret& key, const broker::UserDefinition& user)
 
 std::string LoginCookies::issue(const std::string& user, const broker::Catalog& catalog, WallSeconds now_s) const {
   const broker::UserDefinition* known = catalog.find_user(user);
-  return known == nullptr ? std::string() : cookie_signer(key, *known).sign({user, now_s + lifetime_s});
+  if (known == nullptr) return {};
+  return cookie_signer(keys().front(), *known).sign({user, now_s + lifetime_s});
 }
 
 // A signature cannot be guessed, so failures are neither throttled nor logged. Most are expired logins.
@@ -33,8 +35,11 @@ HttpAuth LoginCookies::check(const HttpCaller& caller, const broker::Catalog& ca
                              const broker::session::SessionSettings& settings, WallSeconds now_s) const {
   const LoginClaim claim = claim_of(caller.token.reveal());
   const broker::UserDefinition* user = catalog.find_user(claim.user);
-  if (user == nullptr || claim.end_s <= now_s || !cookie_signer(key, *user).has_signed(caller.token.reveal()))
-    return HttpAuth::unknown;
+  if (user == nullptr || claim.end_s <= now_s) return HttpAuth::unknown;
+  const auto has_signed = [&](const Secret& key) {
+    return cookie_signer(key, *user).has_signed(caller.token.reveal());
+  };
+  if (std::ranges::none_of(keys(), has_signed)) return HttpAuth::unknown;
   const bool may_connect = caller.origin.loopback || !settings.loopback_users.contains(claim.user);
   return may_connect ? HttpAuth::authenticated : HttpAuth::not_local;
 }

@@ -12,6 +12,7 @@
 #include "broker/session/authentication.hpp"
 #include "manage/http/http_format.hpp"
 #include "server/admin/password_hasher.hpp"
+#include "server/peers/secret.hpp"
 
 namespace warren::server {
 
@@ -40,7 +41,7 @@ struct HttpCaller {
 
 // Issues and checks the tokens in the login cookies of the web interface.
 struct LoginCookies {
-  Secret key;
+  CurrentSecrets keys;  // the first one signs, and all are accepted
   WallSeconds lifetime_s = 0;
 
   // Empty: there is no such user.

@@ -5,7 +5,6 @@
 
 #include <boost/asio/ip/v6_only.hpp>
 #include <chrono>
-#include <cstdlib>
 #include <optional>
 #include <stdexcept>
 #include <utility>
@@ -21,18 +20,6 @@ using boost::system::error_code;
 
 namespace {
 
-std::string secret_path(const Settings& settings) {
-  if (!settings.cluster.secret_file.empty()) return settings.cluster.secret_file;
-  const char* home = std::getenv("HOME");
-  return (home != nullptr && *home != '\0' ? std::string(home) : settings.data_dir) + "/.warren_secret";
-}
-
-ClusterSecret read_secret(const Settings& settings) {
-  Result<ClusterSecret, std::string> secret = read_or_create_secret(secret_path(settings));
-  if (!secret) throw std::runtime_error(secret.error());
-  return *std::move(secret);
-}
-
 void write_or_throw(const Settings& settings, const cluster::StoredIdentity& identity) {
   if (const Result<Done, std::string> written = write_identity(settings.data_dir, identity); !written)
     throw std::runtime_error(written.error());
@@ -40,13 +27,9 @@ void write_or_throw(const Settings& settings, const cluster::StoredIdentity& ide
 
 }  // namespace
 
-ClusterEntry::ClusterEntry(boost::asio::io_context& context, Settings& settings, std::string run_dir, CurrentTls tls,
+ClusterEntry::ClusterEntry(boost::asio::io_context& context, Settings& settings, std::string run_dir, PeerIdentity self,
                            bool is_restart)
-    : settings_(settings),
-      run_dir_(std::move(run_dir)),
-      tls_(std::move(tls)),
-      secret_(read_secret(settings)),
-      reserved_port_(context) {
+    : settings_(settings), run_dir_(std::move(run_dir)), self_(std::move(self)), reserved_port_(context) {
   std::optional<IdentityOnDisk> stored = read_identity(settings_.data_dir);
   if (stored && stored->identity.cluster_port != 0 && !settings_.cluster.port_given)
     settings_.cluster.port = stored->identity.cluster_port;  // peers look for this node there
@@ -89,7 +72,7 @@ PeerSettings ClusterEntry::peer_settings(std::uint64_t incarnation) {
   error_code ignored;
   reserved_port_.close(ignored);
   PeerSettings link;
-  link.identity = {settings_.name, secret_.text, tls_};
+  link.identity = self_;
   link.listen_address = settings_.cluster.listen_address;
   link.port = settings_.cluster.port;
   link.incarnation = incarnation;

@@ -8,7 +8,6 @@
 
 #include "cluster/membership/membership_io.hpp"
 #include "server/admin/startup_socket.hpp"
-#include "server/peers/secret.hpp"
 #include "server/peers/types.hpp"
 #include "server/settings/settings.hpp"
 #include "server/transport/port_claim.hpp"
@@ -20,14 +19,13 @@ class ClusterEntry {
  public:
   // Chooses the port for peers, and sets it in `settings`. Functions throw std::runtime_error with a message for the
   // operator. `is_restart`: see Server.
-  ClusterEntry(boost::asio::io_context& context, Settings& settings, std::string run_dir, CurrentTls tls,
+  ClusterEntry(boost::asio::io_context& context, Settings& settings, std::string run_dir, PeerIdentity self,
                bool is_restart);
 
   // `is_new`: the data directory has no data.
   cluster::NodeIdentity find_identity(bool is_new, StartupSocket& startup);
   // Frees the port: the caller will listen on it.
   PeerSettings peer_settings(std::uint64_t incarnation);
-  const Secret& secret() const { return secret_.text; }
   // Publishes the address for other nodes of this machine.
   void publish_address() const;
 
@@ -38,8 +36,7 @@ class ClusterEntry {
 
   Settings& settings_;
   const std::string run_dir_;
-  const CurrentTls tls_;
-  ClusterSecret secret_;
+  const PeerIdentity self_;
   boost::asio::ip::tcp::acceptor reserved_port_;  // so that nodes that start at the same time choose different ones
   PortClaim port_claim_;                          // covers the moments between two listeners on that port
 };

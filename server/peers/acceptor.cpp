@@ -107,6 +107,7 @@ void PeerAcceptor::on_handshake_step(const PendingPeerRef& peer, const PeerHands
   if (!step.done) return;
   peer->deadline.cancel();
   pending_peers_.remove(peer);
+  peer->socket->set_proven_secret(peer->handshake.secret());
   handler_.on_accepted(std::exchange(peer->socket, nullptr), peer->handshake.purpose(), peer->handshake.peer());
 }
 

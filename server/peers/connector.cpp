@@ -83,7 +83,9 @@ void Connector::on_handshake_step(const PeerHandshake::Step& step) {
   if (!step.send.empty()) frame_socket_->send(step.send);
   is_refused_ = !step.error.empty();
   if (is_refused_) return finish(nullptr, step.error);
-  if (step.done) finish(std::exchange(frame_socket_, nullptr), {});
+  if (!step.done) return;
+  frame_socket_->set_proven_secret(handshake_.secret());
+  finish(std::exchange(frame_socket_, nullptr), {});
 }
 
 void Connector::finish(std::shared_ptr<FrameSocket> socket, const std::string& error) {

@@ -1,6 +1,7 @@
 // Frames between two nodes.
 #pragma once
 
+#include <algorithm>
 #include <boost/asio/steady_timer.hpp>
 #include <cstddef>
 #include <deque>
@@ -8,9 +9,11 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/bytes.hpp"
 #include "cluster/peer_protocol.hpp"
+#include "server/peers/secret.hpp"
 #include "server/transport/byte_stream.hpp"
 
 namespace warren::server {
@@ -54,6 +57,11 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   // The peer has sent its preamble.
   bool has_preamble() const { return has_preamble_; }
   const std::string& peer_address() const { return peer_address_; }
+  // Remembers the secret that the peer has proven in the handshake.
+  void set_proven_secret(Secret secret) { proven_secret_ = std::move(secret); }
+  bool has_proven_one_of(const ClusterSecrets& secrets) const {
+    return std::ranges::count(secrets, proven_secret_) != 0;
+  }
 
  private:
   void wait_readable();
@@ -73,6 +81,7 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   ByteStream stream_;
   boost::asio::steady_timer linger_timer_;
   std::string peer_address_;
+  Secret proven_secret_;
   std::shared_ptr<const FrameHandler> handler_;
   std::size_t payload_bytes_max_ = cluster::kHandshakeBytesMax;
   ByteBuffer input_;

@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "server/peers/secret.hpp"
 #include "server/transport/tls_session.hpp"
 
 namespace warren::server {
@@ -69,7 +68,9 @@ PeerHandshake::Step PeerHandshake::on_hello(std::string_view payload) {
       return failed_step(
           fmt::format("this address belongs to node {}, not {}", cluster::printable(hello.name), expected_));
     transcript_.acceptor = std::move(hello);
-    append_frame(step.send, PeerFrame::proof, proof_of(false));
+    std::string proofs;
+    for (const Secret& secret : self_.secrets()) proofs += proof_of(false, secret);
+    append_frame(step.send, PeerFrame::proof, proofs);
     return step;
   }
   transcript_.acceptor.purpose = hello.purpose;
@@ -81,17 +82,28 @@ PeerHandshake::Step PeerHandshake::on_hello(std::string_view payload) {
 }
 
 PeerHandshake::Step PeerHandshake::on_proof(std::string_view payload) {
-  if (!equal_proofs(payload, proof_of(connecting_))) return failed_step(std::string(cluster::kSecretsDifferText));
+  secret_ = find_proven_secret(payload);
+  if (secret_.empty()) return failed_step(std::string(cluster::kSecretsDifferText));
   awaited_ = AwaitedFrame::nothing;
   Step step;
   step.done = true;
-  if (!connecting_) append_frame(step.send, PeerFrame::proof, proof_of(true));
+  if (!connecting_) append_frame(step.send, PeerFrame::proof, proof_of(true, secret_));
   return step;
 }
 
-std::string PeerHandshake::proof_of(bool acceptor) {
+Secret PeerHandshake::find_proven_secret(std::string_view proofs) {
+  using cluster::kProofBytes;
+  if (proofs.size() % kProofBytes != 0 || proofs.size() > cluster::kSecretsMax * kProofBytes) return {};
+  const ClusterSecrets secrets = self_.secrets();
+  for (; !proofs.empty(); proofs.remove_prefix(kProofBytes))
+    for (const Secret& secret : secrets)
+      if (equal_proofs(proofs.substr(0, kProofBytes), proof_of(connecting_, secret))) return secret;
+  return {};
+}
+
+std::string PeerHandshake::proof_of(bool acceptor, const Secret& secret) {
   transcript_.by_acceptor = acceptor;
-  return sign_transcript(self_.secret.reveal(), transcript_);
+  return sign_transcript(secret.reveal(), transcript_);
 }
 
 }  // namespace warren::server

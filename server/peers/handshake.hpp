@@ -9,6 +9,7 @@
 
 #include "base/secret.hpp"
 #include "cluster/peer_protocol.hpp"
+#include "server/peers/secret.hpp"
 
 namespace warren::server {
 
@@ -18,11 +19,11 @@ using CurrentTls = std::function<std::shared_ptr<const TlsContext>()>;
 
 struct PeerIdentity {
   std::string name;
-  Secret secret;
+  CurrentSecrets secrets;
   CurrentTls tls = [] { return nullptr; };
 };
 
-// One side of a handshake (cluster/peer_protocol.hpp).
+// One side of a handshake (cluster/peer_protocol.hpp). It succeeds if the two nodes have a secret in common.
 class PeerHandshake {
  public:
   // The connecting side. `expected`: the peer's name; empty: any.
@@ -43,6 +44,8 @@ class PeerHandshake {
   cluster::ConnectionPurpose purpose() const { return transcript_.connector.purpose; }
   // Not authenticated until the handshake is done.
   const std::string& peer() const { return connecting_ ? transcript_.acceptor.name : transcript_.connector.name; }
+  // The one that the peer has proven. Requires: the handshake is done.
+  const Secret& secret() const { return secret_; }
 
  private:
   enum class AwaitedFrame : std::uint8_t { hello, proof, nothing };
@@ -50,7 +53,9 @@ class PeerHandshake {
   Step on_hello(std::string_view payload);
   Step on_proof(std::string_view payload);
   Step failed_step(std::string message) const;
-  std::string proof_of(bool acceptor);
+  std::string proof_of(bool acceptor, const Secret& secret);
+  // Returns the secret of this node that fits the earliest of the peer's proofs; empty: none fits.
+  Secret find_proven_secret(std::string_view proofs);
 
   const PeerIdentity self_;
   const bool connecting_;
@@ -58,6 +63,7 @@ class PeerHandshake {
   bool preamble_sent_ = false;  // the preamble was sent
   AwaitedFrame awaited_ = AwaitedFrame::hello;
   cluster::HandshakeTranscript transcript_;
+  Secret secret_;
 };
 
 }  // namespace warren::server

@@ -136,6 +136,10 @@ void PeerConnection::reconnect() {
   connect_later();
 }
 
+void PeerConnection::on_secrets_changed() {
+  if (socket_ && !socket_->has_proven_one_of(context_.identity.secrets())) reconnect();
+}
+
 void PeerConnection::disconnect() {
   timer_.cancel();
   is_established_ = false;

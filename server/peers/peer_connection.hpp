@@ -40,6 +40,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   Refusal& refusal() { return refusal_; }
   // Closes the connection and makes a new one.
   void reconnect();
+  // Reconnects if the peer has proven a secret that this node no longer accepts.
+  void on_secrets_changed();
   void close();
 
  private:

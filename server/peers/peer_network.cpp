@@ -134,6 +134,11 @@ std::string PeerNetwork::refusal(const std::string& name) {
   return reason.empty() && connects_to_this_node ? nameless_refusal_.reason() : reason;
 }
 
+void PeerNetwork::on_secrets_changed() {
+  rpc_.on_secrets_changed();
+  for (const auto& [node, peer] : peers_) peer->on_secrets_changed();
+}
+
 void PeerNetwork::break_connections() {
   for (const auto& [node, peer] : peers_) peer->break_connections();
 }

@@ -53,6 +53,10 @@ class PeerNetwork {
   // Why this node and that member have lately refused to connect; empty: they have not.
   std::string refusal(const std::string& name);
 
+  // Closes the connections whose peers have proven a secret that this node no longer accepts. Members connect again at
+  // once, and their streams of batches continue. A request that has arrived still gets its response.
+  void on_secrets_changed();
+
   // Simulates a network failure, for tests.
   void break_connections();
   // No event is called afterwards.

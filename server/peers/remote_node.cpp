@@ -199,6 +199,11 @@ void RemoteNode::report_reset() {
   });
 }
 
+void RemoteNode::on_secrets_changed() {
+  control_connection_->on_secrets_changed();
+  batch_connection_->on_secrets_changed();
+}
+
 void RemoteNode::break_connections() {
   control_connection_->reconnect();
   batch_connection_->reconnect();

@@ -32,6 +32,8 @@ class RemoteNode : public std::enable_shared_from_this<RemoteNode> {
   void send_batch(ShardIndex to_shard, const shard::ShardBatch& batch);
   // Drops the stream. The peer learns it at the next connection.
   void reset();
+  // See PeerNetwork::on_secrets_changed().
+  void on_secrets_changed();
   // Simulates a network failure, for tests.
   void break_connections();
   void close();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <utility>
+#include <vector>
 
 namespace warren::server {
 
@@ -131,6 +132,14 @@ void RpcEndpoint::drop_call(std::uint64_t rpc_id) {
   found->second.deadline->cancel();
   found->second.socket->close();
   inbound_calls_.erase(found);
+}
+
+void RpcEndpoint::on_secrets_changed() {
+  const ClusterSecrets secrets = context_.identity.secrets();
+  std::vector<std::uint64_t> outdated;
+  for (const auto& [id, call] : inbound_calls_)
+    if (!call.has_request && !call.socket->has_proven_one_of(secrets)) outdated.push_back(id);
+  for (const std::uint64_t id : outdated) drop_call(id);
 }
 
 void RpcEndpoint::close() {

@@ -28,6 +28,8 @@ class RpcEndpoint {
   void accept(std::shared_ptr<FrameSocket> socket);
   // Answers a request that PeerEvents::asked has reported. Does nothing if the peer has disconnected.
   void reply(std::uint64_t rpc_id, std::string_view response);
+  // Closes the connections that could still send a request under a secret that this node no longer accepts.
+  void on_secrets_changed();
   void close();
 
  private:

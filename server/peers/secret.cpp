@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdint>
@@ -56,18 +57,48 @@ ErrorText file_error(const char* what, const std::string& path) {
   return fmt::format("cannot {} the cluster secret file {}: {}", what, path, std::strerror(errno));
 }
 
-Result<ClusterSecret, ErrorText> read_secret(const std::string& path, int descriptor) {
+std::string_view without_trailing_space(std::string_view text) {
+  return text.substr(0, text.find_last_not_of("\n\r ") + 1);
+}
+
+Result<ClusterSecrets, ErrorText> parse_secrets(const std::string& path, std::string_view text) {
+  text = without_trailing_space(text);
+  if (text.empty()) return fmt::format("the cluster secret file {} is empty", path);
+  if (const auto lines = static_cast<std::size_t>(std::ranges::count(text, '\n')) + 1; lines > cluster::kSecretsMax)
+    return fmt::format("the cluster secret file {} has {} lines: it must have one secret, or two during a change", path,
+                       lines);
+  const std::size_t line_end = text.find('\n');
+  const std::string_view first = without_trailing_space(text.substr(0, line_end));
+  if (first.empty()) return fmt::format("the first line of the cluster secret file {} is empty", path);
+  ClusterSecrets secrets{std::string(first)};
+  if (line_end == std::string_view::npos) return secrets;
+  const std::string_view second = text.substr(line_end + 1);
+  if (second == first) return fmt::format("the two lines of the cluster secret file {} are equal", path);
+  secrets.emplace_back(std::string(second));
+  return secrets;
+}
+
+Result<ClusterSecrets, ErrorText> read_secrets(const std::string& path, int descriptor) {
   struct stat about {};
   if (::fstat(descriptor, &about) != 0) return file_error("stat", path);
   if ((about.st_mode & kGroupAndOthers) != 0)
     return fmt::format("other users can access the cluster secret file {}: run chmod 600 on it", path);
-  std::array<char, kFileBytesMax> text{};
+  std::array<char, kFileBytesMax + 1> text{};
   const ssize_t bytes = ::read(descriptor, text.data(), text.size());
   if (bytes < 0) return file_error("read", path);
-  std::string secret(text.data(), static_cast<std::size_t>(bytes));
-  while (!secret.empty() && (secret.back() == '\n' || secret.back() == '\r' || secret.back() == ' ')) secret.pop_back();
-  if (secret.empty()) return fmt::format("the cluster secret file {} is empty", path);
-  return ClusterSecret{std::move(secret)};
+  if (static_cast<std::size_t>(bytes) > kFileBytesMax)
+    return fmt::format("the cluster secret file {} has more than {} bytes", path, kFileBytesMax);
+  return parse_secrets(path, {text.data(), static_cast<std::size_t>(bytes)});
+}
+
+std::string hmac_sha256(std::string_view key, std::string_view text) {
+  std::string code(cluster::kProofBytes, '\0');
+  unsigned int bytes = 0;
+  const auto* made =
+      HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), reinterpret_cast<const unsigned char*>(text.data()),
+           text.size(), reinterpret_cast<unsigned char*>(code.data()), &bytes);
+  WARREN_CHECK(made != nullptr && bytes == code.size(), "HMAC-SHA256 is available");
+  return code;
 }
 
 // Creates the file, unless another process has done so meanwhile. The link makes it visible only when complete.
@@ -95,24 +126,42 @@ Result<Done, ErrorText> create_secret(const std::string& path) {
 
 }  // namespace
 
-Result<ClusterSecret, std::string> read_or_create_secret(const std::string& path) {
+Result<ClusterSecrets, std::string> read_or_create_secrets(const std::string& path) {
   for (bool made = false;; made = true) {
     const File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    if (file.is_open()) return read_secret(path, file.get());
+    if (file.is_open()) return read_secrets(path, file.get());
     if (errno != ENOENT || made) return file_error("open", path);
     if (auto done = create_secret(path); !done) return done.error();
   }
 }
 
+Result<ClusterSecrets, std::string> SecretFile::read() const {
+  // The start may have read the secret from a pipe, which has no writer any more.
+  const File file(::open(path_.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  if (!file.is_open()) return file_error("open", path_);
+  return read_secrets(path_, file.get());
+}
+
+Result<bool, std::string> SecretFile::reload() {
+  Result<ClusterSecrets, std::string> secrets = read();
+  if (!secrets) return secrets.error();
+  if (std::ranges::find_first_of(*secrets, in_use_) == secrets->end())
+    return fmt::format(
+        "the cluster secret file {} has no secret that the node uses now: add the new one as a second line first "
+        "(docs/security.md), or restart the node",
+        path_);
+  const bool differs = *secrets != in_use_;
+  in_use_ = *std::move(secrets);
+  return differs;
+}
+
+std::string fingerprint_of(const Secret& secret, std::uint64_t cluster) {
+  const std::string code = hmac_sha256(secret.reveal(), fmt::format("fingerprint {}", cluster));
+  return fmt::format("{:08x}", load_big<std::uint32_t>(code.data()));
+}
+
 std::string sign_transcript(std::string_view secret, const cluster::HandshakeTranscript& transcript) {
-  const std::string text = encode(transcript);
-  std::string code(cluster::kProofBytes, '\0');
-  unsigned int bytes = 0;
-  const auto* made = HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()),
-                          reinterpret_cast<const unsigned char*>(text.data()), text.size(),
-                          reinterpret_cast<unsigned char*>(code.data()), &bytes);
-  WARREN_CHECK(made != nullptr && bytes == code.size(), "HMAC-SHA256 is available");
-  return code;
+  return hmac_sha256(secret, encode(transcript));
 }
 
 bool equal_proofs(std::string_view one, std::string_view other) {

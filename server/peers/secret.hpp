@@ -1,8 +1,13 @@
-// The secret that the nodes of a cluster share.
+// The secret that the nodes of a cluster share, and its file (docs/security.md).
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "base/result.hpp"
 #include "base/secret.hpp"
@@ -10,14 +15,36 @@
 
 namespace warren::server {
 
-struct ClusterSecret {
-  Secret text;
+// One secret, or two while an operator changes it. A node prefers the first one, and accepts both.
+using ClusterSecrets = std::vector<Secret>;
+// Returns the secrets that the node accepts now. Callers must not keep them, because they can change.
+using CurrentSecrets = std::function<ClusterSecrets()>;
+
+// Returns the lines of the file. Creates the file with a random secret if it does not exist; nodes that start at the
+// same time on one machine get the same one. The error is a text that says what is wrong with the file.
+Result<ClusterSecrets, std::string> read_or_create_secrets(const std::string& path);
+
+// The secrets that a node has taken from its file. Not thread-safe. Errors are texts for the operator.
+class SecretFile {
+ public:
+  // `in_use`: from read_or_create_secrets().
+  SecretFile(std::string path, ClusterSecrets in_use) : path_(std::move(path)), in_use_(std::move(in_use)) {}
+
+  const ClusterSecrets& in_use() const { return in_use_; }
+  // Returns what the file has now.
+  Result<ClusterSecrets, std::string> read() const;
+  // Puts that into use, and returns whether it differs. An error changes nothing. A file that keeps none of the secrets
+  // in use is an error, because the node would lose all its peers.
+  Result<bool, std::string> reload();
+
+ private:
+  const std::string path_;
+  ClusterSecrets in_use_;
 };
 
-// Returns the text of the file without its line end. Creates the file with a random text if it does not exist; nodes
-// that start at the same time on one machine get the same secret. The error is a text that says what is wrong with the
-// file.
-Result<ClusterSecret, std::string> read_or_create_secret(const std::string& path);
+// Returns eight hex digits by which operators compare the secrets of members. They also depend on `cluster`, the random
+// number of the cluster, so they are not enough to test guesses of the secret.
+std::string fingerprint_of(const Secret& secret, std::uint64_t cluster);
 
 // HMAC-SHA256 of the transcript, with the secret as key.
 std::string sign_transcript(std::string_view secret, const cluster::HandshakeTranscript& transcript);

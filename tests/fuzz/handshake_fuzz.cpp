@@ -34,7 +34,7 @@ bool continue_handshake(server::PeerHandshake& acceptor, const FrameView& frame)
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   std::string_view bytes(reinterpret_cast<const char*>(data), size);
   if (bytes.size() >= kPreambleBytes) (void)version_of(bytes);
-  server::PeerHandshake acceptor({"node", "secret"});
+  server::PeerHandshake acceptor({"node", [] { return server::ClusterSecrets{"secret"}; }});
   for (bool open = true;;) {
     const FrameView frame = next_frame(bytes, kHandshakeBytesMax);
     if (frame.state != FrameView::State::complete) return 0;

@@ -7,16 +7,28 @@
 namespace warren::registry::testing {
 
 TEST_CASE("a token holds on every node with the same key, until its time or its password ends") {
-  Rig rig(Settings{.token_key = "key"});
+  Rig rig(Settings{.token_keys = {"key"}});
   const Credentials credentials{Access(rig.settings).issue("app", rig.view).text};
   Access access(rig.settings);
   CHECK(*access.authenticate(credentials, rig.view) == "app");
-  const Settings other{.token_key = "other"};
+  const Settings other{.token_keys = {"other"}};
   CHECK_FALSE(Access(other).authenticate(credentials, rig.view).ok());
   SUBCASE("time") { rig.view.now.wall_s += Access::kTokenLifetime_s; }
   SUBCASE("password") { rig.change(broker::SetPassword{"app", std::string(36, 'h')}); }
   SUBCASE("user") { rig.change(broker::DeleteUser{"app"}); }
   CHECK_FALSE(access.authenticate(credentials, rig.view).ok());
+}
+
+TEST_CASE("the first key signs a token, which holds until that key is removed") {
+  Rig rig(Settings{.token_keys = {"old", "new"}});
+  Access access(rig.settings);
+  const Credentials before{access.issue("app", rig.view).text};
+  access.set_keys({"new", "old"});
+  const Credentials after{access.issue("app", rig.view).text};
+  CHECK(access.authenticate(before, rig.view).ok());
+  access.set_keys({"new"});
+  CHECK_FALSE(access.authenticate(before, rig.view).ok());
+  CHECK(access.authenticate(after, rig.view).ok());
 }
 
 TEST_CASE("a token with any changed character is refused") {

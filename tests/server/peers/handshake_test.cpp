@@ -10,8 +10,12 @@ using cluster::PeerFrame;
 
 namespace {
 
-const PeerIdentity kOne{"one", "secret"};
-const PeerIdentity kTwo{"two", "secret"};
+PeerIdentity identity(std::string name, ClusterSecrets secrets) {
+  return {std::move(name), [secrets] { return secrets; }};
+}
+
+const PeerIdentity kOne = identity("one", {"secret"});
+const PeerIdentity kTwo = identity("two", {"secret"});
 
 // Passes the bytes of one side to the other one. Returns its last step.
 PeerHandshake::Step deliver(std::string_view bytes, PeerHandshake& to, bool with_preamble) {
@@ -52,7 +56,7 @@ TEST_CASE("two nodes with the same secret authenticate each other") {
 }
 
 TEST_CASE("a connector with another secret is rejected, and both sides get the reason") {
-  PeerHandshake connector({"one", "another"}, ConnectionPurpose::rpc, "");
+  PeerHandshake connector(identity("one", {"another"}), ConnectionPurpose::rpc, "");
   PeerHandshake acceptor(kTwo);
   const PeerHandshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
   const PeerHandshake::Step refused = deliver(proof.send, acceptor, false);
@@ -61,9 +65,40 @@ TEST_CASE("a connector with another secret is rejected, and both sides get the r
   CHECK(deliver(refused.send, connector, false).error == "the cluster secrets differ");
 }
 
+TEST_CASE("two nodes agree on the first secret of the connector that both have") {
+  const auto agreed = [](ClusterSecrets of_connector, ClusterSecrets of_acceptor) {
+    PeerHandshake connector(identity("one", std::move(of_connector)), ConnectionPurpose::batch, "two");
+    PeerHandshake acceptor(identity("two", std::move(of_acceptor)));
+    const PeerHandshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
+    const PeerHandshake::Step last = deliver(deliver(proof.send, acceptor, false).send, connector, false);
+    CHECK(connector.secret().reveal() == acceptor.secret().reveal());
+    return last.done ? std::string(connector.secret().reveal()) : last.error;
+  };
+  CHECK(agreed({"old"}, {"new", "old"}) == "old");
+  CHECK(agreed({"new", "old"}, {"old"}) == "old");
+  CHECK(agreed({"new", "old"}, {"old", "new"}) == "new");
+  CHECK(agreed({"old", "new"}, {"new"}) == "new");
+  CHECK(agreed({"old", "other"}, {"new", "newer"}) == "the cluster secrets differ");
+}
+
+TEST_CASE("a secret that is removed during a handshake does not complete it") {
+  ClusterSecrets secrets{"new", "secret"};
+  const PeerIdentity changing{"changing", [&] { return secrets; }};
+  const auto fails = [&](const PeerIdentity& connecting, const PeerIdentity& accepting) {
+    secrets = {"new", "secret"};
+    PeerHandshake connector(connecting, ConnectionPurpose::rpc, "");
+    PeerHandshake acceptor(accepting);
+    const PeerHandshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
+    secrets = {"new"};
+    return !deliver(deliver(proof.send, acceptor, false).send, connector, false).done;
+  };
+  CHECK(fails(changing, kTwo));
+  CHECK(fails(kOne, changing));
+}
+
 TEST_CASE("an acceptor without the secret cannot echo the connector's proof") {
   PeerHandshake connector(kOne, ConnectionPurpose::control, "two");
-  PeerHandshake acceptor({"two", "guessed"});
+  PeerHandshake acceptor(identity("two", {"guessed"}));
   const PeerHandshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
   const PeerHandshake::Step step = deliver(proof.send, connector, false);
   CHECK_FALSE(step.done);

@@ -36,9 +36,10 @@ struct PeersFixture {
 struct PeerNode {
   PeerNode(PeersFixture& its_world, NodeId its_id, std::uint64_t incarnation = 1, std::string secret = "secret",
            std::uint16_t port = 0, std::shared_ptr<const TlsContext> tls = nullptr)
-      : world(its_world), id(its_id), name("w" + std::to_string(its_id.value)) {
+      : world(its_world), id(its_id), name("w" + std::to_string(its_id.value)), secrets{std::move(secret)} {
     peers = std::make_unique<PeerNetwork>(
-        world.io, PeerSettings{{name, std::move(secret), [tls] { return tls; }}, "127.0.0.1", port, incarnation},
+        world.io,
+        PeerSettings{{name, [this] { return secrets; }, [tls] { return tls; }}, "127.0.0.1", port, incarnation},
         PeerEvents{
             [this](NodeId from, std::string bytes) { control[from].push_back(bytes); },
             [this](NodeId from, ShardIndex to, const shard::ShardBatch& batch) {
@@ -68,6 +69,10 @@ struct PeerNode {
       peers->send_batch(to, 3, batch);
     }
   }
+  void change_secrets(ClusterSecrets next) {
+    secrets = std::move(next);
+    peers->on_secrets_changed();
+  }
   bool received_all(NodeId from, std::uint64_t count) { return batches[from].size() >= count; }
   // The batches came in order, each once.
   bool received_in_order(NodeId from, std::uint64_t first = 1) {
@@ -81,6 +86,7 @@ struct PeerNode {
   PeersFixture& world;
   NodeId id;
   std::string name;
+  ClusterSecrets secrets;
   std::map<NodeId, std::vector<std::string>> control;
   std::map<NodeId, std::vector<std::uint64_t>> batches;
   std::vector<ShardIndex> shards;

@@ -209,7 +209,7 @@ TEST_CASE("event handlers may call PeerNetwork, and may remove the peer of the e
   int batches = 0;
   int lost = 0;
   one = std::make_unique<PeerNetwork>(
-      world.io, PeerSettings{{"w1", "secret"}, "127.0.0.1", 0, 1},
+      world.io, PeerSettings{{"w1", [&] { return two.secrets; }}, "127.0.0.1", 0, 1},
       PeerEvents{[](NodeId, const std::string&) {},
                  [&](NodeId from, ShardIndex, const shard::ShardBatch&) {
                    ++batches;

@@ -71,6 +71,63 @@ TEST_CASE("nodes with different secrets do not connect, and both log the reason"
   CHECK(one.resets.empty());
 }
 
+TEST_CASE("no batch is lost or repeated while two nodes change their secret") {
+  PeersFixture world;
+  PeerNode one(world, kFirst, 1, "old");
+  PeerNode two(world, kSecond, 1, "old");
+  set_all_peers({&one, &two});
+  REQUIRE(wait_until_connected(one, two));
+  std::vector<PeerNode*> order{&one, &two};
+  SUBCASE("the connector first") {}
+  SUBCASE("the acceptor first") { std::ranges::reverse(order); }
+  std::uint64_t sent = 0;
+  for (const ClusterSecrets& step : {ClusterSecrets{"old", "new"}, ClusterSecrets{"new", "old"}, ClusterSecrets{"new"}})
+    for (PeerNode* node : order) {
+      one.send(kSecond, sent + 1, sent + 10);
+      two.send(kFirst, sent + 1, sent + 10);
+      sent += 10;
+      node->change_secrets(step);
+      REQUIRE(world.run_until([&] { return one.received_all(kSecond, sent) && two.received_all(kFirst, sent); }));
+    }
+  for (PeerNode* node : order) {
+    CHECK(node->received_in_order(node == &one ? kSecond : kFirst));
+    CHECK(node->resets.empty());
+    CHECK(node->closed_processes.empty());
+  }
+}
+
+TEST_CASE("a node that removes a secret closes the connections of a peer that has only that one") {
+  PeersFixture world;
+  PeerNode one(world, kFirst, 1, "old");
+  PeerNode two(world, kSecond, 1, "old");
+  set_all_peers({&one, &two});
+  one.send(kSecond, 1, 1);
+  REQUIRE(wait_until_connected(one, two));
+  REQUIRE(world.run_until([&] { return two.received_all(kFirst, 1); }));
+  SUBCASE("the connector") { one.change_secrets({"new"}); }
+  SUBCASE("the acceptor") { two.change_secrets({"new"}); }
+  one.send(kSecond, 2, 2);
+  CHECK(world.run_until([&] { return one.has_logged("the cluster secrets differ"); }));
+  CHECK(two.batches[kFirst].size() == 1);
+}
+
+TEST_CASE("a connection that was opened with a secret cannot send its request after the removal of that secret") {
+  PeersFixture world;
+  PeerNode node(world, kFirst, 1, "old");
+  std::shared_ptr<FrameSocket> held;
+  bool is_closed = false;
+  Connector::start(world.io, {"tool", [] { return ClusterSecrets{"old"}; }}, cluster::ConnectionPurpose::rpc,
+                   {"127.0.0.1", node.peers->port(), {}, std::chrono::seconds(20)},
+                   [&](std::shared_ptr<FrameSocket> socket, const std::string&) { held = std::move(socket); });
+  REQUIRE(world.run_until([&] { return held != nullptr; }));
+  held->set_handler({{}, [](cluster::PeerFrame, std::string_view) {}, [&](const std::string&) { is_closed = true; }},
+                    cluster::kRpcBytesMax);
+  node.change_secrets({"new"});
+  held->send(make_frame(cluster::PeerFrame::rpc_request, "late"));
+  CHECK(world.run_until([&] { return is_closed; }));
+  CHECK(node.rpc_requests.empty());
+}
+
 TEST_CASE("a node that is no member, unknown, or has another id than expected is rejected with the reason") {
   PeersFixture world;
   PeerNode one(world, kFirst);

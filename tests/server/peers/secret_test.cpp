@@ -27,6 +27,10 @@ struct Folder {
   Folder& operator=(const Folder&) = delete;
   ~Folder() { std::filesystem::remove_all(path); }
   std::string secret() const { return path / "secret"; }
+  void write(const std::string& text) const {
+    std::ofstream(secret()) << text;
+    std::filesystem::permissions(secret(), std::filesystem::perms::owner_read | std::filesystem::perms::owner_write);
+  }
   std::filesystem::path path;
 };
 
@@ -34,16 +38,16 @@ struct Folder {
 
 TEST_CASE("a secret is created once, only its owner can read it, and no other file remains") {
   const Folder folder;
-  const auto made = read_or_create_secret(folder.secret());
+  const auto made = read_or_create_secrets(folder.secret());
   REQUIRE(made.ok());
-  CHECK(made->text.reveal().size() == 32);
+  CHECK(made->front().reveal().size() == 32);
   struct stat about {};
   REQUIRE(::stat(folder.secret().c_str(), &about) == 0);
   CHECK((about.st_mode & 0777) == 0600);
-  CHECK(read_or_create_secret(folder.secret())->text == made->text);
+  CHECK(read_or_create_secrets(folder.secret())->front() == made->front());
   CHECK(std::distance(std::filesystem::directory_iterator(folder.path), {}) == 1);
   const Folder other;
-  CHECK(read_or_create_secret(other.secret())->text != made->text);
+  CHECK(read_or_create_secrets(other.secret())->front() != made->front());
 }
 
 TEST_CASE("concurrent callers get the same secret") {
@@ -53,7 +57,7 @@ TEST_CASE("concurrent callers get the same secret") {
     std::vector<std::thread> threads;
     for (std::string& mine : found)
       threads.emplace_back([&] {
-        if (auto secret = read_or_create_secret(folder.secret())) mine = secret->text.reveal();
+        if (auto secret = read_or_create_secrets(folder.secret())) mine = secret->front().reveal();
       });
     for (std::thread& thread : threads) thread.join();
   }
@@ -66,7 +70,7 @@ TEST_CASE("a secret that an operator wrote is used without its line end") {
   const Folder folder;
   std::ofstream(folder.secret()) << "what we agreed on\n";
   std::filesystem::permissions(folder.secret(), std::filesystem::perms::owner_read);
-  CHECK(read_or_create_secret(folder.secret())->text == "what we agreed on");
+  CHECK(read_or_create_secrets(folder.secret())->front() == "what we agreed on");
 }
 
 TEST_CASE("a file that other users can read is rejected, and so is an empty one") {
@@ -74,18 +78,57 @@ TEST_CASE("a file that other users can read is rejected, and so is an empty one"
   std::ofstream(folder.secret()) << "open\n";
   std::filesystem::permissions(folder.secret(),
                                std::filesystem::perms::owner_read | std::filesystem::perms::group_read);
-  auto read = read_or_create_secret(folder.secret());
+  auto read = read_or_create_secrets(folder.secret());
   REQUIRE_FALSE(read.ok());
   CHECK(read.error() == "other users can access the cluster secret file " + folder.secret() + ": run chmod 600 on it");
   std::filesystem::permissions(folder.secret(), std::filesystem::perms::owner_all);
   std::ofstream(folder.secret()) << "\n";
-  CHECK(read_or_create_secret(folder.secret()).error() == "the cluster secret file " + folder.secret() + " is empty");
+  CHECK(read_or_create_secrets(folder.secret()).error() == "the cluster secret file " + folder.secret() + " is empty");
 }
 
 TEST_CASE("a file in a missing directory cannot be created") {
-  const auto read = read_or_create_secret("/nowhere/at/all");
+  const auto read = read_or_create_secrets("/nowhere/at/all");
   REQUIRE_FALSE(read.ok());
   CHECK(read.error() == "cannot create the cluster secret file /nowhere/at/all: No such file or directory");
+}
+
+TEST_CASE("a reload takes one or two lines of which one is in use") {
+  const Folder folder;
+  SecretFile file(folder.secret(), {"old"});
+  folder.write("old\n");
+  CHECK_FALSE(file.reload().value());
+  folder.write("old \r\nnew\r\n\n");
+  CHECK(file.reload().value());
+  CHECK((file.in_use() == ClusterSecrets{"old", "new"}));
+  folder.write("new\nold");
+  CHECK(file.reload().value());
+  folder.write("new");
+  CHECK(file.reload().value());
+  CHECK((file.in_use() == ClusterSecrets{"new"}));
+}
+
+TEST_CASE("a reload of a bad file says what is wrong, and changes nothing") {
+  const Folder folder;
+  SecretFile file(folder.secret(), {"old"});
+  CHECK(file.reload().error().ends_with("No such file or directory"));
+  CHECK_FALSE(std::filesystem::exists(folder.secret()));
+  const std::pair<std::string, std::string> bad_files[] = {{"\n", "is empty"},
+                                                           {"\nold\n", "the first line"},
+                                                           {"old\nold\n", "are equal"},
+                                                           {"old\nnew\nnewer\n", "has 3 lines"},
+                                                           {"old\n" + std::string(5000, 'x'), "more than 4096 bytes"},
+                                                           {"new\n", "has no secret that the node uses now"}};
+  for (const auto& [text, error] : bad_files) {
+    folder.write(text);
+    CHECK(file.reload().error().find(error) != std::string::npos);
+  }
+  CHECK((file.in_use() == ClusterSecrets{"old"}));
+}
+
+TEST_CASE("a fingerprint depends on the secret and on the cluster") {
+  CHECK(fingerprint_of("secret", 1) == fingerprint_of("secret", 1));
+  CHECK(fingerprint_of("secret", 1) != fingerprint_of("other", 1));
+  CHECK(fingerprint_of("secret", 1) != fingerprint_of("secret", 2));
 }
 
 TEST_CASE("a proof depends on the secret and on the transcript") {

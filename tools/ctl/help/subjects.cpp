@@ -34,6 +34,8 @@ reset
 force_reset
 force_boot
 set_cluster_name production
+reload_cluster_secret
+list_cluster_secrets
 await_online_nodes 3 --timeout 120
 await_online_synchronized_mirror --timeout 300
 await_online_quorum_plus_one --timeout 300
