@@ -36,7 +36,6 @@ enum class LastingFault : std::uint8_t {
   index_repaired,
   listener_failed,
   import_failed,
-  seed_in_other_cluster,
   log_unwritable,
 };
 
