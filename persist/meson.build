@@ -1,6 +1,7 @@
 # Code without I/O. Each folder with I/O is a library of its own.
 persist_sources = files(
   'crc32c.cpp',
+  'cut_folder.cpp',
   'wal/format.cpp',
   'wal/reader.cpp',
   'wal/segment_reader.cpp',

@@ -1,5 +1,6 @@
 #include "persist/store/file_store.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.hpp"
@@ -163,6 +164,25 @@ Result<bool, IoError> FileStore::get(StoreTable table, std::string_view key, Byt
     if (failed == location) return body_file_.set_aside(location);
     failed = location;
   }
+}
+
+Result<FileStore::BodyLocations, IoError> FileStore::body_locations() {
+  BodyLocations locations;
+  const auto lost = scan_index(StoreTable::bodies, {}, [&](std::string_view key, std::string_view location) {
+    locations.emplace_back(key, decode_location(location));
+    return true;
+  });
+  if (!lost) return lost.error();
+  if (*lost != 0) return IoError{IoErrorKind::corrupt, "the index of the store is damaged"};
+  return locations;
+}
+
+IoResult FileStore::read_pinned(const BodyLocations& locations, std::string_view key, ByteBuffer& value) const {
+  const auto found =
+      std::ranges::lower_bound(locations, key, {}, [](const auto& entry) { return std::string_view(entry.first); });
+  if (found == locations.end() || found->first != key)
+    return IoError{IoErrorKind::corrupt, "a chunk or body is missing in the store"};
+  return body_file_.read(found->second, value);
 }
 
 Result<std::uint64_t, IoError> FileStore::scan_index(StoreTable table, std::string_view from, const Visit& visit) {

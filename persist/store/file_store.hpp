@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "persist/file.hpp"
@@ -48,6 +49,12 @@ class FileStore final : public Store {
   // commits continue. Requires: on the thread that commits.
   void pin_bodies() { pinned_.emplace(); }
   void unpin_bodies();
+  // The places of all bodies, sorted by key. Returns IoErrorKind::corrupt if the index has lost records.
+  using BodyLocations = std::vector<std::pair<std::string, BodyLocation>>;
+  Result<BodyLocations, IoError> body_locations();
+  // Reads a body even if a commit has erased it since. Callable from any thread. Requires: no commit came between
+  // pin_bodies() and body_locations(), and the bodies are still pinned.
+  IoResult read_pinned(const BodyLocations& locations, std::string_view key, ByteBuffer& value) const;
 
   // Space that later commits can use without taking more of the disk. Callable from any thread.
   std::uint64_t reusable_bytes() const { return reusable_bytes_.load(std::memory_order_relaxed); }
