@@ -135,6 +135,8 @@ enum class RpcTag : std::uint8_t {
   formation_response = 65,
   rejoin_request = 66,
   rejoin_response = 67,
+  backup_request = 80,
+  backup_response = 81,
 };
 
 // Types of Raft messages: the first byte.

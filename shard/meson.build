@@ -65,4 +65,14 @@ shard_sources = files(
 )
 shard_lib = static_library('shard', shard_sources, include_directories: root_include, cpp_pch: 'pch/shard.hpp', dependencies: [broker_dep, mirror_dep, manage_dep,
   cluster_dep, persist_dep])
-shard_dep = declare_dependency(link_with: shard_lib, dependencies: [broker_dep, mirror_dep, manage_dep, cluster_dep, persist_dep])
+shard_backup_sources = files(
+  'backup/backup_definitions.cpp',
+  'backup/cut.cpp',
+  'backup/obstacles.cpp',
+  'backup/queue_export.cpp',
+  'backup/record_stream.cpp',
+  'backup/survey.cpp',
+)
+shard_backup_lib = static_library('shard-backup', shard_backup_sources, include_directories: root_include,
+  override_options: lightly_optimised, dependencies: [broker_dep, mirror_dep, manage_dep, cluster_dep, persist_dep])
+shard_dep = declare_dependency(link_with: [shard_backup_lib, shard_lib], dependencies: [broker_dep, mirror_dep, manage_dep, cluster_dep, persist_dep])

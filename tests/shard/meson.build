@@ -1,4 +1,8 @@
 shard_tests = files(
+  'backup/backup_definitions_test.cpp',
+  'backup/cut_test.cpp',
+  'backup/record_stream_test.cpp',
+  'backup/survey_test.cpp',
   'catalog_replica_test.cpp',
   'control/controller_host_test.cpp',
   'delayed/delayed_messages_test.cpp',

@@ -1,0 +1,18 @@
+#include "shard/backup/obstacles.hpp"
+
+#include <fmt/core.h>
+
+namespace warren::shard {
+
+std::string Obstacles::text() const {
+  std::string lines;
+  for (const auto& [reason, names] : queues_) {
+    lines += fmt::format("\n{}{}", reason, names.empty() ? "" : ":");
+    auto name = names.begin();
+    for (std::size_t named = 0; name != names.end() && named < kNamedMax; ++named) lines += "\n  " + *name++;
+    if (name != names.end()) lines += fmt::format("\n  and {} more", names.size() - kNamedMax);
+  }
+  return lines;
+}
+
+}  // namespace warren::shard
