@@ -61,7 +61,6 @@ server_control_sources = files(
   'admin/task_connection.cpp',
   'definitions_files.cpp',
   'descriptor_limit.cpp',
-  'disk/backup_runner.cpp',
   'disk/folder_checks.cpp',
   'resources/heap_trimmer.cpp',
   'resources/host_resources.cpp',
@@ -118,11 +117,22 @@ server_registry_sources = files(
   'registry/probe.cpp',
   'registry/registry_server.cpp',
 )
+server_backup_sources = files(
+  'backup/backup_node.cpp',
+  'backup/backup_part.cpp',
+  'backup/backup_runner.cpp',
+  'backup/cluster_access.cpp',
+  'backup/cluster_backup.cpp',
+  'backup/node_backup.cpp',
+  'backup/part_server.cpp',
+)
 server_needs = [shard_dep, nacos_dep, manage_dep, manage_socket_dep, manage_http_dep, persist_store_dep, boost, threads, ssl, zlib]
 server_lib = static_library('server', server_sources, cpp_pch: 'pch/server.hpp', dependencies: server_needs)
 server_control_lib = static_library('server-control', server_control_sources, cpp_pch: 'pch/server.hpp', dependencies: server_needs,
   override_options: lightly_optimised)
 server_registry_lib = static_library('server-registry', server_registry_sources, dependencies: server_needs,
   override_options: lightly_optimised)
-server_dep = declare_dependency(link_with: [server_lib, server_control_lib, server_registry_lib], dependencies: server_needs)
+server_backup_lib = static_library('server-backup', server_backup_sources, dependencies: server_needs,
+  override_options: lightly_optimised)
+server_dep = declare_dependency(link_with: [server_lib, server_control_lib, server_registry_lib, server_backup_lib], dependencies: server_needs)
 server_main = files('main.cpp')

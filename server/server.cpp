@@ -15,6 +15,7 @@
 
 #include "manage/local/run_directory.hpp"
 #include "server/admin/open_listeners.hpp"
+#include "server/backup/backup_runner.hpp"
 #include "server/clocks.hpp"
 #include "server/definitions_files.hpp"
 #include "server/log.hpp"
@@ -155,6 +156,8 @@ void Server::open_peers(PeerSettings link) {
   link.shards = threads_.size();
   peer_driver_ = std::make_unique<PeerDriver>(identity_, std::move(link), threads_, disk_->monitor());
   admin_ = std::make_unique<NodeAdmin>(settings_, run_dir_, identity_, threads_, *peer_driver_, process_control());
+  backups_ =
+      std::make_unique<BackupRunner>(settings_.data_dir, identity_, *disk_, threads_, *admin_, peer_driver_->peers());
   peer_driver_->set_admin(*admin_,
                           [this](bool serving) { asio::post(context_, [this, serving] { set_serving(serving); }); });
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->connect(*peer_driver_, admin_->passwords());
@@ -190,10 +193,13 @@ ProcessControl Server::process_control() {
                  [answer, reply = process_commands_->run(command)]() mutable { answer(std::move(reply)); });
     });
   };
-  process.write_backup = [this](std::string folder, std::function<void(manage::NodeReply)> answer) {
-    disk_->backups().start(std::move(folder), threads_, [this, answer = std::move(answer)](manage::NodeReply reply) {
+  process.write_backup = [this](manage::WriteBackup request, std::function<void(manage::NodeReply)> answer) {
+    backups_->start(std::move(request), [this, answer = std::move(answer)](manage::NodeReply reply) {
       asio::post(threads_.front()->context(), [answer, reply = std::move(reply)] { answer(reply); });
     });
+  };
+  process.on_backup_rpc = [this](std::uint64_t rpc_id, const std::string& request) {
+    return backups_->on_rpc(rpc_id, request);
   };
   return process;
 }
@@ -277,6 +283,7 @@ Server::StopReason Server::run() {
   if (registry_) registry_->join();
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->join();
   peer_driver_->stop_heartbeats();
+  backups_.reset();
   // Finishes the work of the disk threads while the objects that wait for it exist.
   disk_.reset();
   unregister_node(run_dir_, settings_.name);
@@ -359,6 +366,7 @@ void Server::stop(StopReason reason) {
   http_server_->close();
   amqp_listeners_->close();
   resources_->stop();
+  backups_->stop();
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->shut_down();
   // After the shards, so that the instances of its clients get the grace period.
   if (registry_) registry_->set_serving(false);

@@ -32,6 +32,8 @@
 
 namespace warren::server {
 
+class BackupRunner;
+
 class Server {
  public:
   enum class StopReason { stopped, restart };
@@ -122,7 +124,8 @@ class Server {
   std::unique_ptr<ControlSocket> control_socket_;
   std::unique_ptr<MetricsScraper> metrics_;
   std::unique_ptr<HttpServer> http_server_;
-  std::unique_ptr<NodeDisk> disk_;  // after the threads, so that its work ends before they are destroyed
+  std::unique_ptr<NodeDisk> disk_;         // after the threads, so that its work ends before they are destroyed
+  std::unique_ptr<BackupRunner> backups_;  // last, because its threads use the disk and the shards
 };
 
 }  // namespace warren::server

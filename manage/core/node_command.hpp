@@ -69,9 +69,10 @@ struct SetSetting {
 // Reads the file of the cluster secret again. The reply is a text.
 struct ReloadClusterSecret {};
 
-// Copies the data of this node to a new or empty folder.
+// Writes a backup of the cluster to a new or empty folder of this node's host.
 struct WriteBackup {
   std::string folder;
+  bool is_node_only = false;  // copies the data directory of this node instead
 };
 
 // ---- commands that concern only the process ----

@@ -1,4 +1,4 @@
-// Operations that back up and restore a node.
+// Operations that back up and restore a cluster or a node.
 #include "manage/core/operation_table.hpp"
 #include "manage/http/routes.hpp"
 
@@ -12,19 +12,20 @@ RequestStep backup(const JsonMap& arguments, const AdminContext& context) {
         AdminError{"backups are made on the node's host, not over HTTP", kUnavailable, "not_authorised", {}});
   const std::string folder = text_in(arguments, "directory");
   if (!folder.starts_with('/')) return AdminResult(invalid_argument("the directory must be an absolute path"));
-  return NodeCommandStep{WriteBackup{folder}};
+  return NodeCommandStep{WriteBackup{folder, flag_of(arguments, "node_only")}};
 }
 
 const Operation kBackupOperations[] = {
     {.name = "backup",
-     .meaning = "Lets the node copy its definitions and persistent messages to a new directory, as of one instant",
+     .meaning = "Writes the definitions and the messages of all durable queues to a new directory on the node's host",
      .arguments = {{"directory"}},
+     .options = {{.name = "node_only", .meaning = "copy only this node's data, to restore it as the same member"}},
      .app = AppState::any,
      .shape = ResultShape::report,
-     .banner = "Backing up node {node} to {directory} ...",
+     .banner = "Writing a backup to {directory} on node {node} ...",
      .run = backup},
     {.name = "restore",
-     .meaning = "Checks a backup and copies it to the empty data directory of a stopped node; without one, only checks",
+     .meaning = "Checks a backup and copies it to an empty data directory; without one, lists its time and queues",
      .arguments = {{"directory"}, {"data_directory", Presence::optional}},
      .app = AppState::any,
      .shape = ResultShape::text,

@@ -25,7 +25,9 @@ constexpr FaultRule kFaultRules[] = {
      "queues of this node lack. A restart of the node ends this report.",
      nullptr},
     {LastingFault::data_folder_temporary, "data_folder_temporary", Severity::warning,
-     "Make a backup before the node stops, and restore it to a data folder outside of /tmp and /var/tmp.", nullptr},
+     "Make a backup with --node-only before the node stops, and restore it to a data folder outside of /tmp and "
+     "/var/tmp.",
+     nullptr},
     {LastingFault::index_repaired, "index_repaired", Severity::notice,
      "Check the disk, unless the power has failed. A restart of the node ends this report.", nullptr},
     {LastingFault::listener_failed, "listener_failed", Severity::warning, "Remove the cause, and restart the node.",

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <utility>
 #include <vector>
 
 #include "persist/crc32c.hpp"
@@ -23,7 +24,12 @@ namespace fs = std::filesystem;
 
 // The number is the format of the data directory (server/membership/identity_file), except in format 2, which wrote 1.
 constexpr std::string_view kManifestHead = "warren-backup 4";
+constexpr std::string_view kClusterManifestHead = "warren-backup 4 cluster";
 constexpr std::string_view kHeadOfAnyFormat = "warren-backup ";
+constexpr const char* kContentsName = "contents";
+// These two files are read into memory. The contents have a line for each queue.
+constexpr std::uint64_t kManifestBytesMax = 4 << 20;
+constexpr std::uint64_t kContentsBytesMax = 1 << 30;
 constexpr std::size_t kCopyBytes = 1 << 20;
 // Unsynced copies would delay the syncs of the WAL.
 constexpr std::uint64_t kSyncEveryBytes = 8 * kCopyBytes;
@@ -100,34 +106,72 @@ std::string manifest_line(std::string_view name, const FileSum& sum) {
   return fmt::format("{} {} {}\n", name, sum.bytes, sum.crc);
 }
 
-// Checks each file of a backup, and copies it unless `to` is empty.
-IoResult read_backup(const fs::path& folder, const fs::path& to) {
-  const auto damaged = [&](std::string_view why) {
-    return IoError{IoErrorKind::corrupt, fmt::format("{} is not an intact backup: {}", folder.string(), why)};
-  };
-  std::ifstream manifest(folder / "manifest");
+struct Manifest {
+  BackupKind kind = BackupKind::node;
+  std::vector<std::pair<std::string, FileSum>> files;
+};
+
+IoError not_intact(const fs::path& folder, std::string_view why) {
+  return {IoErrorKind::corrupt, fmt::format("{} is not an intact backup: {}", folder.string(), why)};
+}
+
+IoResult check_sizes(const fs::path& folder, const Manifest& manifest) {
+  for (const auto& [name, wanted] : manifest.files) {
+    std::error_code error;
+    const std::uint64_t bytes = fs::file_size(folder / name, error);
+    if (error == std::errc::no_such_file_or_directory)
+      return not_intact(folder, fmt::format("the file {} is missing", name));
+    if (error) return path_error("open", folder / name, error.value());
+    if (bytes != wanted.bytes)
+      return not_intact(folder, fmt::format("the file {} has {} bytes instead of {}", name, bytes, wanted.bytes));
+    if (name == kContentsName && bytes > kContentsBytesMax) return not_intact(folder, "its list of queues is too long");
+  }
+  return Done{};
+}
+
+// Also checks that each file exists and has its size.
+Result<Manifest, IoError> read_manifest(const fs::path& folder) {
+  std::ifstream lines(folder / "manifest");
+  if (!lines) return not_intact(folder, path_error("open", "its manifest").message);
+  if (std::error_code error; fs::file_size(folder / "manifest", error) > kManifestBytesMax)
+    return not_intact(folder, "its manifest is too long, or is no file");
   std::string name;
-  if (!manifest) return damaged(path_error("open", "its manifest").message);
-  if (!std::getline(manifest, name) || !name.starts_with(kHeadOfAnyFormat))
-    return damaged("its manifest has an unknown format");
-  if (name != kManifestHead)
+  if (!std::getline(lines, name) || !name.starts_with(kHeadOfAnyFormat))
+    return not_intact(folder, "its manifest has an unknown format");
+  if (name != kManifestHead && name != kClusterManifestHead)
     return IoError{IoErrorKind::foreign,
                    fmt::format("{} is a backup of another version of Warren: restore it with that version, run "
                                "'warrenctl export_definitions' and consume the messages that you need; then run "
                                "'warrenctl import_definitions' with this version",
                                folder.string())};
+  Manifest manifest{name == kManifestHead ? BackupKind::node : BackupKind::cluster, {}};
   std::uint32_t lines_crc = 0;
-  for (FileSum wanted; manifest >> name && name != "end" && manifest >> wanted.bytes >> wanted.crc;) {
+  for (FileSum wanted; lines >> name && name != "end" && lines >> wanted.bytes >> wanted.crc;) {
     if (name.starts_with('/') || name.find("..") != name.npos)
-      return damaged("its manifest names a file outside of it");
-    const auto sum = copy_summed(folder / name, to.empty() ? to : to / name, UINT64_MAX, false);
-    if (!sum) return sum.error();
-    if (*sum != wanted) return damaged(fmt::format("the file {} has changed", name));
+      return not_intact(folder, "its manifest names a file outside of it");
+    manifest.files.emplace_back(name, wanted);
     lines_crc = crc32c(lines_crc, manifest_line(name, wanted));
   }
   std::uint32_t wanted_crc = 0;
-  const bool is_complete = name == "end" && manifest >> wanted_crc && wanted_crc == lines_crc;
-  return is_complete ? IoResult(Done{}) : damaged("its manifest is incomplete");
+  if (name != "end" || !(lines >> wanted_crc)) return not_intact(folder, "its manifest is incomplete");
+  if (wanted_crc != lines_crc) return not_intact(folder, "its manifest has changed");
+  if (IoResult sized = check_sizes(folder, manifest); !sized) return std::move(sized.error());
+  return manifest;
+}
+
+// Checks each file of a backup, and copies it unless `to` is empty.
+Result<BackupDescription, IoError> read_files(const fs::path& folder, const Manifest& manifest, const fs::path& to) {
+  BackupDescription description{manifest.kind, {}};
+  for (const auto& [name, wanted] : manifest.files) {
+    const auto sum = copy_summed(folder / name, to.empty() ? to : to / name, UINT64_MAX, false);
+    if (!sum) return sum.error();
+    if (*sum != wanted) return not_intact(folder, fmt::format("the file {} has changed", name));
+    if (name != kContentsName) continue;
+    description.contents.resize(wanted.bytes);
+    if (!std::ifstream(folder / name).read(description.contents.data(), static_cast<std::streamsize>(wanted.bytes)))
+      return path_error("read", folder / name);
+  }
+  return description;
 }
 
 // Root restores for the user of the service.
@@ -147,14 +191,24 @@ IoResult give_to_owner(const fs::path& data_dir) {
   return error ? path_error("list", data_dir, error.value()) : IoResult(Done{});
 }
 
-IoResult restore_through(const fs::path& folder, const fs::path& draft, const fs::path& data_dir) {
+// The only node of a new cluster has no peers whose state could be newer, so it needs no marker.
+IoResult mark_restored(const fs::path& folder, BackupKind kind, const fs::path& data_dir) {
+  const fs::path marker = data_dir / kRestoredMarker;
+  if (kind == BackupKind::node) return write_text(marker, folder.string() + '\n');
+  return ::unlink(marker.c_str()) == 0 || errno == ENOENT ? IoResult(Done{}) : path_error("remove", marker);
+}
+
+Result<BackupDescription, IoError> restore_through(const fs::path& folder, const Manifest& manifest,
+                                                   const fs::path& draft, const fs::path& data_dir) {
   if (::mkdir(draft.c_str(), 0700) != 0) return path_error("create", draft);
-  if (IoResult copied = read_backup(folder, draft); !copied) return copied;
-  if (IoResult marked = write_text(data_dir / kRestoredMarker, folder.string() + '\n'); !marked) return marked;
+  auto description = read_files(folder, manifest, draft);
+  if (!description) return description;
+  if (IoResult marked = mark_restored(folder, manifest.kind, data_dir); !marked) return std::move(marked.error());
   for (const char* part : kDataParts)
     if (::rename((draft / part).c_str(), (data_dir / part).c_str()) != 0 && errno != ENOENT)
       return path_error("create", data_dir / part);
-  return sync_path(data_dir);
+  if (IoResult synced = sync_path(data_dir); !synced) return std::move(synced.error());
+  return description;
 }
 
 }  // namespace
@@ -165,10 +219,11 @@ Result<BackupWriter, IoError> BackupWriter::create(std::string data_dir, std::st
   const fs::path relative = fs::relative(folder, data_dir, error);
   if (!relative.empty() && *relative.begin() != "..")
     return IoError{IoErrorKind::failed, fmt::format("{} is inside of the data directory", folder)};
-  if (fs::create_directories(folder, error)) fs::permissions(folder, fs::perms::owner_all, error);
+  const bool is_new_folder = fs::create_directories(folder, error);
+  if (is_new_folder) fs::permissions(folder, fs::perms::owner_all, error);
   if (error) return path_error("create", folder, error.value());
   if (!fs::is_empty(folder, error)) return IoError{IoErrorKind::failed, fmt::format("{} is not empty", folder)};
-  return BackupWriter(std::move(data_dir), std::move(folder), is_cancelled);
+  return BackupWriter(std::move(data_dir), std::move(folder), is_new_folder, is_cancelled);
 }
 
 IoResult BackupWriter::add(const std::string& name, std::uint64_t valid_bytes) {
@@ -179,15 +234,50 @@ IoResult BackupWriter::add(const std::string& name, std::uint64_t valid_bytes) {
   return Done{};
 }
 
-IoResult BackupWriter::finish() {
+Result<std::string, IoError> BackupWriter::create_store_folder() {
+  const std::string path = folder_ + "/store";
+  if (::mkdir(path.c_str(), 0700) != 0) return path_error("create", path);
+  return path;
+}
+
+IoResult BackupWriter::check_progress() const {
+  if (*is_cancelled_) return IoError{IoErrorKind::failed, "the node stops"};
+  const FileDescriptor target(::open(folder_.c_str(), O_RDONLY | O_CLOEXEC));
+  struct stat source {};
+  if (::stat(data_dir_.c_str(), &source) == 0 && fills_disk_of(source, target.number()))
+    return path_error("keep 256 MiB free beside", folder_, ENOSPC);
+  return Done{};
+}
+
+IoResult BackupWriter::add_store() {
+  std::error_code error;
+  for (fs::directory_iterator at(folder_ + "/store", error), end; !error && at != end; at.increment(error))
+    if (IoResult added = add_written("store/" + at->path().filename().string()); !added) return added;
+  return error ? path_error("list", folder_ + "/store", error.value()) : sync_path(folder_ + "/store");
+}
+
+IoResult BackupWriter::add_written(const std::string& name) {
+  const auto sum = copy_summed(fs::path(folder_) / name, {}, UINT64_MAX, *is_cancelled_);
+  if (!sum) return sum.error();
+  manifest_lines_ += manifest_line(name, *sum);
+  bytes_ += sum->bytes;
+  return sync_path(fs::path(folder_) / name);
+}
+
+IoResult BackupWriter::finish(BackupKind kind, std::string_view contents) {
+  if (IoResult written = write_text(fs::path(folder_) / kContentsName, contents); !written) return written;
+  if (IoResult added = add_written(kContentsName); !added) return added;
+  const std::string_view head = kind == BackupKind::node ? kManifestHead : kClusterManifestHead;
   return write_text(fs::path(folder_) / "manifest",
-                    fmt::format("{}\n{}end {}\n", kManifestHead, manifest_lines_, crc32c(0, manifest_lines_)));
+                    fmt::format("{}\n{}end {}\n", head, manifest_lines_, crc32c(0, manifest_lines_)));
 }
 
 void BackupWriter::discard() {
   std::error_code ignored;
   fs::remove(fs::path(folder_) / "manifest", ignored);
   for (const char* part : kDataParts) fs::remove_all(fs::path(folder_) / part, ignored);
+  fs::remove(fs::path(folder_) / kContentsName, ignored);
+  if (is_new_folder_) fs::remove(folder_, ignored);
 }
 
 bool is_backup(const std::string& folder) {
@@ -196,10 +286,16 @@ bool is_backup(const std::string& folder) {
   return std::getline(manifest, head) && head.starts_with(kHeadOfAnyFormat);
 }
 
-IoResult check_backup(const std::string& folder) { return read_backup(folder, {}); }
+Result<BackupDescription, IoError> check_backup(const std::string& folder) {
+  const auto manifest = read_manifest(folder);
+  if (!manifest) return manifest.error();
+  return read_files(folder, *manifest, {});
+}
 
-IoResult restore_backup(const std::string& folder, const std::string& data_dir) {
-  if (IoResult usable = refuse_rabbitmq_data(data_dir); !usable) return usable;
+Result<BackupDescription, IoError> restore_backup(const std::string& folder, const std::string& data_dir) {
+  if (IoResult usable = refuse_rabbitmq_data(data_dir); !usable) return std::move(usable.error());
+  const auto manifest = read_manifest(folder);
+  if (!manifest) return manifest.error();
   std::error_code error;
   fs::create_directories(data_dir, error);
   if (error) return path_error("create", data_dir, error.value());
@@ -210,10 +306,11 @@ IoResult restore_backup(const std::string& folder, const std::string& data_dir) 
       return IoError{IoErrorKind::failed, fmt::format("{} has the data of a node; move it away first", data_dir)};
   const fs::path draft = fs::path(data_dir) / "restoring";
   fs::remove_all(draft, error);
-  const IoResult restored = restore_through(folder, draft, data_dir);
+  auto restored = restore_through(folder, *manifest, draft, data_dir);
   fs::remove_all(draft, error);
   const IoResult given = give_to_owner(data_dir);
-  return restored ? given : restored;
+  if (restored && !given) return given.error();
+  return restored;
 }
 
 }  // namespace warren::persist

@@ -1,10 +1,10 @@
-// A backup: copies of the files of a data directory, and a manifest with their sizes and checksums.
+// A backup: files of a data directory, a text `contents` for operators, and a manifest with their sizes and checksums.
 //
 // The manifest is written last, so a backup without it is incomplete. It is text:
 //
-//   warren-backup 4
+//   warren-backup 4        followed by " cluster" in a backup of a cluster
 //   NAME BYTES CRC32C      for each file; the checksum is decimal
-//   end
+//   end CRC32C             of the lines of the files
 #pragma once
 
 #include <atomic>
@@ -16,8 +16,18 @@
 
 namespace warren::persist {
 
-// A restored data directory has this file until its node has rejoined its cluster.
+// A data directory from the backup of a node has this file until the node has rejoined its cluster.
 inline constexpr std::string_view kRestoredMarker = "restored";
+
+enum class BackupKind : std::uint8_t {
+  node,     // the files of one node, with its identity
+  cluster,  // only a store, with which any node founds a new cluster
+};
+
+struct BackupDescription {
+  BackupKind kind = BackupKind::node;
+  std::string contents;  // lines for operators
+};
 
 class BackupWriter {
  public:
@@ -28,18 +38,31 @@ class BackupWriter {
 
   // Copies a file, named relative to the data directory. The copy has zeros behind `valid_bytes`.
   IoResult add(const std::string& name, std::uint64_t valid_bytes = UINT64_MAX);
+  // Instead of copying a store, the caller may write one. Returns the path of its empty folder.
+  Result<std::string, IoError> create_store_folder();
+  // Returns an error if the caller must write no more: the backup is cancelled, or fills the disk of the node.
+  IoResult check_progress() const;
+  // Adds the files of that folder. Requires: the store is closed.
+  IoResult add_store();
   // Completes the backup and makes it durable.
-  IoResult finish();
-  // Removes the copies.
+  IoResult finish(BackupKind kind, std::string_view contents);
+  // Removes all files, and the folder if create() has made it.
   void discard();
   std::uint64_t bytes() const { return bytes_; }
 
  private:
-  BackupWriter(std::string data_dir, std::string folder, const std::atomic<bool>& is_cancelled)
-      : data_dir_(std::move(data_dir)), folder_(std::move(folder)), is_cancelled_(&is_cancelled) {}
+  BackupWriter(std::string data_dir, std::string folder, bool is_new_folder, const std::atomic<bool>& is_cancelled)
+      : data_dir_(std::move(data_dir)),
+        folder_(std::move(folder)),
+        is_new_folder_(is_new_folder),
+        is_cancelled_(&is_cancelled) {}
+
+  // Lists a file that is in the folder already.
+  IoResult add_written(const std::string& name);
 
   std::string data_dir_;
   std::string folder_;
+  bool is_new_folder_;
   const std::atomic<bool>* is_cancelled_;
   std::string manifest_lines_;
   std::uint64_t bytes_ = 0;
@@ -49,10 +72,10 @@ class BackupWriter {
 bool is_backup(const std::string& folder);
 
 // Reads all files of a backup. Returns IoErrorKind::corrupt if it is incomplete or damaged.
-IoResult check_backup(const std::string& folder);
+Result<BackupDescription, IoError> check_backup(const std::string& folder);
 
 // Copies a backup to a data directory, and gives the files to the owner of that directory. Fails without a change if
 // the backup is damaged, or the directory is in use or has data, also RabbitMQ's.
-IoResult restore_backup(const std::string& folder, const std::string& data_dir);
+Result<BackupDescription, IoError> restore_backup(const std::string& folder, const std::string& data_dir);
 
 }  // namespace warren::persist

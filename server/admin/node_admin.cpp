@@ -396,7 +396,7 @@ bool NodeAdmin::on_rpc(std::uint64_t rpc_id, const std::string& request) {
     apply_effects(std::move(effects));
     return true;
   }
-  return forwarder_.on_rpc(rpc_id, request) || on_query(rpc_id, request);
+  return forwarder_.on_rpc(rpc_id, request) || process_.on_backup_rpc(rpc_id, request) || on_query(rpc_id, request);
 }
 
 }  // namespace warren::server

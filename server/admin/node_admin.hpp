@@ -43,7 +43,8 @@ struct ProcessControl {
   std::function<manage::NodeReply()> reload_secrets;
   // Both call `answer` later, on the NodeAdmin's thread.
   std::function<void(manage::ProcessCommand, std::function<void(manage::NodeReply)> answer)> run;
-  std::function<void(std::string folder, std::function<void(manage::NodeReply)> answer)> write_backup;
+  std::function<void(manage::WriteBackup, std::function<void(manage::NodeReply)> answer)> write_backup;
+  std::function<bool(std::uint64_t rpc_id, const std::string& request)> on_backup_rpc;  // false: it is another RPC
 };
 
 // Drives cluster/membership. Runs on the thread of the first shard, where it also calls its handlers. Requires: the
@@ -125,7 +126,7 @@ class NodeAdmin {
     process_.run(std::move(request), std::move(from.answer));
   }
   void on(manage::WriteBackup& request, Requester& from) {
-    process_.write_backup(std::move(request.folder), std::move(from.answer));
+    process_.write_backup(std::move(request), std::move(from.answer));
   }
   void on(manage::GetClusterStatus&, Requester& from) { from.answer(cluster_status()); }
   void on(manage::GetProcessStatus&, Requester& from) { collect_status(std::move(from.answer)); }

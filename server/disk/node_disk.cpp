@@ -130,7 +130,6 @@ NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
   writer_ = std::make_unique<DiskThread>();
   store_writer_ = std::make_unique<StoreWriter>(*store_, *writer_, monitor_);
   reader_ = std::make_unique<DiskThread>();
-  backups_ = std::make_unique<BackupRunner>(folder, *store_, *writer_);
 }
 
 NodeDisk::~NodeDisk() = default;

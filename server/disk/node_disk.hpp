@@ -9,7 +9,6 @@
 #include "persist/disk/disk_folder.hpp"
 #include "persist/store/file_store.hpp"
 #include "persist/wal/writer.hpp"
-#include "server/disk/backup_runner.hpp"
 #include "server/disk/disk_thread.hpp"
 #include "server/disk/store_writer.hpp"
 #include "server/settings/settings.hpp"
@@ -34,14 +33,13 @@ class NodeDisk {
   std::uint64_t reusable_bytes() const { return store_->reusable_bytes(); }
 
   persist::Folder& wal_folder() { return *wal_folder_; }
-  persist::Store& store() { return *store_; }
+  persist::FileStore& store() { return *store_; }
   // Starts the thread at the first call. Requires: on the thread of that shard, after recover().
   DiskThread& syncer(ShardIndex shard);
   DiskMonitor& monitor() { return monitor_; }
   StoreWriter& store_writer() { return *store_writer_; }
   DiskThread& writer() { return *writer_; }
   DiskThread& reader() { return *reader_; }
-  BackupRunner& backups() { return *backups_; }
   // The node has rejoined its cluster, so later starts may trust the Raft state of a restored directory.
   void finish_restore();
   // Messages about the opening of the store, for the log.
@@ -58,7 +56,6 @@ class NodeDisk {
   std::vector<std::unique_ptr<DiskThread>> syncers_;  // by shard
   std::unique_ptr<DiskThread> writer_;
   std::unique_ptr<DiskThread> reader_;
-  std::unique_ptr<BackupRunner> backups_;  // last, because it uses the store and its writer
 };
 
 }  // namespace warren::server

@@ -8,6 +8,7 @@ server_tests = files(
   'admin/request_forwarder_test.cpp',
   'admin/startup_socket_test.cpp',
   'amqp_listener_test.cpp',
+  'backup/part_server_test.cpp',
   'client_connection_test.cpp',
   'client_handshakes_test.cpp',
   'client_pacing_test.cpp',

@@ -62,11 +62,16 @@ TextOrError restore(const Invocation& invocation) {
   const std::string folder(text_of(invocation.arguments, "directory"));
   const std::string data_dir(text_of(invocation.arguments, "data_directory"));
   const bool only_checks = data_dir.empty() || invocation.common.is_dry_run;
-  const persist::IoResult outcome =
-      only_checks ? persist::check_backup(folder) : persist::restore_backup(folder, data_dir);
-  if (!outcome) return bad_argument(outcome.error().message);
-  if (only_checks) return fmt::format("The backup in {} is intact. Nothing was restored.", folder);
-  return fmt::format("The backup is restored to {}. Start the node with its former name.", data_dir);
+  const auto backup = only_checks ? persist::check_backup(folder) : persist::restore_backup(folder, data_dir);
+  if (!backup) return bad_argument(backup.error().message);
+  if (only_checks)
+    return fmt::format("The backup in {} is intact. Nothing was restored.\n{}", folder, backup->contents);
+  if (backup->kind == persist::BackupKind::node)
+    return fmt::format("The copy of one node is restored to {}. Start the node with its former name.", data_dir);
+  return fmt::format(
+      "The backup is restored to {}. Start one node there, under any name: it founds a new cluster with all queues. "
+      "Then let other nodes join it.",
+      data_dir);
 }
 
 TextOrError completion(const Invocation& invocation) {

@@ -15,7 +15,8 @@ struct BackupFixture {
     std::filesystem::create_directories(data + "/journal");
     std::ofstream(data + "/journal/0.0") << "abcd";
     auto writer = BackupWriter::create(data, backup, is_cancelled);
-    REQUIRE((writer && writer->add("journal/0.0", 2) && !check_backup(backup) && writer->finish()));
+    REQUIRE((writer && writer->add("journal/0.0", 2) && !check_backup(backup) &&
+             writer->finish(BackupKind::node, "a node")));
   }
 
   TemporaryFolder temporary;
@@ -47,6 +48,63 @@ TEST_CASE_FIXTURE(BackupFixture, "nothing of a damaged backup is restored") {
   SUBCASE("a foreign file") { std::ofstream(backup + "/manifest") << "warren-backup 4\n../x 0 0\nend\n"; }
   CHECK(restore_backup(backup, target).error().kind == IoErrorKind::corrupt);
   CHECK_FALSE(std::filesystem::exists(target + "/journal"));
+}
+
+struct ClusterBackupFixture : BackupFixture {
+  ClusterBackupFixture() {
+    std::filesystem::remove_all(backup);
+    auto writer = BackupWriter::create(data, backup, is_cancelled);
+    REQUIRE(writer.ok());
+    std::ofstream(*writer->create_store_folder() + "/bodies") << "abcd";
+    REQUIRE((writer->add_store() && writer->finish(BackupKind::cluster, "two queues")));
+  }
+};
+
+TEST_CASE_FIXTURE(ClusterBackupFixture, "the backup of a cluster restores only a store, and says what it has") {
+  CHECK(check_backup(backup)->contents == "two queues");
+  CHECK(restore_backup(backup, target)->kind == BackupKind::cluster);
+  CHECK(read_file(target + "/store/bodies") == "abcd");
+  for (const char* name : {"/restored", "/contents", "/manifest"}) CHECK_FALSE(std::filesystem::exists(target + name));
+}
+
+TEST_CASE_FIXTURE(ClusterBackupFixture, "the error for a damaged backup names the damage") {
+  const std::string manifest = read_file(backup + "/manifest");
+  std::string why;
+  SUBCASE("a changed file") {
+    std::ofstream(backup + "/store/bodies") << "abce";
+    why = "the file store/bodies has changed";
+  }
+  SUBCASE("a truncated file") {
+    std::ofstream(backup + "/store/bodies") << "ab";
+    why = "the file store/bodies has 2 bytes instead of 4";
+  }
+  SUBCASE("a missing file") {
+    std::filesystem::remove(backup + "/contents");
+    why = "the file contents is missing";
+  }
+  SUBCASE("a huge size in the manifest") {
+    std::ofstream(backup + "/manifest") << std::string(manifest).replace(manifest.find("contents ") + 9, 0,
+                                                                         "9999999999");
+    why = "its manifest has changed";
+  }
+  SUBCASE("a huge manifest") {
+    std::filesystem::resize_file(backup + "/manifest", 1 << 30);
+    why = "its manifest is too long, or is no file";
+  }
+  SUBCASE("a truncated manifest") {
+    std::filesystem::resize_file(backup + "/manifest", manifest.rfind("end"));
+    why = "its manifest is incomplete";
+  }
+  CHECK(check_backup(backup).error().message == backup + " is not an intact backup: " + why);
+  CHECK(restore_backup(backup, target).error().message == backup + " is not an intact backup: " + why);
+  CHECK_FALSE(std::filesystem::exists(target + "/store"));
+}
+
+TEST_CASE_FIXTURE(BackupFixture, "a discarded backup leaves no folder of its own") {
+  auto writer = BackupWriter::create(data, target, is_cancelled);
+  REQUIRE((writer && writer->create_store_folder()));
+  writer->discard();
+  CHECK_FALSE(std::filesystem::exists(target));
 }
 
 TEST_CASE_FIXTURE(BackupFixture, "a backup of an older version is refused with instructions") {

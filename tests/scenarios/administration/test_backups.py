@@ -1,4 +1,4 @@
-"""Backups of running nodes, and their restoration."""
+"""Backups of single nodes and copies of members, and their restoration."""
 
 import shutil
 
@@ -34,7 +34,8 @@ def test_backups_under_load_are_consistent(cluster):
     for number in range(3):
         wait_for(lambda number=number: depth(node, "to") > 1000 + 5000 * number, what="the move")
         confirmed.append(set(history.confirmed.copy()))
-        node.ctl("backup", cluster.folder / f"backup{number}", output="is complete")
+        options = ["--node-only"] if number == 1 else []
+        node.ctl("backup", *options, cluster.folder / f"backup{number}", output="is complete")
     publisher.finish()
     node.ctl("restore", cluster.folder / "backup0", node.folder / "data", exit_code=65)
     for number, bodies in enumerate(confirmed):
@@ -66,7 +67,7 @@ def test_a_restored_member_rejoins(cluster):
     a.declare(queue="own", durable=True)
     fill(a, numbered(5), "own")
     fill(a, [b"old"])
-    a.ctl("backup", cluster.folder / "backup")
+    a.ctl("backup", "--node-only", cluster.folder / "backup")
     drained(a)
     fill(b, [b"new"])
     b.declare(queue="later", durable=True)
@@ -84,7 +85,7 @@ def test_a_cluster_is_restored_from_backups_of_different_times(cluster):
         node.declare(queue=node.short, durable=True)
         for queue in (node.short, "m"):
             fill(node, [node.short.encode()], queue)
-        node.ctl("backup", cluster.folder / f"backup-{node.short}")
+        node.ctl("backup", "--node-only", cluster.folder / f"backup-{node.short}")
     for node in members:
         restore(node, cluster.folder / f"backup-{node.short}")
     c.launch().await_operators().ctl("force_boot")
@@ -102,7 +103,7 @@ def test_the_forced_node_keeps_its_quorum_queues(cluster):
     for node in (c, b, a):
         for queue in ("m", "mq"):
             fill(a, [node.short.encode()], queue)
-        node.ctl("backup", cluster.folder / f"backup-{node.short}")
+        node.ctl("backup", "--node-only", cluster.folder / f"backup-{node.short}")
     for node in members:
         restore(node, cluster.folder / f"backup-{node.short}")
     a.launch().await_operators().ctl("force_boot")
@@ -118,7 +119,7 @@ def test_an_offline_removal_keeps_the_restored_queues(cluster):
     a.declare(queue="mq", durable=True, arguments={"x-queue-type": "quorum"})
     for node in (c, b, a):
         fill(a, [node.short.encode()])
-        node.ctl("backup", cluster.folder / f"backup-{node.short}")
+        node.ctl("backup", "--node-only", cluster.folder / f"backup-{node.short}")
     for node in members:
         restore(node, cluster.folder / f"backup-{node.short}")
     (a.folder / "log").write_text("")
@@ -133,7 +134,7 @@ def test_a_restored_member_replaces_no_newer_copy(cluster):
     """After all nodes were killed at once, the old copies of one restored node lose against the intact ones."""
     a, b, c = members = mirrored(cluster)
     b.declare(queue="m2", durable=True)
-    a.ctl("backup", cluster.folder / "backup")
+    a.ctl("backup", "--node-only", cluster.folder / "backup")
     for queue in ("m", "m2"):
         fill(a, numbered(10), queue)
     for node in members:
@@ -159,7 +160,7 @@ def test_an_empty_mirror_replaces_no_restored_queue(cluster):
     fill(a, numbered(100))
     (without_copy,) = (node for node in others if node.short not in queue_nodes(a)[1])
     for node in members:
-        node.ctl("backup", cluster.folder / f"backup-{node.short}")
+        node.ctl("backup", "--node-only", cluster.folder / f"backup-{node.short}")
     for node in members:
         restore(node, cluster.folder / f"backup-{node.short}")
     without_copy.launch().await_operators().ctl("force_boot")
@@ -176,7 +177,7 @@ def test_an_empty_mirror_replaces_no_restored_queue(cluster):
 def test_a_backup_from_before_the_cluster_stays_alone(cluster):
     """A node that was alone at its backup does not disturb the nodes that joined it later."""
     a = cluster.node("a").start()
-    a.ctl("backup", cluster.folder / "backup")
+    a.ctl("backup", "--node-only", cluster.folder / "backup")
     b, c = (cluster.node(name).start("--join", f"localhost:{a.cluster_port}") for name in "bc")
     fill(declared(cluster.await_running(a, b, c))[0], [b"x"])
     restore(a, cluster.folder / "backup").start()

@@ -1,0 +1,82 @@
+// The parts of a running node that backups use, and how the threads of backups wait for them.
+#pragma once
+
+#include <atomic>
+#include <boost/asio/post.hpp>
+#include <chrono>
+#include <future>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "persist/cut_folder.hpp"
+#include "persist/store/file_store.hpp"
+#include "persist/wal/writer.hpp"
+#include "server/disk/disk_thread.hpp"
+
+namespace warren::server {
+
+class ShardThread;
+
+// Requires: the referenced objects outlive the threads of the backups.
+struct BackupNode {
+  using Clock = std::chrono::steady_clock;
+
+  std::string data_dir;
+  NodeId self;
+  std::string name;
+  persist::Folder& wal_folder;
+  persist::FileStore& store;
+  DiskThread& store_thread;  // commits to the store
+  const std::vector<std::unique_ptr<ShardThread>>& shards;
+  std::atomic<bool> is_cancelled = false;  // the node stops, so other threads may never answer
+  std::atomic<bool> is_store_held = false;
+
+  // Returns nullopt at the deadline, and when the node stops.
+  template <class Value>
+  std::optional<Value> await(std::future<Value> future, Clock::time_point deadline) const {
+    constexpr std::chrono::milliseconds kCheckInterval{20};
+    while (future.wait_for(kCheckInterval) != std::future_status::ready)
+      if (is_cancelled || Clock::now() >= deadline) return std::nullopt;
+    try {
+      return future.get();
+    } catch (const std::future_error&) {
+      // A connection or thread that closes drops its handlers.
+      return std::nullopt;
+    }
+  }
+};
+
+// Runs `work` on the thread of the context. It must own what it uses, because the caller may give up first.
+template <class Context, class Work>
+auto run_on(Context& context, Work work) {
+  const auto promise = std::make_shared<std::promise<decltype(work())>>();
+  auto future = promise->get_future();
+  boost::asio::post(context, [promise, work = std::move(work)] { promise->set_value(work()); });
+  return future;
+}
+
+// The files of a WAL, and how much of each is written. Requires: on the thread of its shard.
+persist::FileEnds written_files(const persist::WalWriter& wal);
+
+// Keeps the store of the node as it is. At first the store commits nothing, so no WAL segment is recycled either. After
+// resume() only the bodies that it had stay, until the destruction.
+class StoreHold {
+ public:
+  // Returns when the running commit has ended, and the shards have its result ahead of all that is posted later. The
+  // error is a clause: another backup holds the store, or the commit takes too long.
+  static Result<std::unique_ptr<StoreHold>, std::string> take(BackupNode& node);
+  ~StoreHold();
+
+  void resume() { paused_.reset(); }
+
+ private:
+  explicit StoreHold(BackupNode& node) : node_(node) {}
+
+  BackupNode& node_;
+  std::optional<std::promise<void>> paused_{std::in_place};  // its destruction wakes the store's thread
+};
+
+}  // namespace warren::server

@@ -1,0 +1,97 @@
+#include "server/backup/backup_runner.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <ctime>
+#include <utility>
+
+#include "server/backup/cluster_backup.hpp"
+#include "server/backup/node_backup.hpp"
+#include "server/disk/folder_checks.hpp"
+#include "server/disk/node_disk.hpp"
+
+namespace warren::server {
+namespace {
+
+struct BackupTexts {
+  std::string summary;  // for the answer, and for the backup
+  std::string details;  // only for the backup
+};
+
+Result<BackupTexts, persist::IoError> add_files(BackupNode& node, const ClusterAccess& cluster,
+                                                persist::BackupKind kind, persist::BackupWriter& backup) {
+  if (kind == persist::BackupKind::node) {
+    const auto summary = write_node_backup(node, backup);
+    if (!summary) return summary.error();
+    return BackupTexts{*summary, {}};
+  }
+  const auto summary = write_cluster_backup(node, cluster, backup);
+  if (!summary) return summary.error();
+  return BackupTexts{summary->totals, summary->table};
+}
+
+}  // namespace
+
+BackupRunner::BackupRunner(std::string data_dir, const cluster::NodeIdentity& identity, NodeDisk& disk,
+                           const std::vector<std::unique_ptr<ShardThread>>& shards, NodeAdmin& admin,
+                           PeerNetwork& peers)
+    : node_{.data_dir = std::move(data_dir),
+            .self = identity.self,
+            .name = identity.name,
+            .wal_folder = disk.wal_folder(),
+            .store = disk.store(),
+            .store_thread = disk.writer(),
+            .shards = shards},
+      cluster_(node_, own_part_, admin, peers) {}
+
+BackupRunner::~BackupRunner() {
+  stop();
+  if (thread_.joinable()) thread_.join();
+}
+
+void BackupRunner::stop() {
+  node_.is_cancelled = true;
+  own_part_.stop();
+}
+
+void BackupRunner::start(manage::WriteBackup request, std::function<void(manage::NodeReply)> answer) {
+  if (is_running_.exchange(true))
+    return answer(manage::AdminError{"another backup is in progress", manage::kTemporary, "busy", {}});
+  if (thread_.joinable()) thread_.join();
+  thread_ = std::thread([this, request = std::move(request), answer = std::move(answer)] {
+    auto written = write(request);
+    is_running_ = false;
+    if (!written)
+      return answer(manage::AdminError{
+          "the node has written no backup: " + written.error().message, manage::kUnavailable, "backup_failed", {}});
+    answer(manage::JsonReply{std::move(*written)});
+  });
+}
+
+Result<JsonMap, persist::IoError> BackupRunner::write(const manage::WriteBackup& request) {
+  const std::string& folder = request.folder;
+  if (is_in_private_tmp(folder))
+    return persist::IoError{persist::IoErrorKind::failed,
+                            fmt::format("{} is in the private temporary folder of the service, which systemd deletes "
+                                        "when the service stops; use a folder such as /var/backups/warren",
+                                        folder)};
+  auto backup = persist::BackupWriter::create(node_.data_dir, folder, node_.is_cancelled);
+  if (!backup) return backup.error();
+  const std::string began =
+      fmt::format("It began at {:%Y-%m-%d %H:%M:%S} UTC on node {}.", fmt::gmtime(std::time(nullptr)), node_.name);
+  const persist::BackupKind kind = request.is_node_only ? persist::BackupKind::node : persist::BackupKind::cluster;
+  const auto texts = add_files(node_, cluster_, kind, *backup);
+  const persist::IoResult outcome =
+      texts ? backup->finish(kind, fmt::format("{}\n{}\n{}", began, texts->summary, texts->details)) : texts.error();
+  if (!outcome) {
+    backup->discard();
+    return outcome.error();
+  }
+  const std::string message =
+      fmt::format("The {} in {} is complete: {} bytes.\n{}", request.is_node_only ? "copy of this node" : "backup",
+                  folder, backup->bytes(), texts->summary);
+  return JsonMap{{"bytes", backup->bytes()}, {"message", message}};
+}
+
+}  // namespace warren::server

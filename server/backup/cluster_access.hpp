@@ -1,0 +1,71 @@
+// How the thread that backs up the cluster reaches the controller and the other nodes.
+#pragma once
+
+#include <chrono>
+#include <future>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/catalog/codec/definition_writes.hpp"
+#include "server/backup/part_server.hpp"
+
+namespace warren::server {
+
+class NodeAdmin;
+class PeerNetwork;
+
+// The members of the cluster, as this node sees them.
+struct BackupMembers {
+  struct Member {
+    broker::NodeDefinition node;
+    bool is_reachable = false;
+  };
+
+  std::map<NodeId, Member> members;
+  std::string why_outdated;  // a clause: other nodes may have newer definitions or messages; empty: they do not
+};
+
+// The definitions and the registry at one instant.
+struct CapturedDefinitions {
+  BackupMembers members;
+  std::vector<broker::DefinitionWrite> catalog;
+  std::vector<broker::DefinitionWrite> registry;
+};
+
+// Its functions block, and return nullopt if the first shard does not respond. Requires: the references outlive it.
+class ClusterAccess {
+ public:
+  using Requests = std::map<NodeId, shard::BackupRequest>;
+  using Responses = std::map<NodeId, shard::BackupResponse>;
+
+  ClusterAccess(BackupNode& node, PartServer& own_part, NodeAdmin& admin, PeerNetwork& peers)
+      : node_(node), own_part_(own_part), admin_(admin), peers_(peers) {}
+
+  std::optional<BackupMembers> members() const;
+  std::optional<CapturedDefinitions> definitions() const;
+  // Returns whether this node has applied all that was committed before the call.
+  bool catch_up(std::chrono::seconds timeout) const;
+  // Sends the requests at once. Each gets a response, with an error if its node does not answer in time. Requires: the
+  // nodes are among the members.
+  Responses call(const BackupMembers& members, const Requests& requests, std::chrono::seconds timeout) const;
+  // Lets this node answer a request of another one. False: the RPC is not about a backup. Requires: on the thread of
+  // the first shard.
+  bool on_rpc(std::uint64_t rpc_id, const std::string& request) const;
+
+ private:
+  struct Answer {
+    bool has_arrived = false;
+    std::string bytes;  // or else the error
+  };
+
+  std::future<Answer> send(const broker::NodeDefinition& to, std::string request, std::chrono::seconds timeout) const;
+
+  BackupNode& node_;
+  PartServer& own_part_;
+  NodeAdmin& admin_;
+  PeerNetwork& peers_;
+};
+
+}  // namespace warren::server

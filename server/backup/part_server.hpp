@@ -1,0 +1,60 @@
+// Answers the requests of the node that backs up the cluster, on a thread of its own.
+#pragma once
+
+#include <condition_variable>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <thread>
+
+#include "server/backup/backup_part.hpp"
+
+namespace warren::server {
+
+// It serves one backup at a time, and drops one that is abandoned. Requires: the node outlives it.
+class PartServer {
+ public:
+  using Reply = std::function<void(std::string response)>;
+
+  explicit PartServer(BackupNode& node) : node_(node) {}
+  ~PartServer() { stop(); }
+
+  // Whether an RPC is for this class.
+  static bool accepts(std::string_view request);
+  // Both are encoded as shard::BackupMessage. `reply` is called on the server's thread, unless that stops first.
+  // Callable from any thread.
+  void post(std::string request, Reply reply);
+  // Ends the backup and the thread. Requires: BackupNode::is_cancelled, or no step runs.
+  void stop();
+
+ private:
+  struct Call {
+    std::string request;
+    Reply reply;
+  };
+
+  void serve();
+  // Returns nullopt after stop().
+  std::optional<Call> next_call();
+  shard::BackupResponse answer(std::string_view bytes);
+
+  BackupNode& node_;
+  // Only the thread uses these four.
+  std::unique_ptr<BackupPart> part_;
+  NodeId writer_;
+  std::uint64_t attempt_ = 0;
+  BackupNode::Clock::time_point abandoned_at_;
+
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  std::deque<Call> calls_;  // bounded by the number of open RPCs
+  bool is_stopped_ = false;
+  std::thread thread_;  // starts with the first call
+};
+
+}  // namespace warren::server
