@@ -20,6 +20,7 @@ enum class DefinitionTag : std::uint8_t {
   topic_permission = 10,
   policy = 12,
   parameter = 13,
+  rebalance = 14,
 };
 
 // Types of catalog commands: the first byte of a command, on disk and between nodes.
@@ -62,13 +63,16 @@ enum class CommandTag : std::uint8_t {
   set_partitions = 41,
   move_slots = 42,
   end_hand_over = 43,
-  move_partitions = 44,
   set_member = 45,
   convert_queue = 46,
   set_progress = 47,
   delete_owned_queue = 48,
   change_members = 49,
   set_node_health = 50,
+  move_queue = 51,
+  start_rebalance = 52,
+  end_rebalance = 53,
+  set_decommissioning = 54,
 };
 
 // Types of Raft state in the catalog's table: the first byte of a key. Above all definition tags.

@@ -63,8 +63,7 @@ bool needs_majority(const broker::AddressedEvent& addressed) {
 }  // namespace
 
 void Replicator::set_mirrors(const QueueDefinition& definition, bool may_catch_up) {
-  may_catch_up_ =
-      may_catch_up || definition.syncing || definition.partitioning->destination || definition.has_members();
+  may_catch_up_ = may_catch_up || definition.syncing || definition.move.to || definition.has_members();
   const bool had_members = quorum_.has_members();
   quorum_.set_members(definition);
   has_lost_majority_ &= quorum_.has_members();

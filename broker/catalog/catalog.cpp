@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "broker/catalog/assignment/member_commands.hpp"
+#include "broker/catalog/assignment/move_commands.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/nodes.hpp"
@@ -69,6 +70,9 @@ Result<CatalogChanges, ClientError> Catalog::apply(const Command& command) {
           return applied;
         } else if constexpr (requires(MemberCommands commands) { commands.execute(known); }) {
           if (CheckError error = MemberCommands(*this, applied.changes).execute(known)) return *std::move(error);
+          return applied;
+        } else if constexpr (requires(MoveCommands commands) { commands.execute(known); }) {
+          if (CheckError error = MoveCommands(*this, applied.changes).execute(known)) return *std::move(error);
           return applied;
         } else {
           return execute(known);

@@ -84,6 +84,7 @@ class Catalog {
   FeatureLevel feature_level() const { return counters_.feature_level; }
 
   const std::string& cluster_name() const { return cluster_name_; }
+  const RebalanceDefinition& rebalance() const { return rebalance_; }
 
   const NodeDefinition* node(NodeId id) const;
   const NodeDefinition* find_node(std::string_view name) const;
@@ -121,7 +122,7 @@ class Catalog {
   bool has_mirror_policy(QueueId queue) const;
   bool has_mirror_policy(const QueueRecord& queue) const;
   // Returns the in-sync mirror to which the owner must transfer the queue, because the policy names other nodes, the
-  // partition moves or the owner leaves the members. None: the owner keeps it.
+  // queue moves or the owner leaves the members. None: the owner keeps it.
   NodeId preferred_owner(QueueId queue) const;
   const Exchange* find_exchange(VhostId vhost, std::string_view name) const { return topology_.exchange(vhost, name); }
   const Exchange* exchange(ExchangeId id) const { return topology_.exchange(id); }
@@ -214,6 +215,7 @@ class Catalog {
   class PolicyCommands;     // policies/policy_commands.hpp
   class PartitionCommands;  // assignment/partition_commands.hpp
   class MemberCommands;     // assignment/member_commands.hpp
+  class MoveCommands;       // assignment/move_commands.hpp
   class DelayedCommands;    // broker/catalog/delayed_commands.hpp
   class NodeCommands;       // nodes.hpp
   class TopologyCommands;   // topology_commands.hpp
@@ -240,6 +242,7 @@ class Catalog {
   Revision routes_revision_;
   bool alternates_changed_ = false;  // the current command may have changed alternate exchanges
   std::string cluster_name_;
+  RebalanceDefinition rebalance_;
   std::vector<std::unique_ptr<NodeDefinition>> nodes_;  // by identity
   std::vector<NodeId> unreachable_;                     // local state of this node
   Tenants tenants_;

@@ -25,28 +25,21 @@ void Catalog::DelayedCommands::add_queue(const ExchangeDefinition& exchange) {
   catalog_.topology_.insert(std::move(queue));
 }
 
-void Catalog::DelayedCommands::on_new_node(const NodeDefinition& node) {
-  if (node.kind == NodeKind::witness) return;
-  for (QueueRecord* queue : queues()) {
-    std::vector<NodeId> copies = queue->definition.mirrors;
-    copies.push_back(queue->definition.owner);
-    if (!contains(copies, node.id) && !further_members(catalog_, queue->definition, copies).empty())
-      add_members(*queue, {node.id});
-  }
-}
-
 void Catalog::DelayedCommands::replace_lost(NodeId node) {
   for (QueueRecord* queue : queues()) {
     const NodeId owner = queue->definition.owner == node ? choose_owner() : NodeId();
     if (!owner) continue;
     Assigner(catalog_, changes_).apply(*queue, {owner});
-    add_members(*queue, further_members(catalog_, queue->definition, {owner}));
+    MemberRoles roles(queue->definition);
+    for (const NodeId member : further_members(catalog_, queue->definition, {owner})) roles.invite(member);
+    MemberCommands(catalog_, changes_).apply(*queue, std::move(roles));
   }
 }
 
 NodeId Catalog::DelayedCommands::choose_owner() const {
   const auto best = std::ranges::min_element(catalog_.nodes_, {}, [this](const auto& node) {
-    return std::tuple(node->kind == NodeKind::witness, !node->running, node->draining, catalog_.queues_of(node->id));
+    return std::tuple(node->kind == NodeKind::witness, !node->running, is_going_away(*node),
+                      catalog_.queues_of(node->id));
   });
   return best == catalog_.nodes_.end() || (*best)->kind == NodeKind::witness ? NodeId() : (*best)->id;
 }
@@ -56,15 +49,6 @@ std::vector<QueueRecord*> Catalog::DelayedCommands::queues() const {
   const std::size_t hidden = topology.record_count() - topology.queue_count();
   if (hidden == 0) return {};
   return topology.oldest_queues(hidden, [](const QueueRecord& queue) { return queue.definition.is_delayed(); });
-}
-
-void Catalog::DelayedCommands::add_members(QueueRecord& queue, const std::vector<NodeId>& nodes) {
-  MemberRoles roles(queue.definition);
-  for (const NodeId node : nodes) {
-    roles.assignment.mirrors.push_back(node);
-    roles.group.joining.push_back(node);
-  }
-  MemberCommands(catalog_, changes_).apply(queue, std::move(roles));
 }
 
 }  // namespace warren::broker

@@ -15,8 +15,6 @@ class Catalog::DelayedCommands {
 
   // Creates the queue of a new exchange. It is durable even if the exchange is not.
   void add_queue(const ExchangeDefinition& exchange);
-  // A node has started for the first time. It joins the queues that have fewer members than a new one would get.
-  void on_new_node(const NodeDefinition& node);
   // A node was removed. The queues that only it had begin again without messages, because their exchanges stay.
   void replace_lost(NodeId node);
 
@@ -24,7 +22,6 @@ class Catalog::DelayedCommands {
   // Prefers running nodes with few queues. None: only witnesses are left.
   NodeId choose_owner() const;
   std::vector<QueueRecord*> queues() const;
-  void add_members(QueueRecord& queue, const std::vector<NodeId>& nodes);
 
   Catalog& catalog_;
   Changes& changes_;

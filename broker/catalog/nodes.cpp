@@ -7,6 +7,8 @@
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/member_commands.hpp"
+#include "broker/catalog/assignment/move_commands.hpp"
+#include "broker/catalog/assignment/moves.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
 #include "broker/catalog/delayed_commands.hpp"
 
@@ -112,6 +114,7 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr) return unknown_node(command.node);
   if (CheckError error = check_name("host of a node", command.host)) return error;
+  if (CheckError error = check_name("zone of a node", command.zone)) return error;
   if (command.incarnation == 0) return precondition_failed("the process of a node needs an incarnation");
   if (CheckError error = check_level(catalog_, node->name, command.feature_level)) return error;
   const bool another = node->incarnation != command.incarnation;
@@ -132,6 +135,7 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   if (another) node->health = NodeHealth::healthy;
   node->incarnation = command.incarnation;
   node->host = command.host;
+  node->zone = command.zone;
   node->cluster_port = command.cluster_port;
   node->feature_level = command.feature_level;
   raise_feature_level();
@@ -146,7 +150,6 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   if (another || !counted) Assigner(catalog_, changes_).add_node(node->id);
   members.on_node_up(node->id);
   members.resume_with_majority();
-  if (another && !restarted) DelayedCommands(catalog_, changes_).on_new_node(*node);
   return {};
 }
 
@@ -211,6 +214,7 @@ CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
   const NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr) return {};
   if (CheckError error = check_process(*node, command.incarnation)) return error;
+  if (CheckError error = command.if_decommissioned ? check_decommissioned(*node) : CheckError()) return error;
   const Topology::QueueFilter without_mirrors = [&](const QueueRecord& queue) {
     return queue.definition.mirrors.empty() && belongs_to(queue.definition, command.node);
   };
@@ -242,12 +246,41 @@ CheckError Catalog::NodeCommands::execute(const SetDraining& command) {
   NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr) return unknown_node(command.node);
   if (CheckError error = check_process(*node, command.incarnation)) return error;
+  if (CheckError error = command.if_decommissioned ? check_decommissioned(*node) : CheckError()) return error;
   if (node->draining == command.draining) return {};
+  // The planner would drain it again.
+  if (!command.draining && node->decommissioning)
+    return precondition_failed("node '" + node->name + "' is being decommissioned; run cancel_decommission");
   node->draining = command.draining;
   changes_.push_back(NodeDraining{node->id});
   // The node got no new mirrors while it drained.
   if (!node->draining) Assigner(catalog_, changes_).add_node(node->id);
   return {};
+}
+
+CheckError Catalog::NodeCommands::execute(const SetDecommissioning& command) {
+  NodeDefinition* node = catalog_.node_record(command.node);
+  if (node == nullptr) return unknown_node(command.node);
+  if (node->decommissioning == command.on) return {};
+  if (CheckError error = command.on ? check_dispensable(catalog_, *node) : CheckError()) return error;
+  node->decommissioning = command.on;
+  changes_.push_back(NodeDecommissioning{node->id});
+  MoveCommands(catalog_, changes_).cancel_where([&](const QueueMove& move) {
+    return (command.on ? move.to : move.from) == command.node;
+  });
+  if (command.on) return {};
+  if (std::exchange(node->draining, false)) changes_.push_back(NodeDraining{node->id});
+  Assigner(catalog_, changes_).add_node(node->id);
+  return {};
+}
+
+// The planner has seen all this, but the catalog may have changed before its proposal is applied.
+CheckError Catalog::NodeCommands::check_decommissioned(const NodeDefinition& node) const {
+  if (!node.decommissioning) return precondition_failed("the decommission of node '" + node.name + "' was cancelled");
+  const auto needs_it = [&](const QueueRecord& queue) { return needs_node(catalog_, queue.definition, node.id); };
+  if (!catalog_.topology_.oldest_queues(1, needs_it).empty())
+    return precondition_failed("a queue still needs node '" + node.name + "'");
+  return check_dispensable(catalog_, node);
 }
 
 CheckError Catalog::NodeCommands::execute(const SetNodeHealth& command) {

@@ -16,6 +16,7 @@ class Catalog::NodeCommands {
   CheckError execute(const NodeDown& command);
   CheckError execute(const RemoveNode& command);
   CheckError execute(const SetDraining& command);
+  CheckError execute(const SetDecommissioning& command);
   CheckError execute(const SetNodeHealth& command);
   CheckError execute(const SetClusterName& command);
 
@@ -40,6 +41,8 @@ class Catalog::NodeCommands {
   // Commits the lowest feature level of all members, if that is higher.
   void raise_feature_level();
   bool is_other_running(NodeId node) const;
+  // Returns why the last steps of the node's decommission must not be taken now.
+  CheckError check_decommissioned(const NodeDefinition& node) const;
 
   Catalog& catalog_;
   Changes& changes_;

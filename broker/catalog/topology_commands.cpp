@@ -130,6 +130,7 @@ CheckError Catalog::TopologyCommands::execute(const DeclareQueue& command) {
   if (CheckError error = check_queue_owner(catalog_, command.queue)) return error;
   QueueDefinition definition = command.queue;
   definition.ref = {QueueId(++catalog_.counters_.queue.value), kFirstEpoch};
+  definition.move = {};
   definition.history = {};
   definition.partitioning = {};
   PolicyList::Match policy;

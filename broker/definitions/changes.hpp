@@ -120,11 +120,17 @@ struct NodeLeaving {
 struct NodeDraining {
   NodeId node;
 };
+// NodeDefinition::decommissioning changed.
+struct NodeDecommissioning {
+  NodeId node;
+};
 // NodeDefinition::health changed. Precedes the changes that it causes.
 struct NodeHealthChanged {
   NodeId node;
 };
 struct ClusterNameChanged {};
+// A rebalance has begun or ended.
+struct RebalanceChanged {};
 // Effective policies in the vhost may have changed.
 struct PolicySet {
   VhostId vhost;
@@ -144,8 +150,10 @@ struct OwnerChanged {
   NodeId from;
   NodeId to;
   bool is_unsynced = false;  // `to` was a mirror outside the in-sync set, and may lack confirmed messages
+  // The last complete copy has left the cluster with `from`. The queue continues, but without its messages.
+  bool has_lost_all_copies = false;
 };
-// The mirrors, the in-sync set, `syncing`, `group` or the type changed. May accompany OwnerChanged.
+// The mirrors, the in-sync set, `syncing`, `group`, `move` or the type changed. May accompany OwnerChanged.
 struct MirrorsChanged {
   QueueId queue;
   // The former values.
@@ -172,7 +180,7 @@ using ChangeVariant =
                  NodeWentUp, NodeWentDown, NodeEnded, NodeRemoved, NodeDraining, ClusterNameChanged, TopicPermissionSet,
                  TopicPermissionCleared, VhostLimitsChanged, PolicySet, PolicyCleared, OwnerChanged, MirrorsChanged,
                  VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared, ReassignmentChanged,
-                 NodeLeaving, PartitionsChanged, NodeHealthChanged>;
+                 NodeLeaving, PartitionsChanged, NodeHealthChanged, NodeDecommissioning, RebalanceChanged>;
 using Change = OutOfLine<ChangeVariant>;
 
 // Changes in the order in which they happened. A command without effect has no changes.

@@ -198,6 +198,7 @@ struct NodeUp {
   // Highest epoch of the messages that the node has from another generation. None: it has no unreported ones.
   Epoch last_epoch = {};
   FeatureLevel feature_level = kFirstFeatureLevel;  // of its version; the command fails below the committed level
+  std::string zone = {};
 };
 
 // The process with this incarnation has ended or is unreachable. No effect if the node runs another process.
@@ -215,13 +216,23 @@ struct RemoveNode {
   NodeId node;
   // The last process that the sender knew. Fails if the node has started another one since. Zero: not checked.
   std::uint64_t incarnation = 0;
+  // The last step of a decommission. Fails if that was cancelled, or if a queue or the cluster still needs the node.
+  bool if_decommissioned = false;
 };
 
 // A draining node gets no clients and no new queues. Ends with the process.
 struct SetDraining {
   NodeId node;
   bool draining = false;
-  std::uint64_t incarnation = 0;  // fails if the node runs another process; zero: not checked
+  std::uint64_t incarnation = 0;   // fails if the node runs another process; zero: not checked
+  bool if_decommissioned = false;  // as in RemoveNode
+};
+
+// Begins a decommission, which the planner carries out; or cancels it, and the moves from that node. Cancelling also
+// ends the draining, which is its last step. Fails if no other disc node would stay.
+struct SetDecommissioning {
+  NodeId node;
+  bool on = false;
 };
 
 // A node with a failed disk leaves the in-sync sets, and loses its replicated queues to healthy nodes. With other
@@ -332,13 +343,29 @@ struct EndHandOver {
   QueueRef decided_in() const { return source; }
 };
 
-// Makes node to[i] the owner of partitions[i], once it has a copy of the messages. Skips moves that are impossible.
-struct MovePartitions {
-  std::vector<QueueId> partitions;
-  std::vector<NodeId> to;
+// Begins to move a queue or partition with its messages; an empty move cancels the one in progress. For the
+// conditions see check_move().
+struct MoveQueue {
+  QueueId queue;
+  QueueMove move;
+  // QueueDefinition::mirrors_version for which the planner has chosen the move; it fails with another one.
+  std::optional<std::uint64_t> planned_for = {};
 };
 
-// Begins to add or remove a member of one queue or partition. QueueDefinition::group shows what is left to do.
+// Fails while a rebalance with another scope runs, and has no effect if it has this one.
+struct StartRebalance {
+  RebalanceScope scope;
+  std::vector<QueueId> large_queues = {};  // see RebalanceDefinition
+};
+
+struct EndRebalance {
+  // The planner has finished the rebalance that began at this revision. None: an operator cancels the present one, and
+  // all moves in progress.
+  Revision finished = {};
+};
+
+// Begins to add or remove a member of one queue or partition, and changes its wanted number of members likewise.
+// QueueDefinition::group shows what is left to do.
 struct SetMember {
   QueueId queue;
   NodeId node;
@@ -358,8 +385,8 @@ using CommandVariant =
                  SetPassword, AddNode, NodeUp, NodeDown, RemoveNode, SetDraining, SetClusterName, SetTopicPermission,
                  ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
                  SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors, SetPartitions,
-                 MoveSlots, EndHandOver, MovePartitions, SetMember, ConvertQueue, SetProgress, DeleteOwnedQueue,
-                 ChangeMembers, SetNodeHealth>;
+                 MoveSlots, EndHandOver, MoveQueue, SetMember, ConvertQueue, SetProgress, DeleteOwnedQueue,
+                 ChangeMembers, SetNodeHealth, StartRebalance, EndRebalance, SetDecommissioning>;
 using Command = OutOfLine<CommandVariant>;
 
 }  // namespace warren::broker

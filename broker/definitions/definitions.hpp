@@ -55,10 +55,17 @@ struct NodeDefinition {
   // so clients of the remaining queues wait as they do before a failure is detected.
   NodeExit leaving = NodeExit::none;
   NodeHealth health = NodeHealth::healthy;  // of the process with `incarnation`
+  // Nodes of one zone may fail together, so the copies of a queue go to different ones. Empty: a zone of its own.
+  std::string zone = {};
+  // The node gives all its copies away, and is then removed. Unlike `draining`, this outlasts its process.
+  bool decommissioning = false;
 };
 
+// Whether an operator is about to stop or remove the node.
+inline bool is_going_away(const NodeDefinition& node) { return node.draining || node.decommissioning; }
+
 inline bool takes_new_queues(const NodeDefinition& node) {
-  return node.running && !node.draining && node.kind != NodeKind::witness;
+  return node.running && !is_going_away(node) && node.kind != NodeKind::witness;
 }
 
 // None: no limit.
@@ -184,7 +191,6 @@ struct EpochHistory {
 struct Partitioning {
   QueueId first = {};  // partition 0; none: the queue is not partitioned
   PartitionNumber number = 0;
-  NodeId destination = {};  // a mirror that becomes the owner once it is in sync; none: the partition stays
 
   // The rest is set only in partition 0.
   // The partitions in use. Those from this number on are retired: they get no slots, but keep their messages.
@@ -194,16 +200,26 @@ struct Partitioning {
   std::shared_ptr<const SlotMap> slots = {};  // names only these
 };
 
-// Changes of the members of a queue that are in progress (assignment/members.hpp).
+// The wanted number of members of a queue, and the changes that are in progress (assignment/members.hpp).
 struct MemberGroup {
   std::vector<NodeId> joining = {};  // mirrors that become members once they are in sync; until then they do not count
   std::vector<NodeId> leaving = {};  // members that go once a majority of the rest has everything; never all copies
   // Members that are gone with their data. They count for the majority until the owner has made sure that the rest has
   // every confirmed message.
   std::uint8_t vacant_seats = 0;
-  bool is_converted = false;      // the queue has had another type, which clients may still declare
-  std::uint8_t initial_size = 0;  // only in DeclareQueue, unless an argument has it; zero: the default of the type
+  bool is_converted = false;  // the queue has had another type, which clients may still declare
+  // The number of members that the planner restores; zero: kDefaultGroupSize. In DeclareQueue an argument overrides it,
+  // and zero means the default of the type.
+  std::uint8_t wanted_size = 0;
   friend bool operator==(const MemberGroup&, const MemberGroup&) = default;
+};
+
+// A change of the nodes of a queue that needs replication first (assignment/moves.hpp).
+struct QueueMove {
+  NodeId to = {};           // gets a copy, unless it has one; none: the queue does not move
+  NodeId from = {};         // loses its copy when `to` is in sync; none: no node does
+  bool takes_over = false;  // `to` becomes the owner when it is in sync
+  friend bool operator==(const QueueMove&, const QueueMove&) = default;
 };
 
 struct QueueDefinition {
@@ -227,6 +243,7 @@ struct QueueDefinition {
   // those that have caught up and follow closely, which makes them good candidates, but proves nothing.
   std::vector<NodeId> in_sync = {};
   std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors, in_sync or group
+  QueueMove move = {};                // `to` and `from` have copies
   Sparse<EpochHistory> history = {};
   Sparse<Partitioning> partitioning = {};
   Sparse<MemberGroup> group = {};
@@ -244,9 +261,36 @@ struct QueueDefinition {
   QueueId whole_id() const { return is_partition() ? partitioning->first : ref.id; }
   bool exclusive() const { return static_cast<bool>(exclusive_owner.id); }
   bool mirrored_by(NodeId node) const { return std::find(mirrors.begin(), mirrors.end(), node) != mirrors.end(); }
+  bool has_copy_on(NodeId node) const { return owner == node || mirrored_by(node); }
   // Returns whether the queue and its messages survive a restart of its node. An exclusive queue ends with its
   // connection.
   bool survives_restart() const { return durable && !exclusive(); }
+};
+
+// The queues that a rebalance spreads over the nodes.
+struct RebalanceScope {
+  std::optional<QueueType> type = {};  // none: all
+  std::string vhost_pattern = {};      // regular expressions; an empty one matches every name
+  std::string queue_pattern = {};
+  bool keeps_copies = false;  // only owners change, so no messages are copied
+  friend bool operator==(const RebalanceScope&, const RebalanceScope&) = default;
+};
+
+// The last request of an operator to make the shares of the nodes even. It is in the catalog so that the next leader
+// continues it (cluster/placement).
+struct RebalanceDefinition {
+  static constexpr std::size_t kLargeQueuesMax = 1000;
+  // The values are on disk.
+  enum class State : std::uint8_t { none, running, finished, cancelled };
+
+  RebalanceScope scope = {};
+  // These move only if other queues do not suffice, and in this order. The catalog does not know the sizes of queues.
+  std::vector<QueueId> large_queues = {};
+  State state = State::none;
+  Revision begun_at = {};          // distinguishes it from earlier ones
+  std::vector<NodeId> nodes = {};  // that took queues when it began; it waits while one of them cannot
+
+  bool is_running() const { return state == State::running; }
 };
 
 enum class DestinationKind : std::uint8_t { queue, exchange };
@@ -326,6 +370,7 @@ struct CatalogCounters {
 // A whole catalog as plain values. Each list is in order of identity, without duplicates.
 struct Definitions {
   std::string cluster_name;
+  RebalanceDefinition rebalance = {};
   std::vector<NodeDefinition> nodes;
   std::vector<VhostDefinition> vhosts;
   std::vector<UserDefinition> users;

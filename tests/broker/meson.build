@@ -5,6 +5,7 @@ broker_tests = files(
   'catalog/assignment/epoch_numbers_test.cpp',
   'catalog/assignment/members_test.cpp',
   'catalog/assignment/mirror_spec_test.cpp',
+  'catalog/assignment/moves_test.cpp',
   'catalog/assignment/owner_commands_test.cpp',
   'catalog/assignment/partition_commands_test.cpp',
   'catalog/catalog_test.cpp',

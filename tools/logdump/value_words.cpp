@@ -112,15 +112,23 @@ std::string node_text(const DefinitionKey& key, std::string_view value) {
   broker::NodeDefinition node;
   node.id = NodeId(static_cast<std::uint32_t>(key.number));
   const bool is_intact = decode(value, node);
-  return fmt::format("node {}: {}, {}:{}, incarnation {}{}{}{}", key.number, name_text(node.name), node.host,
+  return fmt::format("node {}: {}, {}:{}, incarnation {}{}{}{}{}", key.number, name_text(node.name), node.host,
                      node.cluster_port, node.incarnation, node.running ? ", running" : "",
-                     node.draining ? ", draining" : "", is_intact ? "" : kDamaged);
+                     node.draining ? ", draining" : "", node.decommissioning ? ", decommissioning" : "",
+                     is_intact ? "" : kDamaged);
 }
 
 std::string cluster_name_text(std::string_view value) {
   broker::ClusterName name;
   const bool is_intact = decode(value, name);
   return fmt::format("cluster name {}{}", name_text(name.name), is_intact ? "" : kDamaged);
+}
+
+std::string rebalance_text(std::string_view value) {
+  broker::RebalanceDefinition rebalance;
+  const bool is_intact = decode(value, rebalance);
+  return fmt::format("rebalance of revision {}, {}{}", rebalance.begun_at.value,
+                     rebalance.is_running() ? "running" : "ended", is_intact ? "" : kDamaged);
 }
 
 std::string stored_text(const DefinitionKey& key, std::string_view value) {
@@ -136,6 +144,7 @@ std::string stored_text(const DefinitionKey& key, std::string_view value) {
     case DefinitionTag::counters: return counters_text(value);
     case DefinitionTag::node: return node_text(key, value);
     case DefinitionTag::cluster_name: return cluster_name_text(value);
+    case DefinitionTag::rebalance: return rebalance_text(value);
     case DefinitionTag::topic_permission: return topic_permission_text(key, value);
   }
   return {};

@@ -7,6 +7,7 @@
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
+#include "broker/catalog/assignment/zones.hpp"
 
 namespace warren::broker {
 namespace {
@@ -18,7 +19,7 @@ void drop(QueueAssignment& assignment, NodeId node) {
   std::erase(assignment.in_sync, node);
 }
 
-bool takes_new_mirrors(const NodeDefinition& node) { return !node.draining && node.leaving == NodeExit::none; }
+bool takes_new_mirrors(const NodeDefinition& node) { return !is_going_away(node) && node.leaving == NodeExit::none; }
 
 MirrorSpec spec_for(const Catalog& catalog, const QueueRecord& queue) {
   return catalog.has_mirror_policy(queue) ? mirror_spec(catalog, catalog.policy_of(queue)) : MirrorSpec{};
@@ -45,12 +46,34 @@ QueueAssignment until_transferred(const QueueAssignment& current, const QueueAss
   std::ranges::copy_if(next.mirrors, std::back_inserter(assignment.mirrors),
                        [&](NodeId node) { return !contains(current.mirrors, node); });
   std::ranges::copy_if(current.in_sync, std::back_inserter(assignment.in_sync), stays);
+  assignment.move = next.move;
   return assignment;
+}
+
+// Ends the move of a classic queue if its destination has been dropped, or has arrived. In the second case the source
+// loses its copy.
+void settle_move(const Catalog& catalog, QueueAssignment& assignment) {
+  QueueMove& move = assignment.move;
+  const auto has_copy = [&](NodeId node) { return node == assignment.owner || contains(assignment.mirrors, node); };
+  if (!has_copy(move.to)) move = {};
+  if (!has_copy(move.from)) move.from = {};
+  if (!move.to) return;
+  if (move.to == assignment.owner) {
+    // The destination may be a candidate, whose election needs the other copy. The source is in sync when that is over.
+    const bool may_be_needed = move.from && !contains(assignment.in_sync, move.from) &&
+                               catalog.node(move.from)->health != NodeHealth::failed_disk;
+    if (may_be_needed) return;
+  } else if (!contains(assignment.in_sync, move.to) || move.takes_over || move.from == assignment.owner) {
+    return;
+  }
+  drop(assignment, std::exchange(move, {}).from);
 }
 
 }  // namespace
 
-QueueAssignment assignment_of(const QueueDefinition& queue) { return {queue.owner, queue.mirrors, queue.in_sync}; }
+QueueAssignment assignment_of(const QueueDefinition& queue) {
+  return {queue.owner, queue.mirrors, queue.in_sync, queue.move};
+}
 
 bool Catalog::has_mirror_policy(QueueId queue) const {
   const QueueRecord* found = topology_.queue(queue);
@@ -97,19 +120,19 @@ void Catalog::Assigner::reassign_later(VhostDefinition& vhost, QueueId from) {
   changes_.push_back(ReassignmentChanged{vhost.id});
 }
 
-// There are three reasons to move a queue, in this order: its partition has a destination; its owner is sick or leaves
+// There are three reasons to transfer a queue, in this order: a move wants another owner; its owner is sick or leaves
 // the members; or `ha-mode: nodes` does not name its owner.
 NodeId Catalog::preferred_owner(QueueId id) const {
   const QueueRecord* queue = topology_.queue(id);
   if (queue == nullptr || queue->definition.in_sync.empty()) return {};
-  if (const NodeId to = queue->definition.partitioning->destination;
-      contains(queue->definition.in_sync, to) && node(to)->health == NodeHealth::healthy)
-    return to;
+  const QueueMove& move = queue->definition.move;
+  const bool changes_owner = move.takes_over || move.from == queue->definition.owner;
+  if (changes_owner && contains(queue->definition.in_sync, move.to) && node(move.to)->health == NodeHealth::healthy)
+    return move.to;
   const NodeDefinition* present = node(queue->definition.owner);
   const bool is_sick = present != nullptr && present->health != NodeHealth::healthy;
   const bool is_leaving = contains(queue->definition.group->leaving, queue->definition.owner);
-  if (is_sick || (is_leaving && !queue->definition.partitioning->destination))
-    return healthy_successor(*this, queue->definition);
+  if (is_sick || (is_leaving && !move.takes_over)) return healthy_successor(*this, queue->definition);
   if (!has_mirror_policy(*queue)) return {};
   const MirrorSpec spec = mirror_spec(*this, policy_of(*queue));
   const NodeId owner = queue->definition.owner;
@@ -127,10 +150,13 @@ QueueAssignment Catalog::Assigner::preferred_assignment(const Catalog& catalog, 
     if (node->running && node->kind != NodeKind::witness && (is_assigned || takes_new_mirrors(*node)))
       running.push_back(node->id);
   }
-  // A partition moves by replication: its destination is an additional mirror until it is in sync and takes over.
-  const NodeId destination = queue.partitioning->destination;
+  // A queue moves by replication: its destination is an additional mirror until the move ends.
+  const NodeId destination = current.move.to;
   const bool moves = contains(running, destination) && spec.mode != MirrorSpec::Mode::nodes;
-  QueueAssignment next = assign_queue(spec, current, preferred_order(queue.ref.id, std::move(running)));
+  running = preferred_order(queue.ref.id, std::move(running));
+  if (spec.mode == MirrorSpec::Mode::exactly) order_by_zones(catalog, current.owner, current.mirrors, running);
+  QueueAssignment next = assign_queue(spec, current, running);
+  next.move = current.move;
   if (!moves || destination == next.owner || contains(next.mirrors, destination)) return next;
   next.mirrors.push_back(destination);
   if (contains(current.in_sync, destination)) next.in_sync.push_back(destination);
@@ -139,11 +165,10 @@ QueueAssignment Catalog::Assigner::preferred_assignment(const Catalog& catalog, 
 
 void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
   QueueDefinition& definition = queue.definition;
-  // A move is over when its destination has become the owner, or has been dropped.
-  if (const NodeId to = definition.partitioning->destination; to && !contains(assignment.mirrors, to))
-    definition.partitioning.edit().destination = {};
+  if (!definition.has_members()) settle_move(catalog_, assignment);
+  const bool is_same_move = std::exchange(definition.move, assignment.move) == assignment.move;
   if (definition.owner != assignment.owner) bump_epoch(queue, assignment.owner);
-  if (definition.mirrors == assignment.mirrors && definition.in_sync == assignment.in_sync) return;
+  if (definition.mirrors == assignment.mirrors && definition.in_sync == assignment.in_sync && is_same_move) return;
   // A mirror that leaves the in-sync set within an epoch misses later messages of that epoch. If a forced recovery
   // continues from its copy, the other side must know that (shard/divergent/divergent_queue).
   const auto leaves = [&](NodeId node) { return !contains(assignment.in_sync, node); };
@@ -165,7 +190,13 @@ void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
   ++queue.definition.mirrors_version;
   // A member becomes the owner only after an election, which shows that it has every confirmed message.
   const bool is_unsynced = to != from && !contains(queue.definition.in_sync, to) && !queue.definition.has_members();
-  changes_.push_back(OwnerChanged{queue.definition.ref.id, from, to, is_unsynced});
+  const bool had_no_copy = !queue.definition.mirrored_by(to) || contains(queue.definition.group->joining, to);
+  const bool has_lost_all_copies = to != from && had_no_copy && catalog_.node(from) == nullptr;
+  changes_.push_back(OwnerChanged{.queue = queue.definition.ref.id,
+                                  .from = from,
+                                  .to = to,
+                                  .is_unsynced = is_unsynced,
+                                  .has_lost_all_copies = has_lost_all_copies});
 }
 
 void Catalog::Assigner::concede(QueueRecord& queue, NodeId to) {
@@ -191,7 +222,7 @@ void Catalog::Assigner::concede(QueueRecord& queue, NodeId to) {
   apply(queue, std::move(roles.assignment));
   // The winner need not have been in sync, but the election has shown that no message is lost by this change.
   std::get<OwnerChanged>(changes_[first]).is_unsynced = false;
-  if (!is_mirror) reassign(queue);
+  if (!is_mirror || (queue.definition.has_members() && queue.definition.move.to)) reassign(queue);
 }
 
 Revision Catalog::Assigner::next_revision() const { return Revision(catalog_.revision().value + 1); }
@@ -240,6 +271,12 @@ void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit re
   }
   QueueAssignment assignment = assignment_of(queue.definition);
   drop(assignment, node);
+  // The unfinished copy of a move must not take over. The policy accepts a loss only in favour of its own mirrors.
+  const QueueMove move = assignment.move;
+  if (assignment.owner == node && move.from && !contains(assignment.in_sync, move.to) && reason != NodeExit::removal) {
+    if (move.to != node) drop(assignment, move.to);
+    assignment.move = {};
+  }
   if (assignment.owner == node) elect_owner(assignment, may_elect_unsynced(queue, reason));
   const MirrorSpec spec = spec_for(catalog_, queue);
   // Only this mode has spare nodes, of which one replaces the lost copy.

@@ -26,7 +26,8 @@ class Catalog::Assigner {
   // Leaves the queues of the vhost from this id on to later ReassignMirrors commands, so that one command does not take
   // too long.
   void reassign_later(VhostDefinition& vhost, QueueId from);
-  // Sets owner, mirrors and in-sync set, and reports the changes. A new owner begins a new epoch.
+  // Sets owner, mirrors, in-sync set and move, and reports the changes. A new owner begins a new epoch. The move of a
+  // classic queue ends here if it is complete or impossible.
   void apply(QueueRecord& queue, QueueAssignment assignment);
   // The owner has found a better copy than its own on this node, which becomes the owner (docs/internals/election.md).
   // If that node cannot take over any more, the owner gets a new epoch instead, and so holds another election.

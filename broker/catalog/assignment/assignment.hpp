@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "broker/definitions/definitions.hpp"
 
 namespace warren::broker {
 
@@ -24,6 +25,7 @@ struct QueueAssignment {
   NodeId owner;
   std::vector<NodeId> mirrors = {};  // oldest first
   std::vector<NodeId> in_sync = {};  // a subset of `mirrors`; see QueueDefinition::in_sync
+  QueueMove move = {};
 
   friend bool operator==(const QueueAssignment&, const QueueAssignment&) = default;
 };
@@ -34,7 +36,8 @@ std::vector<NodeId> preferred_order(QueueId queue, std::vector<NodeId> nodes);
 
 // Selects owner and mirrors. Existing mirrors stay before new ones, and in-sync mirrors that stay remain in sync. The
 // owner changes only if the policy does not name it and an in-sync mirror can take over. `running`: the nodes that can
-// be mirrors, in order of preference. Requires: the queue is not exclusive, because exclusive queues have no mirrors.
+// be mirrors, in order of preference. The result has no move. Requires: the queue is not exclusive, because exclusive
+// queues have no mirrors.
 QueueAssignment assign_queue(const MirrorSpec& spec, const QueueAssignment& current, std::span<const NodeId> running);
 
 }  // namespace warren::broker

@@ -27,8 +27,9 @@ void check_mirrors(const Catalog& catalog, const QueueDefinition& queue) {
   WARREN_CHECK(is_subset(queue.in_sync, queue.mirrors), "the in-sync set consists of mirrors");
   WARREN_CHECK(queue.mirrors.empty() || queue.mirrors_version != 0, "a list of mirrors has a version");
   WARREN_CHECK(!queue.syncing || queue.in_sync.size() < queue.mirrors.size(), "a request to sync ends with its work");
-  const NodeId destination = queue.partitioning->destination;
-  WARREN_CHECK(!destination || queue.mirrored_by(destination), "a partition moves to one of its mirrors");
+  const QueueMove& move = queue.move;
+  WARREN_CHECK(move.to ? queue.has_copy_on(move.to) : move == QueueMove{}, "a move has a destination with a copy");
+  WARREN_CHECK(!move.from || (move.from != move.to && queue.has_copy_on(move.from)), "a move begins at another copy");
 }
 
 void check_members(const QueueDefinition& queue) {

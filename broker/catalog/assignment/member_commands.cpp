@@ -61,6 +61,9 @@ CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queu
   bool is_down = false;
   for_each_partition(catalog, queue, [&](const QueueDefinition& one) { is_down |= !catalog.node_running(one.owner); });
   if (is_down) return refusal("its owner is down");
+  bool moves = false;
+  for_each_partition(catalog, queue, [&](const QueueDefinition& one) { moves |= static_cast<bool>(one.move.to); });
+  if (moves) return refusal("it is moving to another node; wait for that, or run cancel_rebalance");
   // The owner of a classic queue is trusted to have every confirmed message, so it must not be a candidate that may
   // still lose. The catalog does not see elections. But whenever one may be lost, a member has left the in-sync set,
   // and only a winner takes it back. So a full set proves that the owner has won.
@@ -82,26 +85,25 @@ CheckError Catalog::MemberCommands::execute(const SetMember& command) {
   if (!definition.has_members()) return precondition_failed(phrase + " is a classic queue, and has no members");
   MemberRoles roles(definition);
   const NodeId node = command.node;
-  const bool has_copy = definition.owner == node || definition.mirrored_by(node);
   if (command.joins_again) {
     // The node's copy is not to be relied on: it stops counting, and must be admitted like a new member.
     if (!definition.mirrored_by(node) || contains(roles.group.joining, node)) return {};
     roles.forget(node);
-    roles.assignment.mirrors.push_back(node);
-    roles.group.joining.push_back(node);
-  } else if (command.is_member && has_copy) {
-    std::erase(roles.group.leaving, node);  // takes a request to leave back
+    roles.invite(node);
   } else if (command.is_member) {
-    if (!catalog_.node_running(node) || catalog_.node(node)->kind == NodeKind::witness)
+    const bool may_join = catalog_.node_running(node) && catalog_.node(node)->kind != NodeKind::witness;
+    if (!definition.has_copy_on(node) && !may_join)
       return precondition_failed("a new member of " + phrase + " must be a running node, and no witness");
-    roles.assignment.mirrors.push_back(node);
-    roles.group.joining.push_back(node);
-  } else if (contains(roles.group.joining, node)) {
-    roles.forget(node);  // it has never counted, so it can go at once
-  } else if (has_copy && !contains(roles.group.leaving, node)) {
-    if (members_of(definition).size() <= roles.group.leaving.size() + 1)
-      return precondition_failed("that node is the last member of " + phrase);
-    roles.group.leaving.push_back(node);
+    if (may_join && catalog_.node(node)->decommissioning)
+      return precondition_failed("node '" + catalog_.node(node)->name + "' is being decommissioned");
+    if (!definition.has_copy_on(node)) roles.invite(node);
+    // These two take a request to leave back.
+    std::erase(roles.group.leaving, node);
+    if (roles.assignment.move.from == node) roles.assignment.move.from = {};
+    roles.set_wanted_size(std::max(wanted_members(definition), roles.planned_size()));
+  } else if (definition.has_copy_on(node)) {
+    if (!roles.dismiss(node)) return precondition_failed("that node is the last member of " + phrase);
+    roles.set_wanted_size(std::min(wanted_members(definition), roles.planned_size()));
   }
   apply(*queue, std::move(roles));
   return {};
@@ -158,6 +160,7 @@ void Catalog::MemberCommands::convert(QueueRecord& queue, QueueType type) {
     // Only an in-sync mirror is known to have every confirmed message, so all other nodes begin as joining.
     std::ranges::copy_if(next.mirrors, std::back_inserter(roles.group.joining),
                          [&](NodeId node) { return !contains(next.in_sync, node); });
+    roles.set_wanted_size(std::max(roles.planned_size(), kDefaultGroupSize));
     apply(queue, std::move(roles));
   } else {
     std::erase_if(next.mirrors, [this](NodeId node) { return !catalog_.node_running(node); });
@@ -189,17 +192,7 @@ void Catalog::MemberCommands::report(const QueueDefinition& queue, std::size_t f
     changes_.push_back(MirrorsChanged{queue.ref.id, queue.mirrors, queue.in_sync, queue.syncing});
 }
 
-void Catalog::MemberCommands::update(QueueRecord& queue) {
-  const QueueDefinition& definition = queue.definition;
-  MemberRoles roles(definition);
-  // A partition moves to a node that is no member: that node joins, and the owner leaves in its place.
-  if (const NodeId to = definition.partitioning->destination; to && !definition.mirrored_by(to)) {
-    roles.assignment.mirrors.push_back(to);
-    roles.group.joining.push_back(to);
-    if (!contains(roles.group.leaving, definition.owner)) roles.group.leaving.push_back(definition.owner);
-  }
-  apply(queue, std::move(roles));
-}
+void Catalog::MemberCommands::update(QueueRecord& queue) { apply(queue, MemberRoles(queue.definition)); }
 
 bool Catalog::MemberCommands::loses(const QueueDefinition& queue, NodeId node) const {
   if (queue.owner != node && !contains(queue.in_sync, node)) return false;

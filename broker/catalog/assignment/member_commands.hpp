@@ -24,7 +24,7 @@ class Catalog::MemberCommands {
 
   // Gives the queue these roles, after MemberRoles::update() has adapted them to the nodes that are down.
   void apply(QueueRecord& queue, MemberRoles roles);
-  // Applies the state of the nodes, and the destination of a partition.
+  // Applies the state of the nodes, and continues the move.
   void update(QueueRecord& queue);
   // Whether update() would change the queue because this node is down.
   bool loses(const QueueDefinition& queue, NodeId node) const;

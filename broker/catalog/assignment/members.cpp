@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <span>
 #include <utility>
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "broker/catalog/assignment/zones.hpp"
 #include "broker/catalog/catalog.hpp"
 
 namespace warren::broker {
@@ -18,9 +20,11 @@ bool keeps_its_queues(const Catalog& catalog, NodeId id) {
 }
 
 bool is_good_owner(const Catalog& catalog, const MemberGroup& group, NodeId node) {
-  return keeps_its_queues(catalog, node) && !catalog.node(node)->draining && !contains(group.leaving, node) &&
+  return keeps_its_queues(catalog, node) && !is_going_away(*catalog.node(node)) && !contains(group.leaving, node) &&
          catalog.node(node)->health == NodeHealth::healthy;
 }
+
+bool may_keep_copies(const NodeDefinition& node) { return node.kind != NodeKind::witness && !node.decommissioning; }
 
 template <class Wanted>
 NodeId first_node(const std::vector<NodeId>& nodes, const Wanted& wanted) {
@@ -28,16 +32,18 @@ NodeId first_node(const std::vector<NodeId>& nodes, const Wanted& wanted) {
   return found == nodes.end() ? NodeId() : *found;
 }
 
-// The argument comes first, then the size that the declaration has brought, then the default. A stream is on all nodes
-// by default.
-std::size_t initial_size_of(const QueueDefinition& queue) {
+// The argument comes first, then the size that the declaration has brought, then the default. A stream is on all
+// present nodes by default.
+std::size_t initial_size_of(const Catalog& catalog, const QueueDefinition& queue) {
   const bool is_stream = queue.type == QueueType::stream;
   const amqp::Value* argument =
       queue.arguments.find(is_stream ? "x-initial-cluster-size" : "x-quorum-initial-group-size");
   if (const std::int64_t size = argument == nullptr ? 0 : amqp::as_integer(*argument).value_or(0); size > 0)
-    return static_cast<std::size_t>(size);
-  if (queue.group->initial_size != 0) return queue.group->initial_size;
-  return is_stream ? limits::kNodesMax : kDefaultGroupSize;
+    return std::min(static_cast<std::size_t>(size), limits::kNodesMax);
+  if (queue.group->wanted_size != 0 || !is_stream) return wanted_members(queue);
+  std::size_t nodes = 0;
+  catalog.for_each_node([&](const NodeDefinition& node) { nodes += may_keep_copies(node); });
+  return std::max(nodes, kDefaultGroupSize);
 }
 
 }  // namespace
@@ -70,20 +76,25 @@ std::vector<NodeId> further_members(const Catalog& catalog, const QueueDefinitio
                                     const std::vector<NodeId>& copies) {
   std::vector<NodeId> nodes;
   catalog.for_each_node([&](const NodeDefinition& node) {
-    if (node.kind != NodeKind::witness && !contains(copies, node.id)) nodes.push_back(node.id);
+    if (may_keep_copies(node) && !contains(copies, node.id)) nodes.push_back(node.id);
   });
   nodes = preferred_order(queue.ref.id, std::move(nodes));
-  std::ranges::stable_sort(nodes, {}, [&](NodeId node) {
+  const auto drawbacks = [&](NodeId node) {
     return std::pair(!keeps_its_queues(catalog, node), catalog.node(node)->draining);
-  });
-  nodes.resize(std::min(nodes.size(), std::max(initial_size_of(queue), copies.size()) - copies.size()));
+  };
+  std::ranges::stable_sort(nodes, {}, drawbacks);
+  const auto available = std::ranges::equal_range(nodes, std::pair(false, false), {}, drawbacks);
+  order_by_zones(catalog, copies.front(), std::span(copies).subspan(1), std::span(available.begin(), available.end()));
+  nodes.resize(std::min(nodes.size(), std::max(initial_size_of(catalog, queue), copies.size()) - copies.size()));
   return nodes;
 }
 
 void choose_members(const Catalog& catalog, QueueDefinition& queue) {
   queue.mirrors = further_members(catalog, queue, {queue.owner});
   queue.in_sync.clear();
+  const std::size_t size = initial_size_of(catalog, queue);
   queue.group = {};
+  if (size != kDefaultGroupSize) queue.group.edit().wanted_size = static_cast<std::uint8_t>(size);
   // A node that has never started may never do so. As a member it would count for the majority without ever helping to
   // reach it.
   for (const NodeId node : queue.mirrors)
@@ -107,6 +118,45 @@ void MemberRoles::update(const Catalog& catalog) {
   if (!keeps_its_queues(catalog, assignment.owner))
     if (const NodeId candidate = choose_candidate(catalog)) promote(candidate);
   std::erase_if(assignment.in_sync, [&](NodeId node) { return !keeps_its_queues(catalog, node); });
+  continue_move(catalog);
+}
+
+// The source begins to leave only when the destination counts, so that the queue never has fewer members than before.
+void MemberRoles::continue_move(const Catalog& catalog) {
+  QueueMove& move = assignment.move;
+  if (move.to && !keeps_its_queues(catalog, move.to)) return cancel_move();
+  if (contains(group.joining, move.to)) return;
+  if (const NodeId source = std::exchange(move.from, {})) dismiss(source);
+  if (!move.takes_over || move.to == assignment.owner) move = {};
+}
+
+void MemberRoles::cancel_move() {
+  const NodeId destination = std::exchange(assignment.move, {}).to;
+  if (contains(group.joining, destination)) forget(destination);
+}
+
+std::size_t MemberRoles::planned_size() const {
+  const bool drops_source = assignment.move.from && !contains(group.leaving, assignment.move.from);
+  return 1 + assignment.mirrors.size() - group.leaving.size() - (drops_source ? 1 : 0);
+}
+
+void MemberRoles::set_wanted_size(std::size_t size) {
+  group.wanted_size = size == kDefaultGroupSize ? 0 : static_cast<std::uint8_t>(std::max<std::size_t>(size, 1));
+}
+
+void MemberRoles::invite(NodeId node) {
+  assignment.mirrors.push_back(node);
+  group.joining.push_back(node);
+}
+
+bool MemberRoles::dismiss(NodeId node) {
+  if (contains(group.joining, node)) {
+    forget(node);  // it has never counted
+  } else if (!contains(group.leaving, node)) {
+    if (assignment.mirrors.size() - group.joining.size() <= group.leaving.size()) return false;
+    group.leaving.push_back(node);
+  }
+  return true;
 }
 
 NodeId MemberRoles::choose_candidate(const Catalog& catalog) const {
@@ -131,6 +181,8 @@ void MemberRoles::forget(NodeId node) {
   }
   for (std::vector<NodeId>* nodes : {&assignment.mirrors, &assignment.in_sync, &group.joining, &group.leaving})
     std::erase(*nodes, node);
+  if (assignment.move.to == node) assignment.move = {};
+  if (assignment.move.from == node) assignment.move.from = {};
   // At least one copy must stay: if all that are left were to leave, the owner does not.
   if (group.leaving.size() > assignment.mirrors.size()) std::erase(group.leaving, assignment.owner);
   // A single copy could never form a majority with vacant seats. It has all that is left, and so continues alone.
@@ -146,6 +198,7 @@ void MemberRoles::reduce_to(NodeId node) {
   WARREN_CHECK(node == assignment.owner || contains(assignment.in_sync, node), "the last member is in sync");
   if (node != assignment.owner) promote(node);
   assignment.in_sync.clear();
+  assignment.move = {};
   group.joining = assignment.mirrors;
   group.leaving.clear();
   group.vacant_seats = 0;

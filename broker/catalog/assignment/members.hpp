@@ -31,6 +31,10 @@ inline std::size_t seats_of(const QueueDefinition& queue) {
   return 1 + queue.mirrors.size() - queue.group->joining.size() + queue.group->vacant_seats;
 }
 inline std::size_t majority_of(const QueueDefinition& queue) { return seats_of(queue) / 2 + 1; }
+// The number of members that the queue should have, if the cluster has enough nodes.
+inline std::size_t wanted_members(const QueueDefinition& queue) {
+  return queue.group->wanted_size != 0 ? queue.group->wanted_size : kDefaultGroupSize;
+}
 // These two depend on the nodes that this one reaches. Catalog commands must have the same result on every node, and so
 // must not use them.
 std::vector<NodeId> online_members(const Catalog& catalog, const QueueDefinition& queue);
@@ -42,9 +46,10 @@ bool has_majority(const Catalog& catalog, const QueueDefinition& queue);
 // has joined, or an operator has given it up (docs/internals/two-node-split.md).
 bool are_members_suspended(const Catalog& catalog);
 
-// Chooses the members of a new queue, and sets its owner, mirrors and in-sync set.
+// Chooses the members of a new queue, and sets its owner, mirrors, in-sync set and wanted number of members.
 void choose_members(const Catalog& catalog, QueueDefinition& queue);
-// Returns the nodes that a queue with these `copies` lacks for its initial size: running ones first.
+// Returns the nodes that a queue with these `copies` lacks for its initial size: running ones first, and among
+// them those of other zones. Requires: `copies` begins with the owner.
 std::vector<NodeId> further_members(const Catalog& catalog, const QueueDefinition& queue,
                                     const std::vector<NodeId>& copies);
 // Returns an in-sync mirror whose node is healthy and is not about to stop, drain or leave the queue; or none. Also for
@@ -55,10 +60,19 @@ NodeId healthy_successor(const Catalog& catalog, const QueueDefinition& queue);
 // MemberCommands::apply(), which makes one change of the catalog from it.
 struct MemberRoles {
   explicit MemberRoles(const QueueDefinition& queue)
-      : assignment{queue.owner, queue.mirrors, queue.in_sync}, group(*queue.group) {}
+      : assignment{queue.owner, queue.mirrors, queue.in_sync, queue.move}, group(*queue.group) {}
 
-  // Replaces an owner that is down, and takes the members that are down out of the in-sync set.
+  // Replaces an owner that is down, takes the members that are down out of the in-sync set, and continues the move.
   void update(const Catalog& catalog);
+  // The number of members when all changes in progress are complete.
+  std::size_t planned_size() const;
+  void set_wanted_size(std::size_t size);
+  // The node, which has no copy, gets one, and counts when it is in sync.
+  void invite(NodeId node);
+  // A joining node loses its copy at once. A member begins to leave; returns false if it is the last one.
+  bool dismiss(NodeId node);
+  // Ends the move. Its destination keeps its copy only if it is a member by now.
+  void cancel_move();
   // The node has no copy any more, and no seat. An owner stays only if there is no other copy.
   void forget(NodeId node);
   // The node and its data are gone for good. If it was a member, its seat stays vacant.
@@ -78,6 +92,7 @@ struct MemberRoles {
   // Returns the running member that most likely wins an election, or none. A wrong guess loses nothing, but costs a
   // concession and another epoch.
   NodeId choose_candidate(const Catalog& catalog) const;
+  void continue_move(const Catalog& catalog);
 };
 
 }  // namespace warren::broker

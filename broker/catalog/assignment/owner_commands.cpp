@@ -2,7 +2,6 @@
 #include <utility>
 
 #include "broker/catalog/assignment/assigner.hpp"
-#include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/checks.hpp"
 
 namespace warren::broker {
@@ -21,8 +20,11 @@ Catalog::ApplyResult Catalog::execute(const SetInSync& command) {
   else
     std::erase(assignment.in_sync, command.node);
   // The owner waits for a new version, even if the member is down by now and leaves the set again.
-  Assigner(*this, applied.changes).apply(*queue, std::move(assignment));
-  if (queue->definition.has_members()) MemberCommands(*this, applied.changes).update(*queue);
+  const bool was_moving = static_cast<bool>(assignment.move.to);
+  Assigner assigner(*this, applied.changes);
+  assigner.apply(*queue, std::move(assignment));
+  // Another mirror may have failed during the move, so that the policy wants one more now.
+  if (queue->definition.has_members() || (was_moving && !queue->definition.move.to)) assigner.reassign(*queue);
   return applied;
 }
 
@@ -47,11 +49,11 @@ Catalog::ApplyResult Catalog::execute(const TransferOwner& command) {
   // A member may lose its election. The former owner is in sync again when it has won, which a conversion relies on.
   if (definition.has_members()) std::erase(assignment.in_sync, assignment.owner);
   assignment.owner = command.to;
+  const bool was_moving = static_cast<bool>(assignment.move.to);
   Assigner assigner(*this, applied.changes);
   assigner.apply(*queue, std::move(assignment));
   // The policy may not name the former owner.
-  if (has_mirror_policy(command.queue) || definition.is_partition() || definition.has_members())
-    assigner.reassign(*queue);
+  if (has_mirror_policy(command.queue) || was_moving || definition.has_members()) assigner.reassign(*queue);
   return applied;
 }
 

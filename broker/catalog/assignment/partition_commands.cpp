@@ -90,7 +90,7 @@ void Catalog::PartitionCommands::add_partition(QueueRecord& first) {
   added.durable = model.durable;
   added.arguments = model.arguments;
   added.type = model.type;
-  if (model.has_members()) added.group.edit().initial_size = static_cast<std::uint8_t>(model.mirrors.size() + 1);
+  if (model.group->wanted_size != 0) added.group.edit().wanted_size = model.group->wanted_size;
   added.owner = choose_owner(model);
   if (!added.owner) added.owner = model.owner;
   // The partitions on one node go to different shards, so that they use several cores.
@@ -150,31 +150,12 @@ NodeId Catalog::PartitionCommands::choose_owner(const QueueDefinition& first) co
   for (std::size_t i = 0; i < owned.size(); ++i) {
     const NodeDefinition& node = *catalog_.nodes_[i];
     if (node.kind == NodeKind::witness || node.incarnation == 0) continue;
-    // Running nodes come first, then those that do not drain, then the fewest partitions of this queue, and then the
+    // Running nodes come first, then those that stay, then the fewest partitions of this queue, and then the
     // fewest queues of all.
-    const std::tuple rank(!node.running, node.draining, owned[i], catalog_.queues_of(node.id), node.id);
+    const std::tuple rank(!node.running, is_going_away(node), owned[i], catalog_.queues_of(node.id), node.id);
     if (!best || rank < *best) best = rank;
   }
   return best ? std::get<NodeId>(*best) : NodeId();
-}
-
-CheckError Catalog::PartitionCommands::execute(const MovePartitions& command) {
-  for (std::size_t i = 0; i < command.partitions.size(); ++i) {
-    QueueRecord* queue = topology_.queue(command.partitions[i]);
-    const NodeDefinition* node = catalog_.node(command.to[i]);
-    if (queue == nullptr || node == nullptr || !can_move(catalog_, queue->definition) || !takes_new_queues(*node))
-      continue;
-    QueueDefinition& definition = queue->definition;
-    if (definition.owner == node->id || definition.partitioning->destination == node->id) continue;
-    definition.partitioning.edit().destination = node->id;
-    // The owner must learn of the destination even if the mirrors stay as they are. If reassign() reports a change,
-    // that one is enough.
-    changes_.push_back(MirrorsChanged{definition.ref.id, definition.mirrors, definition.in_sync, definition.syncing});
-    const std::size_t before = changes_.size();
-    Assigner(catalog_, changes_).reassign(*queue);
-    if (changes_.size() > before) changes_.erase(changes_.begin() + static_cast<std::ptrdiff_t>(before - 1));
-  }
-  return {};
 }
 
 void Catalog::PartitionCommands::replace_lost(NodeId node) {

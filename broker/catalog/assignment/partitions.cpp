@@ -1,13 +1,9 @@
 #include "broker/catalog/assignment/partitions.hpp"
 
-#include <algorithm>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
-
-#include "broker/catalog/assignment/mirror_spec.hpp"
 
 namespace warren::broker {
 namespace {
@@ -69,35 +65,6 @@ void add_partition_settings(const Catalog& catalog, const QueueDefinition& parti
   });
   role.count = state.count;
   settings.partition = std::make_shared<const PartitionRole>(std::move(role));
-}
-
-bool can_move(const Catalog& catalog, const QueueDefinition& partition) {
-  return partition.is_partition() && catalog.node_running(partition.owner) &&
-         mirror_spec(catalog, catalog.policy_of(partition.ref.id).get()).mode != MirrorSpec::Mode::nodes;
-}
-
-void plan_even_spread(const Catalog& catalog, const QueueDefinition& first, MovePartitions& moves) {
-  std::map<NodeId, std::vector<QueueId>> owned;
-  catalog.for_each_node([&](const NodeDefinition& node) {
-    if (takes_new_queues(node)) owned[node.id];
-  });
-  for_each_partition(catalog, first, [&](const QueueDefinition& one) {
-    const Partitioning& state = *one.partitioning;
-    const auto node = owned.find(state.destination ? state.destination : one.owner);
-    if (node != owned.end() && state.number < first.partitioning->count && can_move(catalog, one))
-      node->second.push_back(one.ref.id);
-  });
-  const auto is_sick = [&](NodeId node) { return catalog.node(node)->health != NodeHealth::healthy; };
-  while (!owned.empty()) {
-    const auto most = std::ranges::minmax_element(owned, {}, [](const auto& on) { return on.second.size(); }).max;
-    const auto least = std::ranges::min_element(
-        owned, {}, [&](const auto& on) { return std::pair(is_sick(on.first), on.second.size()); });
-    if (is_sick(least->first) || most->second.size() <= least->second.size() + 1) return;
-    moves.partitions.push_back(most->second.back());
-    moves.to.push_back(least->first);
-    least->second.push_back(most->second.back());
-    most->second.pop_back();
-  }
 }
 
 }  // namespace warren::broker

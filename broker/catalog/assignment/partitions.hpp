@@ -37,9 +37,4 @@ const QueueDefinition& current_partition(const Catalog& catalog, const QueueDefi
 // Adds the role of a partition to its settings.
 void add_partition_settings(const Catalog& catalog, const QueueDefinition& partition, QueueSettings& settings);
 
-// Whether MovePartitions can give it another owner: its node runs, and no policy names its nodes.
-bool can_move(const Catalog& catalog, const QueueDefinition& partition);
-// Appends the moves after which the numbers of the queue's partitions on any two nodes differ by one at most.
-void plan_even_spread(const Catalog& catalog, const QueueDefinition& first, MovePartitions& moves);
-
 }  // namespace warren::broker

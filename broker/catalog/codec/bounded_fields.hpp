@@ -23,6 +23,10 @@ class BoundedWriter : public CatalogFieldWriter {
   void limit(FieldNumber field, const std::optional<std::uint32_t>& value) {
     number(field, value ? std::uint64_t{*value} + 1 : std::uint64_t{0});
   }
+  // Writes the version plus one; zero means none.
+  void version(FieldNumber field, const std::optional<std::uint64_t>& value) {
+    number(field, value ? *value + 1 : std::uint64_t{0});
+  }
   template <class Definition>
   void definition(FieldNumber field, const Definition& value) {
     text(field, encode(value));
@@ -51,6 +55,11 @@ class BoundedReader : public CatalogFieldReader {
     number(field, plus_one);
     if (plus_one > std::uint64_t{1} << 32) return fail();
     if (plus_one != 0) value = static_cast<std::uint32_t>(plus_one - 1);
+  }
+  void version(FieldNumber field, std::optional<std::uint64_t>& value) {
+    std::uint64_t plus_one = 0;
+    number(field, plus_one);
+    if (plus_one != 0) value = plus_one - 1;
   }
   // Reads a definition in its stored encoding.
   template <class Definition>

@@ -117,6 +117,13 @@ class DefinitionReader {
     return true;
   }
 
+  bool read_rebalance(std::string_view value) {
+    RebalanceDefinition rebalance;
+    if (!decode(value, rebalance)) return false;
+    definitions_.rebalance = std::move(rebalance);
+    return true;
+  }
+
   bool read(const DefinitionKey& key, std::string_view value) {
     const VhostId vhost(static_cast<std::uint32_t>(key.number));
     switch (key.tag) {
@@ -154,6 +161,7 @@ class DefinitionReader {
         return add(value, definitions_.nodes, std::move(node));
       }
       case DefinitionTag::cluster_name: return read_cluster_name(value);
+      case DefinitionTag::rebalance: return read_rebalance(value);
     }
     return false;
   }
@@ -173,6 +181,7 @@ class DefinitionReader {
       case DefinitionTag::binding: return "binding " + number;
       case DefinitionTag::node: return "node " + number;
       case DefinitionTag::cluster_name: return "the cluster's name";
+      case DefinitionTag::rebalance: return "the last rebalance";
       case DefinitionTag::counters: break;
     }
     return "the counters";

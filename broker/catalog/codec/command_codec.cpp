@@ -1,11 +1,13 @@
 #include "broker/catalog/codec/command_codec.hpp"
 
+#include <algorithm>
 #include <concepts>
 #include <type_traits>
 #include <utility>
 
 #include "base/limits.hpp"
 #include "base/record_tags.hpp"
+#include "base/regex.hpp"
 #include "broker/catalog/codec/bounded_fields.hpp"
 
 namespace warren::broker {
@@ -166,6 +168,7 @@ void fields(IsCommand<NodeUp> auto& command, auto& visit) {
   visit.number(4, command.cluster_port);
   visit.number(5, command.last_epoch.value);
   visit.level(6, command.feature_level);
+  visit.name(7, command.zone);
 }
 
 void fields(IsCommand<NodeDown> auto& command, auto& visit) {
@@ -178,12 +181,19 @@ void fields(IsCommand<NodeDown> auto& command, auto& visit) {
 void fields(IsCommand<RemoveNode> auto& command, auto& visit) {
   visit.number(1, command.node.value);
   visit.number(2, command.incarnation);
+  visit.flag(3, command.if_decommissioned);
 }
 
 void fields(IsCommand<SetDraining> auto& command, auto& visit) {
   visit.number(1, command.node.value);
   visit.flag(2, command.draining);
   visit.number(3, command.incarnation);
+  visit.flag(4, command.if_decommissioned);
+}
+
+void fields(IsCommand<SetDecommissioning> auto& command, auto& visit) {
+  visit.number(1, command.node.value);
+  visit.flag(2, command.on);
 }
 
 void fields(IsCommand<SetPolicy> auto& command, auto& visit) {
@@ -259,10 +269,20 @@ void fields(IsCommand<EndHandOver> auto& command, auto& visit) {
   visit.numbers(5, command.busy, EndHandOver::kBusyMax);
 }
 
-void fields(IsCommand<MovePartitions> auto& command, auto& visit) {
-  visit.numbers(1, command.partitions, limits::kReassignedPerCommandMax);
-  visit.numbers(2, command.to, limits::kReassignedPerCommandMax);
+void fields(IsCommand<MoveQueue> auto& command, auto& visit) {
+  visit.number(1, command.queue.value);
+  visit.number(2, command.move.to.value);
+  visit.number(3, command.move.from.value);
+  visit.flag(4, command.move.takes_over);
+  visit.version(5, command.planned_for);
 }
+
+void fields(IsCommand<StartRebalance> auto& command, auto& visit) {
+  visit.definition(1, command.scope);
+  visit.numbers(2, command.large_queues, RebalanceDefinition::kLargeQueuesMax);
+}
+
+void fields(IsCommand<EndRebalance> auto& command, auto& visit) { visit.number(1, command.finished.value); }
 
 void fields(IsCommand<SetMember> auto& command, auto& visit) {
   visit.number(1, command.queue.value);
@@ -288,7 +308,9 @@ bool is_valid(const DeclareQueue& command) { return is_name(command.queue.name);
 bool is_valid(const SetPolicy& command) { return !command.policy.name.empty(); }
 bool is_valid(const AddNode& command) { return command.kind != NodeKind::none && !command.name.empty(); }
 bool is_valid(const NodeUp& command) { return command.node && command.incarnation != 0; }
-bool is_valid(const MovePartitions& command) { return command.partitions.size() == command.to.size(); }
+bool is_valid(const StartRebalance& command) {
+  return std::max(command.scope.vhost_pattern.size(), command.scope.queue_pattern.size()) <= Regex::kPatternBytesMax;
+}
 // An empty owner would match every queue that is not exclusive.
 bool is_valid(const DeleteExclusiveQueues& command) { return static_cast<bool>(command.owner.id); }
 
@@ -334,7 +356,10 @@ constexpr CommandTag tag_of(const ClearParameter&) { return CommandTag::clear_pa
 constexpr CommandTag tag_of(const SetPartitions&) { return CommandTag::set_partitions; }
 constexpr CommandTag tag_of(const MoveSlots&) { return CommandTag::move_slots; }
 constexpr CommandTag tag_of(const EndHandOver&) { return CommandTag::end_hand_over; }
-constexpr CommandTag tag_of(const MovePartitions&) { return CommandTag::move_partitions; }
+constexpr CommandTag tag_of(const MoveQueue&) { return CommandTag::move_queue; }
+constexpr CommandTag tag_of(const StartRebalance&) { return CommandTag::start_rebalance; }
+constexpr CommandTag tag_of(const EndRebalance&) { return CommandTag::end_rebalance; }
+constexpr CommandTag tag_of(const SetDecommissioning&) { return CommandTag::set_decommissioning; }
 constexpr CommandTag tag_of(const SetMember&) { return CommandTag::set_member; }
 constexpr CommandTag tag_of(const ConvertQueue&) { return CommandTag::convert_queue; }
 constexpr CommandTag tag_of(const SetProgress&) { return CommandTag::set_progress; }

@@ -29,6 +29,8 @@ void fields(IsOne<NodeDefinition> auto& node, Visitor& visit) {
   visit.level(10, node.feature_level);
   visit.choice(11, node.leaving, NodeExit::shutdown);
   visit.choice(12, node.health, NodeHealth::failed_disk);
+  visit.text(13, node.zone);
+  visit.flag(14, node.decommissioning);
 }
 
 template <class Visitor>
@@ -140,7 +142,7 @@ void fields(IsOne<MemberGroup> auto& group, Visitor& visit) {
   visit.numbers(28, group.joining, limits::kNodesMax);
   visit.numbers(29, group.leaving, limits::kNodesMax);
   visit.flag(30, group.is_converted);
-  visit.number(31, group.initial_size);
+  visit.number(31, group.wanted_size);
   visit.number(32, group.vacant_seats);
 }
 
@@ -155,7 +157,6 @@ template <class Visitor>
 void fields(IsOne<Partitioning> auto& partitioning, Visitor& visit) {
   visit.number(21, partitioning.first.value);
   visit.number(22, partitioning.number);
-  visit.number(23, partitioning.destination.value);
   visit.number(24, partitioning.count);
   visit.number(25, partitioning.policy_count);
   visit.numbers(26, partitioning.partitions, kPartitionsMax);
@@ -200,6 +201,36 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   partitioning_fields(queue.partitioning, visit);
   sparse_fields(queue.group, visit);
   visit.flag(40, queue.lacks_arguments);
+  visit.number(41, queue.move.to.value);
+  visit.number(42, queue.move.from.value);
+  visit.flag(43, queue.move.takes_over);
+}
+
+// Writes the type plus one; zero means none.
+void optional_type_field(FieldNumber field, const std::optional<QueueType>& type, CatalogFieldWriter& visit) {
+  visit.number(field, type ? static_cast<std::uint32_t>(*type) + 1 : 0);
+}
+void optional_type_field(FieldNumber field, std::optional<QueueType>& type, CatalogFieldReader& visit) {
+  std::uint8_t plus_one = 0;
+  visit.number(field, plus_one);
+  if (plus_one != 0) type = static_cast<QueueType>(plus_one - 1);
+}
+
+template <class Visitor>
+void fields(IsOne<RebalanceScope> auto& scope, Visitor& visit) {
+  optional_type_field(1, scope.type, visit);
+  visit.text(2, scope.vhost_pattern);
+  visit.text(3, scope.queue_pattern);
+  visit.flag(4, scope.keeps_copies);
+}
+
+template <class Visitor>
+void fields(IsOne<RebalanceDefinition> auto& rebalance, Visitor& visit) {
+  fields(rebalance.scope, visit);
+  visit.numbers(10, rebalance.large_queues, RebalanceDefinition::kLargeQueuesMax);
+  visit.choice(11, rebalance.state, RebalanceDefinition::State::cancelled);
+  visit.number(12, rebalance.begun_at.value);
+  visit.numbers(13, rebalance.nodes, limits::kNodesMax);
 }
 
 void kind_field(FieldNumber field, const DestinationKind& kind, CatalogFieldWriter& visit) {
@@ -276,6 +307,7 @@ Number key_number(std::string_view& bytes) {
 
 std::string node_key(NodeId id) { return key_of(DefinitionTag::node, id.value); }
 std::string cluster_name_key() { return std::string(1, static_cast<char>(DefinitionTag::cluster_name)); }
+std::string rebalance_key() { return std::string(1, static_cast<char>(DefinitionTag::rebalance)); }
 std::string vhost_key(VhostId id) { return key_of(DefinitionTag::vhost, id.value); }
 std::string user_key(std::string_view name) {
   return std::string(1, static_cast<char>(DefinitionTag::user)).append(name);
@@ -357,6 +389,7 @@ std::optional<DefinitionKey> decode_key(std::string_view key) {
       break;
     case DefinitionTag::counters:
     case DefinitionTag::cluster_name:
+    case DefinitionTag::rebalance:
       if (!key.empty()) return {};
       return read;
     default: return {};
@@ -367,6 +400,8 @@ std::optional<DefinitionKey> decode_key(std::string_view key) {
 
 std::string encode(const NodeDefinition& node) { return encode_fields(node); }
 std::string encode(const ClusterName& cluster) { return encode_fields(cluster); }
+std::string encode(const RebalanceScope& scope) { return encode_fields(scope); }
+std::string encode(const RebalanceDefinition& rebalance) { return encode_fields(rebalance); }
 std::string encode(const VhostDefinition& vhost) { return encode_fields(vhost); }
 std::string encode(const UserDefinition& user) { return encode_fields(user); }
 std::string encode(const PermissionDefinition& permission) { return encode_fields(permission); }
@@ -383,6 +418,8 @@ bool decode(std::string_view value, NodeDefinition& node) {
   return decode_fields(value, node) && node.kind != NodeKind::none && !node.name.empty();
 }
 bool decode(std::string_view value, ClusterName& cluster) { return decode_fields(value, cluster); }
+bool decode(std::string_view value, RebalanceScope& scope) { return decode_fields(value, scope); }
+bool decode(std::string_view value, RebalanceDefinition& rebalance) { return decode_fields(value, rebalance); }
 bool decode(std::string_view value, VhostDefinition& vhost) { return decode_fields(value, vhost); }
 bool decode(std::string_view value, UserDefinition& user) { return decode_fields(value, user); }
 bool decode(std::string_view value, PermissionDefinition& permission) { return decode_fields(value, permission); }

@@ -19,6 +19,7 @@ struct ClusterName {
 // A tag, then the identity in big-endian order, so that keys of one kind are sorted by identity.
 std::string node_key(NodeId id);
 std::string cluster_name_key();
+std::string rebalance_key();
 std::string vhost_key(VhostId id);
 std::string user_key(std::string_view name);
 std::string permission_key(VhostId vhost, std::string_view user);
@@ -48,6 +49,8 @@ std::optional<DefinitionKey> decode_key(std::string_view key);
 // Encode the value, without the fields that are in the key.
 std::string encode(const NodeDefinition& node);
 std::string encode(const ClusterName& cluster);
+std::string encode(const RebalanceScope& scope);
+std::string encode(const RebalanceDefinition& rebalance);
 std::string encode(const VhostDefinition& vhost);
 std::string encode(const UserDefinition& user);
 std::string encode(const PermissionDefinition& permission);
@@ -63,6 +66,8 @@ std::string encode(const CatalogCounters& counters);
 // unspecified.
 bool decode(std::string_view value, NodeDefinition& node);
 bool decode(std::string_view value, ClusterName& cluster);
+bool decode(std::string_view value, RebalanceScope& scope);
+bool decode(std::string_view value, RebalanceDefinition& rebalance);
 bool decode(std::string_view value, VhostDefinition& vhost);
 bool decode(std::string_view value, UserDefinition& user);
 bool decode(std::string_view value, PermissionDefinition& permission);

@@ -70,8 +70,10 @@ class Writer {
   void operator()(const NodeEnded& change) { put_node(change.node); }
   void operator()(const NodeLeaving& change) { put_node(change.node); }
   void operator()(const NodeDraining& change) { put_node(change.node); }
+  void operator()(const NodeDecommissioning& change) { put_node(change.node); }
   void operator()(const NodeHealthChanged& change) { put_node(change.node); }
   void operator()(const NodeRemoved& change) { erase(node_key(change.node.id)); }
+  void operator()(const RebalanceChanged&) { put(rebalance_key(), encode(after_.rebalance())); }
   void operator()(const ClusterNameChanged&) {
     if (after_.cluster_name().empty())
       erase(cluster_name_key());
@@ -111,6 +113,7 @@ void add_global_writes(const Catalog& catalog, std::vector<DefinitionWrite>& wri
   Writer writer(catalog, writes);
   writer.put(counters_key(), encode(catalog.counters()));
   if (!catalog.cluster_name().empty()) writer(ClusterNameChanged{});
+  if (catalog.rebalance().begun_at) writer(RebalanceChanged{});
   catalog.for_each_node([&](const NodeDefinition& node) { writer(NodeAdded{node.id}); });
   writer.put_parameters(VhostId());
 }

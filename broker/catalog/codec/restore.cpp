@@ -156,6 +156,7 @@ class Catalog::Restorer {
     add_warning(warnings_, "recovery: queue " + in_quotes(queue.name) + " had invalid mirrors, which were removed");
     if (!queue.group->leaving.empty()) queue.group.edit().leaving.clear();
     if (queue.group->vacant_seats != 0 && mirrors.empty()) queue.group.edit().vacant_seats = 0;
+    queue.move = {};
     queue.mirrors = std::move(mirrors);
     queue.in_sync = std::move(in_sync);
     changes_.push_back(MirrorsChanged{queue.ref.id});
@@ -174,6 +175,7 @@ CatalogChanges Catalog::restore(Definitions definitions, std::vector<std::string
   WARREN_CHECK(revision() == Revision() && tenants_.empty(), "restore() needs an empty catalog");
   counters_ = std::move(definitions.counters);
   cluster_name_ = std::move(definitions.cluster_name);
+  rebalance_ = std::move(definitions.rebalance);
   Restorer restoring(*this, warnings);
   const auto all = [&](auto& kind) {
     for (auto& definition : kind) restoring.restore(definition);

@@ -48,7 +48,13 @@ QueuePlacement place_queue(const Catalog& catalog, SessionRef self, const QueueD
   const QueuePlacement local{self.node, self.shard};
   const PolicyList::EffectivePolicyPtr policy = catalog.policy_for_queue(wanted);
   locator = locator_of(wanted, policy, locator);
-  if (wanted.exclusive() || locator == kClientLocal || catalog.node_count() <= 1) return local;
+  if (wanted.exclusive() || catalog.node_count() <= 1) return local;
+  if (locator == kClientLocal) {
+    const NodeDefinition* node = catalog.node(self.node);
+    if (node == nullptr || !node->decommissioning) return local;
+    // The queue would have to move at once.
+    locator = kMinMasters;
+  }
   std::vector<Candidate> nodes = candidates(catalog);
   if (locator == kMinMasters) keep_least_loaded(catalog, nodes);
   if (nodes.empty()) return local;

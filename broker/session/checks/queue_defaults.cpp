@@ -24,7 +24,7 @@ void add_defaults(const Catalog& catalog, const QueueDefaults& defaults, QueueDe
     if (const amqp::Value* value = policy->settings.find(is_quorum ? kGroupSizeKey : "initial-cluster-size"))
       size = amqp::as_integer(*value).value_or(size);
   if (size > 0)
-    queue.group.edit().initial_size = static_cast<std::uint8_t>(std::min<std::int64_t>(size, limits::kNodesMax));
+    queue.group.edit().wanted_size = static_cast<std::uint8_t>(std::min<std::int64_t>(size, limits::kNodesMax));
 }
 
 }  // namespace warren::broker::session

@@ -78,6 +78,8 @@ std::string describe(const Change& change) {
     std::string operator()(const PartitionsChanged& c) { return "~p" + std::to_string(c.queue.value); }
     std::string operator()(const NodeDraining& c) { return "~n" + std::to_string(c.node.value); }
     std::string operator()(const NodeHealthChanged& c) { return "~nh" + std::to_string(c.node.value); }
+    std::string operator()(const NodeDecommissioning& c) { return "~n" + std::to_string(c.node.value); }
+    std::string operator()(const RebalanceChanged&) { return "~r"; }
     std::string operator()(const ClusterNameChanged&) { return "~c"; }
     std::string operator()(const TopicPermissionSet& c) {
       return "+t" + std::to_string(c.vhost.value) + c.user + c.exchange;

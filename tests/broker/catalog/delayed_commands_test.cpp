@@ -35,17 +35,12 @@ TEST_CASE_FIXTURE(DelayedCatalog, "the queue of a delayed exchange is hidden, an
   CHECK(catalog().queue(id) == nullptr);
 }
 
-TEST_CASE_FIXTURE(DelayedCatalog, "new nodes join a delayed exchange until it has three copies") {
-  for (int i = 0; i < 3; ++i) join();
-  CHECK(held().group->joining == std::vector{NodeId(2), NodeId(3)});
-}
-
 TEST_CASE_FIXTURE(DelayedCatalog, "a delayed exchange gets a new owner when its only node is removed") {
   join();
-  apply(SetMember{held().ref.id, NodeId(2), false});
   apply(NodeDown{NodeId(1), 1});
-  apply(RemoveNode{NodeId(1)});
+  const std::vector<Change> changes = apply(RemoveNode{NodeId(1)});
   CHECK(held().owner == NodeId(2));
+  CHECK(std::get<OwnerChanged>(changes.front()).has_lost_all_copies);
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ struct MembersFixture {
     wanted.arguments = std::move(arguments);
     wanted.owner = node_id('a');
     wanted.type = type;
-    wanted.group.edit().initial_size = size;
+    wanted.group.edit().wanted_size = size;
     apply(DeclareQueue{wanted});
   }
 
@@ -289,7 +289,7 @@ TEST_CASE_FIXTURE(MembersFixture, "a witness never becomes a member, nor does a 
   SUBCASE("a witness") {
     apply(AddNode{"d", NodeKind::witness, "h", 1, 0, kFeatureLevel});
     start('d');
-    CHECK(declare("large", [](QueueDefinition& queue) { queue.group.edit().initial_size = 4; }).mirrors.size() == 2);
+    CHECK(declare("large", [](QueueDefinition& queue) { queue.group.edit().wanted_size = 4; }).mirrors.size() == 2);
   }
   SUBCASE("a node that is down") {
     add_node('d');
@@ -346,11 +346,61 @@ TEST_CASE("a node with a new disk returns only to the queues of which it was a m
 TEST_CASE("a partition that moves to a node without a copy leaves its former owner") {
   MembersFixture world(QueueType::quorum, 1, table({{"x-partitions", std::int64_t{2}}}));
   const QueueId id = world.queue().ref.id;
-  world.apply(MovePartitions{{id}, {node_id('c')}});
+  world.apply(MoveQueue{id, {node_id('c'), node_id('a'), true}});
   world.admit('c');
   world.apply(TransferOwner{id, world.queue().ref.epoch, node_id('c')});
   world.dismiss('a');
   CHECK(world.roles() == "c:");
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "the source of a move begins to leave only when the destination counts") {
+  add_node('d');
+  apply(MoveQueue{queue().ref.id, {node_id('d'), node_id('b')}});
+  CHECK(roles() == "a:BCd+");
+  CHECK(queue().group->leaving.empty());
+  admit('d');
+  CHECK(queue().group->leaving == std::vector{node_id('b')});
+  CHECK_FALSE(queue().move.to);
+  dismiss('b');
+  CHECK(roles() == "a:CD");
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a move that does not arrive leaves the members as they were") {
+  add_node('d');
+  apply(MoveQueue{queue().ref.id, {node_id('d'), node_id('a'), true}});
+  SUBCASE("it is cancelled") { apply(MoveQueue{queue().ref.id, {}}); }
+  SUBCASE("all moves are cancelled") { apply(EndRebalance{}); }
+  SUBCASE("its destination goes down") { kill('d'); }
+  SUBCASE("its destination is decommissioned") { apply(SetDecommissioning{node_id('d'), true}); }
+  CHECK(roles() == "a:BC");
+  CHECK(queue().move == QueueMove{});
+  CHECK(queue().group->leaving.empty());
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a move takes a member away without a successor only for a decommission") {
+  const MoveQueue removal{queue().ref.id, {{}, node_id('b')}};
+  CHECK(catalog.apply(removal).error().text.ends_with("it would lose a member"));
+  apply(SetDecommissioning{node_id('b'), true});
+  apply(removal);
+  CHECK(queue().group->leaving == std::vector{node_id('b')});
+  CHECK(wanted_members(queue()) == 3);
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "operators change the wanted number of members, and lost nodes do not") {
+  add_node('d');
+  apply(member('d', true));
+  CHECK(wanted_members(queue()) == 4);
+  admit('d');
+  kill('c');
+  apply(RemoveNode{node_id('c')});
+  CHECK(wanted_members(queue()) == 4);
+  apply(member('b', false));
+  CHECK(wanted_members(queue()) == 2);
+}
+
+TEST_CASE_FIXTURE(MembersFixture, "a stream wants as many members as the cluster had nodes at its declaration") {
+  add_node('d');
+  CHECK(wanted_members(declare("s", [](QueueDefinition& wanted) { wanted.type = QueueType::stream; })) == 4);
 }
 
 TEST_CASE_FIXTURE(MembersFixture, "a node that is down leaves many queues with members in several commands") {

@@ -17,6 +17,7 @@ using StoredRecords = std::map<std::string, std::string>;
 // Returns the records that the store should contain, built from the catalog, without the counters.
 inline StoredRecords expected_records(const Catalog& catalog) {
   StoredRecords records;
+  if (catalog.rebalance().begun_at) records[rebalance_key()] = encode(catalog.rebalance());
   if (!catalog.cluster_name().empty()) records[cluster_name_key()] = encode(ClusterName{catalog.cluster_name()});
   catalog.for_each_node([&](const NodeDefinition& node) { records[node_key(node.id)] = encode(node); });
   catalog.for_each_user([&](const UserDefinition& user) { records[user_key(user.name)] = encode(user); });

@@ -1,0 +1,96 @@
+#include "broker/catalog/assignment/moves.hpp"
+
+#include <cstddef>
+#include <string>
+
+#include "broker/catalog/assignment/members.hpp"
+#include "broker/catalog/assignment/mirror_spec.hpp"
+
+namespace warren::broker {
+namespace {
+
+// The three functions below return the end of the sentence "cannot move queue ...: ", or an empty text.
+
+std::string obstacle_of_queue(const Catalog& catalog, const QueueDefinition& queue) {
+  if (queue.exclusive()) return "it is exclusive, and stays on the node of its connection";
+  if (queue.has_members() && are_members_suspended(catalog))
+    return "its members cannot change until a majority of the nodes has rejoined";
+  if (!catalog.node_running(queue.owner)) return "its owner is down";
+  if (queue.move.to) return "it is already moving to node " + catalog.node(queue.move.to)->name;
+  return {};
+}
+
+std::string obstacle_of_destination(const Catalog& catalog, const QueueDefinition& queue, NodeId to) {
+  const NodeDefinition* node = catalog.node(to);
+  if (node == nullptr) return "the destination is no member of the cluster";
+  const std::string subject = "node " + node->name;
+  if (node->kind == NodeKind::witness) return subject + " is a witness, and keeps no messages";
+  if (!node->running || node->leaving != NodeExit::none) return subject + " is down";
+  if (node->decommissioning) return subject + " is being decommissioned";
+  if (node->draining) return subject + " is in maintenance mode";
+  if (node->health != NodeHealth::healthy) return subject + " is not healthy";
+  if (to == queue.owner) return subject + " owns it already";
+  if (contains(queue.group->leaving, to)) return subject + " is leaving its members";
+  if (!queue.has_copy_on(to) && has_fixed_nodes(catalog, queue)) return "its policy does not name " + subject;
+  return {};
+}
+
+std::string obstacle_of_roles(const Catalog& catalog, const QueueDefinition& queue, const QueueMove& move) {
+  const bool adds_copy = move.to && !queue.has_copy_on(move.to);
+  if (move.from && (move.from == move.to || !queue.has_copy_on(move.from))) return "the source has no other copy";
+  if (move.to ? !adds_copy && !move.takes_over : move.takes_over) return "the move has no effect on its destination";
+  if (!queue.has_members())
+    return adds_copy == static_cast<bool>(move.from) ? "" : "its policy decides how many copies it has";
+  if (adds_copy || !move.from) return {};
+  const NodeDefinition* source = catalog.node(move.from);
+  if (source == nullptr || !source->decommissioning) return "it would lose a member";
+  return MemberRoles(queue).dismiss(move.from) ? "" : "it would lose its last member";
+}
+
+}  // namespace
+
+bool has_fixed_nodes(const Catalog& catalog, const QueueDefinition& queue) {
+  if (!catalog.has_mirror_policy(queue.ref.id)) return false;
+  return mirror_spec(catalog, catalog.policy_of(queue.ref.id).get()).mode != MirrorSpec::Mode::exactly;
+}
+
+CheckError check_move(const Catalog& catalog, const QueueDefinition& queue, const QueueMove& move) {
+  std::string obstacle = obstacle_of_queue(catalog, queue);
+  if (obstacle.empty() && move.to) obstacle = obstacle_of_destination(catalog, queue, move.to);
+  if (obstacle.empty()) obstacle = obstacle_of_roles(catalog, queue, move);
+  if (obstacle.empty()) return {};
+  return precondition_failed("cannot move " + describe_queue(queue.name, catalog.vhost(queue.vhost)->name) + ": " +
+                             obstacle);
+}
+
+bool needs_node(const Catalog& catalog, const QueueDefinition& queue, NodeId node) {
+  if (queue.exclusive() || !queue.has_copy_on(node)) return false;
+  if (queue.has_members()) return true;
+  // The messages of a transient queue are gone with the process of its owner.
+  if (queue.owner == node) return queue.durable || catalog.node_running(node);
+  return queue.move.from == node || !catalog.node_running(queue.owner);
+}
+
+CheckError check_dispensable(const Catalog& catalog, const NodeDefinition& node) {
+  std::size_t others = 0;
+  std::size_t running = 0;
+  bool has_disc_node = false;
+  bool has_running_disc_node = false;
+  catalog.for_each_node([&](const NodeDefinition& other) {
+    if (other.id == node.id) return;
+    ++others;
+    running += other.running;
+    const bool is_staying_disc_node = other.kind == NodeKind::disc && !other.decommissioning;
+    has_disc_node |= is_staying_disc_node;
+    has_running_disc_node |= is_staying_disc_node && other.running;
+  });
+  const auto refusal = [&](const std::string& reason) {
+    return precondition_failed("cannot decommission node " + node.name + ": " + reason);
+  };
+  if (!has_disc_node) return refusal("it is the last disc node; add another one first");
+  if (!has_running_disc_node) return refusal("no other disc node is running");
+  if (2 * running <= others) return refusal("too few of the other nodes are running to form a majority");
+  return {};
+}
+
+}  // namespace warren::broker
