@@ -21,7 +21,7 @@
 namespace warren::cluster {
 
 inline constexpr std::string_view kPeerMagic = "WARREN";
-inline constexpr std::uint16_t kPeerProtocolVersion = 6;
+inline constexpr std::uint16_t kPeerProtocolVersion = 7;
 inline constexpr std::size_t kPreambleBytes = 8;
 inline constexpr std::size_t kPeerFrameHeaderBytes = 5;
 inline constexpr std::size_t kNonceBytes = 32;

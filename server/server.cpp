@@ -144,6 +144,7 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.controller.ended_after_ms = settings_.cluster.ended_after_s * 1000;
   of_shard.controller.status = {.version = WARREN_VERSION};
   of_shard.controller.partition = settings_.cluster.partition;
+  of_shard.controller.placement = settings_.cluster.placement;
   of_shard.controller.definition_limits = settings_.definition_limits;
   of_shard.stalled_after_ms = settings_.cluster.publish_timeout_ms;
   of_shard.storage = disk_->storage_settings(shards);

@@ -14,6 +14,7 @@ Components::Components(const NodeIdentity& self, const ControllerSettings& setti
       membership(identity.known_nodes),
       announcements(identity.serves),
       liveness(identity.self, settings, now),
+      placement(settings.placement),
       partitions(settings.detector),
       recovery(stored.generation.value_or(LogGeneration{identity.generation, {}, {}}),
                stored.applied ? stored.applied->log_id : raft::LogId{}) {

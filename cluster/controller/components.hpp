@@ -12,6 +12,7 @@
 #include "cluster/controller/raft_driver.hpp"
 #include "cluster/netsplit/forced_recovery.hpp"
 #include "cluster/netsplit/netsplit_handler.hpp"
+#include "cluster/placement/scheduler.hpp"
 
 namespace warren::cluster {
 
@@ -38,6 +39,7 @@ struct Components {
   Announcements announcements;
   Liveness liveness;
   HealthMonitor health;
+  MoveScheduler placement;
   NetsplitHandler partitions;
   ForcedRecovery recovery;
 };

@@ -16,7 +16,7 @@ Instant Controller::deadline() const {
   // A process whose last peer was removed while it started may still have to announce itself.
   const broker::NodeDefinition* self = parts_.catalog.node(parts_.identity.self);
   const bool may_announce = self != nullptr && self->incarnation != parts_.identity.incarnation && serves();
-  if (is_quiet && !may_announce) return kNever;
+  if (is_quiet && !may_announce && !parts_.catalog.rebalance().is_running()) return kNever;
   return std::min(
       {parts_.raft_driver.deadline(), has_peers ? parts_.liveness.deadline() : kNever, dispatcher_.next_update_at()});
 }
@@ -64,6 +64,16 @@ void Controller::on_nodes_changed(Instant now) {
 
 void Controller::on_node_up(NodeId from, Instant now) {
   if (detector().is_unreachable(from)) dispatcher_.step(parts_.liveness, DetectorInput(MessageReceived{from}), now);
+}
+
+void Controller::on_node_removed(const broker::NodeDefinition& node) {
+  was_decommissioned_ |= node.id == parts_.identity.self && node.decommissioning;
+  parts_.membership.on_node_removed(node);
+}
+
+bool Controller::is_decommissioning() const {
+  const broker::NodeDefinition* self = parts_.catalog.node(parts_.identity.self);
+  return self == nullptr ? was_decommissioned_ : self->decommissioning;
 }
 
 void Controller::on_members(std::vector<NodeInfo> members, Instant now) {

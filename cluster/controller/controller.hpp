@@ -37,7 +37,9 @@ class Controller {
   // later.
   void on_node_up(NodeId from, Instant now);
   // The catalog has removed this node.
-  void on_node_removed(const broker::NodeDefinition& node) { parts_.membership.on_node_removed(node); }
+  void on_node_removed(const broker::NodeDefinition& node);
+  // A policy was set or cleared.
+  void on_policies_changed(Instant now) { parts_.placement.on_policies_changed(now); }
   // Another node of the cluster has sent its list of members.
   void on_members(std::vector<NodeInfo> members, Instant now);
   void on_port_refused(NodeId node, std::uint64_t incarnation, Instant now);
@@ -47,6 +49,8 @@ class Controller {
   // This node's alarms (a set of broker::session::Alarm).
   void set_alarms(std::uint8_t alarms) { parts_.liveness.set_alarms(alarms); }
   void set_disk_status(DiskStatus disk) { parts_.liveness.set_disk_status(disk); }
+  // Whether this node's disk has divergent messages that it has not republished yet.
+  void set_replaying(bool on) { parts_.liveness.set_replaying(on); }
   void set_listeners(std::vector<ListenerInfo> listeners) { parts_.liveness.set_listeners(std::move(listeners)); }
   // This node's client connections by vhost.
   void set_connections(broker::session::ClientTotals counts) { parts_.liveness.set_connections(std::move(counts)); }
@@ -137,6 +141,9 @@ class Controller {
            parts_.partitions.refuses_clients(parts_.proposals.pending());
   }
   bool is_paused() const { return parts_.partitions.is_paused(); }
+  // Whether this node is being decommissioned, or was when the cluster removed it.
+  bool is_decommissioning() const;
+  const PlacementSettings& placement_settings() const { return parts_.placement.settings(); }
 
   // Replicated state that is stored with the applied index.
   const std::vector<AppliedProposals>& applied_proposals() const { return parts_.proposals.applied(); }
@@ -146,6 +153,7 @@ class Controller {
  private:
   Components parts_;
   Dispatcher dispatcher_;
+  bool was_decommissioned_ = false;  // this process has applied the removal of its node
 };
 
 }  // namespace warren::cluster

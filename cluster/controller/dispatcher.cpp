@@ -122,7 +122,8 @@ void Dispatcher::tick(Instant now) {
   // A node that must pause does so before it announces anything.
   step(parts_.partitions, CheckNetsplits{parts_.membership.peers(parts_.view())}, now);
   step(parts_.liveness, Update{}, now);
-  step(parts_.health, CheckHealth{parts_.liveness.own_disk()}, now);
+  step(parts_.health, CheckHealth{parts_.liveness.own_status().disk}, now);
+  step(parts_.placement, PlaceCopies{parts_.liveness.own_status()}, now);
   step(parts_.announcements, Update{}, now);
   step(parts_.proposals, Update{}, now);
   step(parts_.recovery, AnnounceGeneration{parts_.membership.peers(parts_.view())}, now);

@@ -13,6 +13,7 @@
 #include "cluster/controller/status/node_status.hpp"
 #include "cluster/failure_detector.hpp"
 #include "cluster/netsplit/handling.hpp"
+#include "cluster/placement/settings.hpp"
 #include "cluster/raft/settings.hpp"
 
 namespace warren::cluster {
@@ -35,6 +36,7 @@ struct NodeIdentity {
   FeatureLevel feature_level = kFeatureLevel;  // of this process
   // It founded the cluster while seeds did not answer, and they may have one already (decision 35).
   bool is_provisional = false;
+  std::string zone = {};  // of this process; see broker::NodeDefinition
 };
 
 struct ControllerSettings {
@@ -47,6 +49,7 @@ struct ControllerSettings {
   NodeStatus status = {};  // initial status of this node
   NetsplitHandling partition = {};
   DefinitionLimits definition_limits = {};
+  PlacementSettings placement = {};
 
   // Raft's settings of a node of this kind.
   raft::RaftSettings raft_of(broker::NodeKind kind) const {

@@ -125,6 +125,9 @@ void MembershipOperations::run(std::uint64_t request, const ForgetNode& command,
 
 void MembershipOperations::run(std::uint64_t request, const StartApp&, const MembershipView& view,
                                MembershipEffects& effects) {
+  if (is_decommissioned_)
+    return effects.replies.push_back(
+        {request, error_with("this node has been decommissioned; run 'reset' or 'join_cluster' first")});
   await_serving(request, true, effects);
   if (!view.controller().serves()) waiting_.ends_maintenance = true;
 }
@@ -326,6 +329,12 @@ void MembershipOperations::call(Step step, std::string to, std::string request, 
 // An operator who has stopped the broker, or wants to move the node, may be about to reset it: keep running.
 void MembershipOperations::on(const RemovedFromCluster& input, const MembershipView& view, MembershipEffects& effects) {
   if (view.is_up_to_date()) may_have_left_ = false;
+  if (view.controller().is_decommissioning() && !change_) {
+    // The process stays, so that the operator can see the end, and let the node join another cluster.
+    effects.is_decommissioned = !std::exchange(is_decommissioned_, true);
+    if (view.controller().serves()) effects.set_serving = false;
+    return;
+  }
   if (!may_have_left_ && !change_ && view.controller().serves()) effects.removed_by = input.according_to;
 }
 

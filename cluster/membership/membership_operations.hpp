@@ -59,6 +59,7 @@ struct MembershipEffects {
   std::optional<StoredIdentity> store;  // answered with IdentityStored
   bool restart = false;                 // with the stored identity; operators then reach the new process only
   std::string removed_by = {};          // end the process: the cluster has removed this node, according to that one
+  bool is_decommissioned = false;       // log that the cluster has removed this node, as an operator wanted
   std::optional<bool> set_serving;      // answered with ServingChanged
   bool force_recovery = false;
   std::vector<OperatorProposal> proposals;
@@ -77,6 +78,8 @@ class MembershipOperations {
   MembershipOperations(NodeIdentity self, std::uint64_t generation) : self_(std::move(self)), generation_(generation) {}
 
   void step(const MembershipInput& input, const MembershipView& view, MembershipEffects& effects);
+  // Whether the cluster has removed this node at the end of its decommission. Its broker is stopped then.
+  bool is_decommissioned() const { return is_decommissioned_; }
 
  private:
   enum class Step : std::uint8_t { checking, stopping, leaving, joining, storing };
@@ -141,6 +144,7 @@ class MembershipOperations {
   std::uint64_t last_call_ = 0;
   Waiting waiting_;
   bool may_have_left_ = false;  // this node has asked its cluster to remove it, and was not rejected
+  bool is_decommissioned_ = false;
 };
 
 }  // namespace warren::cluster

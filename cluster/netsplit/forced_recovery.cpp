@@ -55,6 +55,8 @@ bool may_continue_alone(const ClusterView& view) {
   const raft::Configuration& configuration = view.raft.configuration;
   // The peer of a stopping node may be the only voter by now.
   if (!is_cluster_of_two(view) || view.is_shutting_down) return false;
+  // The silence of the peer probably means that it has removed this node.
+  if (view.self() != nullptr && view.self()->decommissioning && view.self()->draining) return false;
   const raft::Member* self = configuration.find(view.identity.self);
   // The configuration must be applied. An uncommitted or outdated one may hide a third member (see
   // Peers::commit_index), with which the peer may have a majority.

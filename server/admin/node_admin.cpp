@@ -75,7 +75,8 @@ const broker::Catalog& NodeAdmin::catalog() const { return shard().catalog(); }
 
 manage::NodeCondition NodeAdmin::condition() const {
   const cluster::MembershipView cluster = view();
-  return {cluster.waits_for(), cluster.no_majority(), cluster.unreachable_peers(), shard().blocking_alarms()};
+  return {cluster.waits_for(), cluster.no_majority(), cluster.unreachable_peers(), shard().blocking_alarms(),
+          operations_.is_decommissioned()};
 }
 
 // ---- commands ----
@@ -299,6 +300,11 @@ void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
                     "data folder {} away and start it; queues that only this node held are in that folder",
                     identity_.name, effects.removed_by, folder));
   }
+  if (effects.is_decommissioned)
+    log({fmt::format("placement: node {} has been decommissioned, and has stopped its broker. It can be shut down, or "
+                     "join a cluster",
+                     identity_.name),
+         LogLevel::notice});
   if (effects.set_serving) {
     threads_.front()->run_input(shard::SetServing{*effects.set_serving});
     step(cluster::ServingChanged{shard().serving()});

@@ -95,6 +95,7 @@ cluster::NodeIdentity ClusterEntry::find_identity(bool is_new, StartupSocket& st
   identity.cluster_port = settings_.cluster.port;
   identity.incarnation = random_identity();
   identity.boot_id = boot_id();
+  identity.zone = settings_.cluster.zone;
   return identity;
 }
 

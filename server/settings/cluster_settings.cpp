@@ -51,6 +51,11 @@ std::string check_discovery(const ClusterSettings& settings, std::string_view no
   return {};
 }
 
+std::string check_placement(const cluster::PlacementSettings& settings) {
+  if (!settings.rebalances || settings.is_automatic) return {};
+  return "cluster_auto_rebalance needs quorum_queue.continuous_membership_reconciliation.enabled = true";
+}
+
 std::uint16_t default_cluster_port(std::uint16_t amqp_port) {
   return static_cast<std::uint16_t>(amqp_port <= kPortMax - kClusterPortOffset ? amqp_port + kClusterPortOffset
                                                                                : amqp_port - kClusterPortOffset);

@@ -50,7 +50,9 @@ struct ClusterSettings {
   std::int64_t ended_after_s = 60;
   cluster::NetsplitHandling partition;
   std::string partition_alias;  // the name of another mode of RabbitMQ that was read as `auto`; empty: none
-  TlsFiles tls;                 // between nodes
+  std::string zone;             // empty: none
+  cluster::PlacementSettings placement;
+  TlsFiles tls;  // between nodes
 };
 
 // By its name in rabbitmq.conf.
@@ -59,6 +61,9 @@ std::string_view backend_text(DiscoveryBackend backend);
 std::string no_ordinal_text(std::string_view node);
 // Returns an error message, or an empty text. Adds a notice for each setting of the discovery that has no effect.
 std::string check_discovery(const ClusterSettings& settings, std::string_view node, std::vector<std::string>& notices);
+
+// Returns an error message, or an empty text.
+std::string check_placement(const cluster::PlacementSettings& settings);
 
 // The default cluster port for an AMQP port.
 std::uint16_t default_cluster_port(std::uint16_t amqp_port);

@@ -112,6 +112,7 @@ std::string complete(Settings& settings) {
   report_unused(settings);
   if (std::string error = check_discovery(settings.cluster, settings.name, settings.notices); !error.empty())
     return error;
+  if (std::string error = check_placement(settings.cluster.placement); !error.empty()) return error;
   return settings.cluster.tls.check();
 }
 

@@ -46,7 +46,8 @@ bool DefinitionReducer::reduce(broker::DefinitionWrite& record) {
   const std::optional<broker::DefinitionKey> key = broker::decode_key(record.key);
   WARREN_CHECK(key.has_value(), "a node knows the keys of its own definitions");
   switch (key->tag) {
-    case DefinitionTag::node: return false;
+    case DefinitionTag::node:
+    case DefinitionTag::rebalance: return false;
     case DefinitionTag::queue: return reduce_queue(QueueId(key->number), record);
     case DefinitionTag::vhost:
       vhosts_[key->number] = printable_text(decoded<broker::VhostDefinition>(record).name);
@@ -104,7 +105,7 @@ void reduce_to_single_node(broker::QueueDefinition& queue) {
   queue.in_sync.clear();
   queue.syncing = false;
   queue.history = {};
-  if (queue.is_partition()) queue.partitioning.edit().destination = {};
+  queue.move = {};
   if (!queue.has_members()) return;
   broker::MemberGroup& group = queue.group.edit();
   group.joining.clear();

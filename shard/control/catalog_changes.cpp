@@ -170,6 +170,8 @@ void ControlPlane::record_committed(const broker::CatalogChanges& changes) {
       host_.on_nodes_changed();
     if (up != nullptr && up->node != self) controller.on_node_up(up->node, now_ms());
     if (removed != nullptr) controller.on_node_removed(removed->node);
+    if (std::holds_alternative<broker::PolicySet>(change) || std::holds_alternative<broker::PolicyCleared>(change))
+      controller.on_policies_changed(now_ms());
     if (down != nullptr && down->node == self && controller.serves() && !controller.view().is_shutting_down)
       shard_.pending.warn("controller: this node was marked down while running; resynchronising its queues");
   }

@@ -42,6 +42,9 @@ void ControllerHost::start(const cluster::RaftStateRecords& records, std::uint64
   controller_.emplace(settings_.identity, settings_.controller, catalog_, std::move(stored), std::move(bytes), seed,
                       now);
   controller_->report_epochs(wal_tracker_.highest_epoch());
+  for (const DivergentQueue& queue : read_divergent_queues(records).value_or(std::vector<DivergentQueue>()))
+    unreplayed_.insert(queue.key);
+  controller_->set_replaying(!unreplayed_.empty());
   membership_service_.emplace(settings_.identity, catalog_);
 }
 
@@ -346,10 +349,13 @@ void ControllerHost::write_all_definitions(const broker::CatalogImage& image, co
 void ControllerHost::store_divergent(const broker::CatalogImage& next) {
   for (DivergentQueue& queue :
        find_divergent_queues(catalog_, next, settings_.identity.self, wal_tracker_.highest_epoch())) {
-    if (settings_.storage.enabled && queue.definition.survives_restart())
+    if (settings_.storage.enabled && queue.definition.survives_restart()) {
       wal_tracker_.write_definition(divergent_queue_write(queue));
+      unreplayed_.insert(queue.key);
+    }
     divergent_[queue.key] = queue;
   }
+  controller_->set_replaying(!unreplayed_.empty());
 }
 
 std::vector<DivergentQueue> ControllerHost::take_divergent(const broker::CatalogImage& next) {
@@ -361,8 +367,12 @@ std::vector<DivergentQueue> ControllerHost::take_divergent(const broker::Catalog
 }
 
 void ControllerHost::erase_divergent(const std::vector<std::string>& keys) {
-  for (const std::string& key : keys)
-    if (settings_.storage.enabled && !divergent_.contains(key)) wal_tracker_.write_definition({key, {}, true});
+  for (const std::string& key : keys) {
+    if (!settings_.storage.enabled || divergent_.contains(key)) continue;
+    wal_tracker_.write_definition({key, {}, true});
+    unreplayed_.erase(key);
+    controller_->set_replaying(!unreplayed_.empty());
+  }
 }
 
 // ---- the end of a step ----

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -188,6 +189,7 @@ class ControllerHost {
   raft::Index pending_snapshot_index_ = 0;
   std::optional<SlowSnapshot> slow_snapshot_;
   std::map<std::string, DivergentQueue> divergent_;  // by key; stored for snapshots that are not applied yet
+  std::set<std::string> unreplayed_;                 // the keys of all such records on the disk
   raft::Index last_stored_index_ = 0;                // log entries up to this one may be on disk
   raft::LogId applied_;
   raft::Index unlogged_after_ = 0;  // changes that neither log nor snapshot has follow this entry; 0: none

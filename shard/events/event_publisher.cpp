@@ -304,6 +304,9 @@ Events describe(const broker::NodeHealthChanged& change, const Names& names) {
 
 Events describe(const broker::PartitionsChanged&, const Names&) { return {}; }
 Events describe(const broker::ReassignmentChanged&, const Names&) { return {}; }
+Events describe(const broker::RebalanceChanged&, const Names&) { return {}; }
+// `node.deleted` will follow, unless it is cancelled.
+Events describe(const broker::NodeDecommissioning&, const Names&) { return {}; }
 Events describe(const broker::ClusterNameChanged&, const Names&) { return {}; }
 Events describe(const std::vector<MirrorEvent>& mirror_changes, const QueueDefinition& queue, const Names& names) {
   Events events;

@@ -72,6 +72,15 @@ void warn_of_last_epochs(const broker::Catalog& catalog, QueueId id, LogLines& l
                    is_exhausted ? LogLevel::error : LogLevel::warning, LogCategory::queue});
 }
 
+LogLine lost_copies_line(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  const std::string partition = queue.is_partition() ? fmt::format(", partition {}", queue.partitioning->number) : "";
+  return fault_line(
+      LastingFault::copies_lost,
+      fmt::format("queue: '{}' in vhost '{}'{} has lost its last complete copy with a node, and continues "
+                  "without its messages",
+                  queue.name, catalog.vhost(queue.vhost)->name, partition));
+}
+
 }  // namespace
 
 std::vector<MirrorEvent> mirror_events(const broker::OwnerChanged& change) {
@@ -133,8 +142,11 @@ LogLines change_log_lines(const broker::Catalog& catalog, const broker::CatalogC
     if (const auto* down = std::get_if<broker::NodeWentDown>(&change)) add(down->node, "down");
     if (const auto* changed = std::get_if<broker::NodeHealthChanged>(&change))
       lines.push_back(health_line(*catalog.node(changed->node)));
-    if (const auto* moved = std::get_if<broker::OwnerChanged>(&change))
-      warn_of_last_epochs(catalog, moved->queue, lines);
+    const auto* moved = std::get_if<broker::OwnerChanged>(&change);
+    if (moved == nullptr) continue;
+    warn_of_last_epochs(catalog, moved->queue, lines);
+    if (const broker::QueueDefinition* queue = moved->has_lost_all_copies ? catalog.queue(moved->queue) : nullptr)
+      lines.push_back(lost_copies_line(catalog, *queue));
   }
   for (std::string& line : mirror_log_lines(catalog, applied))
     lines.push_back({std::move(line), LogLevel::info, LogCategory::mirroring});

@@ -41,6 +41,7 @@ cluster_tests = files(
   'netsplit/netsplit_handler_test.cpp',
   'netsplit/partial_netsplit_test.cpp',
   'netsplit/pause_rule_test.cpp',
+  'placement/planner_test.cpp',
   'peer_protocol_test.cpp',
   'raft/commit_rule_test.cpp',
   'raft/configuration_test.cpp',

@@ -26,7 +26,7 @@ bool is_valid(const Record& record) {
 }  // namespace
 
 TEST_CASE("the preamble has the same bytes in all versions") {
-  CHECK(preamble() == literal("WARREN\x00\x06"));
+  CHECK(preamble() == literal("WARREN\x00\x07"));
   CHECK(version_of(preamble()) == kPeerProtocolVersion);
   CHECK(version_of(literal("WARREN\x01\x02")) == 0x102);
   CHECK(version_of("GET / HT") == 0);

@@ -91,7 +91,10 @@ TEST_CASE_FIXTURE(ReplicaFixture, "a node that an operator drains closes its cli
   CHECK(find<CloseSessions>(actions) != nullptr);
   CHECK(find<TransferQueues>(actions) != nullptr);
   CHECK_FALSE(replica.is_serving());
-  CHECK(replica.apply(broker::SetDraining{kSelf, false}).actions.empty());
+  // A move may have waited for this node.
+  const CatalogActions revived = replica.apply(broker::SetDraining{kSelf, false}).actions;
+  CHECK(revived.size() == 1);
+  CHECK(find<ReconcileQueues>(revived) != nullptr);
 }
 
 TEST_CASE_FIXTURE(ReplicaFixture, "a snapshot has the same effect as the commands that this shard has missed") {

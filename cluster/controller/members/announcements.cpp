@@ -29,7 +29,8 @@ broker::NodeUp node_up(const ClusterView& view, Epoch epochs) {
           .host = self.host,
           .cluster_port = self.cluster_port,
           .last_epoch = epochs,
-          .feature_level = self.feature_level};
+          .feature_level = self.feature_level,
+          .zone = self.zone};
 }
 
 // Whether a failover in parts has begun, which ends with this node marked as down.

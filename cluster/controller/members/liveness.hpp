@@ -68,6 +68,7 @@ class Liveness {
 
   // The next heartbeat sends them.
   void set_alarms(std::uint8_t alarms) { own_status_.alarms = alarms; }
+  void set_replaying(bool on) { own_status_.is_replaying = on; }
   void set_disk_status(DiskStatus disk) { own_status_.disk = disk; }
   void set_listeners(std::vector<ListenerInfo> listeners) {
     listeners.resize(std::min(listeners.size(), kListenersMax));  // peers decode no more
@@ -76,7 +77,7 @@ class Liveness {
   void set_connections(broker::session::ClientTotals counts) { own_status_.connections = std::move(counts); }
 
   const FailureDetector& detector() const { return detector_; }
-  const DiskStatus& own_disk() const { return own_status_.disk; }
+  const NodeStatus& own_status() const { return own_status_; }
   const Outages& outages() const { return outages_; }
   const PeerStatuses& peer_statuses() const { return peer_statuses_; }
   bool is_disc_alive() const { return is_disc_alive_; }

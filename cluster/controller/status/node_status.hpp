@@ -41,6 +41,7 @@ struct NodeStatus {
   Revision revision = {};                          // of its catalog; zero: it has none yet
   DiskStatus disk = {};
   std::uint64_t generation = 0;  // of its log
+  bool is_replaying = false;     // its disk has divergent messages that it has not republished yet
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -54,6 +55,7 @@ struct NodeStatus {
     visit.number(8, self.revision.value);
     visit.record(9, self.disk);
     visit.number(10, self.generation);
+    visit.flag(11, self.is_replaying);
   }
 };
 

@@ -149,7 +149,6 @@ bool parse_limit(std::string_view text, std::optional<std::uint32_t>& out) {
   return parse_number(text, 0u, kMost, out.emplace());
 }
 
-constexpr std::string_view kNoRaftLog = "quorum queues have no Raft logs of their own";
 constexpr std::string_view kUnlimited = "Warren does not limit this number";
 
 constexpr SettingRow kSessionRows[] = {
@@ -184,10 +183,6 @@ constexpr SettingRow kSessionRows[] = {
     {"quorum_queue.property_equivalence.relaxed_checks_on_redeclaration", "true or false",
      "clients may declare an existing quorum queue as a classic one (false)",
      [](V v, S s) { return parse_flag(v.text, s.session.queue_defaults.relaxes_redeclaration); }},
-    ignored("quorum_queue.continuous_membership_reconciliation.*", "members change only by commands, such as grow"),
-    ignored("quorum_queue.*", kNoRaftLog),
-    ignored("quorum_commands_soft_limit", kNoRaftLog),
-    ignored("raft.*", kNoRaftLog),
     ignored("initial_frame_max", "the first frames may have 4096 bytes"),
     ignored("channel_operation_timeout", "channels do not wait for other processes"),
     {"connection_max", "integer or 'infinity'", "connections of clients to this node (infinity)",

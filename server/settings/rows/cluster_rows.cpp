@@ -31,6 +31,15 @@ bool parse_cluster_port(const SettingValue& value, Settings& settings) {
   return parse_port(value.text, settings.cluster.port);
 }
 
+bool parse_zone(const SettingValue& value, Settings& settings) {
+  return value.text.size() <= limits::kShortStringBytesMax && parse_text(value.text, settings.cluster.zone);
+}
+
+bool parse_interval(std::string_view text, Instant least_ms, Instant& out) {
+  return parse_number<Instant>(text, least_ms, Instant{1} << 40, out);
+}
+
+constexpr std::string_view kNoRaftLog = "quorum queues have no Raft logs of their own";
 constexpr std::string_view kNoDiscovery = "Warren finds nodes only by classic_config, dns or k8s";
 constexpr std::string_view kNoKubernetesApi =
     "a pod derives its seeds from its own node name, without the Kubernetes API";
@@ -86,6 +95,34 @@ constexpr SettingRow kClusterRows[] = {
      [](V v, S s) { return parse_text(v.text, s.cluster.tls.certificate); }},
     {"cluster.ssl_options.keyfile", "file", "the key of this node's certificate",
      [](V v, S s) { return parse_text(v.text, s.cluster.tls.key); }},
+    {"zone", "string", "rack or data centre of this node; the copies of a queue go to different zones (none)",
+     parse_zone},
+    {"node_tags.zone", "string", {}, parse_zone},
+    {"cluster_auto_rebalance", "true or false", "moves queues to new nodes without the command rebalance (false)",
+     [](V v, S s) { return parse_flag(v.text, s.cluster.placement.rebalances); }},
+    {"cluster_replace_member_after", "milliseconds",
+     "for which a node is down before its members are replaced (900000)",
+     [](V v, S s) { return parse_interval(v.text, 1000, s.cluster.placement.replace_after_ms); }},
+    {"quorum_queue.continuous_membership_reconciliation.enabled", "true or false",
+     "restores missing members and evens out owners, also of streams and delayed exchanges (true)",
+     [](V v, S s) { return parse_flag(v.text, s.cluster.placement.is_automatic); }},
+    {"quorum_queue.continuous_membership_reconciliation.auto_remove", "true or false",
+     "replaces a member that is down for cluster_replace_member_after (true)",
+     [](V v, S s) { return parse_flag(v.text, s.cluster.placement.replaces_members); }},
+    {"quorum_queue.continuous_membership_reconciliation.trigger_interval", "milliseconds",
+     "from a change of nodes or policies until members are added; six times that until owners change (10000)",
+     [](V v, S s) { return parse_interval(v.text, 0, s.cluster.placement.trigger_interval_ms); }},
+    {"quorum_queue.continuous_membership_reconciliation.interval", "milliseconds",
+     "between checks of members and owners without such a change (3600000)",
+     [](V v, S s) { return parse_interval(v.text, 0, s.cluster.placement.interval_ms); }},
+    {"quorum_queue.continuous_membership_reconciliation.target_group_size", "integer",
+     "every quorum queue gets at least this many members (0)",
+     [](V v, S s) {
+       return parse_number<std::size_t>(v.text, 0, limits::kNodesMax, s.cluster.placement.target_group_size);
+     }},
+    ignored("quorum_queue.*", kNoRaftLog),
+    ignored("quorum_commands_soft_limit", kNoRaftLog),
+    ignored("raft.*", kNoRaftLog),
     {"mirroring_sync_max_throughput", "bytes, with a unit",
      "bytes per second for the catch-up of a mirror; 0: unlimited (0)",
      [](V v, S s) { return parse_bytes(v.text, s.catch_up_max_bytes_per_s); }},
@@ -97,7 +134,7 @@ constexpr SettingRow kClusterRows[] = {
     ignored("mirroring_sync_batch_size", "Warren chooses the size of batches"),
     ignored("cluster_keepalive_interval", "cluster_heartbeat_interval applies"),
     ignored("cluster_tags.NAME", "Warren has no tags for clusters and nodes"),
-    ignored("node_tags.NAME", "Warren has no tags for clusters and nodes"),
+    ignored("node_tags.NAME", "Warren knows only the tag zone"),
     ignored("cluster_formation.discovery_retry_limit", kRetries),
     ignored("cluster_formation.discovery_retry_interval", kRetries),
     ignored("cluster_formation.lock_retry_limit", kRetries),

@@ -164,14 +164,14 @@ TEST_CASE("another program at the cluster port gets the reason of its rejection"
   CHECK(web.received.find("this port is only for nodes of a Warren cluster") != std::string::npos);
   RawConnection older(world, one.peers->port(), std::string_view("WARREN\x00\x05", 8));
   CHECK(world.run_until([&] { return older.closed; }));
-  CHECK(older.received.find("cluster protocol versions differ: this node has 6, the peer 5") != std::string::npos);
+  CHECK(older.received.find("cluster protocol versions differ: this node has 7, the peer 5") != std::string::npos);
   CHECK(one.has_logged("this port is only for nodes"));
 }
 
 TEST_CASE("a connection that announces a long frame before the handshake is closed") {
   PeersFixture world;
   PeerNode one(world, kFirst);
-  RawConnection greedy(world, one.peers->port(), std::string_view("WARREN\x00\x06\x7f\xff\xff\xff\x01", 13));
+  RawConnection greedy(world, one.peers->port(), std::string_view("WARREN\x00\x07\x7f\xff\xff\xff\x01", 13));
   CHECK(world.run_until([&] { return greedy.closed; }));
   CHECK(one.has_logged("exceeds the limit"));
 }
