@@ -49,6 +49,7 @@ ctl_sources = files(
   'ctl/command_connectivity.cpp',
   'ctl/command_definitions.cpp',
   'ctl/command_diagnostics.cpp',
+  'ctl/command_moves.cpp',
   'ctl/command_waiting.cpp',
   'ctl/commands.cpp',
   'ctl/common_options.cpp',

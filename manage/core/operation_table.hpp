@@ -61,6 +61,9 @@ std::span<const Operation> statistics_operations();
 // partitioned/
 std::span<const Operation> partition_operations();
 
+// placement/
+std::span<const Operation> placement_operations();
+
 // queues/
 std::span<const Operation> queue_operations();
 
@@ -72,7 +75,6 @@ std::span<const Operation> critical_node_operations();
 std::span<const Operation> member_operations();
 std::span<const Operation> member_status_operations();
 std::span<const Operation> mirror_operations();
-std::span<const Operation> rebalance_operations();
 
 // shovels/
 std::span<const Operation> link_operations();

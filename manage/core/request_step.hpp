@@ -25,7 +25,8 @@ struct NodeCondition {
   std::string waits_for = {};    // why the broker does not run yet; empty: it runs, or an operator stopped it
   std::string no_majority = {};  // missing members; empty: the node reaches a majority of its cluster
   std::vector<NodeId> unreachable = {};
-  std::uint8_t alarms = 0;  // of any node, that block publishers: a set of broker::session::Alarm
+  std::uint8_t alarms = 0;         // of any node, that block publishers: a set of broker::session::Alarm
+  bool is_decommissioned = false;  // the cluster has removed this node, whatever its catalog says
 };
 
 // The node's state at the time of an input. Valid for one step only.

@@ -15,6 +15,8 @@ class Registry;
 
 namespace warren::manage {
 
+struct PlanPreview;
+
 struct ExaminedQueue {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& definition;
@@ -67,7 +69,11 @@ void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems);
 void find_policy_problems(const broker::Catalog& catalog, const std::string& vhost,
                           const broker::PolicyDefinition& policy, ProblemList& problems);
 void find_exchange_problems(const broker::Catalog& catalog, const broker::Exchange& exchange, ProblemList& problems);
-void find_member_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, ProblemList& problems);
+// `target_group_size`: see cluster::PlacementSettings.
+void find_member_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                          std::size_t target_group_size, ProblemList& problems);
+// `rebalance`: the plan of a rebalance of all queues.
+void find_placement_problems(const PlanPreview& rebalance, const broker::Catalog& catalog, ProblemList& problems);
 void find_user_problems(const broker::Catalog& catalog, ProblemList& problems);
 
 // Nine tenths are in use. A limit of zero is never near.

@@ -32,7 +32,7 @@ constexpr std::string_view kFederated = "exchange classic quorum";
 // The arguments of queues have their help in their own rows (broker/queue/argument_table.cpp).
 constexpr KeyHelp kKeyHelp[] = {
     {"consumer-timeout", "integer", "Closes a channel that leaves a message unacked for this many milliseconds."},
-    {"target-group-size", "integer", "The number of members at the declaration (3).", "quorum"},
+    {"target-group-size", "integer", "The number of members (3). The cluster adds missing ones.", "quorum"},
     {"ha-mode", "all exactly nodes", "Mirrors the queue on all nodes, or as ha-params says.", "classic"},
     {"ha-params", "json", "The number of copies for 'exactly', or a list of names for 'nodes'.", "classic"},
     {"ha-sync-mode", "automatic manual", "Whether a new mirror gets the old messages by itself.", "classic"},

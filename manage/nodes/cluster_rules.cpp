@@ -1,4 +1,4 @@
-// Problems of members, of their links, and of the placement of queues.
+// Problems of members and of their links.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -9,9 +9,6 @@
 
 namespace warren::manage {
 namespace {
-
-// Fewer queues are not worth their transfers.
-constexpr std::size_t kUnbalancedMin = 10;
 
 bool reaches(const MemberStatus& one, const MemberStatus& other) {
   return std::ranges::count(one.reaches, other.name) != 0;
@@ -100,25 +97,6 @@ class ClusterRules {
             fmt::format("Nodes run the versions {}. New features are not active yet.", fmt::join(versions, " and ")),
             {{"Finish the upgrade, one node at a time."}}};
       });
-  }
-
-  void examine_balance() {
-    const MemberStatus* most = nullptr;
-    const MemberStatus* least = nullptr;
-    for (const MemberStatus& one : cluster_.members) {
-      if (!one.running || one.draining || one.health != kHealthy) continue;
-      const NodeQueues& held = held_by(one);
-      if (most == nullptr || held.failing_over > held_by(*most).failing_over) most = &one;
-      if (held.mirrors_in_sync >= kUnbalancedMin &&
-          (least == nullptr || held.failing_over < held_by(*least).failing_over))
-        least = &one;
-    }
-    if (least == nullptr || held_by(*most).failing_over < 2 * held_by(*least).failing_over + kUnbalancedMin) return;
-    problems_.add("owners_unbalanced", Severity::notice, [&] {
-      return Problem{fmt::format("Node {} owns {} mirrored queues, and node {} owns {}.", most->name,
-                                 held_by(*most).failing_over, least->name, held_by(*least).failing_over),
-                     {{"Transfer queues to their in-sync mirrors.", {ctl_command({"rebalance", "all"})}}}};
-    });
   }
 
   void examine_owners() {
@@ -228,7 +206,6 @@ void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& 
   for (const MemberStatus& member : cluster.members) find_health_problems(member, problems);
   rules.examine_node_types();
   rules.examine_versions();
-  rules.examine_balance();
   rules.examine_owners();
 }
 

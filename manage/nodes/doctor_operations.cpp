@@ -8,6 +8,7 @@
 #include "manage/http/access.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/nodes/cluster_report.hpp"
+#include "manage/placement/preview.hpp"
 #include "manage/replication/member_state.hpp"
 
 namespace warren::manage {
@@ -30,19 +31,31 @@ RequestStep report_problems(ProblemList& problems, const AdminContext& context) 
   return AdminResult(JsonValue(problems.report(is_visible, sees_all)));
 }
 
+RequestStep examine_placement(const std::shared_ptr<ProblemList>& problems, const AdminContext& context) {
+  if (!context.app_running || context.catalog.node_count() < 2 || context.catalog.rebalance().is_running())
+    return report_problems(*problems, context);
+  cluster::LayoutRequest request = layout_request(context);
+  request.rebalance.emplace();
+  return preview_plan(std::move(request), context, [problems](const PlanPreview& preview, const AdminContext& now) {
+    find_placement_problems(preview, now.catalog, *problems);
+    return report_problems(*problems, now);
+  });
+}
+
 RequestStep examine_definitions(const Rows& rows, const JsonMap&, const AdminContext& context) {
   const auto problems = std::make_shared<ProblemList>();
   problems->add_rows(rows);
   CatalogScan scan;
   if (context.app_running) scan.exchanges = exchanges_in(context.catalog, {});
   if (context.app_running) scan.queues = queues_with_members(context.catalog);
-  scan.on_queue = [problems](CatalogScan&, const broker::QueueDefinition& queue, const AdminContext& now) {
-    find_member_problems(now.catalog, queue, *problems);
+  scan.on_queue = [problems, target_group_size = context.cluster_status().target_group_size](
+                      CatalogScan&, const broker::QueueDefinition& queue, const AdminContext& now) {
+    find_member_problems(now.catalog, queue, target_group_size, *problems);
   };
   scan.on_exchange = [problems](CatalogScan&, const broker::Exchange& exchange, const AdminContext& now) {
     find_exchange_problems(now.catalog, exchange, *problems);
   };
-  scan.finish = [problems](Rows&, const AdminContext& now) { return report_problems(*problems, now); };
+  scan.finish = [problems](Rows&, const AdminContext& now) { return examine_placement(problems, now); };
   return run_scan(std::move(scan), context);
 }
 

@@ -24,6 +24,8 @@ constexpr FaultRule kFaultRules[] = {
      "Check the disk. Definitions and replicated queues are repaired from other nodes; publish again what other "
      "queues of this node lack. A restart of the node ends this report.",
      nullptr},
+    {LastingFault::copies_lost, "copies_lost", Severity::warning,
+     "Publish the messages again, or take them from a backup. A restart of the node ends this report.", nullptr},
     {LastingFault::data_folder_temporary, "data_folder_temporary", Severity::warning,
      "Make a backup with --node-only before the node stops, and restore it to a data folder outside of /tmp and "
      "/var/tmp.",

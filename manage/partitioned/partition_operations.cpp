@@ -58,8 +58,8 @@ std::string waits_of(const broker::Catalog& catalog, const broker::SlotMap& slot
   const broker::Partitioning& state = *partition.partitioning;
   std::vector<std::string> waits;
   if (owners_row == nullptr) waits.push_back(fmt::format("node {}", node_name(catalog, partition.owner)));
-  if (state.destination)
-    waits.push_back(fmt::format("its copy on node {}, to move there", node_name(catalog, state.destination)));
+  if (partition.move.to)
+    waits.push_back(fmt::format("its copy on node {}, to move there", node_name(catalog, partition.move.to)));
   for (const broker::PartitionNumber source : slots.sources()) {
     const std::string arriving = slots_text(
         slots, [&](const SlotRange& range) { return range.is_arriving(state.number) && range.source == source; });

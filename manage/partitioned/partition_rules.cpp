@@ -64,12 +64,6 @@ class PartitionRules {
   // Requires: this is partition 0.
   void examine_spread() {
     const broker::Partitioning& state = *queue_.partitioning;
-    broker::MovePartitions moves;
-    broker::plan_even_spread(examined_.catalog, queue_, moves);
-    if (!moves.to.empty())
-      add("partitions_skewed", Severity::notice,
-          whole_subject() + " has its partitions spread unevenly over the nodes.",
-          {"Move partitions with their messages. The queue keeps working.", {ctl_command({"rebalance", "all"})}});
     for (broker::PartitionNumber number = 0; number < state.count; ++number)
       if (const std::size_t slots = state.slots->slots_of(number); slots * state.count > 2 * broker::kSlots)
         return add(

@@ -34,8 +34,7 @@ class QueueRules {
   void examine_mirrors() {
     if (queue_.has_members()) return;
     const amqp::Value* mode = policy_ ? policy_->settings.find("ha-sync-mode") : nullptr;
-    const bool syncs =
-        queue_.syncing || queue_.partitioning->destination || (mode != nullptr && *mode == amqp::Value("automatic"));
+    const bool syncs = queue_.syncing || queue_.move.to || (mode != nullptr && *mode == amqp::Value("automatic"));
     // A node that is down or cannot write is a problem of its own, and its mirror could not catch up.
     const bool can_sync = std::ranges::any_of(queue_.mirrors, [&](NodeId node) {
       return !contains(queue_.in_sync, node) && catalog_.node_running(node) &&

@@ -40,9 +40,7 @@ struct MemberChanges {
   Rows rows = {};
 
   void add_row(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view error) {
-    std::string name = queue.name;
-    if (queue.is_partition()) name += fmt::format(" (partition {})", queue.partitioning->number);
-    if (queue.type == broker::QueueType::delayed) name += " (delayed exchange)";
+    const std::string name = listed_name(queue);
     const bool must_wait = contains(queue.group->leaving, change.node) &&
                            2 * serving_members(catalog, queue, change.node) < broker::members_of(queue).size();
     std::string result = must_wait ? "pending: too few of the other members are in sync" : "ok";

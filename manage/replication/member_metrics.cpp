@@ -1,4 +1,5 @@
 // The metrics of queues with members. RabbitMQ has none of them.
+#include "cluster/placement/layout.hpp"
 #include "manage/core/metric_table.hpp"
 #include "manage/replication/member_state.hpp"
 
@@ -12,6 +13,9 @@ constexpr Metric member_gauge(std::string_view name, std::string_view help, Metr
 constexpr Metric kMemberMetrics[] = {
     member_gauge("queue_members", "Members of a queue of which this node has a copy",
                  [](const MemberStats& one) -> double { return broker::members_of(one.definition).size(); }),
+    member_gauge(
+        "queue_members_wanted", "Members that the queue gets if the cluster has enough nodes",
+        [](const MemberStats& one) -> double { return cluster::target_members(one.catalog, one.definition, 0); }),
     member_gauge("queue_members_in_sync", "Members that are online and in sync",
                  [](const MemberStats& one) -> double { return serving_members(one.catalog, one.definition); }),
     member_gauge("queue_without_majority", "1: the queue neither confirms nor delivers",

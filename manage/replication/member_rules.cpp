@@ -1,6 +1,7 @@
 // Problems of the members of one queue. The catalog shows them, so they are found while the owner is down too.
 #include <fmt/format.h>
 
+#include "cluster/placement/layout.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/rules.hpp"
 #include "manage/replication/member_state.hpp"
@@ -36,7 +37,7 @@ class MemberRules {
         const bool has_spare = serving_members(catalog_, queue_) > broker::majority_of(queue_);
         Problem problem{fmt::format("lacks its copy on {}{}.", fmt::join(down_, ", "),
                                     has_spare ? "" : ", and tolerates no further failure"),
-                        {{"Start the node. A member is not replaced automatically."}}};
+                        {{"Start the node. By default, a member that is down for 15 minutes is replaced."}}};
         if (const broker::NodeDefinition* spare = spare_node())
           problem.remedies.push_back({"Or replace it.", {command(true, spare->name), command(false, down_.front())}});
         return problem;
@@ -58,9 +59,17 @@ class MemberRules {
     });
   }
 
-  void examine_size() {
+  void examine_size(std::size_t target_group_size) {
     const std::size_t size = planned_members(queue_);
-    if (queue_.group->vacant_seats != 0) return;
+    if (queue_.group->vacant_seats != 0 || queue_.move.from) return;
+    const std::size_t wanted = cluster::target_members(catalog_, queue_, target_group_size);
+    if (size < wanted && spare_node() != nullptr)
+      return add("members_missing", Severity::warning, [&] {
+        return Problem{fmt::format("has only {} of its {} members.", size, wanted),
+                       {{"The cluster adds members by itself within seconds, unless a node has an alarm, an upgrade is "
+                         "unfinished, or the reconciliation is off. This adds one at once.",
+                         {command(true, spare_node()->name)}}}};
+      });
     if (!down_.empty() || !queue_.group->leaving.empty() || (size > 1 && size % 2 != 0)) return;
     const broker::NodeDefinition* spare = spare_node();
     if (size == 1 && (spare == nullptr || catalog_.node_count() < broker::kDefaultGroupSize)) return;
@@ -85,9 +94,7 @@ class MemberRules {
   const broker::NodeDefinition* spare_node() const {
     const broker::NodeDefinition* spare = nullptr;
     catalog_.for_each_node([&](const broker::NodeDefinition& node) {
-      if (node.running && node.kind != broker::NodeKind::witness && node.id != queue_.owner &&
-          !queue_.mirrored_by(node.id))
-        spare = &node;
+      if (broker::takes_new_queues(node) && !queue_.has_copy_on(node.id)) spare = &node;
     });
     return spare;
   }
@@ -115,12 +122,13 @@ class MemberRules {
 
 }  // namespace
 
-void find_member_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, ProblemList& problems) {
+void find_member_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                          std::size_t target_group_size, ProblemList& problems) {
   if (!queue.has_members()) return;
   MemberRules rules(catalog, queue, problems);
   rules.examine_availability();
   rules.examine_seats();
-  rules.examine_size();
+  rules.examine_size(target_group_size);
 }
 
 }  // namespace warren::manage

@@ -24,6 +24,11 @@ std::string queue_phrase(const broker::Catalog& catalog, const broker::QueueDefi
   return fmt::format("{} '{}' in vhost '{}'", kind, queue.name, vhost_name(catalog, queue.vhost));
 }
 
+std::string listed_name(const broker::QueueDefinition& queue) {
+  if (queue.is_partition()) return fmt::format("{} (partition {})", queue.name, queue.partitioning->number);
+  return queue.is_delayed() ? queue.name + " (delayed exchange)" : queue.name;
+}
+
 std::vector<NodeId> nodes_with_copy(const broker::QueueDefinition& queue) {
   std::vector<NodeId> nodes{queue.owner};
   nodes.insert(nodes.end(), queue.mirrors.begin(), queue.mirrors.end());

@@ -16,6 +16,8 @@ std::vector<QueueId> queues_with_members(const broker::Catalog& catalog);
 
 // "queue 'q' in vhost '/'", "partition 3 of queue ..." or "delayed exchange ...".
 std::string queue_phrase(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
+// For a row: "q", "q (partition 3)" or "q (delayed exchange)".
+std::string listed_name(const broker::QueueDefinition& queue);
 
 // ---- these require QueueDefinition::has_members() ----
 
@@ -23,7 +25,7 @@ std::string queue_phrase(const broker::Catalog& catalog, const broker::QueueDefi
 std::vector<NodeId> nodes_with_copy(const broker::QueueDefinition& queue);
 // The number of members when all changes in progress are complete.
 inline std::size_t planned_members(const broker::QueueDefinition& queue) {
-  return 1 + queue.mirrors.size() - queue.group->leaving.size();
+  return broker::MemberRoles(queue).planned_size();
 }
 // False while the node joins.
 bool is_member(const broker::QueueDefinition& queue, NodeId node);

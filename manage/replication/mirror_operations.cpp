@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "broker/catalog/assignment/moves.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
@@ -141,15 +142,23 @@ std::optional<bool> transfer_outcome(const Rows& rows, QueueId queue) {
 
 // The commands of RabbitMQ answer with one word, for which scripts search. This command has no such scripts.
 std::optional<AdminError> check_transferable(const JsonMap& arguments, const AdminContext& context) {
-  if (const QueueDefinition* named = queue_in(arguments, context); named != nullptr && named->has_members())
-    return check_partition_named(arguments, *named);
-  std::optional<AdminError> error = check_mirrored_queue(arguments, context);
-  const std::string queue = fmt::format("queue '{}' in vhost '{}'", text_of(arguments, "queue"), vhost_in(arguments));
-  if (error && error->kind == "not_found")
-    error->message = (arguments.contains("partition") ? "there is no such partition of " : "there is no ") + queue;
-  if (error && error->kind == "not_mirrored")
-    error->message = queue + " is not mirrored, and only an in-sync mirror can take over: set a policy with ha-mode";
-  return error;
+  if (auto unknown = unknown_vhost(arguments, context)) return unknown;
+  if (const QueueDefinition* named = queue_in(arguments, context)) return check_partition_named(arguments, *named);
+  return failure(
+      fmt::format("there is no {}queue '{}' in vhost '{}'", arguments.contains("partition") ? "such partition of " : "",
+                  text_of(arguments, "queue"), vhost_in(arguments)),
+      "not_found");
+}
+
+// The node has no copy that is in sync, so the queue is copied first. The result is a map, which says that this is only
+// the beginning.
+RequestStep begin_move(const QueueDefinition& queue, const NodeDefinition& to, const broker::Catalog& catalog) {
+  const broker::QueueMove move{to.id, queue.has_copy_on(to.id) ? NodeId() : queue.owner, true};
+  const JsonMap result{{"message", fmt::format("{} is moving to node {}", phrase(queue, catalog), to.name)}};
+  if (queue.move.to == to.id && queue.move.takes_over) return AdminResult(JsonValue(result));
+  if (const broker::CheckError error = broker::check_move(catalog, queue, move))
+    return AdminResult(failure(error->text, "cannot_move"));
+  return propose(broker::MoveQueue{queue.ref.id, move}, JsonValue(result));
 }
 
 // The owner was asked to transfer the queue. If it did not respond, the controller changes the owner.
@@ -175,13 +184,14 @@ RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context
   const NodeDefinition* node = context.catalog.find_node(text_of(arguments, "member"));
   if (node == nullptr)
     return AdminResult(admin_error(membership_error(cluster::MembershipErrorKind::not_a_cluster_node)));
-  if (queue.owner == node->id)
-    return AdminResult(
-        JsonValue(fmt::format("{} is owned by node {} already", phrase(queue, context.catalog), node->name)));
-  if (!contains(queue.in_sync, node->id) || !node->running)
-    return AdminResult(
-        failure(fmt::format("node {} has no in-sync mirror of {}", node->name, phrase(queue, context.catalog)),
-                "not_synchronised"));
+  if (queue.owner == node->id) {
+    JsonValue text(fmt::format("{} is owned by node {} already", phrase(queue, context.catalog), node->name));
+    // It is to stay there.
+    if (queue.move.takes_over) return propose(broker::MoveQueue{queue.ref.id, {}}, std::move(text));
+    return AdminResult(std::move(text));
+  }
+  if (!contains(queue.in_sync, node->id) || !node->running || node->decommissioning)
+    return begin_move(queue, *node, context.catalog);
   if (node->draining)
     return AdminResult(failure(fmt::format("node {} is in maintenance mode", node->name), "draining"));
   ShardQuery query{QueryKind::transfers, {}, {}, {{queue.ref.id, node->id}}};
@@ -237,9 +247,10 @@ const Operation kMirrorOperations[] = {
      .banner = "Comparing queue '{queue}' in vhost '{vhost}' with its mirrors ...",
      .run = verify_queue},
     {.name = "transfer_queue",
-     .meaning = "Makes a node with an in-sync mirror the owner of a queue",
+     .meaning = "Makes a node the owner of a queue; if it has no copy, the queue moves there with its messages",
      .arguments = {{"queue"}, {.name = "member", .api_name = "node"}},
-     .options = {kPartitionOption},
+     .options = {{.name = "no_wait", .meaning = "do not wait while messages are copied; see move_state"},
+                 kPartitionOption},
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Transferring queue '{queue}' in vhost '{vhost}' to node {member} ...",

@@ -30,6 +30,7 @@ web_files = files(
   'pages/overview.js',
   'pages/partitions.js',
   'pages/payload.js',
+  'pages/placement.js',
   'pages/policies.js',
   'pages/queues.js',
   'pages/routing.js',

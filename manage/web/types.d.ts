@@ -126,4 +126,7 @@ interface Member {
   name: string; type: string; state: string; version: string; reaches: string[]; queues: number; mirrors: number;
   mirrors_in_sync: number; if_stopped?: { safe: boolean; effects: string[] };
 }
+interface Share { node: string; zone: string; state: string; copies: number; owned: number }
+interface Move { vhost: string; name: string; from: string; to: string; state: string }
+interface Placement { shares: Share[]; moves: Move[]; moves_left: number; waits_for: string[]; rebalance: string }
 interface ClusterReport { node: string; leader: string; nodes: Member[]; timeline: { time: number; text: string }[] }

@@ -4,6 +4,7 @@ tools_tests = files(
   'ctl/command_definitions_test.cpp',
   'ctl/command_diagnostics_test.cpp',
   'ctl/command_test.cpp',
+  'ctl/command_moves_test.cpp',
   'ctl/command_waiting_test.cpp',
   'ctl/common_options_test.cpp',
   'ctl/completion_test.cpp',

@@ -75,6 +75,9 @@ int CommandRun::run() {
   if (is("add_member") || is("delete_member") || is("add_replica") || is("delete_replica") || is("convert_queue"))
     return change_members();
   if (is("sync_queue")) return sync_queue();
+  if (is("rebalance") || is("post_upgrade")) return rebalance();
+  if (is("decommission")) return decommission();
+  if (is("transfer_queue")) return transfer_queue();
   if (invocation_.operation->shape == ResultShape::job) return run_job();
   if (is("check_port_connectivity")) return check_port_connectivity();
   if (is("export_definitions")) return export_definitions();
@@ -100,8 +103,7 @@ std::int64_t CommandRun::remaining_ms() const {
 
 int CommandRun::request_and_print(JsonMap arguments) {
   if (is_timed_out()) return print_timeout();
-  const bool transfers = is("rebalance") || is("post_upgrade");
-  show_waiting(transfers ? std::string("Transferring queues") : fmt::format("Waiting for node {}", client_.name()));
+  show_waiting(fmt::format("Waiting for node {}", client_.name()));
   auto answer = client_.send_request({std::string(invocation_.operation->name), std::move(arguments)}, timeout_ms());
   if (!answer) return print_error(answer.error());
   accept_incomplete(*answer);

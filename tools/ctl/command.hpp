@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -34,6 +35,13 @@ class CommandRun {
   JsonMap queue_arguments() const;
   int sync_queue();
   int run_job();
+  // These are in command_moves.cpp.
+  int rebalance();
+  int decommission();
+  int transfer_queue();
+  // Polls placement_status and shows the progress, until outcome(status) returns an exit code.
+  int await_moves(const std::function<std::optional<int>(const JsonMap& status)>& outcome);
+  void print_plan(const JsonMap& plan, const JsonList& shares);
   int check_port_connectivity();
   int export_definitions();
   int import_definitions();

@@ -1,15 +1,15 @@
 // The members of the cluster, their links and queues, and the advice of the command doctor.
 import m from "mithril";
-import { asking, button } from "../lib/actions.js";
 import { remember, setting } from "../lib/address.js";
-import { get, path, send } from "../lib/api.js";
+import { get, path } from "../lib/api.js";
 import { count, text, time } from "../lib/format.js";
-import { hasTag, inVhost, reasonOf, refresh } from "../lib/state.js";
+import { inVhost, reasonOf, refresh } from "../lib/state.js";
 import { RemoteTable, table } from "../lib/table.js";
 import { badge, link, name, section, stateBadge } from "../lib/widgets.js";
 import { clusterDrawing } from "./drawing.js";
 import { mirrorsOf, placeOf } from "./members.js";
 import { maintenanceButton } from "./nodes.js";
+import { placementView } from "./placement.js";
 
 /** @param {Remedy} remedy */
 function remedyView(remedy) {
@@ -88,11 +88,6 @@ class ChosenQueue {
   }
 }
 
-function rebalanceButton() {
-  const rebalance = () => send("POST", "rebalance/queues", {}).then(() => "The queues are being rebalanced; the table shows their owners.");
-  return hasTag("administrator") && m("p", button("Rebalance", asking("Distribute the owners of all replicated queues evenly over the nodes?", rebalance)));
-}
-
 /** @returns {Page} */
 export function clusterPage() {
   const chosen = new ChosenQueue();
@@ -106,25 +101,28 @@ export function clusterPage() {
   ]);
   /** @type {ClusterReport} */ let report;
   /** @type {Diagnosis} */ let diagnosis;
+  /** @type {Placement | null} */ let placement;
   let hasQueues = false;
   return {
     title: "Cluster",
     async load() {
       // The advice matters most when the node cannot list its queues.
       const listed = queues.load(inVhost("queues")).then(() => true, () => false);
-      [report, diagnosis, hasQueues] = await Promise.all([get("cluster"), get("doctor"), listed, chosen.load()]);
+      const placed = get("placement").catch(() => null);
+      [report, diagnosis, placement, hasQueues] = await Promise.all([get("cluster"), get("doctor"), placed, listed, chosen.load()]);
       report.nodes.sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
     },
     view: () => [
       problemsView(diagnosis, true),
       section("Nodes and links", m("p.muted", name(chosen.label || "Choose a queue below to see its owner and mirrors.")), clusterDrawing(report, chosen.places)),
       m(".columns.narrow", report.nodes.map((member) => memberView(member, report.leader))),
+      placement && placementView(placement),
       m(".columns",
         section("Heartbeats", linksView(report.nodes)),
         section(`Timeline of ${text(report.node)}`, m("ul.timeline[tabindex=0]",
           report.timeline.length === 0 && m("li.muted", "Nothing has happened since its start."),
           report.timeline.map((event) => m("li", m("time.muted", time(event.time)), text(event.text)))))),
-      section("Owners and mirrors", hasQueues ? queues.view() : m("p.muted", "This node cannot list the queues now."), report.nodes.length > 1 && rebalanceButton()),
+      section("Owners and mirrors", hasQueues ? queues.view() : m("p.muted", "This node cannot list the queues now.")),
     ],
   };
 }

@@ -35,8 +35,8 @@ export function mirrorsOf(queue) {
   return mirrors.length > 0 && mirrors.map((node) => (ready.includes(node) ? badge(`${node} ${good}`, "good") : badge(`${node} ${bad}`, tone)));
 }
 
-/** @param {Queue} queue */
-export function mirrorActions(queue) {
+/** @param {Queue} queue @param {string[]} nodes of the cluster */
+export function mirrorActions(queue, nodes) {
   if (!hasTag("administrator")) return null;
   const { mirrors, synchronised_mirrors: ready } = placeOf(queue);
   /** @param {string} action @param {Fields} body @param {string} done */
@@ -44,9 +44,11 @@ export function mirrorActions(queue) {
   const synchronise = () => post("actions", { action: "sync" }, "The synchronisation has begun.");
   const cancel = () => post("actions", { action: "cancel_sync" }, "The synchronisation is cancelled.");
   const transfer = (/** @type {Fields} */ { node }) => post("transfer", { node }, `The queue is transferred to ${node}.`);
+  // An in-sync mirror comes first, because it takes over without copying.
+  const targets = [...new Set([...ready, ...nodes])].filter((node) => node !== queue.node);
   return [
     !queue.members && ready.length < mirrors.length && m("p.buttons", button("Synchronise", synchronise), button("Cancel synchronisation", cancel)),
-    !queue.partitions && ready.length > 0 && [m("h3", "Change the owner"), form({ Transfer: transfer }, select("New owner", "node", ready))],
+    !queue.partitions && !queue.exclusive && targets.length > 0 && [m("h3", "Change the owner"), form({ Transfer: transfer }, select("New owner", "node", targets))],
   ];
 }
 

@@ -97,8 +97,8 @@ function unackedView(queue, unacked, table) {
     isPart && m("p.muted", `These are the oldest ones${hasTag("monitoring") ? "" : " of your own connections"}.`));
 }
 
-/** @param {Queue} queue */
-function detailsView(queue) {
+/** @param {Queue} queue @param {string[]} nodes of the cluster */
+function detailsView(queue, nodes) {
   return section("Details", facts({
     "Virtual host": name(queue.vhost),
     Type: name(queue.type),
@@ -107,7 +107,7 @@ function detailsView(queue) {
     ...(queue.type === "stream" ? { "First offset": count(queue.first_offset), "Last offset": count(queue.committed_offset) } : {}),
     Arguments: pairs(queue.arguments),
     "From policies": pairs(queue.effective_policy_definition),
-  }), mirrorActions(queue),
+  }), mirrorActions(queue, nodes),
   hasTag("monitoring") && m("p", m("a", { href: withSettings(address("cluster"), { queue: queue.name, in: queue.vhost }) }, "Draw it in the cluster")));
 }
 
@@ -133,7 +133,7 @@ export function queuePage(vhost, queueName) {
       unacked = queue.messages_unacknowledged || (queue.type === "stream" && queue.consumers) ? await get(`${target()}/unacked`).catch(reasonOf) : [];
       partitions = queue.partitions ? await get(`${target()}/partitions`) : [];
       members = queue.members ? await get(`${target()}/members`) : [];
-      if (queue.members && nodes.length === 0 && hasTag("administrator")) nodes = await get("nodes", { columns: "name" });
+      if (nodes.length === 0 && hasTag("administrator")) nodes = await get("nodes", { columns: "name" });
     },
     view: () => [
       tilesView(queue),
@@ -141,7 +141,7 @@ export function queuePage(vhost, queueName) {
       messages.view(queue.type === "stream"),
       range.view(),
       messageCharts(queue, queue.message_stats),
-      detailsView(queue),
+      detailsView(queue, nodes.map((node) => node.name)),
       members.length > 0 && membersView(queue, members, memberTable, nodes.map((node) => node.name)),
       section("Consumers", consumerTable.view(CONSUMER_COLUMNS, queue.consumer_details ?? [])),
       unackedView(queue, unacked, unackedTable),

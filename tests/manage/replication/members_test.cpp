@@ -20,7 +20,7 @@ struct MemberFixture : AdminFixture {
     declared.durable = true;
     declared.owner = NodeId(1);
     declared.type = broker::QueueType::quorum;
-    declared.group.edit().initial_size = size;
+    declared.group.edit().wanted_size = size;
     apply(broker::DeclareQueue{declared});
     return queue(name);
   }
@@ -41,7 +41,7 @@ struct MemberFixture : AdminFixture {
 
   std::string rules_for(const broker::QueueDefinition& examined) const {
     ProblemList problems;
-    find_member_problems(catalog, examined, problems);
+    find_member_problems(catalog, examined, 0, problems);
     const JsonMap report = problems.report([](std::string_view) { return true; });
     std::string rules;
     for (const JsonValue& problem : list_of(report, "problems")) rules += text_of(problem.as_object(), "rule");

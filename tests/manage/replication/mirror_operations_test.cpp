@@ -133,7 +133,7 @@ TEST_CASE("verify_queue rejects a missing queue, one whose node is down, and an 
   CHECK(request_error(fixture, "verify_queue", queue_argument("q")).kind == "queue_down");
 }
 
-TEST_CASE("a queue cannot move to an unknown node, a mirror that is not in sync, or a node in maintenance") {
+TEST_CASE("a queue cannot move to an unknown node, or a node in maintenance") {
   MirroredAdminFixture fixture;
   fixture.declare_on(NodeId(1), "q");
   CHECK(request_error(fixture, "transfer_queue", transfer("q", "x@h")).kind == "not_a_cluster_node");
@@ -143,7 +143,15 @@ TEST_CASE("a queue cannot move to an unknown node, a mirror that is not in sync,
   fixture.apply(broker::SetDraining{NodeId(2), true});
   CHECK(request_error(fixture, "transfer_queue", transfer("q", "b@h")).kind == "draining");
   fixture.set_in_sync("q", false);
-  CHECK(request_error(fixture, "transfer_queue", transfer("q", "b@h")).kind == "not_synchronised");
+  CHECK(request_error(fixture, "transfer_queue", transfer("q", "b@h")).kind == "cannot_move");
+}
+
+TEST_CASE("transfer_queue to a node without a copy begins a move") {
+  MirroredAdminFixture fixture;
+  fixture.declare_on(NodeId(1), "plain");
+  const RequestStep step = request_step(fixture, "transfer_queue", transfer("plain", "b@h"));
+  const broker::Command& command = std::get<ChangeCatalog>(std::get<NodeCommandStep>(step).command).command;
+  CHECK(std::get<broker::MoveQueue>(command).move == broker::QueueMove{NodeId(2), NodeId(1), true});
 }
 
 }  // namespace warren::manage::testing

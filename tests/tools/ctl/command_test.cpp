@@ -43,16 +43,6 @@ TEST_CASE("--quiet drops the banner, --silent the header too, and --no-table-hea
   CHECK(run_line(bare, "list_users --no-table-headers").out == "Listing users ...\norders\t3\nmail\t0\n");
 }
 
-TEST_CASE("several tables are printed one below the other") {
-  const JsonValue tables =
-      JsonMap{{"moved", JsonList{JsonMap{{"name", "q"}}}}, {"nodes", JsonList{JsonMap{{"Node name", "a"}}}}};
-  FakeNode node = node_returning(tables);
-  CHECK(run_line(node, "rebalance all").out == "Re-balancing leaders of all queues...\nname\nq\nNode name\na\n");
-  FakeNode machine = node_returning(tables);
-  CHECK(run_line(machine, "rebalance all --formatter json").out ==
-        "{\"moved\":[{\"name\":\"q\"}],\"nodes\":[{\"Node name\":\"a\"}]}\n");
-}
-
 TEST_CASE("an empty list prints only its banner") {
   FakeNode node = node_returning(JsonList{});
   CHECK(run_line(node, "list_exchanges -p nowhere").out == "Listing exchanges for vhost nowhere ...\n");

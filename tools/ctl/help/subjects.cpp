@@ -29,6 +29,11 @@ force_gc
 cluster_status --formatter json
 join_cluster warren@host1
 change_cluster_node_type ram
+rebalance all --dry-run
+cancel_rebalance
+decommission warren@host3
+cancel_decommission warren@host3
+placement_status
 forget_cluster_node warren@host3
 reset
 force_reset
@@ -136,7 +141,7 @@ cancel_sync_queue orders
 sync_state orders
 verify_queue orders --within 60
 transfer_queue orders warren@host2
-rebalance all --queue-pattern '^orders'
+move_state orders
 convert_queue orders quorum
 list_members orders
 add_member orders warren@host4

@@ -1,0 +1,184 @@
+#include "manage/placement/placement_report.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string_view>
+
+#include "broker/catalog/assignment/moves.hpp"
+#include "manage/core/columns.hpp"
+#include "manage/nodes/cluster_status.hpp"
+#include "manage/replication/member_state.hpp"
+
+namespace warren::manage {
+namespace {
+
+constexpr std::size_t kStuckTextsMax = 10;
+// The text of placement_status shows this many moves.
+constexpr std::size_t kMovesInTextMax = 20;
+
+// By the values of broker::RebalanceDefinition::State.
+constexpr std::string_view kRebalanceStates[] = {"none", "running", "finished", "cancelled"};
+
+std::string name_unless_none(const broker::Catalog& catalog, NodeId node) {
+  return node ? std::string(node_name(catalog, node)) : std::string();
+}
+
+std::string_view placement_state(const broker::NodeDefinition& node, const cluster::LayoutNode& seen) {
+  if (seen.is_decommissioning) return "decommissioning";
+  if (!seen.runs) return "down";
+  if (node.draining) return "maintenance";
+  if (!seen.takes_part) return health_of(&node);
+  return seen.takes_copies ? "running" : "alarm";
+}
+
+std::string_view move_state(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  const broker::MemberGroup& group = *queue.group;
+  if (!queue.move.to && group.joining.empty() && group.leaving.empty()) return "";
+  if (!cluster::is_moving(catalog, queue)) return "waiting for a node";
+  const NodeId to = queue.move.to;
+  if (!group.joining.empty() || (to && to != queue.owner && !contains(queue.in_sync, to))) return "copying";
+  return (to && to != queue.owner) || contains(group.leaving, queue.owner) ? "changing the owner" : "removing the copy";
+}
+
+std::string_view why_stuck(const cluster::LayoutQueue& queue) {
+  if (!queue.is_available && queue.kind == cluster::QueueKind::with_members) return "it has no majority";
+  if (!queue.is_available) return "its owner is down";
+  if (queue.has_fixed_nodes) return "its policy gives it no mirror that could take over";
+  return "the nodes that could take it are down, in maintenance mode, or have an alarm";
+}
+
+// Reasons why a rebalance or a decommission does not continue.
+std::vector<std::string> waits_of(const PlanPreview& preview, const AdminContext& context) {
+  const broker::Catalog& catalog = context.catalog;
+  std::vector<std::string> waits = stuck_texts(catalog, preview);
+  bool is_asked = catalog.rebalance().is_running();
+  for (const cluster::LayoutNode& seen : preview.nodes) {
+    const broker::NodeDefinition* node = catalog.node(seen.id);
+    if (node == nullptr) continue;
+    is_asked |= seen.is_decommissioning;
+    const bool is_awaited = contains(catalog.rebalance().nodes, seen.id) && !broker::is_going_away(*node);
+    if (is_awaited && !seen.takes_part)
+      waits.push_back(fmt::format("node {} cannot take its share: {}", node->name, placement_state(*node, seen)));
+    if (!node->decommissioning) continue;
+    if (const broker::CheckError error = broker::check_dispensable(catalog, *node)) waits.push_back(error->text);
+  }
+  if (is_asked && !context.condition.no_majority.empty())
+    waits.push_back("the cluster has no majority: " + context.condition.no_majority);
+  return waits;
+}
+
+std::string placement_text(const JsonMap& report) {
+  std::vector<std::string> lines;
+  for (const JsonValue& value : list_of(report, "shares")) {
+    const JsonMap& share = value.get_object();
+    const std::string_view zone = text_of(share, "zone");
+    lines.push_back(fmt::format("{} ({}{}{}): has {} copies, owns {}", text_of(share, "node"), text_of(share, "state"),
+                                zone.empty() ? "" : ", zone ", zone, to_json(share.at("copies")),
+                                to_json(share.at("owned"))));
+  }
+  lines.push_back(fmt::format("\nLast rebalance: {}. Moves left: {}.", text_of(report, "rebalance"),
+                              to_json(report.at("moves_left"))));
+  const JsonList& moves = list_of(report, "moves");
+  for (std::size_t i = 0; i < std::min(moves.size(), kMovesInTextMax); ++i) {
+    const JsonMap& move = moves[i].get_object();
+    std::string line = fmt::format("  '{}' in vhost '{}'", text_of(move, "name"), text_of(move, "vhost"));
+    for (const char* end : {"from", "to"})
+      if (!text_of(move, end).empty()) line += fmt::format(" {} {}", end, text_of(move, end));
+    lines.push_back(fmt::format("{}: {}", line, text_of(move, "state")));
+  }
+  for (const JsonValue& wait : list_of(report, "waits_for"))
+    lines.push_back(fmt::format("Waiting, because {}.", std::string_view(wait.get_string())));
+  return fmt::format("{}", fmt::join(lines, "\n"));
+}
+
+}  // namespace
+
+JsonList share_rows(const broker::Catalog& catalog, const PlanPreview& preview, const std::vector<Share>& shares) {
+  JsonList rows;
+  for (std::size_t index = 0; index < shares.size(); ++index) {
+    const broker::NodeDefinition* node = catalog.node(preview.nodes[index].id);
+    if (node == nullptr) continue;
+    const Share& share = shares[index];
+    rows.emplace_back(JsonMap{{"node", node->name},
+                              {"zone", node->zone},
+                              {"state", placement_state(*node, preview.nodes[index])},
+                              {"copies", share.copies},
+                              {"owned", share.owned},
+                              {"quorum_queues", share.quorum_queues},
+                              {"mirrored_queues", share.mirrored_queues},
+                              {"streams", share.streams}});
+  }
+  return rows;
+}
+
+JsonList planned_rows(const broker::Catalog& catalog, const PlanPreview& preview, const DiskUse& use) {
+  JsonList rows;
+  for (const cluster::PlannedMove& planned : preview.moves) {
+    if (rows.size() == kListedMovesMax) break;
+    const broker::QueueDefinition* queue = catalog.queue(planned.queue);
+    if (queue == nullptr) continue;
+    const broker::QueueMove& move = planned.move;
+    rows.emplace_back(JsonMap{{"vhost", vhost_name(catalog, queue->vhost)},
+                              {"name", listed_name(*queue)},
+                              {"from", name_unless_none(catalog, move.from)},
+                              {"to", name_unless_none(catalog, planned.adds_copy ? move.to : NodeId())},
+                              {"new_owner", name_unless_none(catalog, move.takes_over ? move.to : NodeId())},
+                              {"bytes", planned.adds_copy ? use.bytes_of(planned.queue) : 0},
+                              {"reason", cluster::describe(planned.aim)}});
+  }
+  return rows;
+}
+
+JsonMap move_row(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  const auto first_of = [](NodeId node, const std::vector<NodeId>& more) {
+    return node || more.empty() ? node : more.front();
+  };
+  return {{"vhost", vhost_name(catalog, queue.vhost)},
+          {"name", listed_name(queue)},
+          {"owner", node_name(catalog, queue.owner)},
+          {"from", name_unless_none(catalog, first_of(queue.move.from, queue.group->leaving))},
+          {"to", name_unless_none(catalog, first_of(queue.move.to, queue.group->joining))},
+          {"state", move_state(catalog, queue)}};
+}
+
+std::vector<std::string> stuck_texts(const broker::Catalog& catalog, const PlanPreview& preview) {
+  std::vector<std::string> texts;
+  for (const cluster::LayoutQueue& stuck : preview.stuck) {
+    if (texts.size() == kStuckTextsMax) {
+      texts.push_back(fmt::format("{} more queues cannot move", preview.stuck.size() - kStuckTextsMax));
+      break;
+    }
+    if (const broker::QueueDefinition* queue = catalog.queue(stuck.id))
+      texts.push_back(fmt::format("{} cannot move: {}", queue_phrase(catalog, *queue), why_stuck(stuck)));
+  }
+  return texts;
+}
+
+JsonMap placement_report(const PlanPreview& preview, const AdminContext& context) {
+  const broker::Catalog& catalog = context.catalog;
+  JsonList shares = share_rows(catalog, preview, preview.shares_before);
+  JsonList decommissioning;
+  JsonList members;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (context.condition.is_decommissioned && node.name == context.node) return;
+    members.emplace_back(node.name);
+    if (node.decommissioning) decommissioning.emplace_back(node.name);
+  });
+  JsonList moves;
+  for (const QueueId id : preview.moving)
+    if (const broker::QueueDefinition* queue = catalog.queue(id); queue != nullptr && moves.size() < kListedMovesMax)
+      moves.emplace_back(move_row(catalog, *queue));
+  const std::vector<std::string> waits = waits_of(preview, context);
+  JsonMap report{{"shares", std::move(shares)},
+                 {"members", std::move(members)},
+                 {"decommissioning", std::move(decommissioning)},
+                 {"rebalance", kRebalanceStates[static_cast<std::size_t>(catalog.rebalance().state)]},
+                 {"moves", std::move(moves)},
+                 {"moves_left", preview.moving.size() + preview.moves.size()},
+                 {"waits_for", JsonList(waits.begin(), waits.end())}};
+  report["message"] = placement_text(report);
+  return report;
+}
+
+}  // namespace warren::manage

@@ -1,0 +1,30 @@
+// Rows and texts about shares and moves, for operators.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "manage/placement/preview.hpp"
+
+namespace warren::manage {
+
+// Lists of moves have at most this many rows.
+inline constexpr std::size_t kListedMovesMax = 1000;
+
+// A row for each node: "node", "zone", "state", "copies", "owned", "quorum_queues", "mirrored_queues" and "streams".
+// `shares`: those before or after the plan.
+JsonList share_rows(const broker::Catalog& catalog, const PlanPreview& preview, const std::vector<Share>& shares);
+
+// A row for each move of the plan: "vhost", "name", "from", "to", "new_owner", "bytes" to copy, and "reason".
+JsonList planned_rows(const broker::Catalog& catalog, const PlanPreview& preview, const DiskUse& use);
+
+// The change in progress: "vhost", "name", "owner", "from", "to" and "state", which is empty if there is none.
+JsonMap move_row(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
+
+// A sentence for each of the first queues that cannot leave a decommissioning node, with the reason.
+std::vector<std::string> stuck_texts(const broker::Catalog& catalog, const PlanPreview& preview);
+
+// The result of placement_status.
+JsonMap placement_report(const PlanPreview& preview, const AdminContext& context);
+
+}  // namespace warren::manage

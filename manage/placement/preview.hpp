@@ -1,0 +1,64 @@
+// Runs the planner to its end without proposing anything, to show what the leader will do. Any node can do that,
+// because the plan follows from the catalog.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "cluster/placement/planner.hpp"
+#include "manage/core/request_step.hpp"
+
+namespace warren::manage {
+
+// The queues and partitions of one node, without exclusive ones.
+struct Share {
+  std::size_t copies = 0;  // with those that it owns
+  std::size_t owned = 0;
+  // Parts of `owned`.
+  std::size_t quorum_queues = 0;
+  std::size_t mirrored_queues = 0;
+  std::size_t streams = 0;
+};
+
+struct PlanPreview {
+  std::vector<QueueId> moving;  // before the plan
+  std::vector<cluster::PlannedMove> moves;
+  std::vector<cluster::LayoutNode> nodes;
+  // Both are in the order of `nodes`. They count the moves in progress as complete.
+  std::vector<Share> shares_before;
+  std::vector<Share> shares_after;
+  // The queues that the plan cannot take away from a decommissioning node.
+  std::vector<cluster::LayoutQueue> stuck;
+};
+
+using PreviewHandler = std::function<RequestStep(const PlanPreview& preview, const AdminContext& context)>;
+
+// Returns a request for nothing but decommissions, with the state of the nodes as this one sees it.
+cluster::LayoutRequest layout_request(const AdminContext& context);
+// Plans in steps, and continues with `then`.
+RequestStep preview_plan(cluster::LayoutRequest request, const AdminContext& context, PreviewHandler then);
+
+// The sizes that the catalog does not know. Queues and nodes that have not answered are missing, and so are the
+// messages of delayed exchanges.
+struct DiskUse {
+  std::map<QueueId, std::uint64_t> queue_bytes;  // of one copy; without empty queues
+  std::map<NodeId, std::uint64_t> room_bytes;    // until the disk alarm of the node
+
+  // The largest queues, in ascending order (broker::RebalanceDefinition).
+  std::vector<QueueId> large_queues() const;
+  std::uint64_t bytes_of(QueueId queue) const;
+  // Returns an error if a node has no room for the copies that it would get. It does not count those that it would
+  // lose, because they may go last.
+  std::optional<AdminError> check_room(const broker::Catalog& catalog, const PlanPreview& preview) const;
+};
+
+using DiskUseHandler = std::function<RequestStep(std::shared_ptr<const DiskUse> use, const AdminContext& context)>;
+
+// Asks all running nodes, and continues with `then`.
+RequestStep query_disk_use(DiskUseHandler then);
+
+}  // namespace warren::manage

@@ -1,0 +1,60 @@
+// The share of each node, the moves in progress, and the buttons that begin or cancel moves.
+import m from "mithril";
+import { asking, button } from "../lib/actions.js";
+import { path, send } from "../lib/api.js";
+import { count, text } from "../lib/format.js";
+import { hasTag } from "../lib/state.js";
+import { table } from "../lib/table.js";
+import { link, name, section, stateBadge } from "../lib/widgets.js";
+
+/** @param {Share} share */
+function decommissionButton({ node, state }) {
+  const target = path("nodes", node, "decommission");
+  if (state === "decommissioning") {
+    return button("Keep", () => send("DELETE", target).then(() => `${node} stays in the cluster.`));
+  }
+  const question = `Move all queues away from ${node}, and then remove it from the cluster?`;
+  return button("Decommission", asking(question, () => send("POST", target, {}).then(() => `The queues are leaving ${node}.`)));
+}
+
+/** @param {boolean} isRunning */
+function rebalanceButton(isRunning) {
+  if (isRunning) return button("Cancel the rebalance", () => send("DELETE", "rebalance/queues").then(() => "The rebalance is cancelled."));
+  const rebalance = () => send("POST", "rebalance/queues", {}).then(() => "The queues are being rebalanced.");
+  return button("Rebalance", asking("Move queues with their messages until all nodes have even shares?", rebalance));
+}
+
+/** @param {Share[]} shares @param {boolean} mayChange */
+function sharesTable(shares, mayChange) {
+  const most = Math.max(1, ...shares.map((share) => share.copies));
+  /** @type {Column<Share>[]} */
+  const columns = [
+    { title: "Node", cell: (share) => [name(share.node), share.zone && m("span.muted", ` in ${text(share.zone)}`)] },
+    { title: "State", cell: (share) => stateBadge(share.state) },
+    { title: "Owns", numeric: true, cell: (share) => count(share.owned) },
+    { title: "Copies", numeric: true, cell: (share) => count(share.copies) },
+    { title: "Share", optional: true, cell: (share) => m("meter", { max: most, value: share.copies, "aria-label": "Copies" }) },
+  ];
+  if (mayChange) columns.push({ title: "", numeric: true, cell: decommissionButton });
+  return m(".shares", table(columns, shares));
+}
+
+/** @type {Column<Move>[]} */
+const MOVE_COLUMNS = [
+  { title: "Queue", cell: (move) => name(move.name) },
+  { title: "Virtual host", optional: true, cell: (move) => name(move.vhost) },
+  { title: "From", cell: (move) => move.from && link("nodes", move.from) },
+  { title: "To", cell: (move) => move.to && link("nodes", move.to) },
+  { title: "State", cell: (move) => text(move.state) },
+];
+
+/** @param {Placement} placement */
+export function placementView({ shares, moves, moves_left: left, waits_for: waits, rebalance }) {
+  const mayChange = hasTag("administrator") && shares.length > 1;
+  return section("Shares",
+    sharesTable(shares, mayChange),
+    left > 0 && m("h3", `Moves left: ${count(left)}`),
+    waits.map((reason) => m("p.muted", `Waiting, because ${text(reason)}.`)),
+    moves.length > 0 && table(MOVE_COLUMNS, moves),
+    mayChange && m("p", rebalanceButton(rebalance === "running")));
+}
