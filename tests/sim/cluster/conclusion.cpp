@@ -37,6 +37,13 @@ void World::check_end() {
   run_until(sim_.now + kDetectionDelay + timeouts_.detection_delay());
   if (mix_ == Mix::membership && !reunite()) return;
   if (!converge_or_recover()) return;
+  if (elastic_) elastic_->finish_decommissions();
+  if (elastic_ && (sim_.failed() || !converge_or_recover())) return;
+  if (elastic_) elastic_->check_end();
+  if (!sim_.failed()) check_end_of_mix();
+}
+
+void World::check_end_of_mix() {
   if (mix_ == Mix::partitions) return check_partitions_at_end();
   if (swarm_) return swarm_->check_end();
   mirrors_.allow_nacks();
@@ -186,7 +193,7 @@ bool World::has_converged(std::string* why) const {
       const bool is_excused = swarm_ && replays_to_full_queue(*thread.shard);
       if (thread.shard->is_replaying() && !is_excused) return missing("has divergent messages to replay");
     }
-    if (!member.shard->serving()) return missing("does not serve");
+    if (!member.shard->serving() && !node.decommissioning) return missing("does not serve");
     if (member.controller()->rejection_reason()) return missing("rejects definitions");
   });
   return well;

@@ -10,6 +10,8 @@ namespace {
 constexpr std::uint64_t kWatermarkBytes = 1 << 30;
 constexpr ShardIndex kNodeShardsMax = 3;
 constexpr Micros kDownMax = 1500 * kMilli;
+// Swarms take the least time.
+constexpr Mix kElasticBases[] = {Mix::swarm, Mix::quorum, Mix::swarm, Mix::partitions, Mix::swarm, Mix::swarm};
 
 broker::NodeKind random_kind(Rng& rng) {
   const std::uint64_t dice = rng.below(10);
@@ -36,6 +38,10 @@ void release_postponed(std::multimap<Micros, ScheduledEvent>& schedule, MemberIn
 }  // namespace
 
 World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
+    : World(seed, mix == Mix::elastic ? kElasticBases[seed % std::size(kElasticBases)] : mix, mix == Mix::elastic,
+            with_story, nodes) {}
+
+World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std::size_t nodes)
     : rng_(seed),
       trigger_rng_(~seed),
       mirror_rng_(~seed),
@@ -57,6 +63,8 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
   fault_every_ = 100 * kMilli + random(1500 * kMilli);
   group_.raft.snapshot_every_entries = 4 + rng_.below(60);
   group_.raft.trailing_entries = rng_.below(20);
+  group_.placement.is_automatic = false;
+  if (is_elastic) elastic_.emplace(*this, broker::hash_number(seed));
   storage_plan_.enabled = true;
   storage_plan_.segment_bytes = 64 << 10;
   storage_plan_.disk.latency_max = 1 + random(30 * kMilli);
@@ -85,7 +93,9 @@ World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
   if (disks_) nodes = 3 + rng_.below(2) * rng_.below(3);
   if (!is_for_counting && !disks_)
     nodes = two ? 2 : needs_three ? 3 + rng_.below(4) : 2 + rng_.below(quorum_ || links_ || swarm_ ? 4 : 6);
+  if (elastic_ && !two) ++nodes;
   create_members(nodes);
+  if (elastic_) elastic_->choose_zones();
   if (is_for_counting) return;
   if (mix == Mix::partitions) {
     plan_partitions();

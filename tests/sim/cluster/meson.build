@@ -7,6 +7,7 @@ sim_sources += files(
   'delayed/delay_work.cpp',
   'disks/disk_work.cpp',
   'disks/sick_disks.cpp',
+  'elastic/elastic_work.cpp',
   'faults.cpp',
   'cluster_client.cpp',
   'cluster_checks.cpp',

@@ -12,7 +12,7 @@ namespace warren::sim::multi_node {
 
 // The main subject of the workload.
 // `failovers` is `mirrors` with the scenario of that name, `quorum` is `mirrors` with QuorumWork, and
-// `disks` is `quorum` with DiskWork.
+// `disks` is `quorum` with DiskWork. `elastic` adds ElasticWork to a mix that depends on the seed.
 enum class Mix : std::uint8_t {
   definitions,
   mirrors,
@@ -23,7 +23,8 @@ enum class Mix : std::uint8_t {
   quorum,
   disks,
   shovels,
-  swarm
+  swarm,
+  elastic
 };
 
 struct Outcome {

@@ -11,6 +11,7 @@ void World::on_event(Member&, OperatorTurn&) {
   schedule(10 * kMilli + random(200 * kMilli), 0, OperatorTurn{});
   Member* at = any_up();
   if (at == nullptr || at->frozen(sim_.now)) return;
+  if (elastic_ && elastic_->operate(*at)) return;
   if (mix_ == Mix::partitions) return change_partitions(*at);
   if (swarm_) return swarm_->operate(*at);
   if (registry_ && !rng_.one_in(4)) return rng_.one_in(3) ? registry_->change_vhost(*at) : void();
@@ -198,6 +199,7 @@ void World::declare_awaited_queues() {
 void World::remove_node(Member& at) {
   for (const auto& member : members_) {
     if (!member->retiring || member->up() || !member->member) continue;
+    if (elastic_) return elastic_->decommission(at, *member);
     sim_.log("{} is asked to remove {}", at.identity.name, member->identity.name);
     checks_.on_leaving(member->identity.self);
     if (quorum_) quorum_->on_removal(at, member->identity.self);

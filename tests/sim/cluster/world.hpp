@@ -19,6 +19,7 @@
 #include "tests/sim/cluster/cluster_client.hpp"
 #include "tests/sim/cluster/delayed/delay_work.hpp"
 #include "tests/sim/cluster/disks/disk_work.hpp"
+#include "tests/sim/cluster/elastic/elastic_work.hpp"
 #include "tests/sim/cluster/links/link_work.hpp"
 #include "tests/sim/cluster/membership/node_process.hpp"
 #include "tests/sim/cluster/mirrors/mirror_checks.hpp"
@@ -48,6 +49,7 @@ class World {
  private:
   friend class DelayWork;
   friend class DiskWork;
+  friend class ElasticWork;
   friend class LinkWork;
   friend class QuorumWork;
   friend class StampChecks;
@@ -66,6 +68,9 @@ class World {
     bool trial = false;                      // a definition that must be committed, after the faults have ended
     Micros at = 0;
   };
+
+  // `mix` is not Mix::elastic.
+  World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std::size_t nodes);
 
   // world.cpp: time, steps, effects
   void schedule(Micros delay, MemberIndex index, WorldEvent event) {
@@ -283,6 +288,7 @@ class World {
 
   // conclusion.cpp
   void check_end();
+  void check_end_of_mix();
   void heal();
   DiskSettings quick_disk() const;
   bool has_converged(std::string* why) const;
@@ -340,6 +346,7 @@ class World {
   std::optional<LinkWork> links_;
   std::optional<QuorumWork> quorum_;
   std::optional<DiskWork> disks_;
+  std::optional<ElasticWork> elastic_;
   std::optional<StreamWork> streams_;
   std::optional<SwarmWork> swarm_;
   std::multimap<Micros, ScheduledEvent> schedule_;

@@ -89,7 +89,7 @@ void World::change_partitions(Member& at) {
     if (!to.member) return add_node(at);
     sim_.log("{} is asked to move partition {} to {}", at.identity.name, number, to.identity.name);
     ++checks_.counts["moves of partitions"];
-    command = broker::MovePartitions{{queue->partitioning->partitions[number]}, {to.identity.self}};
+    command = move_owner(broker::partition_at(at.shard->catalog(), *queue, number), to.identity.self);
   }
   feed(at, shard::AdminProposal{++requests_, "operator", std::move(command)});
 }
@@ -133,7 +133,7 @@ std::string World::unsettled_partitions() {
     const bool is_there = owner != nullptr && owner->host_of(one).has(one.ref.id);
     const broker::Queue* queue = is_there ? &owner->host_of(one).queue(one.ref.id) : nullptr;
     const broker::PartitionNumber number = one.partitioning->number;
-    if (queue == nullptr || one.partitioning->destination)
+    if (queue == nullptr || one.move.to)
       why = fmt::format("partition {} moves", number);
     else if (queue->stats().consumers != key_clients_.size() || queue->describe().active_consumer == nullptr)
       why = fmt::format("partition {} has {} consumers", number, queue->stats().consumers);

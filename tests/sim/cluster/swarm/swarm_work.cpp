@@ -166,7 +166,7 @@ void SwarmWork::change_partitions(Member& at) {
   if (!to.member) return;
   world_.sim_.log("{} is asked to move partition {} of {} to {}", at.identity.name, number, queue->name,
                   to.identity.name);
-  propose(at, broker::MovePartitions{{queue->partitioning->partitions[number]}, {to.identity.self}});
+  propose(at, move_owner(broker::partition_at(at.shard->catalog(), *queue, number), to.identity.self));
 }
 
 void SwarmWork::transfer(Member& at) {
