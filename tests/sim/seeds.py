@@ -16,6 +16,7 @@ import tomllib
 
 HERE = pathlib.Path(__file__).resolve().parent
 CHOSEN = HERE / "chosen_seeds.txt"
+TABLES = HERE.parent / "mutants"
 SIMULATORS = {
     "node": "warren-sim",
     "durable": "warren-sim --mix durable",
@@ -30,10 +31,11 @@ SIMULATORS = {
     "disks": "cluster-sim --mix disks",
     "shovels": "cluster-sim --mix shovels",
     "swarm": "cluster-sim --mix swarm",
+    "elastic": "cluster-sim --mix elastic",
 }
 # Seeds per simulator when the command line names none. They take one to two minutes of CPU time.
 USUAL_COUNTS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30}
-USUAL_COUNTS |= {"registry": 30, "quorum": 30, "disks": 50, "shovels": 40, "swarm": 400}
+USUAL_COUNTS |= {"registry": 30, "quorum": 30, "disks": 50, "shovels": 40, "swarm": 400, "elastic": 90}
 # The most seeds that the search for one mutant tries.
 SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10
@@ -93,10 +95,28 @@ def find(folder, simulator, mutant, known):
     return None
 
 
+def unit_tests_fail(folder, row, mutant=""):
+    words = [str(folder / row["program"]), f"--test-case={row['test']}"]
+    done = subprocess.run(words, env=os.environ | {"WARREN_MUTANT": mutant}, capture_output=True, check=False)
+    return done.returncode != 0
+
+
+def check_by_units(options):
+    """Checks the mutants of units.toml. Returns the numbers of those that are found, and of the other ones."""
+    results = []
+    for mutant, row in tomllib.loads((TABLES / "units.toml").read_text()).items():
+        if not re.search(options.only, mutant):
+            continue
+        is_found = unit_tests_fail(options.folder, row, mutant) and not unit_tests_fail(options.folder, row)
+        print(f"PASS {mutant}: by a unit test" if is_found else f"FAIL {mutant} -- its unit test does not find it", flush=True)
+        results.append(is_found)
+    return results.count(True), results.count(False)
+
+
 def mutants(options, pool):
     if not (options.folder.parent / f"{options.folder.name}-sources").is_dir():
         raise SystemExit(f"FAIL {options.folder} is no build with mutants; tools/build mutants makes one")
-    tables = sorted((HERE.parent / "mutants").glob("*.toml"))
+    tables = sorted(table for table in TABLES.glob("*.toml") if table.stem != "units")
     simulators = {mutant: table.stem for table in tables for mutant in tomllib.loads(table.read_text())}
     wanted = [mutant for mutant in simulators if re.search(options.only, mutant)]
     chosen = {mutant: row for mutant, row in chosen_seeds().items() if mutant in simulators}
@@ -114,7 +134,8 @@ def mutants(options, pool):
     if options.record:
         rows = (f"{mutant} {simulator} {seed}\n" for mutant, (simulator, seed) in sorted(chosen.items()))
         CHOSEN.write_text("# Mutant, simulator, and a seed that finds it. Written by: seeds.py mutants build/mutants --record\n" + "".join(rows))
-    return len(wanted) - failed, failed
+    found_by_units, missed_by_units = check_by_units(options)
+    return len(wanted) - failed + found_by_units, failed + missed_by_units
 
 
 def main():
