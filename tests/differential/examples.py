@@ -93,7 +93,7 @@ EXAMPLES = [
 # Routes that only one of the brokers has, or that only repeat another one. They have no variants.
 PLAIN_EXAMPLES = [
     Case("PUT topic-permissions/v/manager/x", {"exchange": "x", "write": "^a", "read": "^b"}),
-    *(Case(f"GET {path}") for path in ("doctor", "cluster", "message-jobs/v", "message-jobs/v/q")),
+    *(Case(f"GET {path}") for path in ("doctor", "cluster", "placement", "message-jobs/v", "message-jobs/v/q")),
     *(
         Case(f"GET health/checks/{check}")
         for check in (

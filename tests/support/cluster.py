@@ -16,6 +16,8 @@ from tests.support.waiting import WITHIN, wait_for
 
 NO_DISC = "no disc node is running: definitions cannot be changed"
 NO_MAJORITY = "no majority of the cluster is reachable: definitions cannot be changed"
+# A setting with which missing members are added almost at once, instead of after ten seconds.
+PROMPT_REPAIR = "quorum_queue.continuous_membership_reconciliation.trigger_interval = 200"
 
 
 class Node(NodeProcess):
@@ -153,6 +155,12 @@ class Cluster:
     def node(self, name, *options):
         self.nodes.append(Node(self, name, options))
         return self.nodes[-1]
+
+    def configured(self, *settings):
+        """Returns the options that give a node these lines as its configuration."""
+        with tempfile.NamedTemporaryFile("w", suffix=".conf", dir=self.folder, delete=False) as file:
+            file.write("\n".join(settings) + "\n")
+        return ("--config", file.name)
 
     def standalone(self, names):
         """Starts nodes that are each in their own cluster."""

@@ -15,6 +15,7 @@ NOT_RUN = {
     "needs a stopped broker or a lost cluster": "change_cluster_node_type force_boot restore",
     "needs a quorum queue or a stream": "add_member delete_member convert_queue list_members quorum_status peek "
     "reclaim_quorum_memory add_replica delete_replica restart_stream stream_status",
+    "needs a second node": "decommission",
     "needs another broker": "migrate set_migration restart_federation_link",
     "does not end": "log_tail_stream wait",
     "measured with its own input": "delete_vhost check_definitions import_definitions join_cluster forget_cluster_node sync_queue cancel_sync_queue "

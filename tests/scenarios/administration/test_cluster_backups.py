@@ -5,8 +5,9 @@ import time
 from tests.support import partitioned
 from tests.support.backlogs import backlog, depth
 from tests.support.clients import PERSISTENT, confirming
+from tests.support.cluster import PROMPT_REPAIR
 from tests.support.load import History, Publisher
-from tests.support.mirrored import await_mirrors, drained, fill, numbered, policy
+from tests.support.mirrored import await_members, await_mirrors, drained, fill, numbered, policy
 from tests.support.waiting import wait_for
 
 QUORUM = {"x-queue-type": "quorum"}
@@ -101,9 +102,9 @@ def test_five_nodes_under_load_are_restored_into_three_and_into_one(cluster):
         node.ctl("restore", backup, node.folder / "data", output="under any name")
     check_restored(alone.start().restart(), confirmed, keys, due_at)
     alone.end()
-    x.start("--shards", "1")
+    x.start("--shards", "1", *cluster.configured(PROMPT_REPAIR))
     cluster.await_running(x, *(node.start("--join", f"localhost:{x.cluster_port}") for node in (y, z)))
-    x.ctl("add_member", HOPS[1], y.name)
+    await_members(x, "xyz", HOPS[1])
     policy(x, ha_sync_mode="automatic")
     await_mirrors(x, "x", "yz")
     check_restored(z, confirmed, keys, due_at)

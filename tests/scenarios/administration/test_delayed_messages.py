@@ -4,6 +4,7 @@ import time
 import urllib.request
 
 from tests.support.api import single
+from tests.support.cluster import PROMPT_REPAIR
 from tests.support.doctor import find, follow
 from tests.support.waiting import wait_for
 
@@ -63,7 +64,7 @@ def test_held_messages_are_counted_browsed_limited_and_purged(cluster):
 
 def test_held_messages_outlive_their_first_node(cluster):
     """An exchange of a single node gains members as nodes join, and these deliver its messages when that node dies."""
-    a, b, c = cluster.standalone("abc")
+    a, b, c = (cluster.node(name, *cluster.configured(PROMPT_REPAIR)).start() for name in "abc")
     assert hold(declared(a), b"far", HOUR_MS)
     for node in (b, c):
         node.join(a)

@@ -153,9 +153,9 @@ def test_unbalanced_owners_are_moved(cluster):
     """Queues move to the other node."""
     a, _ = healthy(cluster, "disc", "disc")
     set_policy(a, {"ha-mode": "all"})
-    for number in range(12):
+    for number in range(24):
         a.declare(queue=f"q{number}", durable=True)
-    repair(a, "owners_unbalanced")
+    repair(a, "shares_uneven")
 
 
 def test_missing_dead_letter_exchange_is_repaired(cluster):

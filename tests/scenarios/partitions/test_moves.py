@@ -116,7 +116,7 @@ def test_rebalance_moves_partitions_to_a_new_node(cluster):
     (held,) = take(reader, 1, acks=False)
     b, c = (cluster.node(name).start("--join", f"localhost:{a.cluster_port}") for name in "bc")
     cluster.await_running(a, b, c)
-    assert len(a.rows("rebalance", "all")["partitions"]) == 4
+    assert len(a.rows("rebalance", "all")["moves"]) == 4
     rows = await_rest(b)
     assert sorted(row["node"] for row in rows) == sorted([a.name, b.name, c.name] * 2), "the owners"
     assert [(row["messages"], row["synchronised_mirrors"]) for row in rows] == [(50, [])] * 6

@@ -55,6 +55,7 @@ def test_an_operator_moves_queues_and_drains_a_node(cluster):
     await_mirrors(a, "b", "ac"), await_mirrors(a, "a", "bc", queue="m2"), await_mirrors(a, "a", "bc", queue="m3")
     browser.click("Rebalance", confirm=True)
     browser.see("The queues are being rebalanced")
+    await_texts(browser, ".shares td:nth-child(3)", ["1", "1", "1"])
     assert sorted(queue_nodes(a, queue)[0] for queue in ("m", "m2", "m3")) == ["a", "b", "c"]
     browser.open("Nodes", b.name)
     browser.click("Drain", confirm=True)

@@ -1,0 +1,138 @@
+"""A cluster grows, loses a node and shrinks, and the planner moves its queues (docs/growing.md)."""
+
+import json
+
+import pytest
+
+from tests.support.cluster import PROMPT_REPAIR
+from tests.support.doctor import problems
+from tests.support.mirrored import await_members, declared_quorum, drained, fill, members_of, numbered
+from tests.support.mixed_load import MixedLoad, declare_mixed
+from tests.support.waiting import wait_for
+
+QUEUES = 200
+MOVES_WITHIN = 180  # seconds
+
+
+def joined(cluster, name, member, *options):
+    return cluster.node(name, *options).start("--join", f"localhost:{member.cluster_port}")
+
+
+def placement(node):
+    return node.rows("placement_status")
+
+
+def warnings(node):
+    return {problem["rule"] for problem in problems(node) if problem["severity"] != "notice"}
+
+
+def check_even(node, count, *columns):
+    shares = placement(node)["shares"]
+    assert len(shares) == count, "the nodes"
+    for column in columns:
+        values = [share[column] for share in shares]
+        assert max(values) - min(values) <= 2, f"the shares differ: {shares}"
+
+
+def unreplicated_queues_of(node, owner):
+    """Returns the queues of which a part has its only copy on `owner`."""
+    found = set()
+    for name, at in node.queues(columns=("name", "node")):
+        if name.startswith("plain-partitions"):
+            owners = [row["node"] for row in node.rows("list_partitions", name, "node")]
+        else:
+            owners = [at] if name.startswith("plain") else []
+        if owner.name in owners:
+            found.add(name)
+    return found
+
+
+def move(node, words, victims):
+    """Runs a command that moves queues. Each victim is killed while moves are in progress, and started again."""
+    if victims:
+        node.ctl(*words, "--no-wait")
+    for victim in victims:
+        wait_for(lambda: placement(node)["moves"], 60, "a move is in progress")
+        victim.kill()
+        victim.start(within=60)
+    node.ctl(*words, within=MOVES_WITHIN)
+
+
+@pytest.mark.parametrize("kills", [False, True], ids=["planned", "with kills"])
+def test_a_cluster_grows_loses_a_node_and_shrinks(cluster, kills):
+    """Three nodes become six and then three, with one command per node, while a client uses 200 queues of all types."""
+    options = cluster.configured(PROMPT_REPAIR)
+    a, b, c = cluster.form("disc", "disc", "disc", options=options)
+    load = MixedLoad(b, declare_mixed([a, b, c], QUEUES))
+    load.start()
+    load.await_progress()
+
+    d, e, f = (joined(cluster, name, b, *options) for name in "def")
+    move(b, ["rebalance", "all"], [d, a] if kills else [])
+    check_even(b, 6, "copies", "owned")
+    load.await_progress()
+    assert kills or not load.nacked, "the nacks while the cluster grew"
+
+    load.given_up = unreplicated_queues_of(b, c)
+    c.kill()
+    cluster.await_running(a, b, d, e, f)
+    b.ctl("forget_cluster_node", c.name, "--accept-loss")
+    # The lost partitions without mirrors stay in the report.
+    wait_for(lambda: warnings(b) <= {"copies_lost", "unsynced_promotion"}, 60, "the copies are back")
+    load.await_progress()
+
+    nacks = len(load.nacked)
+    move(b, ["decommission", a.name], [e] if kills else [])
+    move(b, ["decommission", d.name], [d] if kills else [])
+    load.await_progress()
+    assert kills or len(load.nacked) == nacks, "the nacks while the cluster shrank"
+    cluster.await_running(b, e, f)
+    check_even(b, 3, "copies")
+    load.check()
+
+
+def test_a_member_that_stays_down_is_replaced(cluster):
+    """Without any command, and its node has no copy when it returns."""
+    options = cluster.configured(PROMPT_REPAIR, "cluster_replace_member_after = 1000")
+    a, b, c = declared_quorum(cluster.form("disc", "disc", "disc", options=options))
+    fill(a, numbered(10))
+    d = joined(cluster, "d", a, *options)
+    c.kill()
+    await_members(a, "abd")
+    wait_for(lambda: len(a.rows("list_members", "m")) == 3, what="the member on c is removed")
+    c.start()
+    a.kill()
+    assert drained(d) == numbered(10)
+    assert "c" not in members_of(b)
+
+
+def test_queues_of_a_definitions_file_get_all_their_members(cluster):
+    """The first node loads the file while it is alone."""
+    queue = {"vhost": "/", "name": "m", "durable": True, "auto_delete": False, "arguments": {"x-queue-type": "quorum"}}
+    file = cluster.folder / "definitions.json"
+    file.write_text(json.dumps({"vhosts": [{"name": "/"}], "queues": [queue]}))
+    a, _, _ = cluster.form("disc", "disc", "disc", options=cluster.configured(PROMPT_REPAIR, f"load_definitions = {file}"))
+    await_members(a, "abc")
+
+
+def test_a_new_zone_gets_its_copies_without_a_command(cluster):
+    """With cluster_auto_rebalance, a queue whose copies are all in one zone moves one of them."""
+    east, west = (cluster.configured(PROMPT_REPAIR, "cluster_auto_rebalance = true", f"zone = {zone}") for zone in ("east", "west"))
+    a, _, _ = declared_quorum(cluster.form("disc", "disc", "disc", options=east))
+    joined(cluster, "d", a, *west)
+    wait_for(lambda: len(members := members_of(a)) == 3 and "d" in members, what="a member has moved to d")
+
+
+def test_decommission_refuses_the_last_disc_node_and_moves_a_plain_queue(cluster):
+    """A dry run changes nothing. The node that has left stays up, and can join again."""
+    a, b = cluster.form("disc", "ram")
+    b.declare(queue="m", durable=True)
+    fill(b, numbered(10))
+    b.ctl("decommission", a.name, exit_code=69, output="it is the last disc node")
+    a.ctl("decommission", b.name, "--dry-run", output="This was a dry run. Moves to be made: 1.")
+    assert a.queues(columns=("node",)) == [b.name]
+    b.ctl("decommission", b.name, output=f"Node {b.name} has left the cluster")
+    cluster.await_running(a)
+    b.join(a)
+    a.ctl("transfer_queue", "m", b.name, output=f"is owned by node {b.name} now")
+    assert drained(a) == numbered(10)
