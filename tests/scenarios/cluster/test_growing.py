@@ -22,14 +22,19 @@ def placement(node):
     return node.rows("placement_status")
 
 
+def is_at_rest(node):
+    status = placement(node)
+    return status["rebalance"] != "running" and not status["decommissioning"]
+
+
 def warnings(node):
     return {problem["rule"] for problem in problems(node) if problem["severity"] != "notice"}
 
 
-def check_even(node, count, *columns):
+def check_even(node, count):
     shares = placement(node)["shares"]
     assert len(shares) == count, "the nodes"
-    for column in columns:
+    for column in ("copies", "owned"):
         values = [share[column] for share in shares]
         assert max(values) - min(values) <= 2, f"the shares differ: {shares}"
 
@@ -49,18 +54,20 @@ def unreplicated_queues_of(node, owner):
 
 def move(node, words, victims):
     """Runs a command that moves queues. Each victim is killed while moves are in progress, and started again."""
-    if victims:
-        node.ctl(*words, "--no-wait")
+    if not victims:
+        node.ctl(*words, within=MOVES_WITHIN)
+        return
+    node.ctl(*words, "--no-wait")
     for victim in victims:
-        wait_for(lambda: placement(node)["moves"], 60, "a move is in progress")
+        wait_for(lambda: placement(node)["moves"] or is_at_rest(node), 60, "a move is in progress")
         victim.kill()
         victim.start(within=60)
-    node.ctl(*words, within=MOVES_WITHIN)
+    wait_for(lambda: is_at_rest(node), MOVES_WITHIN, f"{words[0]} has ended")
 
 
 @pytest.mark.parametrize("kills", [False, True], ids=["planned", "with kills"])
 def test_a_cluster_grows_loses_a_node_and_shrinks(cluster, kills):
-    """Three nodes become six and then three, with one command per node, while a client uses 200 queues of all types."""
+    """Three nodes become six and then three, with five commands, while a client uses 200 queues of all types."""
     options = cluster.configured(PROMPT_REPAIR)
     a, b, c = cluster.form("disc", "disc", "disc", options=options)
     load = MixedLoad(b, declare_mixed([a, b, c], QUEUES))
@@ -69,7 +76,7 @@ def test_a_cluster_grows_loses_a_node_and_shrinks(cluster, kills):
 
     d, e, f = (joined(cluster, name, b, *options) for name in "def")
     move(b, ["rebalance", "all"], [d, a] if kills else [])
-    check_even(b, 6, "copies", "owned")
+    check_even(b, 6)
     load.await_progress()
     assert kills or not load.nacked, "the nacks while the cluster grew"
 
@@ -84,10 +91,12 @@ def test_a_cluster_grows_loses_a_node_and_shrinks(cluster, kills):
     nacks = len(load.nacked)
     move(b, ["decommission", a.name], [e] if kills else [])
     move(b, ["decommission", d.name], [d] if kills else [])
+    # The mirrors of a node that goes down are replaced at once, wherever there is room. They do not return by themselves.
+    b.ctl("rebalance", "all", within=MOVES_WITHIN)
     load.await_progress()
     assert kills or len(load.nacked) == nacks, "the nacks while the cluster shrank"
     cluster.await_running(b, e, f)
-    check_even(b, 3, "copies")
+    check_even(b, 3)
     load.check()
 
 
