@@ -50,7 +50,8 @@ std::vector<std::string> MembershipCheck::seeds_elsewhere(const MembershipView& 
 
 void MembershipCheck::step(const MembershipView& view, Instant now, MembershipCheckEffects& effects) {
   const std::string no_majority = view.no_majority();
-  report_majority(no_majority, now, effects);
+  // A decommissioned node has lost its peers on purpose.
+  if (!view.controller().is_decommissioning()) report_majority(no_majority, now, effects);
   ++steps_;
   if (steps_ % kStepsPerMemberQuery == 0 && (!no_majority.empty() || !view.is_app_running()))
     for (const broker::NodeDefinition& member : view.controller().peers())

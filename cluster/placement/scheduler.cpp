@@ -36,6 +36,14 @@ bool is_any_decommissioning(const broker::Catalog& catalog) {
   return found;
 }
 
+bool has_any_disk_alarm(const broker::Catalog& catalog, const NodeWatch& watch) {
+  bool found = false;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    found |= node.kind != broker::NodeKind::witness && watch.has_disk_alarm(node.id);
+  });
+  return found;
+}
+
 // The node that gets messages because of a change in progress; none: no node does.
 NodeId receiving_node(const broker::QueueDefinition& queue) {
   if (!queue.group->joining.empty()) return queue.group->joining.front();
@@ -68,8 +76,9 @@ void MoveScheduler::step(const PlaceCopies& input, const ClusterView& view, Inst
     return;
   }
   if (have_nodes_changed || has_request_changed || has_begun_to_lead) {
-    const bool is_urgent =
-        rebalance.is_running() || is_any_decommissioning(view.catalog) || !waiting_.empty() || round_;
+    // Only a round finds the moves that operators have begun, and one of them may be filling a disk.
+    const bool is_urgent = has_any_disk_alarm(view.catalog, watch_) || rebalance.is_running() ||
+                           is_any_decommissioning(view.catalog) || !waiting_.empty() || round_;
     drop_plan();
     plan_by(is_urgent ? now : now + settings_.trigger_interval_ms);
   }

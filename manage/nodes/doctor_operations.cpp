@@ -59,7 +59,18 @@ RequestStep examine_definitions(const Rows& rows, const JsonMap&, const AdminCon
   return run_scan(std::move(scan), context);
 }
 
-RequestStep doctor(const JsonMap&, const AdminContext&) {
+// The catalog of this node has ended with its removal, so all other rules would mislead.
+RequestStep report_decommission(const AdminContext& context) {
+  ProblemList problems;
+  problems.add("node_decommissioned", Severity::notice, [&] {
+    return Problem{fmt::format("Node {} has been decommissioned, and has no queues.", context.node),
+                   {{"Shut it down, and disable its service.", {ctl_command({"-n", context.node, "shutdown"})}}}};
+  });
+  return AdminResult(JsonValue(problems.report([](std::string_view) { return true; }, true)));
+}
+
+RequestStep doctor(const JsonMap&, const AdminContext& context) {
+  if (context.condition.is_decommissioned) return report_decommission(context);
   return ShardQueryStep{.query = {QueryKind::problems, {}, {}}, .next_step = examine_definitions};
 }
 

@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "broker/catalog/assignment/members.hpp"
 #include "broker/catalog/assignment/moves.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "manage/core/operation_table.hpp"
@@ -16,9 +17,14 @@
 namespace warren::manage {
 namespace {
 
-// Proposes the command unless its plan would fill a disk, or this is a dry run. The result describes the plan.
+// Proposes the command unless its plan cannot be carried out, or this is a dry run. The result describes the plan.
 RequestStep propose_if_it_fits(broker::Command command, bool is_dry_run, const PlanPreview& preview, const DiskUse& use,
                                const AdminContext& context) {
+  if (broker::are_members_suspended(context.catalog))
+    return refuse(
+        "no queue can move while this node continues without the other one of two; start that node, or "
+        "remove it with forget_cluster_node",
+        kUnavailable, "members_suspended");
   if (auto error = use.check_room(context.catalog, preview)) return AdminResult(*std::move(error));
   JsonValue plan(JsonMap{{"dry_run", is_dry_run},
                          {"move_count", preview.moves.size()},

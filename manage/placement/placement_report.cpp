@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "broker/catalog/assignment/members.hpp"
 #include "broker/catalog/assignment/moves.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/nodes/cluster_status.hpp"
@@ -65,7 +66,22 @@ std::vector<std::string> waits_of(const PlanPreview& preview, const AdminContext
   }
   if (is_asked && !context.condition.no_majority.empty())
     waits.push_back("the cluster has no majority: " + context.condition.no_majority);
+  if (is_asked && broker::are_members_suspended(catalog))
+    waits.emplace_back("this node continues without the other one of two; start that, or run forget_cluster_node");
   return waits;
+}
+
+// The preview counts a move as complete. But its source may have the only complete copy, and must not look empty.
+std::vector<Share> shares_with_sources(const PlanPreview& preview, const broker::Catalog& catalog) {
+  std::vector<Share> shares = preview.shares_before;
+  for (const QueueId id : preview.moving) {
+    const broker::QueueDefinition* queue = catalog.queue(id);
+    for (std::size_t index = 0; queue != nullptr && index < shares.size(); ++index) {
+      const NodeId node = preview.nodes[index].id;
+      if (node == queue->move.from || contains(queue->group->leaving, node)) ++shares[index].copies;
+    }
+  }
+  return shares;
 }
 
 std::string placement_text(const JsonMap& report) {
@@ -157,7 +173,7 @@ std::vector<std::string> stuck_texts(const broker::Catalog& catalog, const PlanP
 
 JsonMap placement_report(const PlanPreview& preview, const AdminContext& context) {
   const broker::Catalog& catalog = context.catalog;
-  JsonList shares = share_rows(catalog, preview, preview.shares_before);
+  JsonList shares = share_rows(catalog, preview, shares_with_sources(preview, catalog));
   JsonList decommissioning;
   JsonList members;
   catalog.for_each_node([&](const broker::NodeDefinition& node) {

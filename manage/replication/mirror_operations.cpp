@@ -9,6 +9,7 @@
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
+#include "manage/placement/preview.hpp"
 #include "manage/protocol/limits.hpp"
 #include "manage/replication/verify_text.hpp"
 
@@ -190,6 +191,8 @@ RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context
     if (queue.move.takes_over) return propose(broker::MoveQueue{queue.ref.id, {}}, std::move(text));
     return AdminResult(std::move(text));
   }
+  if (!queue.has_copy_on(node->id) && contains(layout_request(context).without_new_copies, node->id))
+    return AdminResult(failure(fmt::format("node {} has a memory or disk alarm", node->name), "cannot_move"));
   if (!contains(queue.in_sync, node->id) || !node->running || node->decommissioning)
     return begin_move(queue, *node, context.catalog);
   if (node->draining)

@@ -119,6 +119,12 @@ void CommandRun::print_plan(const JsonMap& plan, const JsonList& shares) {
   const std::int64_t count = integer_of(plan, "move_count").value_or(0);
   if (flag("no_wait") && !flag("dry_run")) print_progress(fmt::format("Moves to be made: {}. Afterwards:", count));
   print(tables);
+  for (const JsonValue& value : shares) {
+    const JsonMap& share = value.get_object();
+    const std::string_view state = text_of(share, "state");
+    if (!state.empty() && state != "running" && state != "decommissioning")
+      print_progress(fmt::format("Node {} gets no queues; its state is: {}.", text_of(share, "node"), state));
+  }
   if (!flag("dry_run")) return;
   const bool is_cut = std::cmp_less(moves.size(), count);
   print_progress(fmt::format("This was a dry run. Moves to be made: {}{}.", count,
