@@ -38,7 +38,10 @@ TEST_CASE("a mirror acknowledges nothing in a new stream before its earlier cont
   table.mirror.on(MirrorFixture::make_batch(1, MirrorFixture::records(1, "p")), table.now, table.effects);
   table.mirror.on(StartReplication{6}, table.effects);
   table.replies.clear();
-  table.mirror.on(ReplicationBatch{6, 1, nullptr, true}, table.now, table.effects);
+  bool completes = false;
+  SUBCASE("the batch writes nothing") { completes = false; }
+  SUBCASE("the batch completes the catch-up, and writes a stamp") { completes = true; }
+  table.mirror.on(ReplicationBatch{6, 1, nullptr, completes}, table.now, table.effects);
   table.mirror.ack(3, table.replies);
   REQUIRE(table.replies.size() == 1);
   CHECK(std::get<ReplicationAck>(table.replies.front().content).durable == 0);
