@@ -32,6 +32,18 @@ bool do_all_nodes_run(const broker::Catalog& catalog) {
   return all;
 }
 
+// Names the queues that keep the node in the cluster.
+std::string needs_text(const broker::Catalog& catalog, NodeId node) {
+  std::string text;
+  for_each_placed_queue(catalog, [&](const broker::QueueDefinition& queue) {
+    if (!broker::needs_node(catalog, queue, node)) return;
+    text += fmt::format(" (needed by {}: owner {}, {} mirrors, {} in sync, {} joining, {} leaving, moves to {})",
+                        queue.name, queue.owner.value, queue.mirrors.size(), queue.in_sync.size(),
+                        queue.group->joining.size(), queue.group->leaving.size(), queue.move.to.value);
+  });
+  return text;
+}
+
 template <class Places>
 bool have_same_queues(const Places& one, const Places& other) {
   return std::ranges::equal(one, other, {}, &Places::value_type::first, &Places::value_type::first);
@@ -159,7 +171,7 @@ void ElasticWork::finish_decommissions() {
     std::vector<broker::Command> cancellations;
     left.clear();
     catalog().for_each_node([&](const broker::NodeDefinition& node) {
-      if (node.decommissioning) left = node.name;
+      if (node.decommissioning) left = node.name + needs_text(catalog(), node.id);
       if (node.decommissioning && may_stay(node)) cancellations.push_back(broker::SetDecommissioning{node.id, false});
     });
     Member& at = *world_.members_[world_.leader()->index];
