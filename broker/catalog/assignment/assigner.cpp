@@ -50,6 +50,18 @@ QueueAssignment until_transferred(const QueueAssignment& current, const QueueAss
   return assignment;
 }
 
+// A member whose node is being decommissioned takes over if no other one can. The planner moves it only after the owner
+// has left, so otherwise each would wait for the other.
+NodeId successor_of_leaving_owner(const Catalog& catalog, const QueueDefinition& queue) {
+  if (const NodeId best = healthy_successor(catalog, queue)) return best;
+  for (const NodeId member : queue.in_sync) {
+    const NodeDefinition* node = catalog.node(member);
+    if (node == nullptr || !node->decommissioning) continue;
+    if (node->health == NodeHealth::healthy && !contains(queue.group->leaving, member)) return member;
+  }
+  return {};
+}
+
 // Ends the move of a classic queue if its destination has been dropped, or has arrived. In the second case the source
 // loses its copy.
 void settle_move(const Catalog& catalog, QueueAssignment& assignment) {
@@ -132,7 +144,8 @@ NodeId Catalog::preferred_owner(QueueId id) const {
   const NodeDefinition* present = node(queue->definition.owner);
   const bool is_sick = present != nullptr && present->health != NodeHealth::healthy;
   const bool is_leaving = contains(queue->definition.group->leaving, queue->definition.owner);
-  if (is_sick || (is_leaving && !move.takes_over)) return healthy_successor(*this, queue->definition);
+  if (is_leaving && !move.takes_over) return successor_of_leaving_owner(*this, queue->definition);
+  if (is_sick) return healthy_successor(*this, queue->definition);
   if (!has_mirror_policy(*queue)) return {};
   const MirrorSpec spec = mirror_spec(*this, policy_of(*queue));
   const NodeId owner = queue->definition.owner;
