@@ -5,6 +5,7 @@
 
 #include "broker/catalog/assignment/members.hpp"
 #include "broker/catalog/assignment/moves.hpp"
+#include "broker/queue/move_timeouts.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {
@@ -205,6 +206,9 @@ bool ElasticWork::rebalance() {
 }
 
 void ElasticWork::check_end() {
+  // A transfer that an owner has begun is not in the catalog, and continues if its move or drain is cancelled. The
+  // check below is about the planner, so it begins when the transfers of the workload have reached their time limit.
+  world_.run_until(world_.sim_.now + broker::timeouts::kTransfer_ms * kMilli);
   if (!world_.converge_or_recover()) return;
   for (int attempt = 0; attempt < kRebalanceAttempts; ++attempt) {
     const Places before = places();
