@@ -186,14 +186,19 @@ def test_messages_are_dead_lettered_afterwards(broker, restart):
     channel.basic_nack(channel.basic_get(rejecting)[0].delivery_tag, requeue=False)
     wait_for(lambda: count(broker, target) == 1)
     restart()
-    channel = open_channel(broker)
-    channel.basic_nack(channel.basic_get(rejecting)[0].delivery_tag, requeue=False)
-    wait_for(lambda: count(broker, target) == 3)
-    deaths = {}
-    for _ in range(3):
+    channel, deaths = open_channel(broker), {}
+
+    # A message leaves its queue only after its dead letter is stored. After a kill in between, it is rejected twice.
+    def all_are_dead_lettered():
+        if left := channel.basic_get(rejecting)[0]:
+            channel.basic_nack(left.delivery_tag, requeue=False)
         _, got, body = channel.basic_get(target, auto_ack=True)
-        death = got.headers["x-death"][0]
-        deaths[body] = (death["reason"], death["queue"], death["count"])
+        if got:
+            death = got.headers["x-death"][0]
+            deaths[body] = (death["reason"], death["queue"], death["count"])
+        return len(deaths) == 3
+
+    wait_for(all_are_dead_lettered)
     assert deaths == {
         b"old": ("expired", expiring, 1),
         b"before": ("rejected", rejecting, 1),
