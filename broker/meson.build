@@ -40,6 +40,7 @@ broker_sources = fifo_sources + files(
   'definitions/slot_map.cpp',
   'definitions/slots.cpp',
   'exchange/exchange_type.cpp',
+  'exchange/keyless_routes.cpp',
   'exchange/route_cache.cpp',
   'exchange/router.cpp',
   'exchange/types.cpp',

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "broker/catalog/assignment/invariants.hpp"
+#include "broker/queue/partitioned/partition.hpp"
 #include "shard/sessions/close_reasons.hpp"
 
 namespace warren::shard {
@@ -26,6 +27,11 @@ LogLine loss_line(const broker::QueueDefinition* queue, std::uint32_t messages, 
   return fault_line(LastingFault::data_damaged, std::move(text), LogLevel::warning);
 }
 
+std::size_t spare_capacity(const QueueHost& queues, QueueId id, Instant now) {
+  const broker::Partition* partition = queues.has(id) ? queues.queue(id).describe().partition : nullptr;
+  return partition == nullptr ? 0 : partition->spare_capacity(now);
+}
+
 bool has_unverified_member(const QueueHost& queues, const broker::Catalog& catalog) {
   bool is_found = false;
   queues.for_each([&](QueueId id) {
@@ -41,7 +47,8 @@ bool has_unverified_member(const QueueHost& queues, const broker::Catalog& catal
 Shard::Shard(ShardSettings settings)
     : settings_(std::move(settings)),
       replica_(settings_.identity),
-      router_(catalog(), settings_.identity.self),
+      router_(catalog(), settings_.identity.self,
+              [this](QueueId partition) { return spare_capacity(queues_, partition, now_.instant_ms); }),
       rng_(settings_.seed),
       shard_sender_(settings_.identity.self, settings_.shard, settings_.shards, settings_.stalled_after_ms,
                     settings_.bulk_window_bytes),
@@ -91,6 +98,7 @@ Shard::Shard(ShardSettings settings)
 
 void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   now_ = now;
+  router_.begin_step();
   shard_sender_.begin_step(now.instant_ms);
   queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()));
   wal_tracker_.ensure_buffer();

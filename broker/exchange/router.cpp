@@ -14,8 +14,6 @@ namespace {
 constexpr std::size_t kLinearSearchMax = 16;
 // An interrupted walk removes duplicate queues beyond this number.
 constexpr std::size_t kDuplicatesMax = 65536;
-// This many messages without a key go to the same partition, which then needs fewer writes and confirms.
-constexpr std::uint32_t kKeylessBatch = 16;
 
 }  // namespace
 
@@ -46,8 +44,7 @@ std::span<const QueueRef> Router::choose_partitions(std::span<const QueueRef> qu
     }
     const QueueDefinition& queue = *catalog_.queue(queues[i].id);
     const std::optional<Slot> slot = message_slot(queue.name, routing_key, of_header);
-    const std::size_t turn = slot ? 0 : keyless_counts_[queue.ref.id.value % keyless_counts_.size()]++ / kKeylessBatch;
-    partitions_[i] = choose_partition(catalog_, queue, slot, turn).ref;
+    partitions_[i] = (slot ? choose_partition(catalog_, queue, slot, 0) : keyless_.choose(queue)).ref;
   }
   return has_partitions_ ? partitions_ : queues;
 }

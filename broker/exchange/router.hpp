@@ -1,13 +1,13 @@
 // Finds the queues for a message by exchange and routing key (docs/conformance.md, 8.2).
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "amqp/properties.hpp"
@@ -17,6 +17,7 @@
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/exchange/exchange_type.hpp"
+#include "broker/exchange/keyless_routes.hpp"
 #include "broker/exchange/route_cache.hpp"
 
 namespace warren::broker {
@@ -54,7 +55,11 @@ struct RouteWalk {
 class Router {
  public:
   // `here` is this node, for exchange types that prefer local queues.
-  explicit Router(const Catalog& catalog, NodeId here = {}) : catalog_(catalog), local_node_(here) {}
+  explicit Router(const Catalog& catalog, NodeId here = {}, KeylessRoutes::SpareCapacity spare_capacity = {})
+      : catalog_(catalog), local_node_(here), keyless_(catalog, std::move(spare_capacity)) {}
+
+  // Must be called at the start of a step of the shard.
+  void begin_step() { keyless_.begin_step(); }
 
   // Returns the queues for a message that is published to the exchange, each once, in the order of their ids (oldest
   // first); for a partitioned queue, its partition. Valid until the next call or the next change of the catalog. A
@@ -105,8 +110,7 @@ class Router {
   RouteWalk walk_;                    // the current or last one
   bool has_partitions_ = false;       // the last route
   std::vector<QueueRef> partitions_;  // that route, if so
-  // Messages without a key so far. Queues share the counters by their ids.
-  std::array<std::uint32_t, 64> keyless_counts_{};
+  KeylessRoutes keyless_;
 };
 
 }  // namespace warren::broker

@@ -362,6 +362,7 @@ struct ActiveConsumer {
   ConsumerId consumer;
   ConsumerIdentity active = 0;
   std::uint32_t activation = 0;  // counts the changes of the active consumer
+  NodeId active_node = {};       // to which that consumer is connected; none if there is no active one
 };
 
 using QueueEvent = std::variant<Delivery, PublishConfirmed, PublishRejected, ConsumeOk, ConsumeRefused, CancelOk,

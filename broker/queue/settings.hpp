@@ -50,6 +50,7 @@ struct PartitionRole {
   std::uint64_t incarnation = 0;         // of the owner's process
   std::vector<NodeId> nodes = {};        // that may have publishers
   PartitionNumber count = 1;             // of the partitions in use
+  NodeId owner = {};
 };
 
 struct QueueSettings {

@@ -303,6 +303,7 @@ void message_fields(Of<broker::ActiveConsumer> auto& item, auto& visit) {
   visit.number(item.consumer.value);
   visit.number(item.active);
   visit.number(item.activation);
+  visit.number(item.active_node.value);
 }
 
 constexpr WireTag tag_of(const broker::ConsumerCancelled&) { return WireTag::consumer_cancelled; }

@@ -38,6 +38,7 @@ broker_tests = files(
   'definitions/slots_test.cpp',
   'definitions/sparse_test.cpp',
   'exchange/exchange_type_test.cpp',
+  'exchange/keyless_routes_test.cpp',
   'exchange/ordered_bindings_test.cpp',
   'exchange/route_cache_test.cpp',
   'exchange/router_test.cpp',

@@ -64,6 +64,7 @@ void add_partition_settings(const Catalog& catalog, const QueueDefinition& parti
     if (node.running && node.kind != NodeKind::witness) role.nodes.push_back(node.id);
   });
   role.count = state.count;
+  role.owner = partition.owner;
   settings.partition = std::make_shared<const PartitionRole>(std::move(role));
 }
 

@@ -1,6 +1,7 @@
 #include "broker/queue/partitioned/partition.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 #include <variant>
 
@@ -13,6 +14,9 @@ namespace {
 
 // See Partition::await_claim_until_. Sessions subscribe again within milliseconds, unless their node is down.
 constexpr Instant kAwaitClaim_ms = 1000;
+// A partition has spare capacity only if its consumer has recently finished this many messages, which is about 2,000
+// per second. At lower rates a link costs too little to give up the even spread.
+constexpr std::int64_t kConsumedMin = 256;
 // A slot counts as hot only after this many messages. At the maximum the votes are halved, so that old ones fade.
 constexpr std::uint32_t kVotesMin = 512;
 constexpr std::uint32_t kVotesMax = 4096;
@@ -106,6 +110,11 @@ void Partition::on_consumer_added(const Consume& consume, Consumers& consumers, 
   announce_to(*std::as_const(consumers).find(consume.session, consume.channel, consume.consumer), consumers, effects);
 }
 
+void Partition::on_delivered(const ConsumerChannel& channel, ConsumerHandle handle) {
+  receiver_ = {channel, handle};
+  ++deliveries_;
+}
+
 void Partition::end_requeue(RequeueCause, bool may_be_in_use, const Now& now) {
   if (may_be_in_use) await_claim_until_ = now.instant_ms + kAwaitClaim_ms;
 }
@@ -127,12 +136,14 @@ void Partition::elect(Consumers* consumers, bool awaits_reclaims, const Now& now
     elect_at_ = await_claim_until_;
     return;
   }
-  // Rendezvous hashing: each partition prefers another consumer, so those of a consumer that has left are spread.
-  std::pair<std::uint64_t, ConsumerHandle> best;
+  // Consumers of this node come first. Among them each partition prefers another one (rendezvous hashing), so those of
+  // a consumer that has left are spread.
+  std::tuple<bool, std::uint64_t, ConsumerHandle> best;
   consumers->for_each([&](const QueueConsumer& one) {
-    best = std::max(best, std::pair(hash_number(one.identity + role_->number), one.handle));
+    const bool is_local = one.session.node == role_->owner;
+    best = std::max(best, std::tuple(is_local, hash_number(one.identity + role_->number), one.handle));
   });
-  activate(*consumers, best.second, now);
+  activate(*consumers, std::get<ConsumerHandle>(best), now);
 }
 
 void Partition::activate(Consumers& consumers, ConsumerHandle handle, const Now& now) {
@@ -158,7 +169,7 @@ void Partition::on(const PartitionClaim& claim, Consumers* consumers, const Now&
   if (claimant == nullptr) return;
   if (claim.confirmed != 0) {
     if (claim.confirmed == activations_ && has_all_unacked(*claimant))
-      on_delivered({claim.session, claim.channel}, claimant->handle);
+      receiver_ = {{claim.session, claim.channel}, claimant->handle};
     return;
   }
   if (active_identity(consumers) == claim.expected) activate(*consumers, claimant->handle, now);
@@ -166,8 +177,10 @@ void Partition::on(const PartitionClaim& claim, Consumers* consumers, const Now&
 }
 
 void Partition::announce_to(const QueueConsumer& consumer, const Consumers& consumers, QueueEffects& effects) const {
-  effects.events.push_back({consumer.session, ActiveConsumer{messages_.ref(), consumer.channel, consumer.id,
-                                                             active_identity(&consumers), activations_}});
+  ActiveConsumer announcement{messages_.ref(), consumer.channel, consumer.id, active_identity(&consumers),
+                              activations_};
+  if (const QueueConsumer* active = consumers.active()) announcement.active_node = active->session.node;
+  effects.events.push_back({consumer.session, announcement});
 }
 
 void Partition::end_batch(const Consumers* consumers, const Now& now, QueueEffects& effects) {
@@ -176,9 +189,18 @@ void Partition::end_batch(const Consumers* consumers, const Now& now, QueueEffec
     if (consumers != nullptr)
       consumers->for_each([&](const QueueConsumer& one) { announce_to(one, *consumers, effects); });
   }
+  consumption_.record(deliveries_ - static_cast<std::int64_t>(messages_.unacked().size() - parked_.size()),
+                      now.instant_ms);
   // A hand-over is proposed again until it has ended.
   for (EndHandOver& command : hand_overs_.step(messages_, now))
     if (!effects.may_be_outdated) effects.proposals->add(std::move(command));
+}
+
+std::size_t Partition::spare_capacity(Instant now) const {
+  const std::int64_t consumed = consumption_.recent(now);
+  if (announced_ == 0 || consumed < kConsumedMin) return 0;
+  const auto backlog = static_cast<std::int64_t>(messages_.ready().size() + messages_.unacked().size());
+  return static_cast<std::size_t>(std::max<std::int64_t>(consumed - backlog, 0));
 }
 
 // ---- hot slots ----

@@ -16,6 +16,7 @@
 
 #include "broker/queue/fifo/delivery_rule.hpp"
 #include "broker/queue/partitioned/hand_overs.hpp"
+#include "broker/queue/partitioned/recent_growth.hpp"
 
 namespace warren::broker {
 
@@ -45,7 +46,7 @@ class Partition final : public DeliveryRule {
   bool may_skip_line(const Consumers& consumers) const override { return !has_arriving_slots_ && may_serve(consumers); }
   // Parks the first messages while their slots are arriving.
   bool prepare_head() override;
-  void on_delivered(const ConsumerChannel& channel, ConsumerHandle handle) override { receiver_ = {channel, handle}; }
+  void on_delivered(const ConsumerChannel& channel, ConsumerHandle handle) override;
   void end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now) override;
 
   bool begin_last_deliveries(Consumers* consumers, bool awaits_reclaims, const Now& now,
@@ -57,6 +58,10 @@ class Partition final : public DeliveryRule {
   void describe(QueueDescription& description) const override { description.partition = this; }
   std::size_t footprint_bytes() const override { return sizeof(Partition); }
   void check_invariants() const override;
+
+  // How many more messages the active consumer would finish within about 200 ms, at the pace that it has just shown.
+  // Zero without a consumer, and for a slow one.
+  std::size_t spare_capacity(Instant now) const;
 
   // ---- for operators ----
 
@@ -111,6 +116,8 @@ class Partition final : public DeliveryRule {
   Instant elect_at_ = kNever;  // never, unless consumers wait for that time
   WallSeconds active_since_s_ = 0;
   MajorityVote recent_slots_;
+  std::int64_t deliveries_ = 0;  // since the construction
+  RecentGrowth consumption_;     // of the deliveries that are not unacked any more
 };
 
 }  // namespace warren::broker

@@ -81,7 +81,8 @@ void start_subscription(MethodContext& ctx, ChannelConsumer& subscription, const
 
 PartitionedConsumer& add_consumer(MethodContext& ctx, ChannelConsumer& first) {
   first.first = first.id;
-  PartitionedConsumer consumer{{first.id}, Shares(consumer_identity(ctx.session.self, ctx.channel.ref, first.tag))};
+  const ConsumerIdentity identity = consumer_identity(ctx.session.self, ctx.channel.ref, first.tag);
+  PartitionedConsumer consumer{{first.id}, Shares(identity, ctx.session.self.node)};
   consumer.prefetch = first.prefetch;
   consumer.shares.resize(1, 1);
   return ctx.channel.use_partitions().consumers.emplace(first.id, std::move(consumer)).first->second;
@@ -291,7 +292,8 @@ void on_active_consumer(MethodContext& ctx, const ActiveConsumer& announced) {
   if (announced.active == consumer.shares.self() && subscription->unacked != 0)
     ctx.send(subscription->queue,
              PartitionClaim{ctx.session.self, ctx.channel.ref, subscription->id, 0, announced.activation});
-  consumer.shares.on_announced(subscription->partition, announced.active);
+  const QueueDefinition* partition = ctx.step.catalog.queue(announced.queue.id);
+  consumer.shares.on_announced(subscription->partition, partition == nullptr ? NodeId() : partition->owner, announced);
   claim_share(ctx, consumer);
 }
 

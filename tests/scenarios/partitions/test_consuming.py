@@ -1,5 +1,7 @@
 """Consumers of partitioned queues: shares, prefetch, and hand-overs between them."""
 
+import collections
+
 from tests.support.partitioned import (
     ack,
     alone,
@@ -54,6 +56,22 @@ def test_consumers_share_with_the_least_movement(cluster):
     readers["x"].call("basic.cancel", consumer_tag="x")
     after = await_shares(node, w=4, y=4, z=4)
     assert {old for old, new in zip(before, after) if old != new} == {"x"}, "the consumers that lost partitions"
+
+
+def test_partitions_go_to_the_consumers_of_their_node(cluster):
+    """With two consumers at each of three nodes, all twelve partitions are consumed where they are."""
+    members = cluster.form("disc", "disc", "disc")
+    declare(members[0], 12)
+    for node in members:
+        for number in range(2):
+            consumer(node, f"{node.name}/{number}")
+
+    def all_are_local():
+        rows = partitions(members[0])
+        shares = collections.Counter(row["consumer"] for row in rows)
+        return set(shares.values()) == {2} and all(row["consumer"].startswith(f"{row['node']}/") for row in rows)
+
+    wait_for(all_are_local)
 
 
 def test_further_consumers_stand_by(cluster):

@@ -162,7 +162,7 @@ inline ShardBatch sample_batch() {
       DeleteReply{kQueue, kChannel, DeleteReply::DeleteStatus::gone, 8, "why"},
       PauseOk{kQueue, kChannel, consumer},
       ConsumerCancelled{kQueue, kChannel, consumer},
-      ActiveConsumer{kQueue, kChannel, consumer, ~0ull, 3},
+      ActiveConsumer{kQueue, kChannel, consumer, ~0ull, 3, NodeId(2)},
       ResendRequested{77},
       BarrierPassed{kQueue, true}};
   for (const QueueEvent& event : events) batch.session_events.push_back({kSession, event});

@@ -20,7 +20,8 @@ struct PartitionFixture : QueueFixture {
 
   void set_slots(const SlotMap& next) {
     slots = std::make_shared<const SlotMap>(next);
-    settings.partition = std::make_shared<const PartitionRole>(PartitionRole{"q", number, slots, 1, {NodeId(1)}, 2});
+    settings.partition =
+        std::make_shared<const PartitionRole>(PartitionRole{"q", number, slots, 1, {NodeId(1)}, 2, NodeId(1)});
     apply_settings(settings);
   }
   // A shard ends the batch of a queue after its tick.

@@ -27,6 +27,42 @@ TEST_CASE("a consumer that claims a partition gets messages only after the forme
   CHECK(f.take_deliveries_by_consumer() == "2:{bar}2 2:{bar}3");
 }
 
+TEST_CASE("when the active consumer leaves, one of the partition's own node follows it") {
+  for (std::uint64_t id = 1; id <= 10; ++id) {
+    PartitionFixture f;
+    const ConsumerHandle first = f.consume(1);
+    f.consume(2, {}, {SessionId(300 + id), NodeId(2), 0});
+    f.consume(3, {}, {SessionId(400 + id), NodeId(1), 0});
+    f.consume(4, {}, {SessionId(500 + id), NodeId(3), 0});
+    f.cancel(1, first);
+    CHECK(f.take_events<ActiveConsumer>().back().active_node == NodeId(1));
+  }
+}
+
+TEST_CASE("the spare capacity of a partition is what its consumer has just finished, less the backlog") {
+  PartitionFixture f;
+  const Partition& partition = *f.queue.describe().partition;
+  const auto spare = [&] { return partition.spare_capacity(f.now.instant_ms); };
+  const ConsumerHandle consumer = f.consume(1);
+  for (int i = 0; i < 500; ++i) f.publish("q");
+  CHECK(spare() == 0);  // deliveries alone prove nothing
+  f.ack(1, 400, AckOutcome::acked);
+  CHECK(spare() == 300);
+  SUBCASE("it fades") { f.wait(200); }
+  SUBCASE("it ends with the consumer") { f.cancel(1, consumer); }
+  CHECK(spare() == 0);
+}
+
+TEST_CASE("a partition with a slow consumer has no spare capacity, even if it is empty") {
+  PartitionFixture f;
+  f.consume(1, {.no_ack = true});
+  for (int i = 0; i < 1000; ++i) {
+    f.publish("q");
+    f.wait(1);
+  }
+  CHECK(f.queue.describe().partition->spare_capacity(f.now.instant_ms) == 0);
+}
+
 TEST_CASE("a claim that expects another active consumer has no effect") {
   PartitionFixture f;
   f.consume(1);
