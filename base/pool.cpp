@@ -150,6 +150,9 @@ void* allocate(std::size_t bytes) {
   FreeBlock* head = mine.heads[index];
   mine.heads[index] = head->next;
   --mine.counts[index];
+  // The next block may have been unused for long. It gets into the CPU's cache while this one is filled.
+  if (const auto* next = reinterpret_cast<const char*>(head->next))
+    for (std::size_t at = 0; at < index * kStep; at += kStep) __builtin_prefetch(next + at, 1);
   return head;
 }
 

@@ -18,4 +18,18 @@ void release(void* memory, std::size_t bytes);
 // date.
 std::int64_t live_bytes();
 
+// For standard containers that have a node per message.
+template <class Item>
+struct Allocator {
+  using value_type = Item;
+
+  Allocator() = default;
+  template <class Other>
+  explicit Allocator(const Allocator<Other>&) {}
+
+  Item* allocate(std::size_t count) { return static_cast<Item*>(pool::allocate(count * sizeof(Item))); }
+  void deallocate(Item* items, std::size_t count) { release(items, count * sizeof(Item)); }
+  friend bool operator==(const Allocator&, const Allocator&) = default;
+};
+
 }  // namespace warren::pool

@@ -285,7 +285,7 @@ void Mirror::mark_stale(const ChunkStart& chunk) {
   }
 }
 
-void Mirror::remove_message(std::map<Position, QueuedMessage>::iterator at) {
+void Mirror::remove_message(MessageMap::iterator at) {
   memory_bytes_ -= at->second.message->footprint_bytes();
   storage().on_removed(level_of(at->second), at->first, durable_);
   messages_.erase(at);

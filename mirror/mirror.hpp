@@ -4,12 +4,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "base/ids.hpp"
+#include "base/pool.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
 #include "broker/queue/fifo/priority_level.hpp"
@@ -126,6 +128,8 @@ class Mirror final : public broker::QueueMessages {
 
  private:
   using ChunkStart = std::pair<broker::Level, Position>;
+  using MessageMap = std::map<Position, broker::QueuedMessage, std::less<>,
+                              pool::Allocator<std::pair<const Position, broker::QueuedMessage>>>;
   struct UnackedBatch {
     std::uint64_t number = 0;
     std::uint64_t write = 0;  // the WAL write that must be durable before the ack
@@ -146,7 +150,7 @@ class Mirror final : public broker::QueueMessages {
   void log_chunk_replacement(const ChunkStart& chunk, Position last, const Now& now, MirrorEffects& effects);
   void report_gap(ReplicationId replication_id, MirrorEffects& effects);
   void advance_stamp(const ReplicationBatch& batch, MirrorEffects& effects);
-  void remove_message(std::map<Position, broker::QueuedMessage>::iterator at);
+  void remove_message(MessageMap::iterator at);
   broker::Level level_of(const broker::QueuedMessage& queued) const {
     return broker::level_of(*queued.message, levels_);
   }
@@ -169,9 +173,9 @@ class Mirror final : public broker::QueueMessages {
   std::uint64_t acked_batch_ = 0;     // the last batch acknowledged as received; at most received_batch_
   std::uint64_t missing_count_ = 0;   // from the last batch received
   Position next_position_ = 1;        // above all messages
-  std::map<Position, broker::QueuedMessage> messages_;  // messages in no chunk, or in one that is being written
-  std::size_t memory_bytes_ = 0;                        // footprint of messages_
-  std::unique_ptr<broker::QueueStorage> storage_;       // null until something is stored
+  MessageMap messages_;               // messages in no chunk, or in one that is being written
+  std::size_t memory_bytes_ = 0;      // footprint of messages_
+  std::unique_ptr<broker::QueueStorage> storage_;  // null until something is stored
   // The stale chunks, with their last positions. Each stays until the owner has sent its messages again, because it may
   // be the only durable copy of confirmed ones here. The new copies wait in memory, and reach the WAL together with the
   // end of the chunk. None is left when catch-up ends.

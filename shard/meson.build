@@ -62,6 +62,7 @@ shard_sources = files(
   'storage/store_scheduler.cpp',
   'storage/wal_tracker.cpp',
   'wire/batch_codec.cpp',
+  'wire/received_batches.cpp',
 )
 shard_lib = static_library('shard', shard_sources, include_directories: root_include, cpp_pch: 'pch/shard.hpp', dependencies: [broker_dep, mirror_dep, manage_dep,
   cluster_dep, persist_dep])

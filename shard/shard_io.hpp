@@ -128,13 +128,15 @@ struct ControlReceived {
   std::string bytes;
 };
 
-// A batch from a shard of another node.
+// A batch from a shard of another node, or several that were joined (wire/received_batches.hpp). Batches from one shard
+// to one shard keep their order. Those of different senders do not, even if they are on the same node.
 struct PeerBatchReceived {
   NodeId from;
   ShardBatch batch;
 };
 
-// The batch stream with that node was reset: batches in flight are lost in both directions. For every shard.
+// The batch stream with that node was reset. For every shard. What the shard has sent before this input may be lost,
+// and it gets nothing more of what that node has sent before its own PeerReset.
 struct PeerReset {
   NodeId node;
   bool ended = true;  // the node's process has ended; false: it runs and still has its queues

@@ -1,20 +1,13 @@
 #include "shard/routing/shard_sender.hpp"
 
-#include <type_traits>
+#include <algorithm>
 #include <utility>
 #include <variant>
 
 namespace warren::shard {
 namespace {
 
-// Each batch has new lists. They grow in few steps, because doubling would move each item once more.
-template <class Item>
-void append_item(std::vector<Item>& list, std::type_identity_t<Item>&& item) {
-  constexpr std::size_t kFactor = 8;
-  constexpr std::size_t kItemsOfOneRead = 4096;
-  if (list.size() == list.capacity() && list.size() < kItemsOfOneRead) list.reserve(list.size() * kFactor);
-  list.push_back(std::move(item));
-}
+constexpr std::size_t kItemsOfOneRead = 4096;
 
 std::int64_t bulk_bytes_of(const broker::QueueEvent& event) {
   const broker::Message* message = nullptr;
@@ -31,6 +24,22 @@ std::int64_t replicated_bytes(const mirror::ReplicationMessage& message) {
 }
 
 }  // namespace
+
+// Each batch has new lists. They begin with the size that lists have had lately, and grow in few steps, because
+// doubling would move each item once more.
+template <class Item>
+void ShardSender::append_item(std::vector<Item>& list, std::type_identity_t<Item>&& item) {
+  constexpr std::size_t kFactor = 8;
+  if (list.size() == list.capacity() && list.size() < kItemsOfOneRead)
+    list.reserve(list.empty() ? usual_items_ : list.size() * kFactor);
+  list.push_back(std::move(item));
+}
+
+ShardBatch& ShardSender::batch(ShardAddress to) {
+  if (to.node == node_) return batches_[to.shard];
+  if (last_remote_ == nullptr || last_remote_->first != to) last_remote_ = &*remote_batches_.try_emplace(to).first;
+  return last_remote_->second;
+}
 
 void ShardSender::send(ShardAddress to, broker::AddressedCommand&& addressed) {
   if (const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command))
@@ -157,6 +166,7 @@ bool ShardSender::announce_failed_disks(const std::vector<NodeId>& nodes) {
 void ShardSender::reset(NodeId node) {
   std::erase_if(owed_credit_, [node](const auto& owed) { return owed.first.node == node; });
   std::erase_if(remote_batches_, [node](const auto& entry) { return entry.first.node == node; });
+  last_remote_ = nullptr;
   windows_.reset(node);
   bulk_windows_.erase(node);
 }
@@ -174,9 +184,12 @@ void ShardSender::flush(Revision revision, std::uint64_t catalog_number, ShardEf
     if (batch.empty()) continue;
     batch.from = self_;
     batch.catalog_revision = revision;
+    const std::size_t items = std::max(batch.queue_commands.size(), batch.session_events.size());
+    usual_items_ = std::min(std::max(items, usual_items_ - usual_items_ / 8), kItemsOfOneRead);
     effects.peer_batches.push_back({to.node, to.shard, std::move(batch)});
   }
   remote_batches_.clear();
+  last_remote_ = nullptr;
   effects.peer_resets.insert(effects.peer_resets.end(), connection_resets_.begin(), connection_resets_.end());
   connection_resets_.clear();
 }

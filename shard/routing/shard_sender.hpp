@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -98,7 +99,11 @@ class ShardSender {
   void flush(Revision revision, std::uint64_t catalog_number, ShardEffects& effects);
 
  private:
-  ShardBatch& batch(ShardAddress to) { return to.node == node_ ? batches_[to.shard] : remote_batches_[to]; }
+  using RemoteBatches = std::map<ShardAddress, ShardBatch>;
+
+  ShardBatch& batch(ShardAddress to);
+  template <class Item>
+  void append_item(std::vector<Item>& list, std::type_identity_t<Item>&& item);
   // Charges bytes of publishes to the window. Their publisher may have to wait for the destination.
   void use_credit(ShardAddress to, std::int64_t bytes);
   // Requires: the node is another one.
@@ -109,7 +114,9 @@ class ShardSender {
   NodeId node_;
   ShardIndex self_;
   std::vector<ShardBatch> batches_;
-  std::map<ShardAddress, ShardBatch> remote_batches_;
+  RemoteBatches remote_batches_;
+  RemoteBatches::value_type* last_remote_ = nullptr;  // the one that was used last, or null
+  std::size_t usual_items_ = 0;                       // of the longest lists lately for other nodes; fades
   std::vector<std::pair<ShardAddress, std::int64_t>> owed_credit_;
   PublishWindows windows_;
   std::int64_t bulk_window_bytes_;

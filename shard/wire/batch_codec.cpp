@@ -61,14 +61,37 @@ void write(BatchWriter& writer, const broker::SessionMessage& message) {
   std::visit(write_one, message.content);
 }
 
+// Null if the item has none.
+const broker::Message* message_of(const broker::AddressedCommand& addressed) {
+  const auto* publish = std::get_if<broker::Enqueue>(&addressed.command);
+  return publish == nullptr ? nullptr : publish->message.get();
+}
+const broker::Message* message_of(const broker::AddressedEvent& addressed) {
+  const auto* delivery = std::get_if<broker::Delivery>(&addressed.event);
+  return delivery == nullptr ? nullptr : delivery->message.get();
+}
+const broker::Message* message_of(const auto&) { return nullptr; }
+
+// A message that has waited in its queue has left the CPU's cache. Without this, most of the time of its copy is spent
+// waiting for memory. The CPU continues by itself after the first part.
+void preload(const broker::Message* message) {
+  constexpr std::size_t kCacheLineBytes = 64;
+  constexpr std::size_t kPreloadedBytesMax = 2048;
+  if (message == nullptr) return;
+  const std::string_view body = message->body().substr(0, kPreloadedBytesMax);
+  for (std::size_t at = 0; at < body.size(); at += kCacheLineBytes) __builtin_prefetch(body.data() + at);
+}
+
+// This function and read_all() are flattened, because a call for each field would cost more than the field.
 template <class Item>
-void write_all(BatchWriter& writer, const std::vector<Item>& items) {
+[[gnu::flatten]] void write_all(BatchWriter& writer, const std::vector<Item>& items) {
   writer.begin_item();
   writer.number(items.size());
   writer.end_item();
-  for (const Item& item : items) {
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    if (i + 1 < items.size()) preload(message_of(items[i + 1]));
     writer.begin_item();
-    write(writer, item);
+    write(writer, items[i]);
     writer.end_item();
   }
 }
@@ -166,11 +189,12 @@ bool read_item(BatchReader& reader, std::vector<broker::SessionMessage>& items) 
 }
 
 template <class Item>
-bool read_all(BatchReader& reader, std::vector<Item>& items) {
+[[gnu::flatten]] bool read_all(BatchReader& reader, std::vector<Item>& items) {
   std::uint64_t count = 0;
   reader.number(count);
   if (!reader.ok() || count > reader.remaining() / kItemBytesMin) return false;
-  items.reserve(std::min<std::uint64_t>(count, kReservedMax));
+  const std::size_t wanted = items.size() + std::min<std::uint64_t>(count, kReservedMax);
+  if (wanted > items.capacity()) items.reserve(std::max(wanted, 2 * items.capacity()));
   for (; count > 0; --count)
     if (!read_item(reader, items)) return false;
   return true;
@@ -179,14 +203,35 @@ bool read_all(BatchReader& reader, std::vector<Item>& items) {
 bool read_bytes_in_flight(BatchReader& reader, std::int64_t& bytes) {
   std::uint64_t number = 0;
   reader.number(number);
-  bytes = static_cast<std::int64_t>(number);
-  return bytes >= 0;
+  return !__builtin_add_overflow(bytes, number, &bytes);
+}
+
+// A guess, so that the buffer is rarely copied while it grows. It is too high if items share a message.
+std::size_t expected_bytes(const ShardBatch& batch) {
+  constexpr std::size_t kItemBytes = 32;
+  constexpr std::size_t kRoomBytes = 256;
+  constexpr std::size_t kBytesMax = 8 << 20;
+  std::size_t bytes =
+      kRoomBytes + kItemBytes * (batch.queue_commands.size() + batch.session_events.size() + batch.replication.size());
+  const auto add_messages = [&](const auto& items) {
+    for (const auto& item : items)
+      if (const broker::Message* message = message_of(item)) bytes += broker::message_record_bytes_max(*message);
+  };
+  add_messages(batch.queue_commands);
+  add_messages(batch.session_events);
+  for (const mirror::ReplicationMessage& message : batch.replication)
+    if (const auto* sent = std::get_if<mirror::ReplicationBatch>(&message.content); sent != nullptr && sent->records)
+      bytes += sent->records->size();
+  return std::min(bytes, kBytesMax);
 }
 
 }  // namespace
 
 void encode(const ShardBatch& batch, ByteBuffer& out) {
   check_may_leave_node(batch);
+  const std::size_t begin = out.size();
+  out.extend(expected_bytes(batch));
+  out.truncate(begin);
   BatchWriter writer(out);
   writer.begin_item();
   writer.number(batch.from);
@@ -215,6 +260,12 @@ bool decode(std::string_view bytes, ShardBatch& batch) {
   return read_all(reader, batch.queue_commands) && read_all(reader, batch.session_events) &&
          read_all(reader, batch.session_messages) && read_all(reader, batch.replication) && reader.ok() &&
          reader.at_end();
+}
+
+bool continues(std::string_view bytes, const ShardBatch& earlier) {
+  broker::VarintReader reader(bytes);
+  const std::uint64_t from = reader.varint();
+  return from == earlier.from && reader.varint() == earlier.catalog_revision.value;
 }
 
 }  // namespace warren::shard

@@ -27,7 +27,11 @@ namespace warren::shard {
 void encode(const ShardBatch& batch, ByteBuffer& out);
 void encode(const ShardBatch& batch, std::string& out);
 
-// Requires: `batch` is empty. False: the bytes are invalid; `batch` may have some of the items.
+// Adds the items and the bytes in flight to those of `batch`. False: the bytes are invalid; `batch` may have some of
+// the items. Requires: `batch` is empty, or continues().
 bool decode(std::string_view bytes, ShardBatch& batch);
+// Whether the encoded batch has the same sender and catalog revision as `earlier`. The two are then together what the
+// sender would have sent if it had done its two steps in one.
+bool continues(std::string_view bytes, const ShardBatch& earlier);
 
 }  // namespace warren::shard

@@ -1,0 +1,17 @@
+#include "shard/wire/received_batches.hpp"
+
+#include <algorithm>
+
+#include "shard/wire/batch_codec.hpp"
+
+namespace warren::shard {
+
+bool ReceivedBatches::add(ShardIndex to, std::string_view bytes) {
+  const auto last = std::ranges::find(batches_.rbegin(), batches_.rend(), to, &SendToShard::to);
+  if (last != batches_.rend() && continues(bytes, last->batch)) return decode(bytes, last->batch);
+  SendToShard& added = batches_.emplace_back();
+  added.to = to;
+  return decode(bytes, added.batch);
+}
+
+}  // namespace warren::shard
