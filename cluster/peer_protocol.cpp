@@ -63,7 +63,7 @@ bool decode(std::string_view bytes, Hello& hello) {
 
 bool decode(std::string_view bytes, StreamState& state) {
   if (bytes.size() > kHandshakeBytesMax || !read_record(bytes, state)) return false;
-  return state.node && state.incarnation != 0;
+  return state.node && state.incarnation != 0 && state.shards >= 1 && state.shards <= kShardsMax;
 }
 
 std::string printable(std::string_view text) {

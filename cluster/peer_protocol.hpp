@@ -6,9 +6,13 @@
 //
 // The connector sends `hello`, then the acceptor does. Then each proves that it knows the cluster's secret, the
 // connector first. Its frame `proof` has one proof for each of its secrets, and the acceptor answers with the first of
-// these secrets that it has too. The rest depends on the purpose: stream states and then control messages; stream
-// states and then batches; or one RPC request and its response. Either side may send `refusal` instead of any frame,
-// which ends the connection.
+// these secrets that it has too. The rest depends on the purpose:
+//
+//   control  stream states, then control messages, and further stream states after a reset
+//   lane     stream states, then batches and acknowledgements (docs/internals/lanes.md)
+//   rpc      one request and its response
+//
+// Either side may send `rejection` instead of any frame, which ends the connection.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +32,7 @@ inline constexpr std::size_t kNonceBytes = 32;
 inline constexpr std::size_t kProofBytes = 32;
 inline constexpr std::size_t kSecretsMax = 2;  // of one node: the old and the new one
 inline constexpr std::size_t kNodeNameBytesMax = 255;
+inline constexpr ShardIndex kShardsMax = 256;  // of one node, and so lanes between two
 
 // Limits of payloads. Until both sides have proven that they know the secret, no frame above the handshake limit is
 // read.
@@ -53,18 +58,20 @@ enum class PeerFrame : std::uint8_t {
   rpc_response = 9,
 };
 
-enum class ConnectionPurpose : std::uint8_t { none = 0, control = 1, batch = 2, rpc = 3 };
+enum class ConnectionPurpose : std::uint8_t { none = 0, control = 1, lane = 2, rpc = 3 };
 
 struct Hello {
   ConnectionPurpose purpose = ConnectionPurpose::none;  // chosen by the connector, repeated by the acceptor
   std::string name;
   std::string nonce;
+  ShardIndex lane = 0;  // if that is the purpose; chosen by the connector
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.choice(1, self.purpose, ConnectionPurpose::rpc);
     visit.text(2, self.name);
     visit.text(3, self.nonce);
+    visit.number(4, self.lane);
   }
 };
 
@@ -82,15 +89,18 @@ struct HandshakeTranscript {
   }
 };
 
-// Sent by both sides after the handshake, to resume the batch stream between them or to reset it. The two processes
-// have an established stream while `peer_incarnation` is not zero.
+// Says who the sender is, and which batch stream it has with the receiver. On the control connection the two agree on a
+// stream with it (server/peers/stream_agreement.hpp). On a lane they check that both mean that stream, and resume it.
+// The sender has an established stream while `peer_incarnation` is not zero.
 struct StreamState {
   NodeId node;
   std::uint64_t incarnation = 0;       // of the sending process
   std::uint64_t stream_id = 0;         // of the last established stream, even if it was reset since
   std::uint64_t peer_incarnation = 0;  // the peer's incarnation in that stream
-  std::uint64_t received = 0;          // batches received in this stream
+  std::uint64_t received = 0;          // on a lane: its batches that were received in this stream
   std::uint64_t cluster = 0;           // generation that the founder of the sender's cluster chose
+  std::uint64_t round = 0;             // on the control connection: counts the agreements that it has begun
+  ShardIndex shards = 1;               // of the sending process; 1 to kShardsMax
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -101,6 +111,8 @@ struct StreamState {
     visit.number(5, self.peer_incarnation);
     visit.number(6, self.received);
     visit.number(7, self.cluster);
+    visit.number(8, self.round);
+    visit.number(9, self.shards);
   }
 };
 
@@ -124,7 +136,8 @@ FrameView next_frame(std::string_view bytes, std::size_t payload_bytes_max);
 std::string encode(const Hello& hello);
 std::string encode(const HandshakeTranscript& transcript);
 std::string encode(const StreamState& state);
-// Return false for malformed input: a name or nonce of the wrong length, or a stream state without node or incarnation.
+// Return false for malformed input: a name or nonce of the wrong length, or a stream state without node, incarnation
+// or a possible number of shards.
 bool decode(std::string_view bytes, Hello& hello);
 bool decode(std::string_view bytes, StreamState& state);
 

@@ -10,17 +10,21 @@
 namespace warren::server {
 namespace {
 
-// Reserved for two connections to each of up to 63 peers, for operators, and for files of the storage.
-constexpr std::uint64_t kReservedMax = 256;
-constexpr std::uint64_t kReservedPart = 4;
 // Clients are accepted again when this part of their descriptors is free.
 constexpr int kFreePart = 16;
+
+// For operators, for the files of the storage, and for peers: each needs a control connection and a lane per shard.
+std::uint64_t reserved_descriptors(std::uint64_t process_limit) {
+  constexpr std::uint64_t kUsualMin = 256;
+  constexpr std::uint64_t kReservedMax = 4096;
+  return std::clamp(process_limit / 16, std::min(kUsualMin, process_limit / 4), kReservedMax);
+}
 
 }  // namespace
 
 DescriptorLimit::DescriptorLimit(std::uint64_t process_limit)
-    : clients_end_(static_cast<int>(std::min<std::uint64_t>(
-          process_limit - std::min(kReservedMax, process_limit / kReservedPart), std::numeric_limits<int>::max()))) {}
+    : clients_end_(static_cast<int>(std::min<std::uint64_t>(process_limit - reserved_descriptors(process_limit),
+                                                            std::numeric_limits<int>::max()))) {}
 
 bool DescriptorLimit::admits(int descriptor) {
   if (descriptor < clients_end_) return true;

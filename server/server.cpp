@@ -154,7 +154,6 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
 }
 
 void Server::open_peers(PeerSettings link) {
-  link.shards = threads_.size();
   peer_driver_ = std::make_unique<PeerDriver>(identity_, std::move(link), threads_, disk_->monitor());
   admin_ = std::make_unique<NodeAdmin>(settings_, run_dir_, identity_, threads_, *peer_driver_, process_control());
   backups_ =

@@ -73,25 +73,16 @@ void ShardThread::accept_client(AcceptedClient client) {
   error_code ignored;
   const int descriptor = client.socket.release(ignored);
   asio::post(context_, [this, descriptor, tls = std::move(client.tls), address = std::move(client.address)]() mutable {
-    if (tcp::socket socket = adopt_socket(descriptor); socket.is_open())
+    if (tcp::socket socket = adopt_socket(context_, descriptor); socket.is_open())
       start_connection(ByteStream(std::move(socket), std::move(tls)), std::move(address));
   });
 }
 
 void ShardThread::accept_internal(int descriptor, broker::session::ClientAddress peer) {
   asio::post(context_, [this, descriptor, peer = std::move(peer)]() mutable {
-    if (tcp::socket socket = adopt_socket(descriptor); socket.is_open())
+    if (tcp::socket socket = adopt_socket(context_, descriptor); socket.is_open())
       start_connection(ByteStream(std::move(socket)), std::move(peer));
   });
-}
-
-tcp::socket ShardThread::adopt_socket(int descriptor) {
-  tcp::socket socket(context_);
-  error_code error;
-  // Reads and writes do not depend on the address family.
-  if (descriptor >= 0) socket.assign(tcp::v4(), descriptor, error);
-  if (error) ::close(descriptor);
-  return socket;
 }
 
 void ShardThread::start_connection(ByteStream stream, broker::session::ClientAddress address) {
@@ -124,7 +115,7 @@ void ShardThread::move_connection(shard::MoveSession move) {
   ShardThread& to = *threads_[move.to];
   asio::post(to.context_, [&to, descriptor, move = std::move(move)]() mutable {
     --to.arriving_connections_;
-    if (tcp::socket socket = to.adopt_socket(descriptor); socket.is_open())
+    if (tcp::socket socket = adopt_socket(to.context_, descriptor); socket.is_open())
       return to.add_connection(move.session, ByteStream(std::move(socket)), std::move(move.input));
     to.run_input(std::move(move.input));
     to.run_input(shard::ClientDisconnected{move.session});

@@ -68,8 +68,6 @@ class ShardThread final : public SessionThread {
   void sync_soon();
   void receive_batches();
   void set_wakeup(Instant at_ms);
-  // Returns a socket of this thread, which is not open after an error. Takes the descriptor, which may be -1.
-  boost::asio::ip::tcp::socket adopt_socket(int descriptor);
   void start_connection(ByteStream stream, broker::session::ClientAddress address);
   // `first`: the input that gives the session to the shard.
   void add_connection(SessionId id, ByteStream stream, shard::ShardInput first);

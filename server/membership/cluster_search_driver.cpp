@@ -59,7 +59,7 @@ ClusterSearchDriver::ClusterSearchDriver(const Settings& settings, const PeerSet
       search_(search_settings(settings), clock_ms()),
       dns_seeds_(context_.get_executor(), settings.cluster, kLookupInterval_ms,
                  [this](const std::vector<std::string>& seeds) { search_.set_seeds(seeds, clock_ms()); }),
-      peers_(context_, link, events()),
+      peers_({&context_}, link, events()),
       started_at_(clock_ms()) {}
 
 ClusterSearchDriver::~ClusterSearchDriver() {
@@ -71,7 +71,7 @@ PeerEvents ClusterSearchDriver::events() {
   PeerEvents events;
   events.on_control = [](NodeId, std::string) {};
   events.on_batch = [](NodeId, ShardIndex, shard::ShardBatch) {};
-  events.on_reset = [](NodeId, bool) {};
+  events.on_reset = [](NodeId, ShardIndex, bool) {};
   events.on_port_refused = [](NodeId, std::uint64_t) {};
   events.on_connected = [](NodeId, std::uint64_t) {};
   events.log = [](const LogLine& line) { log(line); };

@@ -108,7 +108,7 @@ void PeerAcceptor::on_handshake_step(const PendingPeerRef& peer, const PeerHands
   peer->deadline.cancel();
   pending_peers_.remove(peer);
   peer->socket->set_proven_secret(peer->handshake.secret());
-  handler_.on_accepted(std::exchange(peer->socket, nullptr), peer->handshake.purpose(), peer->handshake.peer());
+  handler_.on_accepted(std::exchange(peer->socket, nullptr), peer->handshake.connector_hello());
 }
 
 // A rejected connection counts until it is closed.

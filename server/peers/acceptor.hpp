@@ -22,7 +22,7 @@ namespace warren::server {
 class PeerAcceptor {
  public:
   struct AcceptHandler {
-    std::function<void(std::shared_ptr<FrameSocket>, cluster::ConnectionPurpose, const std::string& name)> on_accepted;
+    std::function<void(std::shared_ptr<FrameSocket>, const cluster::Hello&)> on_accepted;
     std::function<void(LogLine line)> log;
     // A handshake has failed. `name`: the one that the peer has claimed; empty: TLS failed before that.
     std::function<void(const std::string& name, const std::string& why)> on_refused;

@@ -16,7 +16,7 @@ Connector::Connector(asio::io_context& context, const PeerIdentity& self, cluste
                      ConnectTarget to, ConnectHandler outcome)
     : target_(std::move(to)),
       tls_(self.tls()),
-      handshake_(self, purpose, target_.name),
+      handshake_(self, purpose, target_.name, target_.lane),
       handler_(std::move(outcome)),
       socket_(context),
       deadline_(context) {}

@@ -21,6 +21,7 @@ struct ConnectTarget {
   std::uint16_t port = 0;
   std::string name = {};  // expected node name; empty: any
   std::chrono::milliseconds timeout{};
+  ShardIndex lane = 0;  // if that is the purpose
 };
 
 // Makes one attempt, from the host name to a socket whose peer has proven the cluster secret.

@@ -6,6 +6,7 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
 #include <chrono>
+#include <ctime>
 #include <utility>
 
 namespace warren::server {
@@ -16,9 +17,13 @@ using cluster::PeerFrame;
 
 namespace {
 
-// Bytes per read, and bytes read or written before other connections get their turn.
-constexpr std::size_t kReadBytes = 64 << 10;
-constexpr std::size_t kBytesPerTurn = 512 << 10;
+// Bytes per read. Much more would not fit the CPU's cache together with the messages that are made of them.
+constexpr std::size_t kReadBytes = 128 << 10;
+// A connection carries the traffic of many clients. With the turn of only one, it would fall behind them, and its input
+// would leave the CPU's cache while it waits. So after its first bytes it may read on for a limited CPU time.
+constexpr std::size_t kShortTurnBytes = 512 << 10;
+constexpr std::chrono::milliseconds kLongTurn{4};
+constexpr std::size_t kWrittenBytesPerTurn = 2 << 20;
 // Capacity that an empty input buffer keeps.
 constexpr std::size_t kInputCapacityKept = 1 << 20;
 
@@ -28,6 +33,12 @@ std::string address_of(const ByteStream& stream) {
   error_code error;
   const ByteStream::Endpoint peer = stream.peer(error);
   return error ? "an unknown address" : fmt::format("{}:{}", peer.address().to_string(), peer.port());
+}
+
+std::chrono::nanoseconds thread_cpu_time() {
+  ::timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
 }
 
 FrameBytes shared_bytes(std::string_view bytes) {
@@ -62,6 +73,23 @@ void FrameSocket::set_handler(FrameHandler handler, std::size_t payload_bytes_ma
   payload_bytes_max_ = payload_bytes_max;
 }
 
+std::shared_ptr<FrameSocket> FrameSocket::move_to(asio::io_context& context) {
+  auto moved = std::make_shared<FrameSocket>(stream_.move_to(context));
+  moved->proven_secret_ = proven_secret_;
+  moved->has_preamble_ = true;
+  moved->input_.append(input_.view().substr(consumed_));
+  moved->output_ = std::move(output_);
+  moved->front_bytes_sent_ = front_bytes_sent_;
+  moved->unsent_bytes_ = unsent_bytes_;
+  close();
+  return moved;
+}
+
+void FrameSocket::resume() {
+  wait_readable();
+  flush_soon();
+}
+
 void FrameSocket::wait_readable() {
   if (closed_) return;
   stream_.wait_readable([self = shared_from_this()](error_code error) {
@@ -70,24 +98,27 @@ void FrameSocket::wait_readable() {
 }
 
 void FrameSocket::on_readable() {
-  // Before the handshake the limit is small.
-  const std::size_t at_once = std::min(kReadBytes, payload_bytes_max_);
-  for (std::size_t read = 0; read < kBytesPerTurn && !closed_;) {
-    error_code error;
-    const std::size_t before = input_.size();
-    char* to = input_.extend(at_once);
-    const std::size_t bytes = stream_.read_some(asio::buffer(to, at_once), error);
-    input_.truncate(before + bytes);
-    if (error == asio::error::would_block) break;
-    if (error) {
-      on_error(error);
-      break;
-    }
-    if (!process_input()) return;
-    if (bytes < at_once) break;
-    read += bytes;
+  std::size_t bytes = 0;
+  bool has_more = true;
+  while (has_more && bytes < kShortTurnBytes) has_more = read_some(bytes);
+  if (has_more && handler_->allows_long_turn && handler_->allows_long_turn()) {
+    const std::chrono::nanoseconds end = thread_cpu_time() + kLongTurn;
+    while (read_some(bytes) && thread_cpu_time() < end) {}
   }
   wait_readable();
+}
+
+bool FrameSocket::read_some(std::size_t& total_bytes) {
+  if (closed_) return false;
+  error_code error;
+  // Before the handshake the limit is small.
+  const std::size_t wanted = std::min(kReadBytes, payload_bytes_max_);
+  const std::size_t before = input_.size();
+  const std::size_t bytes = stream_.read_some(asio::buffer(input_.extend(wanted), wanted), error);
+  input_.truncate(before + bytes);
+  if (error && error != asio::error::would_block) on_error(error);
+  total_bytes += bytes;
+  return !error && process_input() && bytes == wanted;
 }
 
 bool FrameSocket::process_input() {
@@ -126,7 +157,9 @@ bool FrameSocket::process_frames() {
     consumed_ = 0;
   }
   if (input_.empty() && input_.capacity() > kInputCapacityKept) input_.release();
-  return true;
+  const std::shared_ptr<const FrameHandler> handler = handler_;
+  if (handler->on_read_end && !close_when_written_) handler->on_read_end();
+  return !closed_;
 }
 
 void FrameSocket::send(std::string bytes) { send(shared_bytes(bytes)); }
@@ -145,7 +178,7 @@ void FrameSocket::flush_soon() {
 }
 
 void FrameSocket::flush() {
-  for (std::size_t written = 0; written < kBytesPerTurn && !output_.empty();) {
+  for (std::size_t written = 0; written < kWrittenBytesPerTurn && !output_.empty();) {
     error_code error;
     written += write_some(error);
     if (error == asio::error::would_block)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cstddef>
 #include <deque>
@@ -31,6 +32,8 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
     std::function<void(std::string_view)> on_preamble = {};  // called first, once
     std::function<void(cluster::PeerFrame, std::string_view)> on_frame;
     std::function<void(const std::string& why)> on_closed;  // by the peer, or after an error
+    std::function<void()> on_read_end = {};                 // all complete frames of one read have been passed on
+    std::function<bool()> allows_long_turn = {};  // other work of the thread may wait some milliseconds; null: no
   };
 
   explicit FrameSocket(ByteStream stream);
@@ -39,6 +42,10 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   void start(FrameHandler handler);
   // Passes all further frames to another handler, and allows longer ones.
   void set_handler(FrameHandler handler, std::size_t payload_bytes_max);
+  // Closes this object, and returns one for the same connection, with its unsent output. Only the thread of `context`
+  // may use that one, and it must call resume() and set_handler() first. Requires: the preamble has been received.
+  std::shared_ptr<FrameSocket> move_to(boost::asio::io_context& context);
+  void resume();
   void send(FrameBytes bytes);
   void send(std::string bytes);
   // Writes at once as much as the socket takes. Calls no handler, and leaves errors to the next write. For
@@ -66,6 +73,8 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
  private:
   void wait_readable();
   void on_readable();
+  // Reads once, and adds the bytes to the total. Returns whether the socket is open and may have more input.
+  bool read_some(std::size_t& total_bytes);
   bool process_input();
   bool process_preamble();
   bool process_frames();

@@ -11,9 +11,9 @@ namespace warren::server {
 using cluster::ConnectionPurpose;
 using cluster::PeerFrame;
 
-PeerHandshake::PeerHandshake(PeerIdentity self, ConnectionPurpose purpose, std::string expected)
+PeerHandshake::PeerHandshake(PeerIdentity self, ConnectionPurpose purpose, std::string expected, ShardIndex lane)
     : self_(std::move(self)), connecting_(true), expected_(std::move(expected)) {
-  transcript_.connector = {purpose, self_.name, random_bytes(cluster::kNonceBytes)};
+  transcript_.connector = {purpose, self_.name, random_bytes(cluster::kNonceBytes), lane};
 }
 
 PeerHandshake::PeerHandshake(PeerIdentity self) : self_(std::move(self)), connecting_(false) {

@@ -26,8 +26,8 @@ struct PeerIdentity {
 // One side of a handshake (cluster/peer_protocol.hpp). It succeeds if the two nodes have a secret in common.
 class PeerHandshake {
  public:
-  // The connecting side. `expected`: the peer's name; empty: any.
-  PeerHandshake(PeerIdentity self, cluster::ConnectionPurpose purpose, std::string expected);
+  // The connecting side. `expected`: the peer's name; empty: any. `lane`: its number, if that is the purpose.
+  PeerHandshake(PeerIdentity self, cluster::ConnectionPurpose purpose, std::string expected, ShardIndex lane = 0);
   // The accepting side.
   explicit PeerHandshake(PeerIdentity self);
 
@@ -41,7 +41,8 @@ class PeerHandshake {
   Step on_preamble(std::string_view preamble);
   Step on_frame(cluster::PeerFrame kind, std::string_view payload);
 
-  cluster::ConnectionPurpose purpose() const { return transcript_.connector.purpose; }
+  // Says what the connection is for.
+  const cluster::Hello& connector_hello() const { return transcript_.connector; }
   // Not authenticated until the handshake is done.
   const std::string& peer() const { return connecting_ ? transcript_.acceptor.name : transcript_.connector.name; }
   // The one that the peer has proven. Requires: the handshake is done.

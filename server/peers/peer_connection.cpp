@@ -22,17 +22,17 @@ constexpr milliseconds kStreamStateTimeout{5000};
 
 }  // namespace
 
-PeerConnection::PeerConnection(PeerContext& context, const PeerAddress& address, ConnectionPurpose purpose,
+PeerConnection::PeerConnection(PeerContext& context, const PeerAddress& address, std::optional<ShardIndex> lane,
                                ConnectionHandler handler)
     : context_(context),
       address_(address),
-      purpose_(purpose),
+      lane_(lane),
       handler_(std::move(handler)),
       timer_(context.io),
       backoff_(kBackoffMin) {}
 
 std::size_t PeerConnection::payload_bytes_max() const {
-  return purpose_ == ConnectionPurpose::batch ? cluster::kBatchBytesMax : cluster::kControlBytesMax;
+  return lane_ ? cluster::kBatchBytesMax : cluster::kControlBytesMax;
 }
 
 void PeerConnection::start() {
@@ -41,11 +41,12 @@ void PeerConnection::start() {
 
 void PeerConnection::connect() {
   if (closed_ || socket_ || connector_) return;
-  connector_ = Connector::start(context_.io, context_.identity, purpose_,
-                                {address_.host, address_.port, address_.name, kConnectTimeout},
-                                [this](std::shared_ptr<FrameSocket> socket, const std::string& error) {
-                                  on_connected(std::move(socket), error);
-                                });
+  connector_ =
+      Connector::start(context_.io, context_.identity, lane_ ? ConnectionPurpose::lane : ConnectionPurpose::control,
+                       {address_.host, address_.port, address_.name, kConnectTimeout, lane_.value_or(0)},
+                       [this](std::shared_ptr<FrameSocket> socket, const std::string& error) {
+                         on_connected(std::move(socket), error);
+                       });
 }
 
 void PeerConnection::on_connected(std::shared_ptr<FrameSocket> socket, const std::string& error) {
@@ -76,7 +77,9 @@ void PeerConnection::set_socket(std::shared_ptr<FrameSocket> socket) {
   socket_ = std::move(socket);
   socket_->set_handler({{},
                         [this](PeerFrame kind, std::string_view payload) { on_frame(kind, payload); },
-                        [this](const std::string& why) { on_closed(why); }},
+                        [this](const std::string& why) { on_closed(why); },
+                        handler_.on_read_end,
+                        handler_.allows_long_turn},
                        payload_bytes_max());
   sent_state_ = handler_.make_stream_state();
   socket_->send(make_frame(PeerFrame::stream_state, encode(sent_state_)));
@@ -102,9 +105,8 @@ void PeerConnection::on_stream_state(std::string_view payload) {
   backoff_ = kBackoffMin;
   last_error_.clear();
   refusal_ = {};
-  if (purpose_ == ConnectionPurpose::control)
-    context_.events.log(fmt::format("peer: connected to node {}", address_.name));
-  if (!handler_.on_established(sent_state_, remote)) on_error("inconsistent stream state");
+  if (!lane_) context_.events.log(fmt::format("peer: connected to node {}", address_.name));
+  if (!handler_.on_established(remote)) on_error("inconsistent stream state");
 }
 
 void PeerConnection::on_closed(const std::string& why) {
@@ -122,8 +124,8 @@ void PeerConnection::on_error(const std::string& why) {
   const bool is_new_error = why != last_error_;
   last_error_ = why;
   disconnect();
-  // The control and the batch connection usually fail for the same reason: log it once.
-  if (is_new_error && purpose_ == ConnectionPurpose::control)
+  // Lanes usually fail for the same reason as the control connection: log it once.
+  if (is_new_error && !lane_)
     context_.events.log(
         {fmt::format("peer: cannot connect to node {} ({}:{}): {}", address_.name, address_.host, address_.port, why),
          LogLevel::warning});

@@ -1,4 +1,4 @@
-// Keeps up one connection to one peer for one purpose.
+// Keeps up one connection to one peer: the control connection, or a lane.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -6,6 +6,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,14 +21,18 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   struct ConnectionHandler {
     std::function<cluster::StreamState()> make_stream_state;
     // Both sides have sent their stream state. False: close the connection.
-    std::function<bool(const cluster::StreamState& local, const cluster::StreamState& remote)> on_established;
+    std::function<bool(const cluster::StreamState& remote)> on_established;
     std::function<void(cluster::PeerFrame, std::string_view)> on_frame;
     // The peer's host has closed an established connection.
     std::function<void()> on_closed_by_peer = {};
+    // See FrameSocket::FrameHandler.
+    std::function<void()> on_read_end = {};
+    std::function<bool()> allows_long_turn = {};
   };
 
-  // Requires: context and address outlive it, and close() is called before its destruction.
-  PeerConnection(PeerContext& context, const PeerAddress& address, cluster::ConnectionPurpose purpose,
+  // `lane`: its number; none: the control connection. Requires: context and address outlive it, and close() is called
+  // before its destruction.
+  PeerConnection(PeerContext& context, const PeerAddress& address, std::optional<ShardIndex> lane,
                  ConnectionHandler handler);
 
   // Connects if this node is the connecting side.
@@ -61,7 +66,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
 
   PeerContext& context_;
   const PeerAddress& address_;
-  const cluster::ConnectionPurpose purpose_;
+  const std::optional<ShardIndex> lane_;
   const ConnectionHandler handler_;
   std::shared_ptr<Connector> connector_;
   std::shared_ptr<FrameSocket> socket_;

@@ -4,10 +4,20 @@
 #include <utility>
 
 #include "server/admin/node_admin.hpp"
+#include "server/clocks.hpp"
 #include "server/log.hpp"
 #include "server/shard_thread.hpp"
 
 namespace warren::server {
+namespace {
+
+std::vector<boost::asio::io_context*> contexts_of(const std::vector<std::unique_ptr<ShardThread>>& threads) {
+  std::vector<boost::asio::io_context*> contexts;
+  for (const std::unique_ptr<ShardThread>& thread : threads) contexts.push_back(&thread->context());
+  return contexts;
+}
+
+}  // namespace
 
 PeerDriver::PeerDriver(const cluster::NodeIdentity& identity, PeerSettings settings,
                        const std::vector<std::unique_ptr<ShardThread>>& threads, const DiskMonitor& disk)
@@ -15,7 +25,7 @@ PeerDriver::PeerDriver(const cluster::NodeIdentity& identity, PeerSettings setti
       threads_(threads),
       disk_(disk),
       heartbeat_(settings.heartbeat),
-      peers_(threads.front()->context(), std::move(settings), events()) {
+      peers_(contexts_of(threads), std::move(settings), events()) {
   peers_.set_self(identity.self, identity.generation);
 }
 
@@ -25,18 +35,10 @@ PeerEvents PeerDriver::events() {
     threads_.front()->run_input(shard::ControlReceived{from, std::move(bytes)});
   };
   events.on_batch = [this](NodeId from, ShardIndex to, shard::ShardBatch batch) {
-    ShardThread& thread = *threads_[to % threads_.size()];
-    if (&thread == threads_.front().get())
-      thread.run_input(shard::PeerBatchReceived{from, std::move(batch)});
-    else
-      thread.post_input(shard::PeerBatchReceived{from, std::move(batch)});
+    threads_[to]->run_input(shard::PeerBatchReceived{from, std::move(batch)});
   };
-  events.on_reset = [this](NodeId node, bool ended) {
-    for (const std::unique_ptr<ShardThread>& thread : threads_)
-      if (&thread == &threads_.front())
-        thread->run_input(shard::PeerReset{node, ended});
-      else
-        thread->post_input(shard::PeerReset{node, ended});
+  events.on_reset = [this](NodeId node, ShardIndex shard, bool ended) {
+    threads_[shard]->run_input(shard::PeerReset{node, ended});
   };
   events.on_port_refused = [this](NodeId node, std::uint64_t incarnation) {
     threads_.front()->run_input(shard::PortRefused{node, incarnation});
@@ -49,6 +51,9 @@ PeerEvents PeerDriver::events() {
     threads_.front()->run_input(shard::RpcReceived{rpc_id, std::move(request)});
   };
   events.log = [](const LogLine& line) { log(line); };
+  events.has_urgent_clients = [this](ShardIndex shard) {
+    return threads_[shard]->pacing.has_short_turns(read_instant());
+  };
   return events;
 }
 
@@ -59,13 +64,15 @@ void PeerDriver::set_admin(NodeAdmin& admin, std::function<void(bool)> serving) 
 
 void PeerDriver::apply_effects(ShardIndex from, shard::ShardEffects& effects) {
   if (from == shard::kControllerShard) apply_controller_effects(effects);
-  if (effects.peer_batches.empty() && effects.query_results.empty()) return;
-  auto rest = [this, batches = std::move(effects.peer_batches), results = std::move(effects.query_results)]() mutable {
-    for (shard::SendToPeer& send : batches) peers_.send_batch(send.node, send.to, send.batch);
-    if (!results.empty()) admin_->on_query_results(std::move(results));
+  for (const shard::SendToPeer& send : effects.peer_batches) peers_.send_batch(send.node, send.to, send.batch);
+  // The messages are not kept until the next step.
+  effects.peer_batches.clear();
+  if (effects.query_results.empty()) return;
+  auto report = [this, results = std::move(effects.query_results)]() mutable {
+    admin_->on_query_results(std::move(results));
   };
-  if (from == shard::kControllerShard) return rest();
-  boost::asio::post(threads_.front()->context(), std::move(rest));
+  if (from == shard::kControllerShard) return report();
+  boost::asio::post(threads_.front()->context(), std::move(report));
 }
 
 void PeerDriver::start_heartbeat_thread() {

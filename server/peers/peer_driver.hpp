@@ -15,7 +15,8 @@ namespace warren::server {
 class NodeAdmin;
 class ShardThread;
 
-// Everything but the constructor and apply_effects() runs on the thread of the first shard.
+// Each shard sends and receives batches on its own thread. Everything else but the constructor runs on the thread of
+// the first shard.
 class PeerDriver {
  public:
   // Opens the cluster port. Throws std::runtime_error with a message if it cannot. Requires: threads and disk outlive

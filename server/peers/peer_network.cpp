@@ -14,16 +14,21 @@ namespace asio = boost::asio;
 using cluster::ConnectionPurpose;
 using cluster::PeerFrame;
 
-PeerNetwork::PeerNetwork(asio::io_context& io, PeerSettings settings, PeerEvents events)
-    : context_{io, std::move(settings.identity), settings.incarnation, std::move(events), settings.shards},
+PeerNetwork::PeerNetwork(const std::vector<asio::io_context*>& threads, PeerSettings settings, PeerEvents events)
+    : context_{*threads.front(), std::move(settings.identity), settings.incarnation, std::move(events),
+               static_cast<ShardIndex>(threads.size())},
       rpc_(context_),
-      acceptor_(io, context_.identity, settings.listen_address, settings.port,
-                {[this](std::shared_ptr<FrameSocket> socket, ConnectionPurpose purpose, const std::string& name) {
-                   on_accepted(std::move(socket), purpose, name);
+      acceptor_(context_.io, context_.identity, settings.listen_address, settings.port,
+                {[this](std::shared_ptr<FrameSocket> socket, const cluster::Hello& hello) {
+                   on_accepted(std::move(socket), hello);
                  },
                  [this](LogLine line) { context_.events.log(std::move(line)); },
                  [this](const std::string& name, const std::string& why) { on_refused(name, why); }}) {
   WARREN_CHECK(context_.incarnation != 0, "a process has an incarnation");
+  for (ShardIndex shard = 0; shard < context_.shards; ++shard) {
+    PeerContext of_thread{*threads[shard], context_.identity, context_.incarnation, context_.events, context_.shards};
+    lanes_.push_back(std::make_unique<ShardLanes>(std::move(of_thread), shard, lanes_, lane_requests()));
+  }
 }
 
 PeerNetwork::~PeerNetwork() { close(); }
@@ -52,22 +57,32 @@ void PeerNetwork::set_peers(const std::vector<PeerAddress>& peers) {
   for (const NodeId node : gone) drop_peer(node);
   for (const PeerAddress& address : peers) {
     if (address.node == context_.self || address.name == context_.identity.name || is_former(address)) continue;
-    std::shared_ptr<RemoteNode>& peer = peers_[address.node];
-    if (peer) {
-      peer->update(address);
-    } else {
-      peer = std::make_shared<RemoteNode>(context_, address);
-      peer->start();
-    }
+    if (const auto found = peers_.find(address.node); found != peers_.end())
+      found->second->update(address);
+    else
+      add_peer(address);
   }
+}
+
+void PeerNetwork::add_peer(const PeerAddress& address) {
+  RemoteNode::StreamHandler handler;
+  handler.on_reset = [this, node = address.node](bool has_ended) { reset_lanes(node, has_ended); };
+  handler.on_agreed = [this](const AgreedStream& stream) {
+    for_all_shards([stream](ShardLanes& lanes) { lanes.open(stream); });
+  };
+  StreamAgreement& agreement = agreements_.try_emplace(address.node, context_.incarnation).first->second;
+  const auto peer = std::make_shared<RemoteNode>(context_, address, agreement, std::move(handler));
+  peers_.emplace(address.node, peer);
+  peer->start();
 }
 
 void PeerNetwork::drop_peer(NodeId node) {
   const auto found = peers_.find(node);
   const std::shared_ptr<RemoteNode> peer = found->second;
   peers_.erase(found);
-  peer->reset();
   peer->close();
+  peer->reset_stream();
+  reset(node);
   // The caller may be this peer's event handler.
   asio::post(context_.io, [peer] {});
 }
@@ -81,17 +96,54 @@ void PeerNetwork::send_control_now(std::string_view bytes) {
   for (const auto& [node, peer] : peers_) peer->send_control_now(frame);
 }
 
+// ---- batches ----
+
 void PeerNetwork::send_batch(NodeId to, ShardIndex to_shard, const shard::ShardBatch& batch) {
-  if (const auto found = peers_.find(to); found != peers_.end()) return found->second->send_batch(to_shard, batch);
-  // Callers wait for a response or for this event.
-  asio::post(context_.io, [this, alive = std::weak_ptr(context_.alive), to] {
-    if (alive.lock()) context_.events.on_reset(to, true);
-  });
+  lanes_[batch.from]->send(to, to_shard, batch);
 }
 
 void PeerNetwork::reset(NodeId node) {
-  if (const auto found = peers_.find(node); found != peers_.end()) found->second->reset();
+  run_later([this, node] {
+    if (const auto found = peers_.find(node); found != peers_.end()) found->second->reset_stream();
+    reset_lanes(node, false);
+  });
 }
+
+void PeerNetwork::reset_lanes(NodeId node, bool has_ended) {
+  for_all_shards([node, has_ended](ShardLanes& lanes) { lanes.reset(node, has_ended); });
+}
+
+ShardLanes::Requests PeerNetwork::lane_requests() {
+  ShardLanes::Requests requests;
+  requests.reset = [this](NodeId node, const std::string& why) {
+    run_later([this, node, why] {
+      const auto found = peers_.find(node);
+      if (found == peers_.end()) return;
+      context_.events.log({fmt::format("peer: node {}: {}; resetting the stream", found->second->address().name, why),
+                           LogLevel::warning});
+      reset(node);
+    });
+  };
+  // The sender waits for a response, or for this event.
+  requests.check_peer = [this](NodeId node) {
+    run_later([this, node] {
+      if (!peers_.contains(node)) reset_lanes(node, true);
+    });
+  };
+  return requests;
+}
+
+void PeerNetwork::run_later(std::function<void()> call) {
+  lanes_.front()->run([call = std::move(call)](ShardLanes&) { call(); });
+}
+
+// The first shard comes last, because what it does may lead to the next call of this function.
+void PeerNetwork::for_all_shards(const std::function<void(ShardLanes&)>& call) {
+  for (std::size_t shard = 1; shard < lanes_.size(); ++shard) lanes_[shard]->run(call);
+  call(*lanes_.front());
+}
+
+// ---- requests, and new connections ----
 
 void PeerNetwork::call(std::string host, std::uint16_t port, std::string request, int timeout_ms, RpcHandler outcome) {
   rpc_.call({std::move(host), port, {}, std::chrono::milliseconds(timeout_ms)}, std::move(request), std::move(outcome));
@@ -103,8 +155,9 @@ RemoteNode* PeerNetwork::find_peer(const std::string& name) {
   return nullptr;
 }
 
-void PeerNetwork::on_accepted(std::shared_ptr<FrameSocket> socket, ConnectionPurpose purpose, const std::string& name) {
-  if (purpose == ConnectionPurpose::rpc) return rpc_.accept(std::move(socket));
+void PeerNetwork::on_accepted(std::shared_ptr<FrameSocket> socket, const cluster::Hello& hello) {
+  if (hello.purpose == ConnectionPurpose::rpc) return rpc_.accept(std::move(socket));
+  const std::string& name = hello.name;
   RemoteNode* peer = find_peer(name);
   std::string refusal;
   if (!context_.self) {
@@ -115,9 +168,14 @@ void PeerNetwork::on_accepted(std::shared_ptr<FrameSocket> socket, ConnectionPur
     refusal = fmt::format("node {} must connect to node {}, not the other way round", context_.identity.name,
                           cluster::printable(name));
   }
-  if (refusal.empty()) return peer->set_connection(purpose, std::move(socket));
-  socket->send(make_frame(PeerFrame::rejection, refusal));
-  socket->close_when_written();
+  if (!refusal.empty()) {
+    socket->send(make_frame(PeerFrame::rejection, refusal));
+    return socket->close_when_written();
+  }
+  if (hello.purpose == ConnectionPurpose::control) return peer->set_socket(std::move(socket));
+  ShardLanes& receiver = *lanes_[hello.lane % lanes_.size()];
+  receiver.run([node = peer->address().node, lane = hello.lane, moved = socket->move_to(receiver.io())](
+                   ShardLanes& lanes) mutable { lanes.set_socket(node, lane, std::move(moved)); });
 }
 
 // The name is not authenticated, so it says nothing about a peer that is connected.
@@ -137,10 +195,12 @@ std::string PeerNetwork::refusal(const std::string& name) {
 void PeerNetwork::on_secrets_changed() {
   rpc_.on_secrets_changed();
   for (const auto& [node, peer] : peers_) peer->on_secrets_changed();
+  for_all_shards([secrets = context_.identity.secrets()](ShardLanes& lanes) { lanes.set_secrets(secrets); });
 }
 
 void PeerNetwork::break_connections() {
-  for (const auto& [node, peer] : peers_) peer->break_connections();
+  for (const auto& [node, peer] : peers_) peer->reconnect();
+  for_all_shards([](ShardLanes& lanes) { lanes.reconnect(); });
 }
 
 void PeerNetwork::close() {
@@ -148,6 +208,7 @@ void PeerNetwork::close() {
   context_.alive.reset();
   acceptor_.close();
   rpc_.close();
+  for (const std::unique_ptr<ShardLanes>& lanes : lanes_) lanes->close();
   for (const auto& [node, peer] : peers_) peer->close();
   // The caller may be a peer's event handler.
   asio::post(context_.io, [peers = std::exchange(peers_, {})] {});

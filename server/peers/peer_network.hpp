@@ -3,6 +3,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -11,18 +12,20 @@
 #include "server/peers/acceptor.hpp"
 #include "server/peers/remote_node.hpp"
 #include "server/peers/rpc.hpp"
+#include "server/peers/shard_lanes.hpp"
 #include "server/peers/types.hpp"
 
 namespace warren::server {
 
-// Lives on one io_context, whose thread must make all calls. Events are called there, never from inside a call, and in
-// order for each connection.
+// The thread of the first shard has the control connections, and must make all calls but send_batch(). The thread of
+// each shard has its lanes. Events are never called from inside a call, and are in order for each connection.
 class PeerNetwork {
  public:
   using Events = PeerEvents;
 
-  // Throws std::runtime_error with a message if the port cannot be opened.
-  PeerNetwork(boost::asio::io_context& io, PeerSettings settings, Events events);
+  // `threads`: the context of each shard; at least one. Throws std::runtime_error with a message if the port cannot be
+  // opened.
+  PeerNetwork(const std::vector<boost::asio::io_context*>& threads, PeerSettings settings, Events events);
   PeerNetwork(const PeerNetwork&) = delete;
   PeerNetwork& operator=(const PeerNetwork&) = delete;
   ~PeerNetwork();
@@ -40,10 +43,11 @@ class PeerNetwork {
   void send_control(NodeId to, std::string_view bytes);
   // Sends to every peer, for DiskCalls::run_meanwhile().
   void send_control_now(std::string_view bytes);
-  // Delivers all batches in order while both processes run and neither resets the stream. Otherwise
-  // PeerEvents::on_reset is called.
+  // Called on the thread of the shard `batch.from`. Delivers the batches from that shard to each other one in order,
+  // while both processes run and neither resets the stream. Otherwise PeerEvents::on_reset is called.
   void send_batch(NodeId to, ShardIndex to_shard, const shard::ShardBatch& batch);
-  // The controller has marked the node as down: both sides drop all batches in flight.
+  // The controller has marked the node as down: both sides drop all batches in flight. That includes those that a
+  // shard sends before it gets PeerEvents::on_reset.
   void reset(NodeId node);
 
   // Sends a request to a node that has the cluster secret, member or not. Calls `outcome` once, later.
@@ -59,18 +63,28 @@ class PeerNetwork {
 
   // Simulates a network failure, for tests.
   void break_connections();
-  // No event is called afterwards.
+  // No event is called afterwards. Requires: the threads of the other shards have ended.
   void close();
 
  private:
-  void on_accepted(std::shared_ptr<FrameSocket> socket, cluster::ConnectionPurpose purpose, const std::string& name);
+  void on_accepted(std::shared_ptr<FrameSocket> socket, const cluster::Hello& hello);
   void on_refused(const std::string& name, const std::string& why);
   RemoteNode* find_peer(const std::string& name);
+  void add_peer(const PeerAddress& address);
   void drop_peer(NodeId node);
+  // Calls `call` later on the thread of the first shard, unless this is closed by then. Callable from any thread.
+  void run_later(std::function<void()> call);
+  // Calls `call` at once for the first shard, and later for each other one. The order is the same for all of them.
+  void for_all_shards(const std::function<void(ShardLanes&)>& call);
+  void reset_lanes(NodeId node, bool has_ended);
+  ShardLanes::Requests lane_requests();
 
   PeerContext context_;
   RpcEndpoint rpc_;
+  // Also of former peers. A forced recovery may bring one back, and the ids of its streams must continue to grow.
+  std::map<NodeId, StreamAgreement> agreements_;
   std::map<NodeId, std::shared_ptr<RemoteNode>> peers_;
+  std::vector<std::unique_ptr<ShardLanes>> lanes_;  // by shard
   Refusal nameless_refusal_;
   PeerAcceptor acceptor_;
 };

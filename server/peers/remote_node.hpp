@@ -1,70 +1,66 @@
-// All communication with one peer.
+// The control connection to one peer, and the agreement on the batch stream with it.
 #pragma once
 
-#include <boost/asio/steady_timer.hpp>
+#include <functional>
 #include <memory>
-#include <string>
 #include <string_view>
 
-#include "server/peers/batch_stream.hpp"
 #include "server/peers/end_probe.hpp"
 #include "server/peers/peer_connection.hpp"
+#include "server/peers/stream_agreement.hpp"
 #include "server/peers/types.hpp"
 
 namespace warren::server {
 
-// Two connections, and the stream of batches, which outlives them.
-class RemoteNode : public std::enable_shared_from_this<RemoteNode> {
+// Lives on the thread of the first shard.
+class RemoteNode {
  public:
-  // Requires: the context outlives it, and close() is called before its destruction.
-  RemoteNode(PeerContext& context, PeerAddress address);
+  // What the lanes of all shards must do.
+  struct StreamHandler {
+    std::function<void(bool has_ended)> on_reset;  // by the peer, or by the end of its process
+    std::function<void(const AgreedStream&)> on_agreed;
+  };
+
+  // Requires: context and agreement outlive it, and close() is called before its destruction.
+  RemoteNode(PeerContext& context, PeerAddress address, StreamAgreement& agreement, StreamHandler handler);
 
   const PeerAddress& address() const { return address_; }
-  bool is_connected() const { return control_connection_->ready() != nullptr; }
-  Refusal& refusal() { return control_connection_->refusal(); }
-  void start();
+  bool is_connected() const { return connection_->ready() != nullptr; }
+  Refusal& refusal() { return connection_->refusal(); }
+  void start() { connection_->start(); }
   // Changes the address of the same node.
-  void update(const PeerAddress& address) { address_ = address; }
-  void set_connection(cluster::ConnectionPurpose purpose, std::shared_ptr<FrameSocket> socket);
+  void update(const PeerAddress& address);
+  // Takes over an authenticated connection.
+  void set_socket(std::shared_ptr<FrameSocket> socket) { connection_->set_socket(std::move(socket)); }
   void send_control(std::string_view bytes);
   // See FrameSocket::send_now().
   void send_control_now(const FrameBytes& frame);
-  void send_batch(ShardIndex to_shard, const shard::ShardBatch& batch);
-  // Drops the stream. The peer learns it at the next connection.
-  void reset();
+  // Ends the stream, and begins to agree on the next one. The caller must reset the lanes.
+  void reset_stream();
   // See PeerNetwork::on_secrets_changed().
-  void on_secrets_changed();
-  // Simulates a network failure, for tests.
-  void break_connections();
+  void on_secrets_changed() { connection_->on_secrets_changed(); }
+  void reconnect() { connection_->reconnect(); }
   void close();
 
  private:
-  cluster::StreamState stream_state() const;
-  bool on_control_connected(const cluster::StreamState& remote);
-  bool on_batch_connected(const cluster::StreamState& local, const cluster::StreamState& remote);
-  void on_control(cluster::PeerFrame kind, std::string_view payload);
-  void on_batch_frame(cluster::PeerFrame kind, std::string_view payload);
-  void on_batch(std::string_view payload);
-  void send_ack();
-  void schedule_ack();
-  void reset_on_error(const char* why);
-  void on_control_closed();
-  // Reports the loss later: the caller may be the receiver.
-  void report_reset();
+  // Adds what the agreement does not know.
+  cluster::StreamState complete(cluster::StreamState state) const;
+  void send_state(const cluster::StreamState& state);
+  void on_connected(const cluster::StreamState& remote);
+  void on_stream_state(const cluster::StreamState& remote);
+  void open_lanes();
+  void on_frame(cluster::PeerFrame kind, std::string_view payload);
+  void on_closed_by_peer();
 
   PeerContext& context_;
   PeerAddress address_;
-  BatchStream batches_;
-  std::shared_ptr<PeerConnection> control_connection_;
-  std::shared_ptr<PeerConnection> batch_connection_;
-  boost::asio::steady_timer ack_timer_;
+  const StreamHandler handler_;
+  StreamAgreement& agreement_;
+  std::shared_ptr<PeerConnection> connection_;
   std::uint64_t incarnation_ = 0;  // of the last connected process
+  ShardIndex shards_ = 0;          // of that process
   std::shared_ptr<EndProbe> probe_;
-  // The batch connection is older than a reset of the control connection. If it was reset too and this node has
-  // nothing to send, only the peer knows, and its batches would wait for TCP's keepalive.
-  bool may_be_half_open_ = false;
-  bool ack_scheduled_ = false;  // the timer runs
-  bool closed_ = false;
+  bool is_closed_ = false;
 };
 
 }  // namespace warren::server

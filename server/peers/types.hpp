@@ -28,7 +28,13 @@ struct PeerSettings {
   std::uint16_t port = 0;         // 0: any free port
   std::uint64_t incarnation = 0;  // not 0; differs for every process
   std::chrono::milliseconds heartbeat{100};
-  std::size_t shards = 1;  // of this node
+};
+
+// A batch stream on which this node and a peer have agreed.
+struct AgreedStream {
+  PeerAddress peer;
+  cluster::StreamState own_state;
+  ShardIndex lanes = 0;  // the shards of the node that has more
 };
 
 // Why a connection was not accepted by one of its sides.
@@ -48,26 +54,29 @@ class Refusal {
   std::chrono::steady_clock::time_point time_;
 };
 
+// Called on the thread of the first shard, unless they name another shard. `log` is called on any of these threads.
 struct PeerEvents {
   std::function<void(NodeId from, std::string bytes)> on_control;
   std::function<void(NodeId from, ShardIndex to, shard::ShardBatch)> on_batch;
-  // The stream of batches was reset, and everything in flight in either direction is lost. `ended`: so has the peer's
-  // process.
-  std::function<void(NodeId, bool ended)> on_reset;
+  // The batch stream was reset, and everything in flight in either direction is lost. Called once for every shard.
+  // `ended`: so has the peer's process.
+  std::function<void(NodeId, ShardIndex shard, bool ended)> on_reset;
   // The connection to that process was closed, its port refuses the next one, and none has been made since.
   std::function<void(NodeId, std::uint64_t incarnation)> on_port_refused;
   std::function<void(NodeId, std::uint64_t incarnation)> on_connected;    // the peer runs as this process
   std::function<void(std::uint64_t rpc_id, std::string request)> on_rpc;  // answered by PeerNetwork::reply
   std::function<void(LogLine line)> log;
+  // Whether clients of the shard wait for single responses, so that its lanes must keep their turns short.
+  std::function<bool(ShardIndex)> has_urgent_clients = [](ShardIndex) { return false; };
 };
 
-// State that all peers use.
+// State that all connections of one thread use.
 struct PeerContext {
   boost::asio::io_context& io;
   PeerIdentity identity;
   std::uint64_t incarnation = 0;
   PeerEvents events;
-  std::size_t shards = 1;                                      // of this node
+  ShardIndex shards = 1;                                       // of this node
   NodeId self = {};                                            // none: not a member yet
   std::uint64_t cluster = 0;                                   // see cluster::StreamState
   std::shared_ptr<bool> alive = std::make_shared<bool>(true);  // null after close(): no event may be called

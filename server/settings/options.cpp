@@ -6,6 +6,7 @@
 #include <iterator>
 #include <optional>
 
+#include "cluster/peer_protocol.hpp"
 #include "server/settings/settings.hpp"
 #include "server/settings/values.hpp"
 
@@ -63,7 +64,7 @@ constexpr OptionRow kOptionRows[] = {
     {"--cluster-secret-file", "FILE", "shared secret of the cluster (~/.warren_secret)",
      [](OptionText v, OptionTarget s) { return parse_text(v, s.cluster.secret_file); }},
     {"--shards", "N", "threads that serve clients and queues",
-     [](OptionText v, OptionTarget s) { return parse_number<std::uint16_t>(v, 1, 256, s.shards); }},
+     [](OptionText v, OptionTarget s) { return parse_number<std::uint16_t>(v, 1, cluster::kShardsMax, s.shards); }},
     {"--compact", "yes|no", "gives unused space of the store back to the disk before starting (no)",
      [](OptionText v, OptionTarget s) {
        s.compact = v == "yes";

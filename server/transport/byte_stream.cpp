@@ -3,6 +3,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 namespace warren::server {
 
@@ -19,6 +20,15 @@ tcp::endpoint without_mapping(const tcp::endpoint& endpoint) {
   const asio::ip::address address = endpoint.address();
   if (!address.is_v6() || !address.to_v6().is_v4_mapped()) return endpoint;
   return {asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6()), endpoint.port()};
+}
+
+tcp::socket adopt_socket(asio::io_context& context, int descriptor) {
+  tcp::socket socket(context);
+  boost::system::error_code error;
+  // Reads and writes do not depend on the address family.
+  if (descriptor >= 0) socket.assign(tcp::v4(), descriptor, error);
+  if (error) ::close(descriptor);
+  return socket;
 }
 
 ByteStream::ByteStream(tcp::socket socket) : socket_(std::move(socket)) {
@@ -62,6 +72,13 @@ void ByteStream::close() {
 int ByteStream::release() {
   Error ignored;
   return socket_.release(ignored);
+}
+
+ByteStream ByteStream::move_to(asio::io_context& context) {
+  tcp::socket socket = adopt_socket(context, release());
+  // The session knows only the number of the descriptor, which may be used again.
+  if (!socket.is_open()) tls_.reset();
+  return {std::move(socket), std::move(tls_)};
 }
 
 void ByteStream::detect_dead_peer() {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <boost/asio/buffer.hpp>
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/container/static_vector.hpp>
@@ -38,6 +39,9 @@ class WriteBuffers {
 
 // Returns an IPv4 address of a dual-stack socket as such.
 boost::asio::ip::tcp::endpoint without_mapping(const boost::asio::ip::tcp::endpoint& endpoint);
+
+// Returns a socket of the context, which is not open after an error. Takes the descriptor, which may be -1.
+boost::asio::ip::tcp::socket adopt_socket(boost::asio::io_context& context, int descriptor);
 
 // Never blocks: a call that would have to wait sets would_block. Adds nothing to a socket in plain text but a test for
 // null.
@@ -83,6 +87,9 @@ class ByteStream {
   void close();
   // Cancels all waits and gives up the socket, which the caller must close; -1: it is closed. Requires: plain text.
   int release();
+  // Cancels all waits, and returns a stream of another context for the same connection. This one is closed afterwards,
+  // and after an error that one too.
+  ByteStream move_to(boost::asio::io_context& context);
   // Closes the connection within seconds if the peer's host has crashed.
   void detect_dead_peer();
 

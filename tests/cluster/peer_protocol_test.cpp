@@ -15,7 +15,7 @@ std::string literal(const char (&text)[size]) {
   return std::string(text, size - 1);
 }
 
-Hello sample_hello() { return {ConnectionPurpose::batch, "w1@host", std::string(kNonceBytes, 'n')}; }
+Hello sample_hello() { return {ConnectionPurpose::lane, "w1@host", std::string(kNonceBytes, 'n'), 5}; }
 
 template <class Record>
 bool is_valid(const Record& record) {
@@ -63,14 +63,17 @@ TEST_CASE("a hello and a stream state are decoded as they were encoded") {
   CHECK(hello_back.purpose == hello.purpose);
   CHECK(hello_back.name == hello.name);
   CHECK(hello_back.nonce == hello.nonce);
+  CHECK(hello_back.lane == hello.lane);
   CHECK(encode(hello) == literal("\x01\x00\x00\x00\x01\x02\x02\x00\x00\x00\x07w1@host\x03\x00\x00\x00\x20") +
-                             std::string(kNonceBytes, 'n'));
-  const StreamState greeting{NodeId(2), 3, 5, 6, 7, 8};
+                             std::string(kNonceBytes, 'n') + literal("\x04\x00\x00\x00\x01\x05"));
+  const StreamState greeting{NodeId(2), 3, 5, 6, 7, 8, 9, 10};
   StreamState back;
   REQUIRE(decode(encode(greeting), back));
   CHECK(encode(back) == encode(greeting));
   CHECK(back.received == 7);
   CHECK(back.cluster == 8);
+  CHECK(back.round == 9);
+  CHECK(back.shards == 10);
 }
 
 TEST_CASE(
@@ -85,6 +88,7 @@ TEST_CASE(
   }
   CHECK_FALSE(is_valid(StreamState{{}, 1}));
   CHECK_FALSE(is_valid(StreamState{NodeId(1), 0}));
+  CHECK_FALSE(is_valid(StreamState{.node = NodeId(1), .incarnation = 1, .shards = kShardsMax + 1}));
 }
 
 TEST_CASE("handshake transcripts of different sides, names or purposes differ") {

@@ -128,6 +128,7 @@ def remaining():
         units("units-tsan", "tsan", "build-tsan", THREADED_PROGRAMS),
         # The sanitizer never frees its own memory, so a memory alarm would not end.
         conformance("conformance-tsan", "--shards 3 -m 'not frees_memory'", "build-tsan", environment="WARREN_BUILD=build/tsan "),
+        live("lanes-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/cluster/test_lanes.py", "build-tsan"),
         live("differential", f"{PYTEST} tests/differential/test_differences.py", "install-rabbitmq"),
         live("shovels-reference", f"{PYTEST} -n 3 {SHOVELS_REFERENCE}", "install-rabbitmq"),
         live("package", "tests/package/debian_package.sh", "build-package"),

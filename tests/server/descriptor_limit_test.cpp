@@ -10,9 +10,12 @@ TEST_CASE("some file descriptors are reserved") {
   DescriptorLimit few(256);
   CHECK(few.admits(191));
   CHECK_FALSE(few.admits(192));
+  DescriptorLimit usual(4096);
+  CHECK(usual.admits(4096 - 257));
+  CHECK_FALSE(usual.admits(4096 - 256));
   DescriptorLimit many(1 << 20);
-  CHECK(many.admits((1 << 20) - 257));
-  CHECK_FALSE(many.admits((1 << 20) - 256));
+  CHECK(many.admits((1 << 20) - 4097));
+  CHECK_FALSE(many.admits((1 << 20) - 4096));
 }
 
 TEST_CASE("descriptors count as exhausted from the first rejected client until enough are free") {

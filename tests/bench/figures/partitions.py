@@ -13,6 +13,8 @@ import statistics
 import subprocess
 import time
 
+import pika
+
 from tests.bench.figures.brokers import RabbitMQ, Warren, output_of, three_nodes
 from tests.support.load import Consumer, History, Publisher
 from tests.support.paths import BUILD, ROOT
@@ -160,16 +162,24 @@ def pause(start, options):
 
 
 def shards(start, options):
-    """The queue is on shard 1 of its node and the clients are at other nodes, so shard 0 only passes batches on."""
-    with three_nodes(functools.partial(start, shards=2)) as first:
-        runs = []
-        while len(runs) < options.reps:
-            before = [cpu_ns(first, f"shard-{number}") for number in range(2)]
-            messages = load_from_others(first, PLAIN, options.seconds)
-            used = [(cpu_ns(first, f"shard-{number}") - before[number]) / messages for number in range(2)]
-            if used[1] > used[0] / 100:
-                runs.append(used)
-        report("CPU time of shard 0 per message that it receives and sends on; other: of the queue's shard", "ns", runs)
+    """The queues are spread evenly over nodes and shards, and most clients use a queue of another node."""
+    count, queues = 4, 48
+    with three_nodes(functools.partial(start, shards=count)) as first:
+        for number in range(queues):
+            # Each connection begins on the next shard of its node, and the queue stays there.
+            owner = first.members[number * 3 // queues]
+            with pika.BlockingConnection(pika.ConnectionParameters(owner.host, owner.port)) as connection:
+                connection.channel().queue_declare(f"warren-perf.{number}")
+        clients = f"--no-declare --keep --queues {queues} --publishers {queues} --consumers {queues}"
+        uris = " ".join(f"--uri amqp://guest:guest@{node.host}:{node.port}" for node in first.members)
+        arguments = f"{clients} {uris} --body 1024 --confirms 100 --acks 50 --prefetch 1000 --warmup 0 --duration {options.seconds}"
+        pairs = []
+        for _ in range(options.reps):
+            before = [cpu_ns(first, f"shard-{number}") for number in range(count)]
+            messages = first.load(arguments)["delivered_per_s"] * options.seconds
+            used = [(cpu_ns(first, f"shard-{number}") - before[number]) / messages for number in range(count)]
+            pairs.append((used[0], statistics.mean(used)))
+        report("CPU time of shard 0 per message, with four shards; other: the mean of all four", "ns", pairs)
 
 
 def main():

@@ -42,7 +42,7 @@ std::string frame(PeerFrame kind, std::string_view payload) {
 }  // namespace
 
 TEST_CASE("two nodes with the same secret authenticate each other") {
-  PeerHandshake connector(kOne, ConnectionPurpose::batch, "two");
+  PeerHandshake connector(kOne, ConnectionPurpose::lane, "two");
   PeerHandshake acceptor(kTwo);
   const PeerHandshake::Step hello = deliver(connector.first_bytes(), acceptor, true);
   const PeerHandshake::Step proof = deliver(hello.send, connector, true);
@@ -50,7 +50,7 @@ TEST_CASE("two nodes with the same secret authenticate each other") {
   const PeerHandshake::Step accepted = deliver(proof.send, acceptor, false);
   CHECK(accepted.done);
   CHECK(deliver(accepted.send, connector, false).done);
-  CHECK(acceptor.purpose() == ConnectionPurpose::batch);
+  CHECK(acceptor.connector_hello().purpose == ConnectionPurpose::lane);
   CHECK(acceptor.peer() == "one");
   CHECK(connector.peer() == "two");
 }
@@ -67,7 +67,7 @@ TEST_CASE("a connector with another secret is rejected, and both sides get the r
 
 TEST_CASE("two nodes agree on the first secret of the connector that both have") {
   const auto agreed = [](ClusterSecrets of_connector, ClusterSecrets of_acceptor) {
-    PeerHandshake connector(identity("one", std::move(of_connector)), ConnectionPurpose::batch, "two");
+    PeerHandshake connector(identity("one", std::move(of_connector)), ConnectionPurpose::lane, "two");
     PeerHandshake acceptor(identity("two", std::move(of_acceptor)));
     const PeerHandshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
     const PeerHandshake::Step last = deliver(deliver(proof.send, acceptor, false).send, connector, false);
@@ -117,7 +117,7 @@ TEST_CASE("a peer with another version or protocol gets our preamble and the rea
 }
 
 TEST_CASE("a connector rejects a node with another name than expected") {
-  PeerHandshake connector(kOne, ConnectionPurpose::batch, "three");
+  PeerHandshake connector(kOne, ConnectionPurpose::lane, "three");
   PeerHandshake acceptor(kTwo);
   CHECK(deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true).error ==
         "this address belongs to node two, not three");
@@ -128,15 +128,15 @@ TEST_CASE("frames out of order and invalid hellos are rejected") {
   CHECK_FALSE(PeerHandshake(kTwo).on_frame(PeerFrame::batch, "").error.empty());
   CHECK_FALSE(PeerHandshake(kTwo).on_frame(PeerFrame::hello, "garbage").error.empty());
   PeerHandshake twice(kTwo);
-  PeerHandshake connector(kOne, ConnectionPurpose::batch, "");
+  PeerHandshake connector(kOne, ConnectionPurpose::lane, "");
   const std::string opening = connector.first_bytes();
   (void)deliver(opening, twice, true);
   CHECK_FALSE(deliver(opening, twice, true).error.empty());
 }
 
 TEST_CASE("every handshake has a new nonce") {
-  CHECK(PeerHandshake(kOne, ConnectionPurpose::batch, "").first_bytes() !=
-        PeerHandshake(kOne, ConnectionPurpose::batch, "").first_bytes());
+  CHECK(PeerHandshake(kOne, ConnectionPurpose::lane, "").first_bytes() !=
+        PeerHandshake(kOne, ConnectionPurpose::lane, "").first_bytes());
 }
 
 }  // namespace warren::handshake_test

@@ -32,22 +32,24 @@ struct PeersFixture {
   }
 };
 
-// Batches are identified by their catalog revision.
+// Batches are identified by their catalog revision. All shards run on the one context of the fixture.
 struct PeerNode {
   PeerNode(PeersFixture& its_world, NodeId its_id, std::uint64_t incarnation = 1, std::string secret = "secret",
-           std::uint16_t port = 0, std::shared_ptr<const TlsContext> tls = nullptr)
+           std::uint16_t port = 0, std::shared_ptr<const TlsContext> tls = nullptr, ShardIndex shard_count = 1)
       : world(its_world), id(its_id), name("w" + std::to_string(its_id.value)), secrets{std::move(secret)} {
     peers = std::make_unique<PeerNetwork>(
-        world.io,
+        std::vector<boost::asio::io_context*>(shard_count, &world.io),
         PeerSettings{{name, [this] { return secrets; }, [tls] { return tls; }}, "127.0.0.1", port, incarnation},
         PeerEvents{
             [this](NodeId from, std::string bytes) { control[from].push_back(bytes); },
             [this](NodeId from, ShardIndex to, const shard::ShardBatch& batch) {
               batches[from].push_back(batch.catalog_revision.value);
-              shards.push_back(to);
+              by_shards[{batch.from, to}].push_back(batch.catalog_revision.value);
+              last_batch_at[to] = ++events;
               bytes += batch.publish_bytes;
             },
-            [this](NodeId of, bool its_process_ended) {
+            [this](NodeId of, ShardIndex shard, bool its_process_ended) {
+              last_reset_at[shard] = ++events;
               ++resets[of];
               if (its_process_ended) ++process_ends[of];
             },
@@ -62,11 +64,12 @@ struct PeerNode {
   }
 
   PeerAddress address() const { return {id, name, "127.0.0.1", peers->port()}; }
-  void send(NodeId to, std::uint64_t first, std::uint64_t last) {
+  void send(NodeId to, std::uint64_t first, std::uint64_t last, ShardIndex from = 0, ShardIndex to_shard = 3) {
     shard::ShardBatch batch;
+    batch.from = from;
     for (; first <= last; ++first) {
       batch.catalog_revision = Revision(first);
-      peers->send_batch(to, 3, batch);
+      peers->send_batch(to, to_shard, batch);
     }
   }
   void change_secrets(ClusterSecrets next) {
@@ -89,9 +92,12 @@ struct PeerNode {
   ClusterSecrets secrets;
   std::map<NodeId, std::vector<std::string>> control;
   std::map<NodeId, std::vector<std::uint64_t>> batches;
-  std::vector<ShardIndex> shards;
+  std::map<std::pair<ShardIndex, ShardIndex>, std::vector<std::uint64_t>> by_shards;  // the sending and the receiving
+  std::uint64_t events = 0;                                                           // batches and resets so far
+  std::map<ShardIndex, std::uint64_t> last_batch_at;
+  std::map<ShardIndex, std::uint64_t> last_reset_at;
   std::int64_t bytes = 0;
-  std::map<NodeId, int> resets;
+  std::map<NodeId, int> resets;                      // of all shards together
   std::map<NodeId, int> process_ends;                // resets because the process ended
   std::map<NodeId, std::uint64_t> closed_processes;  // processes whose port is closed
   std::map<NodeId, std::uint64_t> connected_processes;

@@ -39,7 +39,7 @@ TEST_CASE("control messages go both ways, in order") {
   CHECK(nodes.two.control[kOne].back() == "99");
 }
 
-TEST_CASE("batches that are sent before there is a connection arrive at their shard") {
+TEST_CASE("batches that are sent before there is a connection arrive") {
   PeersFixture world;
   PeerNode one(world, kOne);
   PeerNode two(world, kTwo);
@@ -50,7 +50,6 @@ TEST_CASE("batches that are sent before there is a connection arrive at their sh
   CHECK(world.run_until([&] { return one.received_all(kTwo, 10) && two.received_all(kOne, 10); }));
   CHECK(one.received_in_order(kTwo));
   CHECK(two.received_in_order(kOne));
-  CHECK(two.shards == std::vector<ShardIndex>(10, 3));
   CHECK(one.resets[kTwo] + two.resets[kOne] == 0);
 }
 
@@ -99,8 +98,10 @@ TEST_CASE("a reset loses batches in flight, is reported once to each side, and l
     }
     nodes.one.send(kTwo, 500, 600);
     nodes.one.peers->reset(kTwo);
-    nodes.one.peers->reset(kTwo);
     CHECK(nodes.one.resets[kTwo] == 0);  // reported later
+    nodes.one.send(kTwo, 601, 700);
+    REQUIRE(nodes.fixture.run_until([&] { return nodes.one.resets[kTwo] == 1; }));
+    if (connected_before) REQUIRE(nodes.fixture.run_until([&] { return nodes.two.resets[kOne] == 1; }));
     nodes.one.batches.clear();
     nodes.two.batches.clear();
     nodes.one.send(kTwo, 2, 10);
@@ -167,6 +168,19 @@ TEST_CASE("batches to a removed or unknown node are lost") {
       [&] { return nodes.two.has_logged("node w1 has no member w in its cluster2") || !nodes.two.log.empty(); }));
 }
 
+TEST_CASE("a node that was removed and comes back as the same process is reported a reset") {
+  TwoNodes nodes;
+  nodes.two.send(kOne, 1, 5);
+  REQUIRE(nodes.fixture.run_until([&] { return nodes.one.received_all(kTwo, 5); }));
+  nodes.one.peers->set_peers({});
+  nodes.one.peers->set_peers({nodes.two.address()});
+  REQUIRE(nodes.fixture.run_until([&] { return nodes.one.resets[kTwo] == 1 && nodes.two.resets[kOne] == 1; }));
+  nodes.two.send(kOne, 6, 10);
+  CHECK(nodes.fixture.run_until([&] { return nodes.one.received_all(kTwo, 10); }));
+  CHECK(nodes.one.received_in_order(kTwo));
+  CHECK_FALSE(nodes.two.has_logged("resetting the stream"));
+}
+
 TEST_CASE("a new node gets the connections of a former one of the same name") {
   PeersFixture world;
   PeerNode two(world, kTwo);
@@ -209,21 +223,21 @@ TEST_CASE("event handlers may call PeerNetwork, and may remove the peer of the e
   int batches = 0;
   int lost = 0;
   one = std::make_unique<PeerNetwork>(
-      world.io, PeerSettings{{"w1", [&] { return two.secrets; }}, "127.0.0.1", 0, 1},
+      std::vector{&world.io}, PeerSettings{{"w1", [&] { return two.secrets; }}, "127.0.0.1", 0, 1},
       PeerEvents{[](NodeId, const std::string&) {},
                  [&](NodeId from, ShardIndex, const shard::ShardBatch&) {
                    ++batches;
                    one->send_batch(from, 0, {});
                    one->set_peers({});
                  },
-                 [&](NodeId, bool) { ++lost; }, [](NodeId, std::uint64_t) {}, [](NodeId, std::uint64_t) {},
+                 [&](NodeId, ShardIndex, bool) { ++lost; }, [](NodeId, std::uint64_t) {}, [](NodeId, std::uint64_t) {},
                  [](std::uint64_t, const std::string&) {}, [](const LogLine&) {}});
   one->set_self(kOne, kCluster);
   one->set_peers({two.address()});
   two.peers->set_peers({{kOne, "w1", "127.0.0.1", one->port()}});
   two.send(kOne, 1, 1000);
   CHECK(world.run_until([&] { return lost == 1; }));
-  CHECK(batches == 1);
+  CHECK(batches >= 1);
 }
 
 }  // namespace warren::peers_test

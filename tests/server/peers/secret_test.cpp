@@ -133,7 +133,7 @@ TEST_CASE("a fingerprint depends on the secret and on the cluster") {
 
 TEST_CASE("a proof depends on the secret and on the transcript") {
   const cluster::HandshakeTranscript transcript{
-      false, {cluster::ConnectionPurpose::batch, "a", "1"}, {cluster::ConnectionPurpose::batch, "b", "2"}};
+      false, {cluster::ConnectionPurpose::lane, "a", "1"}, {cluster::ConnectionPurpose::lane, "b", "2"}};
   cluster::HandshakeTranscript other = transcript;
   other.by_acceptor = true;
   const std::string proof = sign_transcript("secret", transcript);

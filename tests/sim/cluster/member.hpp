@@ -19,8 +19,19 @@ namespace warren::sim::multi_node {
 // Index in World::members_. It never changes, while the node id is valid for one membership.
 using MemberIndex = std::size_t;
 
-// One thread of a node gives another one an input, a batch to send to another node, or a session.
-using Posted = std::variant<shard::ShardInput, shard::SendToPeer, shard::MoveSession>;
+// The batch stream with another node was reset.
+struct LaneReset {
+  MemberIndex with = 0;
+  shard::PeerReset input;
+};
+// A batch that has come on the lane of another thread.
+struct LaneBatch {
+  MemberIndex from = 0;
+  std::uint64_t resets = 0;  // that the lane's thread had seen
+  shard::PeerBatchReceived input;
+};
+// What one thread of a node gives another one.
+using Posted = std::variant<shard::ShardInput, LaneReset, LaneBatch, shard::MoveSession>;
 
 // A shard and the state of its thread.
 struct ShardThread {
@@ -28,8 +39,9 @@ struct ShardThread {
   ShardThread(ShardThread&&) = default;
 
   std::unique_ptr<shard::Shard> shard;
-  Storage::Inputs inputs;     // from the disk and from sockets, to process at once
-  std::deque<Posted> posted;  // by other threads; one PostDue is scheduled for each
+  Storage::Inputs inputs;                       // from the disk and from sockets, to process at once
+  std::deque<Posted> posted;                    // by other threads; one PostDue is scheduled for each
+  std::map<MemberIndex, std::uint64_t> resets;  // of the stream with each other node, as far as it has seen them
   Instant armed_ms = kNever;
   std::uint64_t ticks_at_once = 0;
   Micros ticked_at = -1;

@@ -14,8 +14,9 @@ Micros Network::arrival(MemberIndex from, MemberIndex to, Micros now) {
 void Network::end_process(MemberIndex process) {
   for (auto& [direction, stream] : streams_) {
     if (direction.first != process) continue;
-    stream.drop();
-    stream.generation = 0;
+    stream.generation = stream.peer_incarnation = 0;
+    stream.agreed = {};
+    for (auto& [shard, lane] : stream.lanes) lane.frames.clear();
   }
 }
 
@@ -27,8 +28,6 @@ std::pair<bool, bool> Network::resume_streams(const Member& a, const Member& b) 
   if (known_there && known_back && there.generation == back.generation) return {false, false};
   // Batches from before the first handshake wait for it. Batches of an earlier stream are lost.
   const std::pair<bool, bool> lost{there.peer_incarnation != 0, back.peer_incarnation != 0};
-  if (lost.first) there.drop();
-  if (lost.second) back.drop();
   there.generation = back.generation = std::max(there.generation, back.generation) + 1;
   there.peer_incarnation = b.identity.incarnation;
   back.peer_incarnation = a.identity.incarnation;

@@ -17,22 +17,32 @@ namespace warren::sim::multi_node {
 // From the first to the second.
 using Direction = std::pair<MemberIndex, MemberIndex>;
 
-// One direction of a batch stream, as its sender has it (server/peers/batch_stream).
-struct BatchStream {
+// What one shard has sent to another node, and that node has not received yet (server/peers/lane).
+struct Lane {
   struct Frame {
     ShardIndex to = 0;
     std::string bytes;
   };
 
-  std::uint64_t generation = 0;
-  std::uint64_t peer_incarnation = 0;  // of the process that agreed to the stream; 0: none yet
-  std::deque<Frame> frames;            // not received yet
-  bool moving = false;                 // the next delivery is scheduled
+  std::deque<Frame> frames;
+  bool moving = false;  // the next delivery is scheduled
+};
 
-  void drop() {
-    peer_incarnation = 0;
-    frames.clear();
-  }
+// One direction of a batch stream, as its sender has it (server/peers/stream_agreement).
+struct BatchStream {
+  // The last stream on which both have agreed. A lane carries frames while neither of its threads has seen a later
+  // reset.
+  struct Agreed {
+    std::uint64_t receiver_incarnation = 0;
+    std::uint64_t sender_resets = 0;
+    std::uint64_t receiver_resets = 0;
+    friend bool operator==(const Agreed&, const Agreed&) = default;
+  };
+
+  std::uint64_t generation = 0;
+  std::uint64_t peer_incarnation = 0;  // of the process that agreed to the stream; 0: none yet, or it was reset
+  Agreed agreed;
+  std::map<ShardIndex, Lane> lanes;  // by the sending shard
 };
 
 class Network {
@@ -83,7 +93,7 @@ class Network {
   BatchStream& stream(MemberIndex from, MemberIndex to) { return streams_[{from, to}]; }
   // Ends all streams that the process sends.
   void end_process(MemberIndex process);
-  // Both nodes agree on a stream. Returns whether the first and the second one lost batches.
+  // Both nodes agree on a stream. Returns whether the first and the second one must reset their lanes.
   std::pair<bool, bool> resume_streams(const Member& a, const Member& b);
 
  private:

@@ -52,12 +52,13 @@ void World::on_event(Member& member, PostDue& event) {
   std::deque<Posted>& waiting = member.threads[event.shard].posted;
   Posted posted = std::move(waiting.front());
   waiting.pop_front();
-  if (auto* batch = std::get_if<shard::SendToPeer>(&posted)) return send_batch(member, *batch);
+  if (const auto* reset = std::get_if<LaneReset>(&posted)) return reset_lane(member, event.shard, *reset);
+  if (auto* batch = std::get_if<LaneBatch>(&posted)) return receive_batch(member, event.shard, std::move(*batch));
   if (auto* move = std::get_if<shard::MoveSession>(&posted)) return adopt_session(member, std::move(*move));
   feed(member, event.shard, std::get<shard::ShardInput>(std::move(posted)));
 }
 
-// The controller shard's thread has the connections to other nodes and to operators.
+// The controller shard's thread has the control connections to other nodes, and those to operators.
 void World::feed_from_controller_thread(Member& member, ShardIndex to, shard::ShardInput input) {
   to == shard::kControllerShard ? feed(member, std::move(input)) : post(member, to, std::move(input));
 }
@@ -65,8 +66,7 @@ void World::feed_from_controller_thread(Member& member, ShardIndex to, shard::Sh
 void World::post_effects(Member& member, ShardIndex from, shard::ShardEffects& effects) {
   for (shard::SendToShard& send : effects.shard_batches)
     post(member, send.to, shard::ShardInput(shard::BatchReceived{std::move(send.batch)}));
-  for (shard::SendToPeer& send : effects.peer_batches)
-    from == shard::kControllerShard ? send_batch(member, send) : post(member, shard::kControllerShard, std::move(send));
+  for (shard::SendToPeer& send : effects.peer_batches) send_batch(member, from, send);
   for (shard::MoveSession& move : effects.moves) {
     ++checks_.counts["sessions moved to another shard"];
     member.session_shards.erase(move.session);

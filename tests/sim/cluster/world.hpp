@@ -125,8 +125,14 @@ class World {
 
   // traffic.cpp: messages between nodes
   void send_control(Member& from, NodeId to, std::string bytes);
-  void send_batch(Member& from, shard::SendToPeer& post);
-  void schedule_batch(Member& from, MemberIndex to, Micros delay);
+  void send_batch(Member& from, ShardIndex lane, const shard::SendToPeer& post);
+  void schedule_batch(MemberIndex to, BatchDue due, Micros delay);
+  Micros lane_delay(MemberIndex from, MemberIndex to);
+  bool is_lane_open(Member& from, Member& to, ShardIndex lane);
+  void read_lane(Member& member, const BatchDue& due);
+  void receive_batch(Member& member, ShardIndex index, LaneBatch batch);
+  void reset_lanes(Member& member, const LaneReset& reset);
+  void reset_lane(Member& member, ShardIndex index, const LaneReset& reset);
   void reset_connection(Member& member, NodeId with);
   void resume_streams(Member& a, Member& b);
   bool are_peers(const Member& a, const Member& b) const;
@@ -376,7 +382,6 @@ class World {
   cluster::ControllerSettings group_;
   StoragePlan storage_plan_;
   shard::ShardEffects effects_;
-  std::set<Direction> pending_resets_;  // of streams; the first node has not processed the reset yet
   Micros next_fault_at_ = 0;
   std::uint64_t fault_rarity_ = 0;  // one trigger in N, times its rarity, causes a fault; 0: none
   Scenario scenario_ = Scenario::none;

@@ -18,6 +18,7 @@ struct Control {
 };
 struct BatchDue {
   MemberIndex from = 0;
+  ShardIndex lane = 0;
 };
 struct PostDue {  // a thread takes the oldest of what was posted to it
   ShardIndex shard = 0;
@@ -28,7 +29,7 @@ struct Wake {
 };
 struct Restart {};        // the node restarts
 struct CheckShutdown {};  // checks whether a stopping node may end
-struct StreamReset {      // this node has reset its batch stream with another one
+struct StreamReset {      // this node resets its batch stream with another one
   MemberIndex with = 0;
   NodeId node;
   std::uint64_t process = 0;

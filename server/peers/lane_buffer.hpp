@@ -1,0 +1,52 @@
+// The frames of one lane that are not acknowledged, and the count of the received ones. No sockets here.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+
+#include "server/peers/frame_socket.hpp"
+
+namespace warren::server {
+
+// With these, a lane resumes after the last received frame, whatever happens to its connections. One object serves one
+// batch stream; the counts start at zero on both sides.
+class LaneBuffer {
+ public:
+  // Bytes that may wait for an acknowledgement. One frame alone may be longer. The windows of a shard hold it back long
+  // before.
+  static constexpr std::size_t kUnackedBytesMax = 256 << 20;
+
+  // ---- sending ----
+
+  // False: the limit would be exceeded.
+  [[nodiscard]] bool push(FrameBytes frame);
+  // The peer has received this many frames in all. False: more than were sent, or fewer than before.
+  [[nodiscard]] bool on_ack(std::uint64_t up_to);
+  const std::deque<FrameBytes>& unacked_frames() const { return unacked_frames_; }
+
+  // ---- receiving ----
+
+  void on_received(std::size_t bytes) {
+    ++received_;
+    bytes_since_ack_ += bytes;
+  }
+  std::uint64_t received() const { return received_; }
+  // Bytes received since the last acknowledgement.
+  std::size_t bytes_since_ack() const { return bytes_since_ack_; }
+  bool needs_ack() const { return last_ack_sent_ != received_; }
+  void on_ack_sent() {
+    last_ack_sent_ = received_;
+    bytes_since_ack_ = 0;
+  }
+
+ private:
+  std::deque<FrameBytes> unacked_frames_;
+  std::size_t unacked_bytes_ = 0;  // of these frames
+  std::uint64_t acked_ = 0;        // frames before the first of them
+  std::uint64_t received_ = 0;
+  std::uint64_t last_ack_sent_ = 0;  // at most received_
+  std::size_t bytes_since_ack_ = 0;
+};
+
+}  // namespace warren::server
