@@ -135,8 +135,8 @@ struct PeerBatchReceived {
   ShardBatch batch;
 };
 
-// The batch stream with that node was reset. For every shard. What the shard has sent before this input may be lost,
-// and it gets nothing more of what that node has sent before its own PeerReset.
+// The batch stream with that node was reset. For every shard. Batches that the shard has sent before this input may be
+// lost, and it gets nothing more of what that node has sent before its own PeerReset.
 struct PeerReset {
   NodeId node;
   bool ended = true;  // the node's process has ended; false: it runs and still has its queues

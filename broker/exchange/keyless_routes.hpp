@@ -12,8 +12,9 @@
 
 namespace warren::broker {
 
-// Such a message has no order, so any partition may take it. One of the publisher's own shard is cheapest, because the
-// message then crosses no link. But if it always stayed there, one publisher would feed only some of the consumers.
+// These messages have no order, so any partition may take one. A partition of the publisher's own shard is cheapest,
+// because the message then crosses no link. But if it always stayed there, one publisher would feed only some of the
+// consumers.
 //
 // So a local partition gets only as many messages as its consumer will finish in a moment. All further ones go to all
 // partitions in turn. A slow consumer never gets more than its turns.

@@ -110,7 +110,7 @@ void RemoteNode::on_stream_state(const StreamState& remote) {
   const StreamAgreement::Outcome outcome = agreement_.on_state(remote);
   if (outcome.reply) send_state(*outcome.reply);
   if (outcome.was_reset) handler_.on_reset(outcome.has_peer_ended);
-  // Also if the stream continues. What has broken the control connection may have broken the lanes too, and a lane with
+  // Also if the stream continues. The fault of the control connection may have broken the lanes too, and a lane with
   // nothing to send would not notice that before TCP's keepalive does.
   if (outcome.is_agreed) open_lanes();
 }

@@ -15,7 +15,7 @@ namespace warren::server {
 // Lives on the thread of the first shard.
 class RemoteNode {
  public:
-  // What the lanes of all shards must do.
+  // Passes the results of the agreement to the lanes of all shards.
   struct StreamHandler {
     std::function<void(bool has_ended)> on_reset;  // by the peer, or by the end of its process
     std::function<void(const AgreedStream&)> on_agreed;

@@ -45,7 +45,7 @@ class ShardLanes {
   boost::asio::io_context& io() const { return context_.io; }
 
   void send(NodeId node, ShardIndex to, const shard::ShardBatch& batch);
-  // Connects the lanes of the stream anew. Requires: every reset before it has been passed to all shards.
+  // Makes new connections for the lanes of the stream. Requires: every reset before it has been passed to all shards.
   void open(const AgreedStream& stream);
   // Takes over an authenticated connection that has moved to this thread.
   void set_socket(NodeId node, ShardIndex lane, std::shared_ptr<FrameSocket> socket);

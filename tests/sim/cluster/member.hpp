@@ -30,7 +30,7 @@ struct LaneBatch {
   std::uint64_t resets = 0;  // that the lane's thread had seen
   shard::PeerBatchReceived input;
 };
-// What one thread of a node gives another one.
+// An item that one thread of a node gives another one.
 using Posted = std::variant<shard::ShardInput, LaneReset, LaneBatch, shard::MoveSession>;
 
 // A shard and the state of its thread.

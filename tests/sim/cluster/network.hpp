@@ -17,7 +17,7 @@ namespace warren::sim::multi_node {
 // From the first to the second.
 using Direction = std::pair<MemberIndex, MemberIndex>;
 
-// What one shard has sent to another node, and that node has not received yet (server/peers/lane).
+// The frames that one shard has sent to another node, and that node has not received yet (server/peers/lane).
 struct Lane {
   struct Frame {
     ShardIndex to = 0;
