@@ -269,6 +269,8 @@ void ShardThread::shut_down() {
 void ShardThread::on_controller_shard_ended() {
   asio::post(context_, [this] {
     waits_for_controller_shard_ = false;
+    // Peers that do not know of the stop would keep the shard busy, and nothing controls its queues any more.
+    peer_driver_->peers().disconnect_lanes(index_);
     stop_if_idle();
   });
 }

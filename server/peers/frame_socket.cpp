@@ -85,6 +85,12 @@ std::shared_ptr<FrameSocket> FrameSocket::move_to(asio::io_context& context) {
   return moved;
 }
 
+std::string FrameSocket::peer_host() const {
+  error_code error;
+  const ByteStream::Endpoint peer = stream_.peer(error);
+  return error ? "" : peer.address().to_string();
+}
+
 void FrameSocket::resume() {
   wait_readable();
   flush_soon();

@@ -64,6 +64,8 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   // The peer has sent its preamble.
   bool has_preamble() const { return has_preamble_; }
   const std::string& peer_address() const { return peer_address_; }
+  // The numeric address of the peer, without its port; empty: the connection has ended.
+  std::string peer_host() const;
   // Remembers the secret that the peer has proven in the handshake.
   void set_proven_secret(Secret secret) { proven_secret_ = std::move(secret); }
   bool has_proven_one_of(const ClusterSecrets& secrets) const {

@@ -121,14 +121,15 @@ void PeerConnection::on_refused(const std::string& why) {
 }
 
 void PeerConnection::on_error(const std::string& why) {
-  const bool is_new_error = why != last_error_;
-  last_error_ = why;
   disconnect();
-  // Lanes usually fail for the same reason as the control connection: log it once.
-  if (is_new_error && !lane_)
-    context_.events.log(
-        {fmt::format("peer: cannot connect to node {} ({}:{}): {}", address_.name, address_.host, address_.port, why),
-         LogLevel::warning});
+  // A lane usually fails for the same reason as the control connection, so its error is logged only if it lasts.
+  const bool is_worth_logging = !lane_ || backoff_ == kBackoffMax;
+  if (is_worth_logging && std::exchange(last_error_, why) != why) {
+    const std::string what = lane_ ? fmt::format("lane {} ", *lane_) : "";
+    context_.events.log({fmt::format("peer: cannot connect {}to node {} ({}:{}): {}", what, address_.name,
+                                     address_.host, address_.port, why),
+                         LogLevel::warning});
+  }
   connect_later();
 }
 

@@ -76,7 +76,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   boost::asio::steady_timer timer_;  // until the next attempt, or for the peer's stream state
   std::chrono::milliseconds backoff_;
   Refusal refusal_;
-  std::string last_error_;  // last error; empty after a success
+  std::string last_error_;  // that was logged; empty after a success
 };
 
 }  // namespace warren::server

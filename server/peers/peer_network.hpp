@@ -17,8 +17,8 @@
 
 namespace warren::server {
 
-// The thread of the first shard has the control connections, and must make all calls but send_batch(). The thread of
-// each shard has its lanes. Events are never called from inside a call, and are in order for each connection.
+// The thread of the first shard has the control connections, and must make all calls unless they name another one. The
+// thread of each shard has its lanes. Events are never called from inside a call, and are in order for each connection.
 class PeerNetwork {
  public:
   using Events = PeerEvents;
@@ -63,6 +63,8 @@ class PeerNetwork {
 
   // Simulates a network failure, for tests.
   void break_connections();
+  // Ends the traffic of that shard. Called on its thread, after the thread of the first shard has ended.
+  void disconnect_lanes(ShardIndex shard) { lanes_[shard]->disconnect(); }
   // No event is called afterwards. Requires: the threads of the other shards have ended.
   void close();
 

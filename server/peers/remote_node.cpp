@@ -36,12 +36,6 @@ RemoteNode::RemoteNode(PeerContext& context, PeerAddress address, StreamAgreemen
   connection_ = std::make_shared<PeerConnection>(context_, address_, std::nullopt, std::move(of_connection));
 }
 
-void RemoteNode::update(const PeerAddress& address) {
-  const bool has_moved = address.host != address_.host || address.port != address_.port;
-  address_ = address;
-  if (has_moved) open_lanes();
-}
-
 void RemoteNode::close() {
   is_closed_ = true;
   if (probe_) probe_->cancel();
@@ -116,8 +110,12 @@ void RemoteNode::on_stream_state(const StreamState& remote) {
 }
 
 void RemoteNode::open_lanes() {
-  if (is_closed_ || !agreement_.is_established()) return;
-  handler_.on_agreed({address_, complete(agreement_.state()), std::max(context_.shards, shards_)});
+  const FrameSocket* socket = connection_->ready();
+  if (socket == nullptr || !agreement_.is_established()) return;
+  AgreedStream stream{address_, complete(agreement_.state()), std::max(context_.shards, shards_)};
+  // The lanes need no lookups of their own, which are limited, and could find another host.
+  if (std::string host = socket->peer_host(); !host.empty()) stream.peer.host = std::move(host);
+  handler_.on_agreed(stream);
 }
 
 }  // namespace warren::server

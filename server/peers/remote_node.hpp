@@ -29,7 +29,7 @@ class RemoteNode {
   Refusal& refusal() { return connection_->refusal(); }
   void start() { connection_->start(); }
   // Changes the address of the same node.
-  void update(const PeerAddress& address);
+  void update(const PeerAddress& address) { address_ = address; }
   // Takes over an authenticated connection.
   void set_socket(std::shared_ptr<FrameSocket> socket) { connection_->set_socket(std::move(socket)); }
   void send_control(std::string_view bytes);

@@ -81,9 +81,13 @@ void ShardLanes::reconnect() {
     for (const auto& [number, lane] : peer.lanes) lane->reconnect();
 }
 
+void ShardLanes::disconnect() {
+  for (auto& [node, peer] : peers_) drop_lanes(peer);
+}
+
 void ShardLanes::close() {
   context_.alive.reset();
-  for (auto& [node, peer] : peers_) drop_lanes(peer);
+  disconnect();
 }
 
 }  // namespace warren::server

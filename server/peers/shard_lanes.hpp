@@ -55,6 +55,8 @@ class ShardLanes {
   // See PeerNetwork::on_secrets_changed().
   void set_secrets(ClusterSecrets secrets);
   void reconnect();
+  // Closes the lanes without a reset. Requires: open() is not called again.
+  void disconnect();
   // No event is called afterwards. Requires: no other thread uses any of these objects.
   void close();
 
