@@ -114,7 +114,7 @@ def remaining():
     return [
         Step("install-spin", "tools/install spin gcc", "install"),
         Step("install-rabbitmq", "tests/differential/install.sh", "install"),
-        build("build-mutants", "mutants", f"{SIMULATORS} tests/broker-tests tests/cluster-tests"),
+        build("build-mutants", "mutants", f"{SIMULATORS} tests/broker-tests tests/cluster-tests tests/shard-tests"),
         Step("build-simulators-asan", f"tools/build asan {SIMULATORS}", "build", ("build-asan",), 3600),
         Step("build-tsan", tsan, "build", ("install-clang",), 3600),
         Step("build-package", "tools/package", "build", limit_s=3600),
