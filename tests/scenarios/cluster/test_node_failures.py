@@ -42,7 +42,8 @@ def test_frozen_node_is_marked_down_and_rejoins(cluster):
         node.thaw()
         cluster.await_running(*nodes)
         check_speed(f"marking {node.name} down", took, DOWN_WITHIN)
-        assert node.serves(), f"{node.name} does not serve"
+        # It opens its listener when every node knows that it is back.
+        node.await_serving()
 
 
 def test_frozen_node_keeps_its_clients_queues(cluster):
