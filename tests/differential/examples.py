@@ -102,6 +102,8 @@ PLAIN_EXAMPLES = [
         ).split()
     ),
     *(Case(f"POST queues/v/q/{action}", {}) for action in ("browse", "redrive", "move", "purge")),
+    *(Case(f"{method} nodes/{NODE}/decommission") for method in ("POST", "DELETE")),
+    Case("DELETE rebalance/queues"),
     Case("POST exchanges/v/x/explain", {"routing_key": "k"}),
     Case("DELETE message-jobs/v/q"),
     Case("POST operations", {"operation": "list_users"}),
