@@ -65,7 +65,7 @@ TEST_CASE("a hello and a stream state are decoded as they were encoded") {
   CHECK(hello_back.nonce == hello.nonce);
   CHECK(hello_back.lane == hello.lane);
   CHECK(encode(hello) == literal("\x01\x00\x00\x00\x01\x02\x02\x00\x00\x00\x07w1@host\x03\x00\x00\x00\x20") +
-                             std::string(kNonceBytes, 'n') + literal("\x04\x00\x00\x00\x01\x05"));
+                             std::string(kNonceBytes, 'n') + literal("\x04\x00\x00\x00\x02\x00\x05"));
   const StreamState greeting{NodeId(2), 3, 5, 6, 7, 8, 9, 10};
   StreamState back;
   REQUIRE(decode(encode(greeting), back));
