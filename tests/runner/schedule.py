@@ -50,11 +50,11 @@ def result_of(step, code, output, allows_skips):
 def with_prerequisites(steps, wanted):
     """Returns the steps with these names and all that they need, in their order."""
     by_name = {step.name: step for step in steps}
-    names, todo = set(), list(wanted)
-    while todo:
-        if (name := todo.pop()) not in names:
+    names, unvisited = set(), list(wanted)
+    while unvisited:
+        if (name := unvisited.pop()) not in names:
             names.add(name)
-            todo += by_name[name].needs
+            unvisited += by_name[name].needs
     return [step for step in steps if step.name in names]
 
 
