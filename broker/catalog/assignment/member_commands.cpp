@@ -238,11 +238,13 @@ void Catalog::MemberCommands::readmit(NodeId node, const std::vector<QueueId>& q
 
 // ---- forced recovery ----
 
-// A forced recovery marks all other nodes as down, so a node that runs has joined this generation.
+// A forced recovery marks all other nodes as down, so a node that runs has joined this generation. A node that was
+// added but has never started cannot have continued alone, and does not count.
 void Catalog::MemberCommands::resume_with_majority() {
   if (!are_members_suspended(catalog_)) return;
   const auto running = std::ranges::count_if(catalog_.nodes_, [](const auto& node) { return node->running; });
-  if (2 * static_cast<std::size_t>(running) > catalog_.node_count()) resume();
+  const auto started = std::ranges::count_if(catalog_.nodes_, [](const auto& node) { return node->incarnation != 0; });
+  if (2 * running > started) resume();
 }
 
 // Every queue gets a new epoch, and with it an election. The new epochs are above all that the nodes have reported from

@@ -438,6 +438,14 @@ TEST_CASE_FIXTURE(MembersFixture, "a queue that resumes under the same owner beg
   CHECK(queue().ref.epoch > suspended);
 }
 
+TEST_CASE_FIXTURE(MembersFixture, "a node that has never started does not keep queues from resuming") {
+  apply(AddNode{"d", NodeKind::disc, "h", 1, 0, kFeatureLevel});
+  catalog.start_generation({.founder = node_id('a'), .id = 7, .excluded_nodes = {node_id('b'), node_id('c')}});
+  REQUIRE(are_members_suspended(catalog));
+  start('b');
+  CHECK_FALSE(are_members_suspended(catalog));
+}
+
 TEST_CASE("the last copy of a queue does not leave when the other members are removed") {
   MembersFixture world(QueueType::quorum, 2);
   const NodeId other = world.queue().mirrors.front();
