@@ -75,6 +75,8 @@ void FailureDetector::on(const ObserverReport& input) {
   peer.reported_at = now_;
   peer.has_reported = true;
   peer.reported_silent = input.silent;
+  for (const auto& [id, other] : peers_)
+    if (id != input.observer && !input.peers.empty() && !contains(input.peers, id)) peer.reported_silent.push_back(id);
   peer.reported_unreachable.clear();
   for (const NodeId node : input.unreachable)
     if (node != input.observer && (node == self_ || peers_.contains(node)) &&
@@ -133,6 +135,12 @@ bool FailureDetector::has_recent_report(const Peer& peer) const {
 
 bool FailureDetector::is_silent(const Peer& peer) const {
   return !peer.is_unreachable && (!peer.has_sent || now_ - peer.last_received_at > settings_.silent_after_ms());
+}
+
+std::vector<NodeId> FailureDetector::peers() const {
+  std::vector<NodeId> all;
+  for (const auto& [id, peer] : peers_) all.push_back(id);
+  return all;
 }
 
 std::vector<NodeId> FailureDetector::silent_peers() const {

@@ -49,6 +49,8 @@ struct ObserverReport {
   NodeId observer;
   std::vector<NodeId> unreachable;
   std::vector<NodeId> silent = {};
+  // All nodes that it watches. It says nothing about other ones, such as one that it knows to be removed. Empty: all.
+  std::vector<NodeId> peers = {};
 };
 // As an input, the state that the controller has committed; as an effect, a proposal. The detector repeats a proposal
 // until it is committed.
@@ -90,6 +92,7 @@ class FailureDetector {
 
   const DetectorSettings& settings() const { return settings_; }
   bool is_unreachable(NodeId node) const;
+  std::vector<NodeId> peers() const;
   // The peers that are not unreachable yet, but have sent nothing recently, or nothing since this process started.
   std::vector<NodeId> silent_peers() const;
   // Whether nothing has arrived from this peer after that time.

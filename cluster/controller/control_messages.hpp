@@ -35,12 +35,14 @@ struct Heartbeat {
   std::vector<NodeId> unreachable;
   NodeStatus status = {};
   std::vector<NodeId> silent = {};  // see FailureDetector::silent_peers
+  std::vector<NodeId> peers = {};   // all nodes that the sender watches; empty: the same as the receiver
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.numbers(1, self.unreachable, limits::kMembersMax);
     visit.record(2, self.status);
     visit.numbers(3, self.silent, limits::kMembersMax);
+    visit.numbers(4, self.peers, limits::kMembersMax);
   }
 };
 

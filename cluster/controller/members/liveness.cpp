@@ -28,7 +28,7 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
   own_status_.revision = view.catalog.revision();
   const std::vector<NodeId> unreachable = found.report.value_or(std::vector<NodeId>{});
   for (const NodeId to : found.heartbeats)
-    effects.send(to, Heartbeat{unreachable, own_status_, detector_.silent_peers()});
+    effects.send(to, Heartbeat{unreachable, own_status_, detector_.silent_peers(), detector_.peers()});
   if (!view.is_leader()) return;
   for (const NodeLiveness& liveness : found.proposals) {
     const broker::NodeDefinition* node = view.catalog.node(liveness.node);
@@ -66,8 +66,9 @@ void Liveness::step(Received<Heartbeat> heartbeat, const ClusterView& view, Inst
   if (const broker::NodeDefinition* peer = changed == 0 ? nullptr : view.catalog.node(from))
     for (std::string& line : alarm_log_lines(peer->name, changed, alarms))
       effects.output.log_lines.push_back({std::move(line), LogLevel::warning});
-  step(ObserverReport{from, std::move(heartbeat.message.unreachable), std::move(heartbeat.message.silent)}, view, now,
-       effects);
+  Heartbeat& report = heartbeat.message;
+  step(ObserverReport{from, std::move(report.unreachable), std::move(report.silent), std::move(report.peers)}, view,
+       now, effects);
 }
 
 void Liveness::step(const NodesChanged&, const ClusterView& view, Instant now, StepEffects& effects) {

@@ -51,6 +51,12 @@ TEST_CASE("a third node that has no message from a node yet does not reach it") 
   CHECK(find_partial_netsplits(NodeId(1), seen.members, seen.detector).empty());
 }
 
+TEST_CASE("a third node that has removed a node does not reach it") {
+  PartialNetsplitFixture seen;
+  seen.step(cluster::ObserverReport{.observer = NodeId(3), .unreachable = {}, .peers = {NodeId(1)}});
+  CHECK(find_partial_netsplits(NodeId(1), seen.members, seen.detector).empty());
+}
+
 TEST_CASE("a partial partition must last longer than the reports of an ended node can differ") {
   CHECK(partial_for_ms({.heartbeat_ms = 100, .down_after_ms = 600}) == 1000);
   CHECK(partial_for_ms({.heartbeat_ms = 2000, .down_after_ms = 10'000}) > 2 * 3 * 2000);
