@@ -171,6 +171,7 @@ class FifoMessages final : public QueueMessages {
   // ---- messages that are or were unacked (classic_unacked_paging.cpp) ----
 
   std::size_t requeued_front_bytes() const;
+  std::size_t page_out_long_head(Level level, std::size_t chunk_bytes, const Now& now, std::vector<ChunkWrite>& writes);
   std::size_t page_out_requeued(Level level, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                 std::vector<ChunkWrite>& writes);
   std::size_t page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,

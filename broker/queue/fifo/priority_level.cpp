@@ -96,6 +96,13 @@ std::vector<QueuedMessage> PriorityLevel::take_coldest(std::size_t bytes_max, st
   return batch;
 }
 
+QueuedMessage PriorityLevel::take_lone_front() {
+  took_from_front_ = true;
+  front_bytes_ = 0;
+  in_memory_.remove(*front_.front().message);
+  return front_.pop_front();
+}
+
 void PriorityLevel::insert_cold(std::vector<ColdRange> runs) {
   for (const ColdRange& run : runs)
     for (const QueuedMessage& queued : run.messages) in_memory_.add(*queued.message);

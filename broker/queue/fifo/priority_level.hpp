@@ -93,6 +93,10 @@ class PriorityLevel {
   // small. Leaves at least one message and `front_bytes` of footprints at the front. Returns none if nothing is left to
   // take. Requires: the caller puts them back with insert_cold() at once.
   std::vector<QueuedMessage> take_coldest(std::size_t bytes_max, std::size_t front_bytes);
+  // The message that take_coldest() leaves; null: the front has none, or several.
+  const QueuedMessage* lone_front() const { return front_.size() == 1 ? &front_.front() : nullptr; }
+  // Takes that one too. Requires: there is one, and insert_cold() follows at once with a range that is paged out.
+  QueuedMessage take_lone_front();
   // Puts the taken messages back as ranges, in their order. Messages held by a range count as being in memory.
   void insert_cold(std::vector<ColdRange> runs);
   // Appends ranges from recovery and counts their messages.

@@ -30,10 +30,36 @@ std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_byte
       level.insert_cold(writer.page_out(at, std::move(batch), dead_.get(), now));
       memory_bytes_ -= hot_before - level.in_memory().bytes;
     }
+    if (taken < bytes_max && !consumed_) taken += page_out_long_head(at, chunk_bytes, now, writes);
     // Requeued messages go last, because they are delivered before the rest of the level.
     if (taken < bytes_max) taken += page_out_requeued(at, bytes_max - taken, chunk_bytes, now, writes);
   }
   return taken;
+}
+
+// A level keeps its first message in memory. Long ones of a few queues could hold the memory alarm, so they leave too.
+// That takes two calls: the first one writes the message, and the second one drops it, because a level cannot begin
+// with a range that is still being written.
+std::size_t FifoMessages::page_out_long_head(Level at, std::size_t chunk_bytes, const Now& now,
+                                             std::vector<ChunkWrite>& writes) {
+  PriorityLevel& level = ready_.level(at);
+  const QueuedMessage* head = level.lone_front();
+  // A head with a deadline would be read again at once. So may another one, for a limit, and it then stays.
+  if (head == nullptr || head->deadline != kNever || head->position == storage().paged_head()) return 0;
+  const std::size_t bytes = head->message->footprint_bytes();
+  if (bytes <= chunk_bytes) return 0;
+  const std::optional<Position> chunk = storage().chunks().find_holding(at, head->position);
+  if (!chunk) {
+    (void)flush_to_chunks(head->position, head->position, SIZE_MAX, chunk_bytes, now, writes);
+    return bytes;
+  }
+  if (!storage().chunks().is_stored(at, *chunk)) return 0;
+  storage().set_paged_head(head->position);
+  std::vector<QueuedMessage> batch;
+  batch.push_back(level.take_lone_front());
+  level.insert_cold(ChunkWriter(ref_.id, storage().chunks(), writes).page_out(at, std::move(batch), dead_.get(), now));
+  memory_bytes_ -= bytes;
+  return bytes;
 }
 
 bool FifoMessages::flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes,

@@ -49,6 +49,9 @@ class QueueStorage {
 
   ChunkIndex& chunks() { return chunks_; }
   const ChunkIndex& chunks() const { return chunks_; }
+  // The last message that was paged out although it was the first of its level; zero: none.
+  Position paged_head() const { return paged_head_; }
+  void set_paged_head(Position position) { paged_head_ = position; }
   // Whether this message or a later one of its level was delivered.
   bool was_delivered(Level level, Position position) const {
     return level < delivered_.size() && position <= delivered_[level];
@@ -113,6 +116,7 @@ class QueueStorage {
   }
 
   ChunkIndex chunks_;
+  Position paged_head_ = 0;
   std::unique_ptr<Counted> counted_;
   std::vector<Run> removed_;
   std::vector<Position> delivered_;     // the last position by level

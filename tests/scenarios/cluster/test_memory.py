@@ -87,6 +87,17 @@ def test_large_messages_take_turns(cluster):
     wait_for(lambda: node.memory() < watermark and not has_alarm(node), what="the memory returns")
 
 
+def test_large_messages_at_the_heads_of_queues_are_paged_out(cluster):
+    """The first messages of several queues, which together exceed the watermark, do not hold the alarm."""
+    node, _ = with_room(cluster, 30 * MIB)
+    channel = confirming(node.channel())
+    for queue in "abcde":
+        node.declare(queue=queue, durable=True)
+        channel.publish_confirmed(queue, queue.encode() * 8 * MIB, delivery_mode=2)
+    wait_for(lambda: not has_alarm(node), what="the alarm clears")
+    assert all(channel.get(queue).body == queue.encode() * 8 * MIB for queue in "abcde")
+
+
 def test_incomplete_message_does_not_hold_the_alarm(cluster):
     """The connection whose body has raised the alarm and never ends is closed, and other publishers continue."""
     node, _ = with_room(cluster, 20 * MIB)
