@@ -15,6 +15,8 @@ LANES = {
     "nodes": Lane(width=2, niceness=0),  # each runs several tests at a time
     "systems": Lane(width=1, niceness=0),  # each builds Warren in its own way, and then runs nodes
 }
+# The limit of the long steps of --all. They share the cores with several builds, and get about a quarter of one.
+CROWDED_S = 7200
 SCENARIO_JOBS = 4
 CONFORMANCE_JOBS = 6
 # If CI is set, pytest explains a failed comparison with a complete diff, which takes minutes for long lists of messages.
@@ -30,13 +32,13 @@ def build(name, kind, targets):
     return Step(name, f"tools/build {kind} {targets}", "build", limit_s=3600)
 
 
-def units(name, kind, needs, programs=UNIT_PROGRAMS, only=""):
+def units(name, kind, needs, programs=UNIT_PROGRAMS, only="", limit_s=1800):
     paths = " ".join(f"build/{kind}/{program}" for program in programs)
-    return Step(name, f"{only and f'UNIT_FILTER={only} '}tests/run_units.sh {paths}", "compute", (needs,), limit_s=1800)
+    return Step(name, f"{only and f'UNIT_FILTER={only} '}tests/run_units.sh {paths}", "compute", (needs,), limit_s=limit_s)
 
 
-def seeds(name, kind, needs, share=1, first=1, options=""):
-    return Step(name, f"tests/sim/seeds.py run build/{kind} --first {first} --share {share} {options}", "compute", (needs,), limit_s=1800)
+def seeds(name, kind, needs, share=1, first=1, options="", limit_s=1800):
+    return Step(name, f"tests/sim/seeds.py run build/{kind} --first {first} --share {share} {options}", "compute", (needs,), limit_s=limit_s)
 
 
 def live(name, command, *needs):
@@ -120,14 +122,14 @@ def remaining():
         Step("build-package", "tools/package", "build", limit_s=3600),
         Step("build-next-version", "tests/scenarios/upgrade/run.sh --build-only", "build", limit_s=3600),
         # Not in CI: a bug that a new seed finds is older than the commit, and must be no reason to keep that back.
-        seeds("fresh-seeds", "release", "build-simulators", share=4, first=first_fresh_seed()),
+        seeds("fresh-seeds", "release", "build-simulators", share=4, first=first_fresh_seed(), limit_s=CROWDED_S),
         Step("mutants", "tests/sim/seeds.py mutants build/mutants", "compute", ("build-mutants",), limit_s=3600),
         Step("model", "tests/model/check.sh", "compute", ("install-spin",), limit_s=1800),
-        seeds("seeds-asan", "asan", "build-simulators-asan", share=0.05),
-        units("long-units-asan", "asan", "build-asan", only="--test-suite=long"),
-        units("units-tsan", "tsan", "build-tsan", THREADED_PROGRAMS),
-        # The sanitizer never frees its own memory, so a memory alarm would not end.
-        conformance("conformance-tsan", "--shards 3 -m 'not frees_memory'", "build-tsan", environment="WARREN_BUILD=build/tsan "),
+        seeds("seeds-asan", "asan", "build-simulators-asan", share=0.05, limit_s=CROWDED_S),
+        units("long-units-asan", "asan", "build-asan", only="--test-suite=long", limit_s=CROWDED_S),
+        units("units-tsan", "tsan", "build-tsan", THREADED_PROGRAMS, limit_s=CROWDED_S),
+        # The sanitizer never frees its own memory, so a memory alarm would not end. Two steps with TSan's nodes starve each other.
+        conformance("conformance-tsan", "--shards 3 -m 'not frees_memory'", "build-tsan", "lanes-tsan", environment="WARREN_BUILD=build/tsan "),
         live("lanes-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/cluster/test_lanes.py", "build-tsan"),
         live("differential", f"{PYTEST} tests/differential/test_differences.py", "install-rabbitmq"),
         live("shovels-reference", f"{PYTEST} -n 3 {SHOVELS_REFERENCE}", "install-rabbitmq"),
