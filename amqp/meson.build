@@ -5,6 +5,7 @@ amqp_sources = files(
   'frame_writer.cpp',
   'properties.cpp',
   'table.cpp',
+  'wire/erlang_hash.cpp',
   'wire/erlang_text.cpp',
   'wire/frame_rules.cpp',
   'wire/method_text.cpp',

@@ -6,9 +6,9 @@
 #include <cctype>
 #include <cstdint>
 
+#include "amqp/wire/erlang_hash.hpp"
 #include "base/base64.hpp"
 #include "base/text/url.hpp"
-#include "manage/topology/erlang_hash.hpp"
 
 namespace warren::manage {
 namespace {
@@ -26,7 +26,7 @@ std::string quote(std::string_view text) {
 // Equal to RabbitMQ's, because tools such as Terraform store the key as the identity of a binding.
 std::string hash_of(amqp::Table arguments) {
   arguments.sort_and_dedupe();
-  const std::uint32_t hash = erlang_hash(arguments);
+  const std::uint32_t hash = amqp::erlang_hash(arguments);
   std::string bytes;
   for (const int shift : {24, 16, 8, 0}) bytes += static_cast<char>(hash >> shift);
   std::string text = encode_base64(bytes);

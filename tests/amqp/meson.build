@@ -8,6 +8,7 @@ amqp_tests = files(
   'properties_test.cpp',
   'reply_codes_test.cpp',
   'table_test.cpp',
+  'wire/erlang_hash_test.cpp',
   'wire/erlang_text_test.cpp',
   'wire/field_io_test.cpp',
   'wire/frame_rules_test.cpp',

@@ -67,7 +67,6 @@ manage_tests = files(
   'replication/verify_text_test.cpp',
   'shovels/link_rows_test.cpp',
   'topology/binding_keys_test.cpp',
-  'topology/erlang_hash_test.cpp',
   'topology/exchange_rows_test.cpp',
   'topology/policy_operations_test.cpp',
   'topology/topology_operations_test.cpp',

@@ -7,9 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "amqp/wire/erlang_hash.hpp"
 #include "amqp/wire/erlang_text.hpp"
 #include "base/flat_map.hpp"
-#include "base/hash.hpp"
+#include "broker/exchange/types/jump_hash.hpp"
 
 namespace warren::broker {
 namespace {
@@ -46,18 +47,14 @@ std::optional<std::int64_t> parse_weight(std::string_view key) {
   return weight;
 }
 
-// Lamping and Veach, "A fast, minimal memory, consistent hash algorithm" (2014). Requires: buckets > 0.
-std::uint64_t jump_hash(std::uint64_t key, std::uint64_t buckets) {
-  constexpr std::uint64_t kMultiplier = 2862933555777941757ull;
-  constexpr double kRange = 2147483648.0;  // 2^31; the upper 31 bits of the key are a fraction of it
-  constexpr int kDroppedBits = 33;
-  std::uint64_t bucket = 0;
-  for (double next = 0; next < static_cast<double>(buckets);) {
-    bucket = static_cast<std::uint64_t>(next);
-    key = key * kMultiplier + 1;
-    next = static_cast<double>(bucket + 1) * (kRange / static_cast<double>((key >> kDroppedBits) + 1));
-  }
-  return bucket;
+std::uint64_t key_of_text(std::string_view text) { return amqp::erlang_hash_of_text(text) & amqp::kErlangHashMask; }
+
+// As in RabbitMQ 3.13, a whole number is its own key, and a time counts in milliseconds.
+std::uint64_t key_of_value(const amqp::Value& value) {
+  constexpr std::uint64_t kSecond_ms = 1000;
+  if (const auto* time = value.get<amqp::Timestamp>()) return time->seconds * kSecond_ms;
+  if (const std::optional<std::int64_t> number = amqp::as_integer(value)) return static_cast<std::uint64_t>(*number);
+  return amqp::erlang_hash_of_value(value) & amqp::kErlangHashMask;
 }
 
 // The input of the hash: the routing key if neither is set.
@@ -94,7 +91,7 @@ class ConsistentHashExchange final : public ExchangeType {
   void route(const RoutingInput& input, RouteSink& sink) const override {
     if (shares_.empty()) return;
     count_buckets();
-    const std::uint64_t bucket = jump_hash(hash_of(input), bucket_count());
+    const std::uint64_t bucket = jump_hash(key_of(input), bucket_count());
     sink.add(*std::ranges::upper_bound(shares_, bucket, {}, &Share::end)->binding);
   }
 
@@ -120,19 +117,19 @@ class ConsistentHashExchange final : public ExchangeType {
   std::uint64_t bucket_count() const { return shares_.back().end; }
 
   // Without the header or property, all messages go to one destination.
-  std::uint64_t hash_of(const RoutingInput& input) const {
-    if (source_.property != nullptr) return hash_property(input.properties());
-    if (!source_.header) return hash_text(input.keys().front());
+  std::uint64_t key_of(const RoutingInput& input) const {
+    if (source_.property != nullptr) return key_of_property(input.properties());
+    if (!source_.header) return key_of_text(input.keys().front());
     const amqp::Value* header = input.headers().find(*source_.header);
-    return hash_text(header == nullptr ? std::string() : amqp::print(*header));
+    return header == nullptr ? key_of_value(amqp::Void{}) : key_of_value(*header);
   }
 
-  std::uint64_t hash_property(const amqp::PropertiesView* properties) const {
-    if (properties == nullptr || !properties->has(source_.property->property)) return hash_text({});
+  std::uint64_t key_of_property(const amqp::PropertiesView* properties) const {
+    if (properties == nullptr || !properties->has(source_.property->property)) return key_of_value(amqp::Void{});
     switch (source_.property->property) {
-      case amqp::Property::correlation_id: return hash_text(properties->correlation_id);
-      case amqp::Property::message_id: return hash_text(properties->message_id);
-      default: return hash_number(properties->timestamp);
+      case amqp::Property::correlation_id: return key_of_text(properties->correlation_id);
+      case amqp::Property::message_id: return key_of_text(properties->message_id);
+      default: return key_of_text(std::to_string(properties->timestamp));
     }
   }
 

@@ -1,27 +1,44 @@
 // x-modulus-hash: routes to one binding, chosen by the hash of the routing keys (docs/conformance.md, 8.2).
 #include "broker/exchange/types.hpp"
 
-#include "base/hash.hpp"
-#include "broker/exchange/ordered_bindings.hpp"
+#include <algorithm>
+#include <tuple>
+#include <vector>
+
+#include "amqp/wire/erlang_hash.hpp"
+#include "broker/catalog/records.hpp"
 
 namespace warren::broker {
 namespace {
 
+// RabbitMQ's order: by key, then exchanges before queues, then by name.
+auto rank_of(const Binding* binding) {
+  const bool is_to_queue = binding->queue != nullptr;
+  const std::string_view name = is_to_queue ? binding->queue->definition.name : binding->exchange->definition.name;
+  return std::tuple(std::string_view(binding->definition.routing_key), is_to_queue, name, binding->number);
+}
+
+// The hash and the order are RabbitMQ's, so that a key stays with its backlog in a migration.
 class ModulusHashExchange final : public ExchangeType {
  public:
   ModulusHashExchange() : ExchangeType(RouteDependence::key) {}
 
-  void add(Binding& binding) override { bindings_.add(binding); }
-  void remove(Binding& binding) override { bindings_.remove(binding); }
+  void add(Binding& binding) override { bindings_.insert(place_of(binding), &binding); }
+  void remove(Binding& binding) override { bindings_.erase(place_of(binding)); }
   void route(const RoutingInput& input, RouteSink& sink) const override {
     if (bindings_.empty()) return;
-    std::uint64_t hash = 0;
-    for (std::string_view key : input.keys()) hash = hash_text(key, hash);
-    sink.add(bindings_[hash % bindings_.size()]);
+    const std::uint32_t hash = amqp::erlang_hash_of_texts(input.keys()) & amqp::kErlangHashMask;
+    sink.add(*bindings_[hash % bindings_.size()]);
   }
 
  private:
-  OrderedBindings bindings_;
+  using Bindings = std::vector<const Binding*>;
+
+  Bindings::iterator place_of(const Binding& binding) {
+    return std::ranges::lower_bound(bindings_, rank_of(&binding), {}, rank_of);
+  }
+
+  Bindings bindings_;  // by rank_of()
 };
 
 std::unique_ptr<ExchangeType> make_modulus_hash(const amqp::Table&) { return std::make_unique<ModulusHashExchange>(); }

@@ -208,6 +208,19 @@ def test_modulus_hash_keeps_a_key_on_one_queue(broker):
     assert collections.Counter(counts(channel, exchange, queues, ["same"] * 12)) == {12: 1, 0: 2}
 
 
+def test_hash_exchanges_choose_the_queues_of_rabbitmq(broker):
+    """Both hash exchanges send a key to the queue that RabbitMQ 3.13 chooses, so it stays with its backlog."""
+    channel = broker.channel()
+    for kind, letters in ("x-consistent-hash", "baababaadd"), ("x-modulus-hash", "cbcadcabca"):
+        exchange = channel.exchange(kind)
+        queues = {letter: channel.queue(queue=exchange + letter) for letter in "abcd"}
+        for queue in queues.values():
+            channel.bind(queue, exchange, "1")
+        for number, letter in enumerate(letters):
+            channel.publish(f"user{number}", b"", exchange)
+            assert channel.get(queues[letter]), f"{kind} sends user{number} to queue {letter}"
+
+
 @pytest.mark.checklist("amqp", 136)
 def test_recent_history_sends_the_last_messages(broker):
     """A recent-history exchange of length 2 sends the last two messages to a new binding, oldest first."""

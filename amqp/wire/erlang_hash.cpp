@@ -1,4 +1,4 @@
-#include "manage/topology/erlang_hash.hpp"
+#include "amqp/wire/erlang_hash.hpp"
 
 #include <array>
 #include <bit>
@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-namespace warren::manage {
+namespace warren::amqp {
 namespace {
 
 // Erlang's portable hash is built on lookup2 by Bob Jenkins.
@@ -25,11 +25,11 @@ enum class TermKind : std::uint32_t {
   binary = 13
 };
 
-// RabbitMQ's names of the alternatives of amqp::Value.
+// RabbitMQ's names of the alternatives of Value.
 constexpr std::string_view kTypeAtoms[] = {
     "void",  "bool",   "byte",    "unsignedbyte", "short",  "unsignedshort", "signedint", "unsignedint", "long",
     "float", "double", "decimal", "longstr",      "binary", "timestamp",     "array",     "table"};
-static_assert(std::size(kTypeAtoms) == std::variant_size_v<amqp::Value::Variant>);
+static_assert(std::size(kTypeAtoms) == std::variant_size_v<Value::Variant>);
 
 using HashState = std::array<std::uint32_t, 3>;
 
@@ -65,7 +65,12 @@ class TermHasher {
  public:
   std::uint32_t hash() const { return hash_; }
 
-  void operator()(const amqp::Table& table) {
+  void operator()(std::string_view text) { add_binary(text); }
+  void operator()(std::span<const std::string_view> texts) {
+    for (const std::string_view text : texts) add_binary(text);
+    add_nil();
+  }
+  void operator()(const Table& table) {
     for (const auto& [name, value] : table.entries) {
       add(TermKind::tuple, 3);
       add_binary(name);
@@ -73,19 +78,19 @@ class TermHasher {
     }
     add_nil();
   }
-  void operator()(const amqp::Array& array) {
-    for (const amqp::Value& value : array) {
+  void operator()(const Array& array) {
+    for (const Value& value : array) {
       add(TermKind::tuple, 2);
       add_typed(value);
     }
     add_nil();
   }
-  void operator()(amqp::Void) { add_atom("undefined"); }
+  void operator()(Void) { add_atom("undefined"); }
   void operator()(bool flag) { add_atom(flag ? "true" : "false"); }
-  void operator()(const amqp::LongStr& text) { add_binary(text.bytes); }
-  void operator()(const amqp::ByteArray& array) { add_binary(array.bytes); }
-  void operator()(amqp::Timestamp time) { (*this)(time.seconds); }
-  void operator()(amqp::Decimal decimal) {
+  void operator()(const LongStr& text) { add_binary(text.bytes); }
+  void operator()(const ByteArray& array) { add_binary(array.bytes); }
+  void operator()(Timestamp time) { (*this)(time.seconds); }
+  void operator()(Decimal decimal) {
     add(TermKind::tuple, 2);
     (*this)(decimal.scale);
     (*this)(decimal.value);
@@ -121,7 +126,7 @@ class TermHasher {
     const std::uint32_t initial = constant_of(TermKind::binary) + hash_;
     hash_ = bytes.empty() ? initial : lookup2(bytes, initial);
   }
-  // An atom has the PJW hash of its name.
+  // An atom has the PJW hash of its name, which is not mixed if the atom comes first.
   void add_atom(std::string_view name) {
     std::uint32_t value = 0;
     for (const char c : name) {
@@ -129,9 +134,12 @@ class TermHasher {
       const std::uint32_t high = value & 0xf0000000;
       value ^= high ^ (high >> 24);
     }
-    add(TermKind::atom, value);
+    if (hash_ == 0)
+      hash_ = value;
+    else
+      add(TermKind::atom, value);
   }
-  void add_typed(const amqp::Value& value) {
+  void add_typed(const Value& value) {
     add_atom(kTypeAtoms[value.data.index()]);
     std::visit(*this, value.data);
   }
@@ -139,12 +147,23 @@ class TermHasher {
   std::uint32_t hash_ = 0;
 };
 
-}  // namespace
-
-std::uint32_t erlang_hash(const amqp::Table& table) {
+template <class Term>
+std::uint32_t hash_of_term(const Term& term) {
   TermHasher hasher;
-  hasher(table);
+  hasher(term);
   return hasher.hash();
 }
 
-}  // namespace warren::manage
+}  // namespace
+
+std::uint32_t erlang_hash_of_text(std::string_view text) { return hash_of_term(text); }
+
+std::uint32_t erlang_hash_of_texts(std::span<const std::string_view> texts) { return hash_of_term(texts); }
+
+std::uint32_t erlang_hash_of_value(const Value& value) {
+  return std::visit([](const auto& term) { return hash_of_term(term); }, value.data);
+}
+
+std::uint32_t erlang_hash(const Table& table) { return hash_of_term(table); }
+
+}  // namespace warren::amqp
