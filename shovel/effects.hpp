@@ -22,6 +22,7 @@ struct Connect {
   SocketId socket = 0;
   Uri uri;
   broker::session::ClientAddress client;  // as which a shard accepts a local connection
+  std::string vhost = {};                 // of the link
 };
 
 // The driver gives the buffer back when all is sent. A socket has one write at a time.

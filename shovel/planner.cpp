@@ -33,9 +33,15 @@ JsonValue value_of(const ParameterDefinition& parameter) {
 }
 
 template <class Definition>
-void define(Plan& plan, const ParameterDefinition& parameter, Result<Definition, std::string> definition) {
+void define(Plan& plan, const ParameterDefinition& parameter, Result<Definition, std::string> definition,
+            const broker::Catalog& catalog) {
   plan.parameter_id = parameter.id;
   plan.version = broker::hash_text(parameter.value, plan.version ^ parameter.id);
+  // The author may have been an administrator when the parameter was set.
+  if (definition && has_restricted_author(parameter, catalog)) {
+    ++plan.version;
+    if (std::string error = withhold_keys(*definition); !error.empty()) definition = std::move(error);
+  }
   if (parameter.id != 0 && definition)
     plan.definition = std::move(*definition);
   else
@@ -123,13 +129,13 @@ void Planner::enter_vhost(VhostId id) {
   vhost_ = id;
   vhost_name_ = catalog_.vhost(id)->name;
   links_ = 0;
-  parts_.clear();
   shovels_ = names_of(kShovelComponent);
-  migrations_ = names_of(kMigrationComponent);
-  std::erase_if(migrations_, [this](const std::string& name) {
+  for (std::string& name : names_of(kMigrationComponent)) {
     const auto migration = read_migration(value_of(*parameter(kMigrationComponent, name)), vhost_name_);
-    return !migration || migration->direction == MigrationDefinition::Direction::finished;
-  });
+    if (migration && migration->direction != MigrationDefinition::Direction::finished)
+      migrations_.push_back(
+          {std::move(name), std::move(*Regex::compile(migration->queue_pattern)), migration->has_one_connection});
+  }
   const bool has_upstreams = !names_of(kUpstreamComponent).empty();
   if (!has_upstreams && migrations_.empty()) return;
   catalog_.for_each_exchange(id, [this](const broker::Exchange& one) { exchanges_.push_back(one.definition.id); });
@@ -155,7 +161,7 @@ void Planner::plan_shovel(const std::string& name) {
   const ParameterDefinition* found = parameter(kShovelComponent, name);
   if (found == nullptr) return;
   Plan plan{.key = {.kind = LinkKind::shovel, .vhost = vhost_name_, .name = name}};
-  define(plan, *found, read_shovel(value_of(*found), found->author));
+  define(plan, *found, read_shovel(value_of(*found), found->author), catalog_);
   const auto* shovel = std::get_if<ShovelDefinition>(&plan.definition);
   if (shovel == nullptr) return place(std::move(plan));
   if (!shovel->source.queue) plan.own_queue = shovel_queue_name(plan.key, *shovel, cluster_id_);
@@ -190,12 +196,7 @@ void Planner::plan_exchange(ExchangeId id) {
 void Planner::plan_queue(QueueId id) {
   const broker::QueueDefinition* queue = catalog_.queue(id);
   if (queue == nullptr || queue->exclusive() || queue->name.starts_with("amq.")) return;
-  if (!migrations_.empty()) {
-    // The messages of a full quorum queue are not requeued, so it would hold up the other queues of its part.
-    const bool is_alone =
-        queue->has_members() && parts_.size() < kMigrationPartsMax && has_length_limit(catalog_, *queue);
-    parts_[is_alone ? "queue " + queue->name : std::to_string(id.value % kMigrationParts)].push_back(id);
-  }
+  for (Migration& migration : migrations_) add_to_migration(*queue, migration);
   if (queue->type != broker::QueueType::stream && queue->arguments.find("x-internal-purpose") == nullptr)
     plan_federation({.key = {.kind = LinkKind::queue, .vhost = vhost_name_, .name = queue->name},
                      .node = queue->owner,
@@ -203,15 +204,25 @@ void Planner::plan_queue(QueueId id) {
                     catalog_.policy_of(id).get());
 }
 
-void Planner::plan_migration(const std::string& name) {
-  const ParameterDefinition* found = parameter(kMigrationComponent, name);
+void Planner::add_to_migration(const broker::QueueDefinition& queue, Migration& migration) const {
+  if (!migration.queue_pattern.matches(queue.name)) return;
+  const QueueId id = queue.ref.id;
+  // The messages of a full quorum queue are not requeued, so it would hold up the other queues of its part.
+  const bool is_alone = !migration.has_one_part && queue.has_members() && migration.parts.size() < kMigrationPartsMax &&
+                        has_length_limit(catalog_, queue);
+  const std::uint64_t number = migration.has_one_part ? 0 : id.value % kMigrationParts;
+  migration.parts[is_alone ? "queue " + queue.name : std::to_string(number)].push_back(id);
+}
+
+void Planner::plan_migration(const Migration& planned) {
+  const ParameterDefinition* found = parameter(kMigrationComponent, planned.name);
   if (found == nullptr) return;
-  Plan plan{.key = {.kind = LinkKind::migration, .vhost = vhost_name_, .name = name}};
-  define(plan, *found, read_migration(value_of(*found), vhost_name_));
+  Plan plan{.key = {.kind = LinkKind::migration, .vhost = vhost_name_, .name = planned.name}};
+  define(plan, *found, read_migration(value_of(*found), vhost_name_), catalog_);
   const auto* migration = std::get_if<MigrationDefinition>(&plan.definition);
   if (migration == nullptr || migration->direction == MigrationDefinition::Direction::finished) return;
   if (const broker::NodeDefinition* node = catalog_.find_node(migration->node)) plan.node = node->id;
-  for (const auto& [part, queues] : parts_) {
+  for (const auto& [part, queues] : planned.parts) {
     plan.key.source = part;
     plan.queues = queues;
     place(plan);
@@ -256,7 +267,7 @@ void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefi
   const ParameterDefinition& decisive = is_set_restricted || (entry.size() > 1 && set->id == 0) ? *set : *found;
   if (value.is_object()) value = with_overrides(std::move(value.get_object()), entry);
   plan.version = broker::hash_text(to_json(value), plan.version);
-  define(plan, decisive, read_upstream(value, vhost_name_, decisive.author));
+  define(plan, decisive, read_upstream(value, vhost_name_, decisive.author), catalog_);
   if (found->id == 0) plan.definition = unchecked_reason(*found);
   if (is_set_restricted && has_restricted_author(*found, catalog_) && set->author != found->author)
     plan.definition = "an upstream and the set that overrides its keys need the same author, or an administrator";

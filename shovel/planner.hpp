@@ -5,6 +5,7 @@
 #include <map>
 #include <vector>
 
+#include "base/regex.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "shovel/plan.hpp"
@@ -25,6 +26,14 @@ class Planner {
   bool step(const WorkBudget& work);
 
  private:
+  // A running migration of the vhost, and the queues that were found for it.
+  struct Migration {
+    std::string name;
+    Regex queue_pattern;
+    bool has_one_part = false;
+    std::map<std::string, std::vector<QueueId>> parts = {};
+  };
+
   const broker::ParameterDefinition* parameter(std::string_view component, std::string_view name) const;
   std::vector<std::string> names_of(std::string_view component) const;
   void enter_vhost(VhostId id);
@@ -33,7 +42,8 @@ class Planner {
   const broker::QueueDefinition* local_queue(const Uri& end, std::string_view name) const;
   void plan_exchange(ExchangeId id);
   void plan_queue(QueueId id);
-  void plan_migration(const std::string& name);
+  void add_to_migration(const broker::QueueDefinition& queue, Migration& migration) const;
+  void plan_migration(const Migration& planned);
   // `object`: has the kind, name, version and preferred node.
   void plan_federation(const Plan& object, const broker::EffectivePolicy* policy);
   // `set`: the parameter that has `entry`; null: none.
@@ -54,8 +64,7 @@ class Planner {
   std::vector<std::string> shovels_;
   std::vector<ExchangeId> exchanges_;
   std::vector<QueueId> queues_;  // descending
-  std::vector<std::string> migrations_;
-  std::map<std::string, std::vector<QueueId>> parts_;  // of each of these
+  std::vector<Migration> migrations_;
 };
 
 }  // namespace warren::shovel

@@ -30,14 +30,15 @@ struct LinkStatus {
 
 // One queue of a migration.
 struct MigratedQueue {
-  std::uint64_t left = 0;       // ready at the source
-  std::uint64_t held = 0;       // received, and not confirmed yet
-  std::uint64_t moved = 0;      // since the link has started on this node
-  std::uint32_t consumers = 0;  // at the source, without the link
-  bool is_counted = false;      // since the last restart
-  bool waits_for_room = false;  // until the destination, which has a length limit, is empty
-  bool is_absent = false;       // the source has no such queue
-  std::string reason;           // why messages stay
+  std::uint64_t left = 0;         // ready at the source
+  std::uint64_t held = 0;         // received, and not confirmed yet
+  std::uint64_t moved = 0;        // since the link has started on this node
+  std::uint32_t consumers = 0;    // at the source, without the link
+  bool is_counted = false;        // since the last restart
+  bool waits_for_room = false;    // until the destination, which has a length limit, is empty
+  bool waits_for_expiry = false;  // the source dead-letters its messages when they expire, so they stay there
+  bool is_absent = false;         // the source has no such queue
+  std::string reason;             // why messages stay
 };
 
 std::uint64_t hash_of(const LinkKey& key);

@@ -40,9 +40,12 @@ ctl_commands = custom_target('ctl-commands', output: 'node_commands.cpp', comman
 
 ctl_sources = files(
   'ctl/migrate/brokers.cpp',
+  'ctl/migrate/definitions.cpp',
+  'ctl/migrate/findings.cpp',
   'ctl/migrate/migrate.cpp',
-  'ctl/migrate/quorum_ttl.cpp',
+  'ctl/migrate/plan.cpp',
   'ctl/migrate/progress.cpp',
+  'ctl/migrate/quorum_ttl.cpp',
   'ctl/migrate/survey.cpp',
   'ctl/banner.cpp',
   'ctl/command.cpp',

@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <fmt/core.h>
 #include <sys/stat.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -32,10 +33,20 @@ constexpr std::chrono::seconds kProgressAfter{2};
 
 const char* environment(const char* name) { return std::getenv(name); }
 
+// A terminal gets a prompt, and does not show the password.
 std::optional<std::string> read_password() {
+  ::termios usual{};
+  const bool is_terminal = ::tcgetattr(STDIN_FILENO, &usual) == 0;
+  if (is_terminal) {
+    ::termios hidden = usual;
+    hidden.c_lflag = (usual.c_lflag & ~static_cast<::tcflag_t>(ECHO)) | ECHONL;
+    ::tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
+    fmt::print(stderr, "Password: ");
+  }
   std::string line;
-  if (!std::getline(std::cin, line) || line.empty()) return std::nullopt;
-  return line;
+  std::getline(std::cin, line);
+  if (is_terminal) ::tcsetattr(STDIN_FILENO, TCSANOW, &usual);
+  return line.empty() ? std::nullopt : std::optional(std::move(line));
 }
 
 std::optional<std::string> read_file(const std::string& path) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "amqp/json_values.hpp"
+#include "base/regex.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "shovel/definitions/key_reader.hpp"
 
@@ -82,10 +83,18 @@ Result<Definition, std::string> unless_invalid(KeyReader& keys, Definition defin
   return definition;
 }
 
+// An empty name is an operator's.
+bool is_restricted_user(std::string_view name, const broker::Catalog& catalog) {
+  const broker::UserDefinition* user = catalog.find_user(name);
+  return !name.empty() && (user == nullptr || std::ranges::count(user->tags, "administrator") == 0);
+}
+
 template <class Definition>
-std::string check_access(const Result<Definition, std::string>& link, const broker::SetParameter& command,
+std::string check_access(Result<Definition, std::string> link, const broker::SetParameter& command,
                          const broker::Catalog& catalog) {
   if (!link) return link.error();
+  if (is_restricted_user(command.author, catalog))
+    if (std::string error = withhold_keys(*link); !error.empty()) return error;
   for (const std::vector<Uri>* uris : {&link->sources, &link->destinations})
     for (const Uri& uri : *uris) {
       if (!uri.is_local() || command.author.empty()) continue;
@@ -157,6 +166,10 @@ Result<MigrationDefinition, std::string> read_migration(const JsonValue& value, 
   migration.node = keys.name("node").value_or("");
   migration.is_peer_warren = keys.flag("is-warren");
   migration.may_impersonate = keys.flag("may-impersonate");
+  migration.queue_pattern = keys.name("queues").value_or("");
+  if (const auto pattern = Regex::compile(migration.queue_pattern); !pattern) keys.fail("queues: " + pattern.error());
+  migration.has_one_connection = keys.flag("one-connection");
+  migration.is_finishing = keys.flag("is-finishing");
   return unless_invalid(keys, std::move(migration));
 }
 
@@ -167,9 +180,17 @@ JsonMap with_overrides(JsonMap upstream, const JsonMap& entry) {
 }
 
 bool has_restricted_author(const broker::ParameterDefinition& parameter, const broker::Catalog& catalog) {
-  if (parameter.author.empty() || !is_link_component(parameter.component)) return false;
-  const broker::UserDefinition* user = catalog.find_user(parameter.author);
-  return user == nullptr || std::ranges::count(user->tags, "administrator") == 0;
+  return is_link_component(parameter.component) && is_restricted_user(parameter.author, catalog);
+}
+
+std::string withhold_keys(LinkSettings& link) {
+  for (std::vector<Uri>* uris : {&link.sources, &link.destinations})
+    for (Uri& uri : *uris) {
+      if (!uri.tls) continue;
+      if (uri.tls->names_key()) return "only an administrator may name a certfile or keyfile in a URI";
+      uri.tls->may_use_default_key = false;
+    }
+  return {};
 }
 
 std::string prepare_parameter(broker::SetParameter& command, const JsonValue& value, const broker::Catalog& catalog,

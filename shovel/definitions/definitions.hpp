@@ -74,7 +74,10 @@ struct MigrationDefinition : LinkSettings {
   Direction direction = Direction::finished;  // a finished one has no URIs, and only keeps the offsets of streams
   std::string node;                           // runs it if it can
   bool is_peer_warren = false;
-  bool may_impersonate = false;  // at the other broker
+  bool may_impersonate = false;     // at the other broker
+  std::string queue_pattern;        // a valid regular expression; only queues whose names match it move
+  bool has_one_connection = false;  // because the other broker limits their number
+  bool is_finishing = false;        // the source has no clients, so its retry queues move too
 };
 
 // `author`: as in ParameterDefinition. Errors are texts for that user.
@@ -90,6 +93,9 @@ inline bool is_link_component(std::string_view name) {
 }
 // Whether its links have the permissions of a user who cannot extend them.
 bool has_restricted_author(const broker::ParameterDefinition& parameter, const broker::Catalog& catalog);
+// For a link of such a user. The private keys on a node may belong to other vhosts, so the link gets none. Returns an
+// error text if a URI names one; empty: none does.
+std::string withhold_keys(LinkSettings& link);
 
 // Checks the value, and its author's access to local vhosts, and gives the command an id from `random`. Returns an
 // error text; empty: none. Requires: is_link_component().

@@ -37,11 +37,25 @@ std::optional<std::string> vhost_in(std::string_view path) {
   return vhost;
 }
 
+// Older versions may be named, but are never used.
+bool read_versions(std::string_view list, std::vector<std::string>& versions) {
+  while (!list.empty()) {
+    const std::string_view version = list.substr(0, list.find(','));
+    list.remove_prefix(std::min(list.size(), version.size() + 1));
+    if (version == "tlsv1.2" || version == "tlsv1.3")
+      versions.emplace_back(version);
+    else if (version != "tlsv1.1" && version != "tlsv1")
+      return false;
+  }
+  return !versions.empty();
+}
+
 bool read_tls_option(std::string_view name, const std::string& value, TlsOptions& tls) {
-  if (name == "depth") return read_digits(value, tls.depth);
+  if (name == "depth") return read_digits(value, tls.depth.emplace());
+  if (name == "versions") return read_versions(value, tls.versions);
   if (name == "verify") {
     tls.verifies_peer = value != "verify_none";
-    return !tls.verifies_peer || value == "verify_peer";
+    return value == "verify_none" || value == "verify_peer";
   }
   if (name == "cacertfile")
     tls.ca_file = value;
@@ -70,6 +84,18 @@ bool read_option(std::string_view name, const std::string& value, Uri& uri) {
 }
 
 }  // namespace
+
+TlsOptions with_defaults(TlsOptions options, const TlsOptions& defaults) {
+  if (options.ca_file.empty()) options.ca_file = defaults.ca_file;
+  if (!options.verifies_peer) options.verifies_peer = defaults.verifies_peer;
+  if (!options.depth) options.depth = defaults.depth;
+  if (options.versions.empty()) options.versions = defaults.versions;
+  if (options.names_key() || !options.may_use_default_key) return options;
+  options.certificate_file = defaults.certificate_file;
+  options.key_file = defaults.key_file;
+  options.key_password = defaults.key_password;
+  return options;
+}
 
 Result<Uri, std::string> read_uri(std::string_view text, std::string_view default_vhost) {
   const bool has_tls = text.starts_with("amqps://");

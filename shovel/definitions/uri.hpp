@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.hpp"
 #include "base/secret.hpp"
@@ -12,16 +13,23 @@
 
 namespace warren::shovel {
 
-// Files are in PEM, on the node that connects.
+// Files are in PEM, on the node that connects. An option that is empty or none has the node's default.
 struct TlsOptions {
-  std::string ca_file = {};           // empty: the authorities of the system
-  std::string certificate_file = {};  // empty: the client has no certificate
+  std::string ca_file = {};  // without a default: the authorities of the system
+  std::string certificate_file = {};
   std::string key_file = {};
   Secret key_password = {};
-  std::string server_name = {};  // that the certificate must have; empty: any
-  bool verifies_peer = true;
-  std::uint8_t depth = 10;
+  std::string server_name = {};            // that the certificate must have; empty: any. It has no default
+  std::optional<bool> verifies_peer = {};  // without a default: true
+  std::optional<std::uint8_t> depth = {};
+  std::vector<std::string> versions = {};  // "tlsv1.2", "tlsv1.3"
+  bool may_use_default_key = true;         // false: the author of the link is no administrator
+
+  bool names_key() const { return !certificate_file.empty() || !key_file.empty(); }
 };
+
+// Returns the options of a URI, completed by the node's `defaults`.
+TlsOptions with_defaults(TlsOptions options, const TlsOptions& defaults);
 
 struct Uri {
   std::string shown = {};  // without login and options, for status, logs and headers

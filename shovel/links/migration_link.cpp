@@ -26,9 +26,15 @@ constexpr std::uint64_t kSharedPrefetch = 20;
 constexpr std::string_view kFullReason =
     "the destination has a length limit and other messages; these follow when it is empty";
 constexpr std::string_view kAbsentReason = "the source has no queue of this name, so there is nothing to move";
+constexpr std::string_view kRetryReason = "a retry queue: its messages expire at the source, or move at the end";
 // The offset of a copied message in the stream that it came from.
 constexpr std::string_view kSourceOffset = "x-source-offset";
 constexpr std::string_view kStreamOffset = "x-stream-offset";
+
+broker::QueueSettings effective_settings(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  const broker::PolicyList::EffectivePolicyPtr policy = catalog.policy_of(queue.ref.id);
+  return broker::settings_of(queue, policy ? &policy->settings : nullptr);
+}
 
 class MigrationLink final : public Link {
  public:
@@ -60,6 +66,7 @@ class MigrationLink final : public Link {
  private:
   struct Queue : MigratedQueue {
     Instant pause_ms = kShortestVisitPause_ms;
+    bool has_had_expiration = false;  // in the properties of a message
   };
   using OnDeclared = std::function<void(const amqp::QueueDeclareOk&)>;
   enum class Stage : std::uint8_t { counting, moving, ending, closing };
@@ -70,6 +77,13 @@ class MigrationLink final : public Link {
     bool uses_get = false;     // the end of a consumer would delete the queue
     bool may_requeue = false;  // no delivery limit or offset depends on it
     bool is_limited = false;
+    bool is_partitioned = false;  // at the source
+    bool expires = false;         // the queue is deleted when it is not used
+    bool has_ttl = false;
+    // It has a dead-letter exchange, and the source may still have clients that wait for its expired messages. Reset if
+    // the destination has a consumer, because a retry queue has none.
+    bool may_be_retry_queue = false;
+    bool returns_rest = false;  // further deliveries go back to the source with the end of the channel
     Instant began_at = 0;
     Stage stage = Stage::counting;
     bool is_getting = false;
@@ -110,12 +124,17 @@ class MigrationLink final : public Link {
   void begin_visit(QueueId id) {
     const broker::QueueDefinition* queue = environment().catalog.queue(id);
     if (queue == nullptr || !queues_.contains(id)) return;
+    const broker::QueueSettings settings = effective_settings(environment().catalog, *queue);
     visit_ = Visit{.id = id,
                    .name = queue->name,
                    .is_stream = queue->type == broker::QueueType::stream,
                    .uses_get = queue->auto_delete,
                    .may_requeue = !queue->has_members(),
                    .is_limited = has_length_limit(environment().catalog, *queue),
+                   .is_partitioned = queue->is_partition() && (is_outbound() || migration_.is_peer_warren),
+                   .expires = settings.expires_ms.has_value(),
+                   .has_ttl = settings.message_ttl_ms.has_value(),
+                   .may_be_retry_queue = settings.dead_letter && !migration_.is_finishing,
                    .began_at = now()};
     ++visits_;
     count();
@@ -161,6 +180,10 @@ class MigrationLink final : public Link {
       queue.is_counted = true;
       queue.reason = refusal();
       queue.waits_for_room &= queue.left + queue.held != 0;
+      queue.waits_for_expiry = false;
+      // The clients of the queue may all be at the source, and the destination must not delete it meanwhile.
+      if (queue.left == 0 && visit_->expires)
+        return ask(destination(), [this](const amqp::QueueDeclareOk&) { end_visit(); });
       if (queue.left == 0) return end_visit();
       compare([this] { ask(destination(), [this](const amqp::QueueDeclareOk& there) { on_counted(there); }); });
     };
@@ -204,11 +227,17 @@ class MigrationLink final : public Link {
     // Only Warren rejects an old message that would displace a newer one, and trying may count as a delivery.
     const bool may_try = !is_outbound() && (visit_->may_requeue || there.message_count <= queue.moved);
     const bool needs_room = queue.waits_for_room || (!may_try && visit_->stage == Stage::counting);
+    // A consumer of a partitioned queue cannot give way to other ones; it would take their partitions.
+    const bool may_share = !visit_->is_partitioned && there.consumer_count != 0 && there.message_count == 0;
+    visit_->may_be_retry_queue &= there.consumer_count == 0;
     if (needs_room && there.message_count != 0 && visit_->is_limited) {
       queue.waits_for_room = true;
       queue.reason = kFullReason;
-    } else if (queue.consumers != 0 && (there.consumer_count == 0 || there.message_count != 0)) {
+    } else if (queue.consumers != 0 && !may_share) {
       queue.reason = "consumers at the source are served first";
+    } else if (visit_->may_be_retry_queue && (visit_->has_ttl || queue.has_had_expiration)) {
+      queue.waits_for_expiry = true;
+      queue.reason = kRetryReason;
     } else {
       queue.waits_for_room = false;
       return move(queue.consumers == 0 ? queue.left : std::min(queue.left, kSharedPrefetch));
@@ -245,7 +274,8 @@ class MigrationLink final : public Link {
     prepare_destination([] {});
     const auto plan_count = [this] { visit_->count_at = now() + kRecountEach_ms; };
     if (visit_->uses_get) return plan_count();
-    amqp::Table arguments{{{"x-priority", -1}}};
+    amqp::Table arguments;
+    if (!visit_->is_partitioned) arguments.set("x-priority", -1);
     if (visit_->is_stream)
       arguments = {{{std::string(kStreamOffset), static_cast<std::int64_t>(mark(offset_mark()).value_or(0))}}};
     consume({.queue = visit_->name, .consumer_tag = "warren-migration", .arguments = std::move(arguments)},
@@ -265,6 +295,8 @@ class MigrationLink final : public Link {
 
   void forward(Delivered delivered) override {
     if (!visit_) return fail("the source has delivered a message without a consumer");
+    if (visit_->returns_rest) return;
+    if (visit_->may_be_retry_queue && properties_of(delivered).expiration) return leave_retry_queue();
     ++visit_->received;
     if (!visit_->is_stream && !is_outbound()) return relay().add(std::move(delivered));
     amqp::Properties properties = properties_of(delivered);
@@ -286,6 +318,13 @@ class MigrationLink final : public Link {
     if (is_outbound()) adapt_to_publish(delivered, properties);
     set_properties(delivered, std::move(properties));
     relay().add(std::move(delivered));
+  }
+
+  // A retry queue whose delays are in its messages shows itself only by a delivery.
+  void leave_retry_queue() {
+    visited().has_had_expiration = true;
+    visit_->returns_rest = true;
+    if (visit_->stage == Stage::moving) end_visit();
   }
 
   // Keeps in headers what an ordinary publish cannot carry.
@@ -380,8 +419,7 @@ class MigrationLink final : public Link {
 }  // namespace
 
 bool has_length_limit(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
-  const broker::PolicyList::EffectivePolicyPtr policy = catalog.policy_of(queue.ref.id);
-  const broker::QueueSettings settings = broker::settings_of(queue, policy ? &policy->settings : nullptr);
+  const broker::QueueSettings settings = effective_settings(catalog, queue);
   return queue.type != broker::QueueType::stream && (settings.max_length || settings.max_length_bytes);
 }
 

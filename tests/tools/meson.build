@@ -12,6 +12,7 @@ tools_tests = files(
   'ctl/help/candidates_test.cpp',
   'ctl/help/subjects_test.cpp',
   'ctl/invocation_test.cpp',
+  'ctl/migrate/plan_test.cpp',
   'ctl/migrate/quorum_ttl_test.cpp',
   'ctl/migrate/survey_test.cpp',
   'ctl/node/find_node_test.cpp',

@@ -151,7 +151,8 @@ int CommandRun::report() {
                                          "list_permissions"};
   for (const std::string_view name : kParts) {
     Invocation part{find_command(environment_.program, name), {}, invocation_.common};
-    if (has_option(*part.operation, "global")) part.arguments["global"] = true;
+    for (const std::string_view option : {"global", "hide_passwords"})
+      if (has_option(*part.operation, option)) part.arguments[option] = true;
     const int code = CommandRun(part, client_, environment_).run();
     if (code != manage::kOk && name == "status") return code;
     environment_.out("\n");

@@ -1,9 +1,11 @@
 """The scenarios with Debian's RabbitMQ, repeated with the release whose behaviour Warren has."""
 
 from tests.support.federation import FederatingRabbitMQ, link_with
+from tests.support.migration.pilot import run_pilot
 from tests.support.migration.steps import OldNode, migrate
 from tests.support.operated import request
 from tests.support.paths import CACHE
+from tests.support.rabbitmq import RabbitMQ
 from tests.support.waiting import wait_for
 
 
@@ -20,9 +22,47 @@ class FederatingReference(Reference, FederatingRabbitMQ):
     pass
 
 
+class HashingReference(Reference, RabbitMQ):
+    plugins = (*RabbitMQ.plugins, "rabbitmq_consistent_hash_exchange", "rabbitmq_sharding")
+
+
 def test_three_nodes_are_migrated(cluster):
     """The commands in docs/migration.md move a cluster of three, although a node of each side is killed."""
     migrate(cluster, ReferenceNode, ("old1", "old2", "old3"))
+
+
+def test_a_pilot_leaves_the_applications_of_rabbitmq_alone(cluster):
+    """One queue and then its vhost move and come back, while applications with retry queues keep working."""
+    run_pilot(cluster, FederatingReference(cluster, "old", "collect_statistics_interval = 1000\n").await_serving())
+
+
+def chosen_queues(broker):
+    """Returns the queue of each of many messages, for every way in which an exchange can hash them."""
+    texts = [f"key {number}" * number for number in range(12)]
+    values = [*texts, *range(-3, 9), 2**40, 1.5, True, None]
+    ways = [
+        ("x-modulus-hash", {}, [{"routing_key": text} for text in texts]),
+        ("x-consistent-hash", {}, [{"routing_key": text} for text in texts]),
+        ("x-consistent-hash", {"hash-header": "h"}, [{}, *({"headers": {"h": value}} for value in values)]),
+        ("x-consistent-hash", {"hash-property": "message_id"}, [{"message_id": text} for text in texts[1:]]),
+        ("x-consistent-hash", {"hash-property": "timestamp"}, [{"timestamp": 10**9 + n} for n in range(12)]),
+    ]
+    channel, chosen = broker.connect().channel(), {}
+    channel.call("confirm.select")
+    for way, (kind, arguments, messages) in enumerate(ways):
+        channel.call("exchange.declare", exchange=f"x{way}", type=kind, arguments=arguments)
+        for queue, weight in ("c", "2"), ("a", "3"), ("d", "1"), ("b", "2"):
+            channel.call("queue.declare", queue=f"{queue}{way}", durable=True)
+            channel.bind(f"{queue}{way}", f"x{way}", weight)
+        for number, message in enumerate(messages):
+            channel.publish_confirmed(**{"routing_key": "", **message}, body=b"%d" % number, exchange=f"x{way}")
+        chosen |= {f"{queue}{way}": channel.drain(f"{queue}{way}") for queue in "abcd"}
+    return chosen
+
+
+def test_hash_exchanges_choose_the_same_queues(cluster):
+    """Keys, headers and properties lead to the same queues on both brokers."""
+    assert chosen_queues(cluster.node("a").start()) == chosen_queues(HashingReference(cluster).await_serving())
 
 
 def test_a_skipped_policy_is_skipped_after_a_migration(cluster):

@@ -4,6 +4,7 @@ import json
 import signal
 import urllib.request
 
+from tests.support.migration.pilot import run_pilot
 from tests.support.operated import operated, request
 from tests.support.ports import free_port
 from tests.support.shovels import LOCAL, await_state, fill, keys, receive, shovel, uri
@@ -199,6 +200,37 @@ def test_a_migration_starts_and_ends_only_when_that_is_safe(cluster):
     assert len(node.rows("list_migrations")) == 1
     node.ctl("migrate", "--cancel")
     assert node.rows("list_migrations") == []
+
+
+def test_a_pilot_leaves_other_applications_alone(cluster):
+    """One queue and then its vhost move and come back, while applications with retry queues keep working."""
+    run_pilot(cluster, *operated(cluster, ("far",), host="localhost"))
+
+
+def test_only_administrators_use_the_keys_of_the_node(cluster):
+    """A policymaker cannot name a private key in a URI, and the report shows no password of a link."""
+    (node,) = operated(cluster, ("a",))
+    node.ctl("add_user", "maker", "maker")
+    node.ctl("set_user_tags", "maker", "policymaker")
+    node.ctl("set_permissions", "maker", ".*", ".*", ".*")
+
+    def define(user, options):
+        source = f"amqps://u:hush@localhost:1/?{options}"
+        value = {"src-uri": source, "src-queue": "a", "dest-uri": LOCAL, "dest-queue": "b"}
+        body = {"value": value}
+        return request(node.http_port, "parameters/shovel/v/s", f"{user}:{user}", "PUT", body)
+
+    node.ctl("add_vhost", "v")
+    for user in "guest", "maker":
+        node.ctl("set_permissions", "-p", "v", user, ".*", ".*", ".*")
+    status, reason = define("maker", "certfile=/a.pem")
+    assert status == 400 and "only an administrator" in reason
+    assert define("maker", "versions=tlsv1.3")[0] == 201
+    assert define("guest", "certfile=/a.pem&password=hush")[0] == 204
+    report = node.ctl("report")
+    assert "amqps://localhost:1" in report and "hush" not in report
+    node.ctl("set_user_tags", "guest", "policymaker")
+    wait_for(lambda: "only an administrator" in node.ctl("shovel_status"), what="the link of a former administrator stops")
 
 
 def test_a_source_queue_is_deleted_without_the_node_of_its_shovel(cluster):

@@ -14,7 +14,7 @@ TEST_CASE("a URI is shown without its login and options") {
   CHECK(uri->password.reveal() == "p/");
   CHECK(uri->vhost == "a/b");
   CHECK(uri->heartbeat_s == 3);
-  CHECK(uri->tls->verifies_peer);
+  CHECK(uri->tls->verifies_peer.value_or(true));
 }
 
 TEST_CASE("the error about an invalid URI quotes no part of it") {

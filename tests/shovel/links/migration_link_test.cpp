@@ -6,8 +6,10 @@ namespace {
 // `a` migrates the queue "q" from `b`.
 struct Migrating : LinkedBrokers {
   void declare(const amqp::Table& arguments = {}) { a.declare("q", arguments), b.declare("q", arguments); }
-  void start(const std::string& direction = "from") {
-    a.set(kMigrationComponent, "b", R"({"uri":"amqp://b","is-warren":true,"direction":")" + direction + "\"}");
+  // `keys`: further ones, each with a comma behind it.
+  void start(const std::string& direction = "from", const std::string& keys = {}) {
+    a.set(kMigrationComponent, "b",
+          '{' + keys + R"("uri":"amqp://b","is-warren":true,"direction":")" + direction + "\"}");
     pass(4000);
   }
 };
@@ -134,6 +136,54 @@ TEST_CASE_FIXTURE(Migrating, "a queue that only the destination has is absent un
   pass(10'000);
   CHECK_FALSE(state().is_absent);
   CHECK(state().reason.empty());
+}
+
+TEST_CASE_FIXTURE(Migrating, "the messages of a retry queue expire at the source, and move only at the end") {
+  amqp::Table arguments{{{"x-dead-letter-exchange", "amq.fanout"}}};
+  std::string properties = encoded({});
+  SUBCASE("the queue has the delay") { arguments.set("x-message-ttl", 600'000); }
+  SUBCASE("the messages have it") { properties = encoded({.expiration = "600000"}); }
+  declare(arguments);
+  for (const char* body : {"1", "2"}) b.publish("", "q", body, properties);
+  start();
+  CHECK(b.stats("q").ready == 2);
+  start("from", R"("is-finishing":true,)");
+  CHECK(a.take("q") == "12");
+}
+
+TEST_CASE_FIXTURE(Migrating, "a queue with a TTL and a dead-letter exchange moves for a consumer at the destination") {
+  declare({{{"x-dead-letter-exchange", "amq.fanout"}, {"x-message-ttl", 600'000}}});
+  b.fill("q", "12");
+  a.call(amqp::BasicConsume{.queue = "q", .no_ack = true});
+  start();
+  CHECK(a.bodies() == "12");
+}
+
+TEST_CASE_FIXTURE(Migrating, "an empty queue with an expiry stays at the destination") {
+  declare({{{"x-expires", 3000}}});
+  start();
+  pass(10'000);
+  b.fill("q", "1");
+  pass();
+  CHECK(a.take("q") == "1");
+}
+
+TEST_CASE_FIXTURE(Migrating, "only the queues that match the pattern move") {
+  declare();
+  for (Broker* one : {&a, &b}) one->declare("other");
+  b.fill("q", "1");
+  b.fill("other", "2");
+  start("from", R"("queues":"^q$",)");
+  CHECK(a.take("q") == "1");
+  CHECK(b.take("other") == "2");
+}
+
+TEST_CASE_FIXTURE(Migrating, "a partitioned queue moves back") {
+  a.declare("q", {{{"x-partitions", 4}}});
+  b.declare("q");
+  a.fill("q", "xxxx");
+  start("to");
+  CHECK(b.take("q") == "xxxx");
 }
 
 }  // namespace warren::shovel::testing

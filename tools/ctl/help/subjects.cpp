@@ -76,6 +76,8 @@ list_user_limits --user alice
 add_vhost shop --default-queue-type quorum
 update_vhost_metadata shop --description 'Orders and invoices'
 set_vhost_tags shop production
+enable_vhost_protection_from_deletion shop
+disable_vhost_protection_from_deletion shop
 delete_vhost shop
 restart_vhost -p shop
 list_vhosts name default_queue_type

@@ -2,7 +2,10 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "base/text/utf8.hpp"
+#include "tools/ctl/migrate/definitions.hpp"
 
 namespace warren::ctl {
 namespace {
@@ -11,23 +14,15 @@ constexpr std::int64_t kRabbitTimeout_ms = 120'000;
 
 JsonList items_of(JsonValue value) { return value.is_array() ? std::move(value.get_array()) : JsonList(); }
 
-void add_queue(std::string_view vhost, const JsonMap& queue, Usage& usage) {
-  if (is_skipped_queue(queue)) return;
-  const QueueName name(vhost, text_of(queue, "name"));
-  usage.messages[name] = integer_of(queue, "messages").value_or(0);
-  usage.is_stream[name] = text_of(queue, "type") == "stream";
-}
-
-void add_clients(const JsonList& connections, Usage& usage) {
-  for (const JsonValue& value : connections) {
-    const JsonMap& one = fields_of(value);
-    const std::string_view label = text_of(one, "user_provided_name");
-    const bool is_own_link = (label.starts_with("Shovel ") || label.starts_with("Federation link")) &&
-                             text_of(one, "host") == text_of(one, "peer_host");
-    if (text_of(one, "name").starts_with('<') || label == "Warren migration" || is_own_link) continue;
-    usage.clients.push_back(printable_text(fmt::format("{} of user '{}'{}{}", text_of(one, "name"),
-                                                       text_of(one, "user"), label.empty() ? "" : ": ", label)));
-  }
+// Returns the messages that one node holds for a delayed exchange, or kUnknownCount.
+std::int64_t delayed_messages_at(const NodeUrl& node, std::string_view vhost, std::string_view exchange) {
+  constexpr std::int64_t kTimeout_ms = 5000;
+  const std::string path = fmt::format("/api/exchanges/{}/{}", encode_percent(vhost), encode_percent(exchange));
+  const auto reply = send_http(node, path, {}, kTimeout_ms);
+  if (!reply) return kUnknownCount;
+  if (reply->status == 404) return 0;
+  const auto value = read_json(reply->body);
+  return value ? integer_of(fields_of(*value), "messages_delayed").value_or(kUnknownCount) : kUnknownCount;
 }
 
 }  // namespace
@@ -48,6 +43,26 @@ Result<NodeUrl, std::string> read_rabbit_url(std::string text) {
 
 void Brokers::fail(std::string error) {
   if (ok()) error_ = std::move(error);
+}
+
+void Brokers::add_queue(std::string_view vhost, const JsonMap& queue, Usage& usage) const {
+  if (is_skipped_queue(queue) || !scope_.has_queue(vhost, text_of(queue, "name"))) return;
+  const QueueName name(vhost, text_of(queue, "name"));
+  usage.messages[name] = integer_of(queue, "messages").value_or(0);
+  usage.is_stream[name] = text_of(queue, "type") == "stream";
+}
+
+void Brokers::add_clients(const JsonList& connections, Usage& usage) const {
+  for (const JsonValue& value : connections) {
+    const JsonMap& one = fields_of(value);
+    const std::string_view label = text_of(one, "user_provided_name");
+    const bool is_own_link = (label.starts_with("Shovel ") || label.starts_with("Federation link")) &&
+                             text_of(one, "host") == text_of(one, "peer_host");
+    if (text_of(one, "name").starts_with('<') || label == "Warren migration" || is_own_link) continue;
+    if (!scope_.has_vhost(text_of(one, "vhost"))) continue;
+    usage.clients.push_back(printable_text(fmt::format("{} of user '{}'{}{}", text_of(one, "name"),
+                                                       text_of(one, "user"), label.empty() ? "" : ": ", label)));
+  }
 }
 
 // ---- Warren ----
@@ -75,6 +90,7 @@ Usage Brokers::warren_usage() {
   Usage usage;
   for (const JsonValue& row : warren_rows("list_vhosts")) {
     const std::string_view vhost = text_of(fields_of(row), "name");
+    if (!scope_.has_vhost(vhost)) continue;
     for (const JsonValue& queue :
          warren_rows("list_queues", {{"vhost", vhost}, {"columns", JsonList{"name", "type", "exclusive", "messages"}}}))
       add_queue(vhost, fields_of(queue), usage);
@@ -83,7 +99,7 @@ Usage Brokers::warren_usage() {
         usage.messages[QueueName(vhost, fmt::format("{}{}", kDelayedPrefix, text_of(fields_of(exchange), "name")))] =
             count;
   }
-  add_clients(warren_rows("list_connections", {{"columns", JsonList{"name", "user"}}}), usage);
+  add_clients(warren_rows("list_connections", {{"columns", JsonList{"name", "user", "vhost"}}}), usage);
   return usage;
 }
 
@@ -121,12 +137,41 @@ Survey Brokers::survey() {
   return survey;
 }
 
-Usage Brokers::rabbit_usage() {
+// Each node of RabbitMQ counts only the delayed messages that were published on it.
+void Brokers::add_delayed_messages(const Survey& survey, const JsonMap& exchange, Usage& usage) const {
+  const std::string_view vhost = text_of(exchange, "vhost");
+  const std::string name = fmt::format("{}{}", kDelayedPrefix, text_of(exchange, "name"));
+  const auto add = [&](std::string label, std::int64_t count) {
+    if (count != 0) usage.messages[QueueName(vhost, std::move(label))] = count;
+  };
+  add(name, delayed_messages_at(rabbit_, vhost, text_of(exchange, "name")));
+  if (survey.is_warren()) return;
+  const std::vector<Listener> listeners =
+      listeners_of(survey.overview, rabbit_.has_tls ? "https" : "http", rabbit_.host);
+  for (const JsonValue& value : survey.nodes) {
+    const std::string_view node = text_of(fields_of(value), "name");
+    if (node == text_of(survey.overview, "node")) continue;
+    std::int64_t count = kUnknownCount;
+    if (const auto listener = std::ranges::find(listeners, node, &Listener::node); listener != listeners.end()) {
+      NodeUrl url = rabbit_;
+      url.host = listener->host;
+      url.port = listener->port;
+      count = delayed_messages_at(url, vhost, text_of(exchange, "name"));
+    }
+    add(fmt::format("{} on {}", name, node), count);
+  }
+}
+
+Usage Brokers::rabbit_usage(const Survey& survey) {
   Usage usage;
   for (const JsonValue& queue : items_of(
            ask_rabbit("queues?disable_stats=true&enable_queue_totals=true&columns=vhost,name,type,exclusive,messages")))
     add_queue(text_of(fields_of(queue), "vhost"), fields_of(queue), usage);
-  add_clients(items_of(ask_rabbit("connections?columns=name,user_provided_name,user,host,peer_host")), usage);
+  add_clients(items_of(ask_rabbit("connections?columns=name,user_provided_name,user,vhost,host,peer_host")), usage);
+  for (const JsonValue& value : list_of(survey.definitions, "exchanges"))
+    if (const JsonMap& exchange = fields_of(value);
+        ok() && text_of(exchange, "type") == "x-delayed-message" && scope_.has_vhost(text_of(exchange, "vhost")))
+      add_delayed_messages(survey, exchange, usage);
   return usage;
 }
 

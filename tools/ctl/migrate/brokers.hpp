@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "tools/ctl/migrate/plan.hpp"
 #include "tools/ctl/migrate/survey.hpp"
 #include "tools/ctl/node/http_client.hpp"
 
@@ -20,7 +21,10 @@ using QueueName = std::pair<std::string, std::string>;  // with the vhost first
 // Begins the name under which Usage has the messages of a delayed exchange.
 inline constexpr std::string_view kDelayedPrefix = "delayed in exchange ";
 
-// The present use of one broker.
+// In place of a number of messages that could not be found out.
+inline constexpr std::int64_t kUnknownCount = -1;
+
+// The present use of one broker, within the scope of the migration.
 struct Usage {
   std::map<QueueName, std::int64_t> messages;  // ready and unacked; without skipped queues
   std::map<QueueName, bool> is_stream;         // has only queues
@@ -30,8 +34,9 @@ struct Usage {
 // After the first error all requests do nothing, and return empty values.
 class Brokers {
  public:
-  // Requires: the client outlives this object.
-  Brokers(NodeClient& warren, NodeUrl rabbit) : warren_(warren), rabbit_(std::move(rabbit)) {}
+  // Requires: the client and the scope outlive this object.
+  Brokers(NodeClient& warren, NodeUrl rabbit, const MigrationScope& scope)
+      : warren_(warren), rabbit_(std::move(rabbit)), scope_(scope) {}
 
   JsonValue ask_warren(std::string operation, JsonMap arguments = {});
   JsonList warren_rows(std::string operation, JsonMap arguments = {});
@@ -41,7 +46,7 @@ class Brokers {
   // A body makes it a POST.
   JsonValue ask_rabbit(const std::string& path, std::string body = {});
   Survey survey();
-  Usage rabbit_usage();
+  Usage rabbit_usage(const Survey& survey);
   const NodeUrl& rabbit() const { return rabbit_; }
 
   bool ok() const { return error_.empty(); }
@@ -49,8 +54,13 @@ class Brokers {
   std::string take_error() { return std::exchange(error_, {}); }
 
  private:
+  void add_queue(std::string_view vhost, const JsonMap& queue, Usage& usage) const;
+  void add_clients(const JsonList& connections, Usage& usage) const;
+  void add_delayed_messages(const Survey& survey, const JsonMap& exchange, Usage& usage) const;
+
   NodeClient& warren_;
   const NodeUrl rabbit_;
+  const MigrationScope& scope_;
   std::string error_;
 };
 

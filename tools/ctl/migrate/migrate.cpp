@@ -7,11 +7,13 @@
 #include <set>
 #include <sstream>
 
+#include "base/limits.hpp"
 #include "base/text/url.hpp"
 #include "base/text/utf8.hpp"
 #include "tools/ctl/migrate/brokers.hpp"
+#include "tools/ctl/migrate/definitions.hpp"
+#include "tools/ctl/migrate/plan.hpp"
 #include "tools/ctl/migrate/progress.hpp"
-#include "tools/ctl/migrate/quorum_ttl.hpp"
 
 namespace warren::ctl {
 namespace {
@@ -26,19 +28,33 @@ QueueName queue_of(const JsonValue& row) {
   return QueueName(text_of(fields_of(row), "vhost"), text_of(fields_of(row), "queue"));
 }
 
+// `state`: only of the rows that have it; empty: of all.
+std::set<std::string> vhosts_of(const JsonList& rows, std::string_view state = {}) {
+  std::set<std::string> vhosts;
+  for (const JsonValue& row : rows)
+    if (state.empty() || text_of(fields_of(row), "state") == state) vhosts.insert(queue_of(row).first);
+  return vhosts;
+}
+
 std::int64_t count_in_state(const JsonList& rows, std::string_view state) {
   return std::ranges::count(rows, state, [](const JsonValue& row) { return text_of(fields_of(row), "state"); });
+}
+
+// Whether the messages that are left wait for something that the migration cannot bring about.
+bool is_drained(const JsonList& rows) {
+  return count_in_state(rows, "empty") + count_in_state(rows, "full") + count_in_state(rows, "expiring") ==
+         std::ssize(rows);
 }
 
 class Migration {
  public:
   Migration(const Invocation& invocation, NodeClient& client, const ToolEnvironment& environment, NodeUrl url)
-      : invocation_(invocation), client_(client), environment_(environment), brokers_(client, std::move(url)) {}
+      : invocation_(invocation), client_(client), environment_(environment), brokers_(client, std::move(url), scope_) {}
 
   int run() {
     const int code = flag("cancel")    ? cancel()
                      : !read_brokers() ? 0
-                     : flag("check")   ? check()
+                     : flag("check")   ? print_findings(make_plan(!rows_of(source_usage()).empty()))
                      : flag("finish")  ? finish()
                                        : start();
     if (brokers_.ok()) return code;
@@ -58,72 +74,61 @@ class Migration {
   }
   std::string_view source_name() const { return is_outbound_ ? "Warren" : "RabbitMQ"; }
   std::string_view direction() const { return is_outbound_ ? "to" : "from"; }
-  bool is_peer_warren() const { return text_of(survey_.overview, "product_name") == "Warren"; }
-  std::string_view peer_version() const { return text_of(survey_.overview, "rabbitmq_version"); }
-  Usage source_usage() { return is_outbound_ ? brokers_.warren_usage() : brokers_.rabbit_usage(); }
+  Usage source_usage() { return is_outbound_ ? brokers_.warren_usage() : brokers_.rabbit_usage(survey_); }
 
   // ---- definitions ----
 
   bool read_brokers() {
     present_ = brokers_.warren_definitions();
-    if (is_outbound_) remove_link_objects(present_);
     survey_ = brokers_.survey();
     if (!brokers_.ok()) return false;
     name_ = "rabbitmq";
     for (const JsonValue& one : list_of(survey_.definitions, "global_parameters"))
       if (text_of(fields_of(one), "name") == "internal_cluster_id") name_ = text_of(fields_of(one), "value");
     const JsonMap cluster = fields_of(brokers_.ask_warren("cluster_status"));
-    if (is_peer_warren() &&
+    if (survey_.is_warren() &&
         std::ranges::count(list_of(cluster, "running_nodes"), JsonValue(text_of(survey_.overview, "node"))) != 0)
       brokers_.fail("the URL leads to this cluster itself");
+    const auto is_in_scope = [this](const JsonValue& one) { return scope_.has_vhost(text_of(fields_of(one), "name")); };
+    if (!scope_.vhost.empty() &&
+        std::ranges::none_of(list_of(is_outbound_ ? present_ : survey_.definitions, "vhosts"), is_in_scope))
+      brokers_.fail(fmt::format("{} has no vhost '{}'", source_name(), scope_.vhost));
     return brokers_.ok();
   }
 
-  JsonList refused_of(const JsonMap& definitions) {
-    return brokers_.warren_rows("check_definitions", {{"definitions", to_json(definitions)}});
+  MigrationPlan make_plan(bool is_resumed) {
+    const auto refused_of = [this](const JsonMap& definitions) {
+      return brokers_.warren_rows("check_definitions", {{"definitions", to_json(definitions)}});
+    };
+    return plan_migration(survey_, present_, {scope_, is_outbound_, is_resumed, refused_of});
   }
 
-  // `policies`: the export whose policies the moved queues will have.
-  std::vector<Finding> new_ttls(const JsonMap& policies) const {
-    return is_outbound_ ? std::vector<Finding>() : new_quorum_ttls(survey_.definitions, policies, peer_version());
-  }
-
-  int check() {
-    say(fmt::format("{} {} at {}:{} has {} vhosts and {} queues.", is_peer_warren() ? "Warren as" : "RabbitMQ",
-                    peer_version(), brokers_.rabbit().host, brokers_.rabbit().port,
+  // Returns the exit code of --check.
+  int print_findings(const MigrationPlan& plan) {
+    say(fmt::format("{} {} at {}:{} has {} vhosts and {} queues.", survey_.is_warren() ? "Warren as" : "RabbitMQ",
+                    survey_.version(), brokers_.rabbit().host, brokers_.rabbit().port,
                     list_of(survey_.definitions, "vhosts").size(), survey_.queues.size()));
-    std::vector<Finding> findings = (is_outbound_ ? findings_of_return : findings_of)(survey_, present_);
-    for (Finding& finding : new_ttls(survey_.definitions)) findings.push_back(std::move(finding));
-    for (const JsonValue& row : is_outbound_ ? JsonList() : refused_of(survey_.definitions))
-      findings.push_back({fmt::format("Not imported: {}", text_of(fields_of(row), "error")),
-                          "Change it on RabbitMQ, or define a replacement with that name on Warren.", true});
-    for (const Finding& finding : findings)
+    for (const Finding& finding : plan.findings)
       say(fmt::format("{}: {}\n    {}", finding.is_serious ? "problem" : "note", finding.text, finding.advice));
-    if (findings.empty()) say("Everything carries over.");
-    return std::ranges::any_of(findings, &Finding::is_serious) ? manage::kDataError : manage::kOk;
+    if (plan.findings.empty()) say("Everything carries over.");
+    return std::ranges::any_of(plan.findings, &Finding::is_serious) ? manage::kDataError : manage::kOk;
   }
 
-  // `replaces`: also users, permissions and policies that Warren has.
-  void copy_definitions(bool replaces, bool with_links) {
-    std::vector<Finding> ttls = new_ttls(survey_.definitions);
-    if (ttls.empty() && !replaces) ttls = new_ttls(present_);
-    if (!ttls.empty())
-      return brokers_.fail(
-          fmt::format("{}, so no definitions were copied. {}", ttls.front().text, ttls.front().advice));
-    JsonMap wanted = is_outbound_ ? missing_definitions(present_, survey_.definitions)
-                                  : missing_definitions(survey_.definitions, replaces ? JsonMap() : present_);
-    if (is_outbound_ || !with_links) remove_links(wanted);
-    if (is_outbound_) return export_definitions(wanted);
-    // The definitions that refer to a refused one are refused in the next round.
-    for (JsonList refused; !(refused = refused_of(wanted)).empty();) remove_refused(wanted, refused);
-    brokers_.ask_warren("import_definitions", {{"definitions", to_json(wanted)}});
+  void copy_definitions(const MigrationPlan& plan, bool with_links) {
+    if (!plan.new_ttls.empty())
+      return brokers_.fail(fmt::format("{}, so no definitions were copied. {}", plan.new_ttls.front().text,
+                                       plan.new_ttls.front().advice));
+    if (is_outbound_) return export_definitions(plan.definitions);
+    JsonMap wanted = plan.definitions;
+    if (!with_links) remove_links(wanted);
+    brokers_.ask_warren("import_definitions", {{"definitions", to_json(wanted)}, {"balanced", true}});
   }
 
   // One by one, because RabbitMQ stops at the first that it refuses.
   void export_definitions(const JsonMap& wanted) {
     for (const auto& [list, definitions] : wanted)
       for (const JsonValue& one : definitions.get_array()) {
-        if (!brokers_.ok() || list == "global_parameters") break;
+        if (!brokers_.ok()) break;
         JsonMap file;
         file[list].emplace_array().emplace_back(in_oldest_format(fields_of(one)));
         brokers_.ask_rabbit("definitions", to_json(file));
@@ -160,25 +165,40 @@ class Migration {
     brokers_.ask_warren("set_migration", {{"vhost", vhost}, {"name", name}, {"value", to_json(value)}});
   }
 
-  std::vector<std::string> vhosts() const {
-    std::vector<std::string> names;
-    for (const JsonValue& vhost : list_of(is_outbound_ ? present_ : survey_.definitions, "vhosts"))
-      names.emplace_back(text_of(fields_of(vhost), "name"));
-    return names;
+  // Changes only the keys that the value has. The links start again if that makes a difference.
+  void amend_migration(std::string_view vhost, const JsonMap& value) {
+    brokers_.ask_warren("set_migration",
+                        {{"vhost", vhost}, {"name", name_}, {"value", to_json(value)}, {"amend", true}});
   }
 
-  // `running`: rows whose vhosts keep their settings.
-  void start_vhosts(const JsonList& running) {
-    std::set<std::string> kept;
-    for (const JsonValue& row : running) kept.insert(queue_of(row).first);
+  // `running`: rows whose vhosts keep their URIs.
+  void start_vhosts(const MigrationPlan& plan, const JsonList& running) {
+    const std::set<std::string> kept = vhosts_of(running);
     const bool may_impersonate = to_json(survey_.user["tags"]).find("impersonator") != std::string::npos;
-    const JsonMap value{{"direction", direction()},
-                        {"uri", amqp_uris()},
-                        {"node", client_.name()},
-                        {"is-warren", is_peer_warren()},
-                        {"may-impersonate", may_impersonate}};
-    for (const std::string& vhost : vhosts())
-      if (!kept.contains(vhost)) set_migration(vhost, name_, value);
+    JsonMap value{{"direction", direction()},
+                  {"uri", amqp_uris()},
+                  {"node", client_.name()},
+                  {"is-warren", survey_.is_warren()},
+                  {"may-impersonate", may_impersonate},
+                  {"queues", scope_.queue_pattern},
+                  {"is-finishing", false}};
+    for (const std::string& vhost : plan.vhosts) {
+      value["one-connection"] = plan.limited_vhosts.contains(vhost);
+      if (kept.contains(vhost))
+        amend_migration(vhost, {{"queues", scope_.queue_pattern}, {"is-finishing", false}});
+      else
+        set_migration(vhost, name_, value);
+    }
+  }
+
+  // A pilot with a pattern leaves other clients at the source. Of its own ones, only the consumers can be seen.
+  std::vector<std::string> remaining_clients(const Usage& source, const JsonList& rows) const {
+    if (scope_.queue_pattern.empty()) return source.clients;
+    std::vector<std::string> consumers;
+    for (const JsonValue& row : rows)
+      if (integer_of(fields_of(row), "consumers").value_or(0) != 0)
+        consumers.push_back(printable_text(fmt::format("that consumes '{}'", queue_of(row).second)));
+    return consumers;
   }
 
   JsonList all_rows() {
@@ -198,14 +218,15 @@ class Migration {
   }
 
   int start() {
-    check();
-    // The nodes know only their own queue, and the wrong way to read a source can lose its messages.
-    if (!conflicts_of(survey_, present_).empty()) brokers_.fail("queues of the same name differ; nothing was changed");
     Usage source = source_usage();
     const bool is_resumed = !rows_of(source).empty();
+    const MigrationPlan plan = make_plan(is_resumed);
+    print_findings(plan);
+    // The nodes know only their own queue, and the wrong way to read a source can lose its messages.
+    if (plan.has_conflicts) brokers_.fail("queues of the same name differ; nothing was changed");
     say(is_resumed ? "Resuming: copying new definitions ..." : "Copying the definitions ...");
-    copy_definitions(!is_resumed, false);
-    start_vhosts({});
+    copy_definitions(plan, /*with_links=*/false);
+    start_vhosts(plan, {});
     say("The nodes move the messages until --finish or --cancel, also without this command. Move consumers first, then "
         "publishers.");
     return brokers_.ok() ? watch(std::move(source)) : 0;
@@ -230,8 +251,9 @@ class Migration {
     const bool has_new =
         std::ranges::any_of(next.messages, [&](const auto& one) { return !source.messages.contains(one.first); });
     if (has_new && read_brokers()) {
-      copy_definitions(false, false);
-      start_vhosts(rows_of(next));
+      const MigrationPlan plan = make_plan(/*is_resumed=*/true);
+      copy_definitions(plan, /*with_links=*/false);
+      start_vhosts(plan, rows_of(next));
     }
     if (brokers_.ok()) source = std::move(next);
   }
@@ -252,13 +274,12 @@ class Migration {
       const bool has_started = failed != 0
                                    ? client_.now_ms() > began_ms + kUsageEach_ms
                                    : count_in_state(rows, "starting") < std::max<std::int64_t>(1, std::ssize(rows));
-      const bool is_drained = count_in_state(rows, "empty") + count_in_state(rows, "full") == std::ssize(rows);
-      const bool is_last = flag("no_wait") ? has_started : is_drained && source.clients.empty();
+      const bool is_last = flag("no_wait") ? has_started : is_drained(rows) && remaining_clients(source, rows).empty();
       if (brokers_.ok()) draw(rows, is_last);
       if (brokers_.ok() && is_last) {
         if (!flag("no_wait"))
-          say(fmt::format("{} has no clients. To end the migration, repeat this command with --finish.",
-                          source_name()));
+          say(fmt::format("{} has no clients{}. To end the migration, repeat this command with --finish.",
+                          source_name(), scope_.is_pilot() ? " of these queues" : ""));
         return failed == 0 ? manage::kOk : manage::kUnavailable;
       }
       // A long list of queues is expensive for RabbitMQ.
@@ -276,10 +297,13 @@ class Migration {
   // ---- the end ----
 
   int cancel() {
-    const JsonList running = brokers_.warren_rows("list_migrations");
-    for (const JsonValue& row : running)
+    std::size_t count = 0;
+    for (const JsonValue& row : brokers_.warren_rows("list_migrations")) {
+      if (!scope_.has_vhost(text_of(fields_of(row), "vhost"))) continue;
       set_migration(text_of(fields_of(row), "vhost"), text_of(fields_of(row), "name"), {});
-    say(fmt::format("Ended the migration of {} vhosts. All messages stay where they are.", running.size()));
+      ++count;
+    }
+    say(fmt::format("Ended the migration of {} vhosts. All messages stay where they are.", count));
     return manage::kOk;
   }
 
@@ -287,7 +311,9 @@ class Migration {
   static std::map<QueueName, std::string> unfinished(Usage& source, const JsonList& rows) {
     std::map<QueueName, std::string> open;
     for (const auto& [name, messages] : source.messages)
-      if (messages != 0)
+      if (messages == kUnknownCount)
+        open[name] = "the HTTP API of that node does not say how many it holds";
+      else if (messages != 0)
         open[name] = name.second.starts_with(kDelayedPrefix) ? "they move when they are due" : "it was not imported";
     for (const JsonValue& value : rows) {
       const JsonMap& row = fields_of(value);
@@ -300,9 +326,9 @@ class Migration {
   }
 
   // Waits as long as the work that is left gets less.
-  JsonList settle(Usage& source) {
+  JsonList settle(Usage& source, bool is_finishing) {
     // The source's statistics must show all clients that were there at the start.
-    const std::int64_t trusted_ms = started_ms_ + (is_outbound_ || is_peer_warren() ? 0 : kSettle_ms / 2);
+    const std::int64_t trusted_ms = started_ms_ + (is_outbound_ || survey_.is_warren() ? 0 : kSettle_ms / 2);
     std::pair<std::size_t, std::int64_t> least{SIZE_MAX, INT64_MAX};
     for (std::int64_t until_ms = 0;; client_.pause_ms(kWatchEach_ms + std::ssize(source.messages) / 5)) {
       source = source_usage();
@@ -311,10 +337,41 @@ class Migration {
       for (const JsonValue& row : rows) work.second += integer_of(fields_of(row), "left").value_or(0);
       if (work < least) until_ms = client_.now_ms() + kSettle_ms;
       least = std::min(least, work);
+      const bool has_no_clients = remaining_clients(source, rows).empty() && client_.now_ms() >= trusted_ms;
+      // finish() takes care of the retry queues.
       const bool is_done =
-          work.first == 0 && (flag("force") || (source.clients.empty() && client_.now_ms() >= trusted_ms));
+          work.first == static_cast<std::size_t>(is_finishing ? 0 : count_in_state(rows, "expiring")) &&
+          (flag("force") || has_no_clients);
       if (is_done || !brokers_.ok() || is_timed_out() || client_.now_ms() > until_ms) return rows;
     }
+  }
+
+  using Counts = std::map<QueueName, std::int64_t>;
+
+  // Moves the messages of retry queues too, as no client at the source waits for them any more. If that does not end
+  // the migration, they stay at the source again. `moved` gets the counts of the links that this restarts.
+  JsonList move_retry_queues(Usage& source, const JsonList& rows, Counts& moved) {
+    const std::set<std::string> vhosts = vhosts_of(rows, "expiring");
+    for (const JsonValue& row : rows)
+      if (vhosts.contains(queue_of(row).first)) moved[queue_of(row)] = integer_of(fields_of(row), "moved").value_or(0);
+    for (const std::string& vhost : vhosts) amend_migration(vhost, {{"is-finishing", true}});
+    JsonList later_rows = settle(source, /*is_finishing=*/true);
+    for (const std::string& vhost : vhosts) amend_migration(vhost, {{"is-finishing", false}});
+    return later_rows;
+  }
+
+  void print_counts(Usage& source, Counts& moved, const std::map<QueueName, std::string>& open) {
+    Usage destination = is_outbound_ ? brokers_.rabbit_usage(survey_) : brokers_.warren_usage();
+    constexpr std::string_view kLine = "{:<12} {:<28} {:>10} {:>10} {:>10}  {}";
+    say(fmt::format(kLine, "vhost", "queue", source_name(), "moved", is_outbound_ ? "RabbitMQ" : "Warren", "result"));
+    for (const auto& [name, messages] : source.messages)
+      say(fmt::format(kLine, printable_text(name.first), printable_text(name.second),
+                      messages == kUnknownCount ? "?" : std::to_string(messages), moved[name],
+                      destination.messages[name],
+                      open.contains(name)      ? open.at(name)
+                      : source.is_stream[name] ? "copied"
+                                               : "ok"));
+    if (is_outbound_) say("RabbitMQ has confirmed all moved messages, but its counts can be some seconds old.");
   }
 
   int finish() {
@@ -322,38 +379,52 @@ class Migration {
     JsonList rows = rows_of(source);
     if (rows.empty() && !source.is_stream.empty())
       brokers_.fail(fmt::format("no migration {} this broker runs", direction()));
-    copy_definitions(false, false);
-    start_vhosts(rows);
-    brokers_.ask_warren("restart_federation_link", {{"id", "migrations"}});
-    rows = settle(source);
-    Usage destination = is_outbound_ ? brokers_.rabbit_usage() : brokers_.warren_usage();
-    std::map<QueueName, std::int64_t> moved;
-    for (const JsonValue& row : rows) moved[queue_of(row)] = integer_of(fields_of(row), "moved").value_or(0);
+    const MigrationPlan plan = make_plan(/*is_resumed=*/true);
+    copy_definitions(plan, /*with_links=*/false);
+    start_vhosts(plan, rows);
+    for (const std::string& vhost : plan.vhosts)
+      brokers_.ask_warren("restart_federation_link", {{"id", "migrations"}, {"vhost", vhost}});
+    rows = settle(source, /*is_finishing=*/false);
+    Counts moved;
+    if (count_in_state(rows, "expiring") != 0 && (flag("force") || remaining_clients(source, rows).empty()))
+      rows = move_retry_queues(source, rows, moved);
+    for (const JsonValue& row : rows) moved[queue_of(row)] += integer_of(fields_of(row), "moved").value_or(0);
     const std::map<QueueName, std::string> open = unfinished(source, rows);
-    constexpr std::string_view kLine = "{:<12} {:<28} {:>10} {:>10} {:>10}  {}";
-    say(fmt::format(kLine, "vhost", "queue", source_name(), "moved", is_outbound_ ? "RabbitMQ" : "Warren", "result"));
-    for (const auto& [name, messages] : source.messages)
-      say(fmt::format(kLine, printable_text(name.first), printable_text(name.second), messages, moved[name],
-                      destination.messages[name],
-                      open.contains(name)      ? open.at(name)
-                      : source.is_stream[name] ? "copied"
-                                               : "ok"));
-    if (is_outbound_) say("RabbitMQ has confirmed all moved messages, but its counts can be some seconds old.");
-    for (const std::string& client : source.clients)
-      say(fmt::format("{} still has the client {}", source_name(), client));
-    if ((!open.empty() || !source.clients.empty()) && !flag("force"))
+    print_counts(source, moved, open);
+    const std::vector<std::string> clients = remaining_clients(source, rows);
+    for (const std::string& client : clients) say(fmt::format("{} still has the client {}", source_name(), client));
+    if ((!open.empty() || !clients.empty()) && !flag("force"))
       brokers_.fail(fmt::format(
           "{} queues are not done, and {} clients have not moved. The migration continues; --force ends it anyway",
-          open.size(), source.clients.size()));
-    if (!is_outbound_ && read_brokers()) copy_definitions(false, true);
-    for (const std::string& vhost : vhosts()) set_migration(vhost, name_, {});
-    say(fmt::format("The migration is finished. {} can be stopped.", source_name()));
+          open.size(), clients.size()));
+    end_migration(plan);
     return manage::kOk;
+  }
+
+  void end_migration(const MigrationPlan& plan) {
+    // Shovels and upstreams belong to the whole vhost.
+    if (!is_outbound_ && scope_.queue_pattern.empty() && read_brokers())
+      copy_definitions(make_plan(/*is_resumed=*/true), /*with_links=*/true);
+    for (const std::string& vhost : plan.vhosts) set_migration(vhost, name_, {});
+    // This comes last, because the command may have logged in as that user.
+    if (plan.deletes_default_user) {
+      brokers_.ask_warren("delete_user", {{"username", "guest"}});
+      say("Deleted the user guest, which RabbitMQ does not have.");
+    }
+    if (!scope_.queue_pattern.empty())
+      say(fmt::format("The migration of these queues is finished. Later publishes to them on {} stay there.",
+                      source_name()));
+    else if (!scope_.vhost.empty())
+      say(fmt::format("The migration of vhost '{}' is finished. {} no longer needs it.", scope_.vhost, source_name()));
+    else
+      say(fmt::format("The migration is finished. {} can be stopped.", source_name()));
   }
 
   const Invocation& invocation_;
   NodeClient& client_;
   const ToolEnvironment& environment_;
+  const MigrationScope scope_{std::string(text_of(invocation_.arguments, "vhost")),
+                              std::string(text_of(invocation_.arguments, "queues"))};
   Brokers brokers_;
   const bool is_outbound_ = invocation_.arguments.contains("to");
   const std::int64_t started_ms_ = client_.now_ms();
@@ -366,29 +437,51 @@ class Migration {
   std::int64_t drawn_lines_ = 0;  // at the end of the output
 };
 
-}  // namespace
-
-int run_migrate(const Invocation& invocation, NodeClient& client, const ToolEnvironment& environment) {
-  const JsonMap& arguments = invocation.arguments;
+// Returns what is wrong with the options; empty: nothing.
+std::string check_migrate_options(const JsonMap& arguments) {
   const auto count = [&](std::initializer_list<std::string_view> names) {
     return std::ranges::count_if(names, [&](std::string_view name) { return arguments.contains(name); });
   };
+  if (count({"check", "no_wait", "finish", "cancel"}) > 1 || count({"force"}) > count({"finish"}))
+    return "--check, --no-wait, --finish and --cancel exclude each other, and --force needs --finish";
+  if (count({"cancel", "queues"}) == 2) return "--cancel ends the migration of whole vhosts, so it takes no --queues";
+  if (count({"cancel"}) == 0 && count({"from", "to"}) != 1)
+    return "migrate needs either --from URL or --to URL, also with --check and --finish";
+  const std::string_view pattern = text_of(arguments, "queues");
+  if (pattern.size() > limits::kShortStringBytesMax) return "--queues: a pattern has at most 255 bytes";
+  const Result<Regex, std::string> regex = Regex::parse(pattern);
+  return regex ? "" : "--queues: " + regex.error();
+}
+
+// Completes the URL with the password and the authorities that the options name.
+Result<NodeUrl, std::string> rabbit_url_in(const JsonMap& arguments, const ToolEnvironment& environment) {
+  if (std::string error = check_migrate_options(arguments); !error.empty()) return error;
+  if (arguments.contains("cancel")) return NodeUrl();
   Result<NodeUrl, std::string> url =
       read_rabbit_url(std::string(text_of(arguments, arguments.contains("to") ? "to" : "from")));
-  if (arguments.contains("cancel"))
-    url = NodeUrl();
-  else if (count({"from", "to"}) != 1)
-    url = std::string("migrate needs either --from URL or --to URL, also with --check and --finish");
-  if (count({"check", "no_wait", "finish", "cancel"}) > 1 || count({"force"}) > count({"finish"}))
-    url = std::string("--check, --no-wait, --finish and --cancel exclude each other, and --force needs --finish");
-  if (!url) {
-    environment.err(fmt::format("Error:\n{}\n", url.error()));
-    return manage::kUsage;
+  if (!url) return url;
+  if (const std::string file(text_of(arguments, "password_file")); !file.empty()) {
+    const std::optional<std::string> text = environment.read_file(file);
+    if (!text) return fmt::format("--password-file: cannot read '{}'", file);
+    url->password = text->substr(0, text->find_first_of("\r\n"));
+  } else if (url->password.empty()) {
+    url->password = environment.read_password().value_or("");
   }
+  if (url->password.empty())
+    return fmt::format("user '{}' needs a password: in the URL, from --password-file, or on standard input", url->user);
   // The node has another working directory.
   if (const std::string_view file = text_of(arguments, "cacertfile"); !file.empty())
     url->ca_file = std::filesystem::absolute(file).string();
-  return Migration(invocation, client, environment, *url).run();
+  return url;
+}
+
+}  // namespace
+
+int run_migrate(const Invocation& invocation, NodeClient& client, const ToolEnvironment& environment) {
+  const Result<NodeUrl, std::string> url = rabbit_url_in(invocation.arguments, environment);
+  if (url) return Migration(invocation, client, environment, *url).run();
+  environment.err(fmt::format("Error:\n{}\n", url.error()));
+  return manage::kUsage;
 }
 
 }  // namespace warren::ctl

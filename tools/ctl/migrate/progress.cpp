@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/text/utf8.hpp"
-#include "tools/ctl/migrate/survey.hpp"
+#include "tools/ctl/migrate/definitions.hpp"
 
 namespace warren::ctl {
 

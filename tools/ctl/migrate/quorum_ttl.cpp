@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/regex.hpp"
+#include "tools/ctl/migrate/definitions.hpp"
 
 namespace warren::ctl {
 namespace {

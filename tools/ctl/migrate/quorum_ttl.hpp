@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/ctl/migrate/survey.hpp"
+#include "tools/ctl/migrate/findings.hpp"
 
 namespace warren::ctl {
 

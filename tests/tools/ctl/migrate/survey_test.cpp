@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "tools/ctl/migrate/brokers.hpp"
+#include "tools/ctl/migrate/definitions.hpp"
+#include "tools/ctl/migrate/findings.hpp"
 #include "tools/ctl/migrate/progress.hpp"
 
 namespace warren::ctl {
@@ -26,7 +28,7 @@ TEST_CASE(
   survey.queues.emplace_back(surveyed(R"({"vhost":"v","name":"q","type":"quorum"})"));
   complete_definitions(survey);
   CHECK(survey.definitions.at("queues").at(0).at("arguments").at("x-queue-type") == "quorum");
-  const std::vector<Finding> findings = findings_of(survey, {});
+  const std::vector<Finding> findings = findings_of(survey);
   REQUIRE(findings.size() == 1);
   CHECK(findings[0].is_serious);
 }
@@ -59,7 +61,7 @@ TEST_CASE("the user of a migration needs more than the permission to read") {
   survey.definitions = surveyed(R"({"queues":[{"vhost":"all","name":"q"},{"vhost":"some","name":"q"}],"permissions":[
       {"user":"u","vhost":"all","configure":".*","write":"^.*$","read":".*"},
       {"user":"u","vhost":"some","configure":"","write":".*","read":".*"}]})");
-  const std::vector<Finding> findings = findings_of(survey, {});
+  const std::vector<Finding> findings = findings_of(survey);
   REQUIRE(findings.size() == 1);
   CHECK(findings[0].text == "User 'u' does not have all permissions in vhost 'some'");
 }
@@ -76,15 +78,6 @@ TEST_CASE("the objects of shovels and federation links are removed with their bi
   CHECK(to_json(definitions.at("queues")) == R"([{"name":"f A"}])");
   CHECK(to_json(definitions.at("exchanges")) == R"([{"name":"x"}])");
   CHECK(to_json(definitions.at("bindings")) == R"([{"source":"x","destination":"f A","destination_type":"queue"}])");
-}
-
-TEST_CASE("a policy with a key that only Warren has is a problem on the way back, until RabbitMQ has a replacement") {
-  const auto present = surveyed(R"({"policies":[{"vhost":"/","name":"p","definition":{"max-delayed-messages":1}}]})");
-  Survey survey;
-  CHECK(findings_of_return(survey, present).at(0).text ==
-        "RabbitMQ refuses a policy with the key max-delayed-messages: 'p' in '/'");
-  survey.definitions = surveyed(R"({"policies":[{"vhost":"/","name":"p"}]})");
-  CHECK_FALSE(findings_of_return(survey, present).at(0).is_serious);
 }
 
 TEST_CASE("the HTML escapes in an error of RabbitMQ are undone once") {

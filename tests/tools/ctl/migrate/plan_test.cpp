@@ -1,0 +1,111 @@
+#include "tools/ctl/migrate/plan.hpp"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+
+#include "base/password.hpp"
+#include "tools/ctl/migrate/definitions.hpp"
+
+namespace warren::ctl::plan_test {
+namespace {
+
+JsonMap definitions_in(std::string_view json) { return read_json(json)->as_object(); }
+
+JsonMap with_guest(JsonMap definitions, std::string_view password) {
+  definitions["users"].emplace_array().emplace_back(
+      JsonMap{{"name", "guest"}, {"password_hash", hash_password(password, 7)}});
+  definitions["permissions"].emplace_array().emplace_back(JsonMap{{"user", "guest"}, {"vhost", "/"}});
+  return definitions;
+}
+
+struct PlanFixture {
+  MigrationPlan plan() const { return plan_migration(rabbit, warren, {scope, is_outbound, is_resumed, refused_of}); }
+  bool finds(std::string_view text) const {
+    return std::ranges::any_of(plan().findings,
+                               [text](const Finding& one) { return one.text.find(text) != text.npos; });
+  }
+  std::string copied(std::string_view list) const { return to_json(list_of(plan().definitions, list)); }
+
+  Survey rabbit;
+  JsonMap warren;
+  MigrationScope scope;
+  bool is_outbound = false;
+  bool is_resumed = false;
+  std::function<JsonList(const JsonMap&)> refused_of = [](const JsonMap&) { return JsonList(); };
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(PlanFixture, "the user guest with its known password ends up on no broker that lacked it") {
+  warren = with_guest({}, "guest");
+  CHECK(plan().deletes_default_user);
+  CHECK(finds("guest"));
+
+  is_resumed = true;
+  rabbit.definitions = with_guest({}, "secret");
+  CHECK_FALSE(plan().deletes_default_user);
+  CHECK(list_of(plan().definitions, "users").size() == 1);
+
+  is_outbound = true;
+  rabbit.definitions = {};
+  CHECK(copied("users") == "[]");
+  CHECK(copied("permissions") == "[]");
+}
+
+TEST_CASE_FIXTURE(PlanFixture, "a pilot copies one vhost and its users, and deletes no user") {
+  warren = with_guest({}, "guest");
+  rabbit.definitions = definitions_in(R"({"vhosts":[{"name":"a"},{"name":"b"}],"users":[{"name":"u"},{"name":"v"}],
+      "permissions":[{"vhost":"a","user":"u"},{"vhost":"b","user":"v"}],"global_parameters":[{"name":"p"}],
+      "exchanges":[{"vhost":"a","name":"x"},{"vhost":"b","name":"x"}]})");
+  scope.vhost = "a";
+  CHECK(plan().vhosts == std::vector<std::string>{"a"});
+  CHECK(copied("users") == R"([{"name":"u"}])");
+  CHECK(copied("exchanges") == R"([{"vhost":"a","name":"x"}])");
+  CHECK(copied("global_parameters") == "[]");
+  CHECK_FALSE(plan().deletes_default_user);
+}
+
+TEST_CASE_FIXTURE(PlanFixture, "a limit of the vhost or of the user leaves a migration one connection") {
+  rabbit.user = definitions_in(R"({"name":"u"})");
+  rabbit.definitions = definitions_in(R"({"vhosts":[{"name":"a"},{"name":"b"}],
+      "parameters":[{"vhost":"a","component":"vhost-limits","value":{"max-connections":8}},
+                    {"vhost":"b","component":"vhost-limits","value":{"max-connections":-1,"max-queues":1}}]})");
+  CHECK(plan().limited_vhosts == std::set<std::string>{"a"});
+  rabbit.definitions["users"] = *read_json(R"([{"name":"u","limits":{"max-connections":5}}])");
+  CHECK(plan().limited_vhosts.size() == 2);
+}
+
+TEST_CASE_FIXTURE(PlanFixture, "every definition that is left out is a finding, also one that depends on another") {
+  rabbit.definitions = definitions_in(R"({"vhosts":[{"name":"a"}],"exchanges":[{"vhost":"a","name":"x"}]})");
+  refused_of = [](const JsonMap& definitions) {
+    JsonList refused;
+    for (const char* list : {"vhosts", "exchanges"})
+      if (refused.empty() && !list_of(definitions, list).empty())
+        refused.emplace_back(JsonMap{{"list", list}, {"index", 0}, {"error", list}});
+    return refused;
+  };
+  CHECK(finds("Not imported: vhosts"));
+  CHECK(finds("Not imported: exchanges"));
+  CHECK(copied("exchanges") == "[]");
+}
+
+TEST_CASE_FIXTURE(PlanFixture, "a converted queue can go back, and a stream cannot become another type") {
+  rabbit.queues.emplace_back(definitions_in(R"({"vhost":"/","name":"q","type":"classic"})"));
+  warren = definitions_in(R"({"queues":[{"vhost":"/","name":"q","arguments":{"x-queue-type":"quorum"}}]})");
+  CHECK(plan().has_conflicts);
+  is_outbound = true;
+  CHECK_FALSE(plan().has_conflicts);
+  rabbit.queues[0].as_object()["type"] = "stream";
+  CHECK(plan().has_conflicts);
+}
+
+TEST_CASE_FIXTURE(PlanFixture, "a policy goes back without the keys that only Warren has") {
+  is_outbound = true;
+  warren = definitions_in(R"({"policies":[{"name":"p","definition":{"partitions":4,"max-length":1}},
+                                           {"name":"d","definition":{"max-delayed-messages":1}}]})");
+  CHECK(copied("policies") == R"([{"name":"p","definition":{"max-length":1}}])");
+  CHECK(finds("the key partitions"));
+}
+
+}  // namespace warren::ctl::plan_test

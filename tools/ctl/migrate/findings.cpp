@@ -1,0 +1,213 @@
+#include "tools/ctl/migrate/findings.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "manage/protocol/plugins.hpp"
+#include "tools/ctl/migrate/definitions.hpp"
+
+namespace warren::ctl {
+namespace {
+
+bool has_setting(const JsonMap& queue, const std::string& key) {
+  return map_of(queue, "arguments").contains("x-" + key) || map_of(queue, "effective_policy_definition").contains(key);
+}
+
+// Adds one finding for all objects that match.
+template <class Matches>
+void find_objects(const JsonList& objects, const Matches& matches, Finding finding, Findings& findings) {
+  constexpr std::size_t kNamedMax = 20;
+  std::size_t count = 0;
+  for (const JsonValue& value : objects) {
+    const JsonMap& one = fields_of(value);
+    if (!matches(one) || ++count > kNamedMax) continue;
+    finding.text += fmt::format("{} '{}'", count == 1 ? ":" : ",", text_of(one, "name"));
+    if (one.contains("vhost")) finding.text += fmt::format(" in '{}'", text_of(one, "vhost"));
+  }
+  if (count > kNamedMax) finding.text += fmt::format(" and {} more", count - kNamedMax);
+  if (count != 0) findings.push_back(std::move(finding));
+}
+
+void examine_queues(const Survey& survey, Findings& findings) {
+  const auto find = [&](const auto& matches, Finding finding) {
+    find_objects(
+        survey.queues, [&](const JsonMap& one) { return !is_skipped_queue(one) && matches(one); }, std::move(finding),
+        findings);
+  };
+  find_objects(survey.queues, is_skipped_queue,
+               {"Exclusive and server-named queues are skipped",
+                "Their clients declare them again. Let them empty these queues first."},
+               findings);
+  find(
+      [](const JsonMap& one) {
+        return declared_type(one) != "stream" &&
+               (has_setting(one, "max-length") || has_setting(one, "max-length-bytes"));
+      },
+      {"A queue with a length limit takes old messages only while it has no newer ones",
+       "Move its consumers before its publishers."});
+  const auto has_dead_letters = [](const JsonMap& one) { return has_setting(one, "dead-letter-exchange"); };
+  find([&](const JsonMap& one) { return has_setting(one, "message-ttl") && has_dead_letters(one); },
+       {"A retry queue keeps its messages on RabbitMQ, so that they return to the consumers there",
+        "--finish moves the rest, whose time to live then starts again."});
+  find([](const JsonMap& one) { return has_setting(one, "expires"); },
+       {"A queue with an expiry stays on both brokers while the migration runs", "Its time begins after --finish."});
+  find(
+      [&](const JsonMap& one) { return has_setting(one, "message-ttl") && !has_dead_letters(one); },
+      {"The time to live of a moved message starts again", "Where that matters, let the queue run empty on RabbitMQ."});
+  const bool has_default_limit = survey.version() >= "4";
+  find(
+      [&](const JsonMap& one) {
+        return has_setting(one, "delivery-limit") || (has_default_limit && declared_type(one) == "quorum");
+      },
+      {"Delivery counts start again, and each broken connection counts as a delivery on RabbitMQ",
+       "If the limit is low, give the queue a dead-letter exchange."});
+  find([](const JsonMap& one) { return declared_type(one) == "stream"; },
+       {"Copied streams get new offsets and times, and stored offsets of consumers are not copied",
+        "The header x-source-offset has the former offset."});
+  find([](const JsonMap& one) { return flag_of(one, "auto_delete"); },
+       {"RabbitMQ deletes an auto-delete queue when its last consumer leaves",
+        "Keep one consumer there until the publishers have moved and the queue is empty; else its messages are lost."});
+}
+
+void examine_permissions(const Survey& survey, Findings& findings) {
+  const std::string_view user = text_of(survey.user, "name");
+  std::set<std::string_view> vhosts;
+  for (const JsonValue& queue : list_of(survey.definitions, "queues"))
+    vhosts.insert(text_of(fields_of(queue), "vhost"));
+  // A link declares each queue to compare it, which needs configure, and write for a dead-letter exchange.
+  for (const JsonValue& value : list_of(survey.definitions, "permissions")) {
+    const JsonMap& one = fields_of(value);
+    const auto is_full = [&one](std::string_view kind) {
+      return text_of(one, kind) == ".*" || text_of(one, kind) == "^.*$";
+    };
+    if (text_of(one, "user") == user && is_full("configure") && is_full("write") && is_full("read"))
+      vhosts.erase(text_of(one, "vhost"));
+  }
+  for (const std::string_view vhost : vhosts)
+    findings.push_back({fmt::format("User '{}' does not have all permissions in vhost '{}'", user, vhost),
+                        fmt::format("rabbitmqctl set_permissions -p '{}' '{}' '.*' '.*' '.*'", vhost, user), true});
+}
+
+void examine_exchanges(const JsonMap& definitions, Findings& findings) {
+  const auto find = [&](std::string_view type, Finding finding) {
+    find_objects(
+        list_of(definitions, "exchanges"), [type](const JsonMap& one) { return text_of(one, "type") == type; },
+        std::move(finding), findings);
+  };
+  find("x-delayed-message", {"A delayed exchange gives up its messages only when they are due",
+                             "--finish fails until the longest delay has passed."});
+  find(
+      "x-consistent-hash",
+      {"A key keeps its queue only if the queues were bound in the order of their weights and names",
+       "No export has the order of bindings. If it was another one, move the publishers when these queues are empty."});
+}
+
+void examine_plugins(const Survey& survey, Findings& findings) {
+  std::set<std::string_view> plugins;
+  for (const JsonValue& node : survey.nodes)
+    for (const JsonValue& plugin : list_of(fields_of(node), "enabled_plugins"))
+      if (plugin.is_string()) plugins.insert(plugin.get_string());
+  for (const std::string_view plugin : manage::kBuiltInPlugins) plugins.erase(plugin);
+  if (!plugins.empty())
+    findings.push_back({fmt::format("Warren does not have these plugins: {}", fmt::join(plugins, ", ")),
+                        "Clients and logins that need them must change, or stay on RabbitMQ."});
+}
+
+// `copied`: the definitions that RabbitMQ lacks.
+void examine_returning_policies(const JsonMap& copied, Findings& findings) {
+  for (const std::string_view key : kOwnPolicyKeys) {
+    // Operator policies are parameters.
+    const auto has_key = [key](const JsonMap& one) {
+      return map_of(one, "definition").contains(key) || map_of(map_of(one, "value"), "definition").contains(key);
+    };
+    for (const std::string_view list : {"policies", "parameters"})
+      find_objects(list_of(copied, list), has_key,
+                   {fmt::format("RabbitMQ does not know the key {}, so a policy is copied without it", key),
+                    "A policy without other keys is left out."},
+                   findings);
+  }
+}
+
+bool limits_connections(const JsonMap& limits) {
+  return integer_of(limits, "max-connections").value_or(-1) >= 0 ||
+         integer_of(limits, "max-channels").value_or(-1) >= 0;
+}
+
+}  // namespace
+
+Findings findings_of(const Survey& survey) {
+  Findings findings;
+  examine_permissions(survey, findings);
+  examine_queues(survey, findings);
+  examine_exchanges(survey.definitions, findings);
+  if (JsonMap parameters{{"parameters", list_of(survey.definitions, "parameters")}};
+      const std::size_t links = remove_links(parameters))
+    findings.push_back({fmt::format("Shovels and federation upstreams ({}) stay on RabbitMQ until --finish", links),
+                        "Stop RabbitMQ right after it. Correct URIs that name its hosts, and copy the certificates "
+                        "that they name. A URI without a host gets all permissions here."});
+  examine_plugins(survey, findings);
+  return findings;
+}
+
+Findings findings_of_return(const Survey& survey, const JsonMap& present, const JsonMap& copied) {
+  Findings findings;
+  std::set<std::string_view> types;
+  for (const JsonValue& type : list_of(survey.overview, "exchange_types"))
+    types.insert(text_of(fields_of(type), "name"));
+  find_objects(
+      list_of(present, "exchanges"), [&types](const JsonMap& one) { return !types.contains(text_of(one, "type")); },
+      {"RabbitMQ lacks the type of an exchange", "Enable the plugin of that type there.", true}, findings);
+  if (!survey.is_warren()) {
+    examine_returning_policies(copied, findings);
+    find_objects(
+        list_of(present, "queues"), [](const JsonMap& one) { return one.contains("partitions"); },
+        {"A partitioned queue becomes one queue", "Its keys keep their order there only with a single consumer."},
+        findings);
+  }
+  find_objects(
+      list_of(copied, "users"), [](const JsonMap&) { return true; },
+      {"RabbitMQ gets these users, with their tags and permissions", "Delete those on Warren that it should not get."},
+      findings);
+  findings.push_back({"Moved messages get the default exchange, and shovels and upstreams are not copied",
+                      "The headers x-original-exchange and x-original-routing-key have the former route."});
+  return findings;
+}
+
+Findings conflicts_of(const Survey& survey, const JsonMap& present, bool allows_conversion) {
+  std::map<std::string, const JsonMap*> here;
+  for (const JsonValue& queue : list_of(present, "queues")) here[identity_of(fields_of(queue))] = &fields_of(queue);
+  const auto kind_of = [allows_conversion](const JsonMap& queue) {
+    const std::string_view type = declared_type(queue);
+    return std::tuple(allows_conversion && type == "quorum" ? "classic" : type, flag_of(queue, "auto_delete"),
+                      flag_of(queue, "durable"));
+  };
+  const auto differs = [&](const JsonMap& one) {
+    const auto found = here.find(identity_of(one));
+    return !is_skipped_queue(one) && found != here.end() && kind_of(one) != kind_of(*found->second);
+  };
+  Findings findings;
+  find_objects(
+      survey.queues, differs,
+      {"Warren has a queue of this name with another type or lifetime", "Empty and delete one of the two first.", true},
+      findings);
+  return findings;
+}
+
+std::set<std::string> limited_vhosts(const Survey& survey, const std::vector<std::string>& vhosts) {
+  for (const JsonValue& value : list_of(survey.definitions, "users"))
+    if (const JsonMap& user = fields_of(value);
+        text_of(user, "name") == text_of(survey.user, "name") && limits_connections(map_of(user, "limits")))
+      return {vhosts.begin(), vhosts.end()};
+  std::set<std::string> limited;
+  for (const JsonValue& value : list_of(survey.definitions, "parameters")) {
+    const JsonMap& one = fields_of(value);
+    if (text_of(one, "component") == "vhost-limits" && limits_connections(map_of(one, "value")) &&
+        std::ranges::count(vhosts, text_of(one, "vhost")) != 0)
+      limited.emplace(text_of(one, "vhost"));
+  }
+  return limited;
+}
+
+}  // namespace warren::ctl
