@@ -37,20 +37,21 @@ MaybeError check_printable(std::string_view what, std::string_view text, std::si
   return Error{Status::invalid, fmt::format("{} must have 1 to {} ASCII characters without spaces", what, bytes_max)};
 }
 
-MaybeError check_metadata(const Metadata& metadata) {
-  std::size_t bytes = 0;
-  for (const Label& label : metadata) bytes += std::max<std::size_t>(1, label.key.size() + label.value.size());
-  if (bytes <= kMetadataBytesMax && metadata.size() <= kLabelsMax) return {};
-  return Error{Status::invalid,
-               fmt::format("the metadata has more than {} bytes or {} keys", kMetadataBytesMax, kLabelsMax)};
-}
-
 }  // namespace
 
 void set_label(Metadata& metadata, std::string_view key, std::string_view value) {
   const auto found = std::ranges::find(metadata, key, &Label::key);
   if (found == metadata.end()) return metadata.push_back({std::string(key), std::string(value)});
   found->value = value;
+}
+
+MaybeError check_metadata_size(const Metadata& metadata, std::uint64_t bytes_max) {
+  std::size_t bytes = 0;
+  for (const Label& label : metadata) bytes += std::max<std::size_t>(1, label.key.size() + label.value.size());
+  if (bytes <= bytes_max && metadata.size() <= kLabelsMax) return {};
+  return Error{Status::invalid,
+               fmt::format("the metadata has more than {} bytes (registry.metadata_size_max) or {} keys", bytes_max,
+                           kLabelsMax)};
 }
 
 std::optional<BeatTimes> beat_times(const Metadata& metadata) {
@@ -96,13 +97,13 @@ MaybeError check(const Instance& instance) {
     return Error{Status::invalid, fmt::format("the weight must be from 0 to {}", kWeightMax)};
   if (!beat_times(instance.metadata))
     return Error{Status::invalid, "the times of beats must be milliseconds, and the interval the shortest"};
-  return check_metadata(instance.metadata);
+  return check_metadata_size(instance.metadata, kMetadataBytesMax);
 }
 
 MaybeError check(const ServiceSettings& settings) {
   if (const double threshold = settings.protect_threshold.value(); !(threshold >= 0 && threshold <= 1))
     return Error{Status::invalid, "the protect threshold must be from 0 to 1"};
-  return check_metadata(settings.metadata);
+  return check_metadata_size(settings.metadata, kMetadataBytesMax);
 }
 
 MaybeError check(const Value& value) {

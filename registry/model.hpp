@@ -21,8 +21,9 @@ inline constexpr std::string_view kDefaultGroup = "DEFAULT_GROUP";
 inline constexpr std::string_view kDefaultCluster = "DEFAULT";
 // The service in the vhost "/" whose instances are the running nodes.
 inline constexpr std::string_view kBrokerService = "warren-amqp";
-inline constexpr std::size_t kMetadataBytesMax = 1024;
-inline constexpr std::size_t kLabelsMax = 64;
+// The most that registry.metadata_size_max can allow.
+inline constexpr std::size_t kMetadataBytesMax = 64 << 10;
+inline constexpr std::size_t kLabelsMax = 256;
 inline constexpr std::size_t kBatchInstancesMax = 1000;
 
 // Identifies a record. Every new record has a higher one than all before. Zero: none.
@@ -92,6 +93,8 @@ struct Label {
 // No key occurs twice.
 using Metadata = std::vector<Label>;
 void set_label(Metadata& metadata, std::string_view key, std::string_view value);
+// `bytes_max`: the setting registry.metadata_size_max.
+MaybeError check_metadata_size(const Metadata& metadata, std::uint64_t bytes_max);
 
 // A floating-point number in a record.
 struct Real {

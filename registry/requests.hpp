@@ -104,6 +104,7 @@ struct ListNamespaces {};
 struct Namespace {
   std::string vhost;
   std::size_t values = 0;
+  std::string description = {};  // of the vhost
 };
 
 // Answer: Token. Requires: the credentials name a user.
@@ -157,6 +158,7 @@ struct ClientGone {
 struct Probe {
   RecordId registration = 0;
   Address address;
+  std::string vhost = {};  // of the instance
 };
 struct ProbeResult {
   RecordId registration = 0;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,10 @@ struct Settings {
   Limits limits = {
       .instances = 100'000, .values = 10'000, .bytes = 32 << 20, .history_entries = 100, .history_bytes = 16 << 20};
   std::uint64_t value_bytes_max = 2 << 20;
+  // Limits one instance or service; at most kMetadataBytesMax. Dubbo lists all methods of a service there.
+  std::uint64_t metadata_bytes_max = 16 << 10;
   std::string anonymous_user = {};              // empty: clients must log in
+  std::set<std::string> loopback_users = {};    // their tokens count only from this host
   std::vector<Secret> token_keys = {Secret()};  // until the first TokenKeys
   Instant grace_ms = 15'000;                    // for the instances of a lost node
   bool is_on = false;                           // this node has ports for clients

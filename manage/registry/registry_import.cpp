@@ -55,6 +55,8 @@ void RegistryImport::read(ObjectReader& object, std::string vhost) {
   registry::Name name{std::move(vhost), object.text("group", registry::kDefaultGroup), object.text("name")};
   if (kind == "config") return read_config(object, std::move(name));
   fail_on(object, registry::check_service_name(name));
+  if (target_ != nullptr)
+    fail_on(object, registry::check_metadata_size(read_labels(object), target_->settings().metadata_bytes_max));
   if (name == registry::broker_service()) object.fail("this service has the nodes of the broker");
   if (kind == "service") return read_service(object, std::move(name));
   if (kind == "instance") return read_instance(object, std::move(name));

@@ -13,7 +13,7 @@ namespace warren::registry::nacos {
 namespace {
 
 // Escapes may take six bytes for one.
-constexpr std::size_t kMetadataTextBytesMax = 16 * kMetadataBytesMax;
+constexpr std::size_t kMetadataTextBytesMax = 8 * kMetadataBytesMax;
 
 }  // namespace
 

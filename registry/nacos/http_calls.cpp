@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "base/text/url.hpp"
 
@@ -289,15 +290,42 @@ HttpCall log_in(Form& form) {
           }};
 }
 
+constexpr std::string_view kDescriptionSeparator = ": ";
+
+// `id`, `name`: the parameters that have them. Nacos allows letters, digits, '_' and '-' in the id of a new one.
+HttpCall change_namespace(Form& form, NamespaceChange::Kind kind, std::string_view id, std::string_view name) {
+  constexpr std::size_t kIdBytesMax = 128;
+  const bool is_new = kind == NamespaceChange::Kind::create;
+  NamespaceChange change{kind, std::string(is_new ? form.text(id) : form.required(id)), {}};
+  const auto is_allowed = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '-'; };
+  if (change.vhost.size() > kIdBytesMax || !std::ranges::all_of(change.vhost, is_allowed) || change.vhost == "public")
+    form.fail(fmt::format("Param '{}' must have at most {} letters, digits, '_' and '-', and must not be 'public'.", id,
+                          kIdBytesMax));
+  if (!name.empty()) change.description = form.required(name);
+  if (const std::string_view more = form.text("namespaceDesc"); !more.empty())
+    change.description.append(kDescriptionSeparator).append(more);
+  return {.call = IssueToken{}, .reply = reply_true, .namespace_change = std::move(change)};
+}
+
 HttpReply namespaces_reply(const Answer& answer) {
   JsonList all;
-  for (const auto& [vhost, values] : std::get<Page<Namespace>>(answer).items)
-    all.push_back(JsonMap{{"namespace", namespace_of(vhost)},
-                          {"namespaceShowName", vhost == "/" ? "public" : vhost},
-                          {"configCount", values},
-                          {"type", vhost == "/" ? 0 : 2}});
+  for (const auto& [vhost, values, description] : std::get<Page<Namespace>>(answer).items) {
+    const std::size_t name_end = std::min(description.find(kDescriptionSeparator), description.size());
+    const std::string name = description.empty() ? vhost : description.substr(0, name_end);
+    all.push_back(JsonMap{
+        {"namespace", namespace_of(vhost)},
+        {"namespaceShowName", vhost == "/" ? "public" : name},
+        {"namespaceDesc", description.substr(std::min(name_end + kDescriptionSeparator.size(), description.size()))},
+        {"configCount", values},
+        {"type", vhost == "/" ? 0 : 2}});
+  }
   return json_reply(JsonMap{{"code", 200}, {"data", std::move(all)}});
 }
+
+constexpr std::string_view kNoConsole =
+    "Warren's registry serves Nacos clients here. Its pages are in the web interface.";
+constexpr std::string_view kStatusUp = R"({"status":"UP"})";
+constexpr std::string_view kResultOk = R"({"code":0,"message":"success","data":"ok"})";
 
 constexpr HttpRoute kRoutes[] = {
     {"GET", "/v1/ns/instance/list", list_instances},
@@ -329,9 +357,31 @@ constexpr HttpRoute kRoutes[] = {
      [](Form&) {
        return HttpCall{ListNamespaces{}, namespaces_reply};
      }},
-    {"GET", "/v1/ns/operator/metrics", nullptr, R"({"status":"UP"})"},
+    {"POST", "/v1/console/namespaces",
+     [](Form& form) {
+       return change_namespace(form, NamespaceChange::Kind::create, "customNamespaceId", "namespaceName");
+     }},
+    {"PUT", "/v1/console/namespaces",
+     [](Form& form) {
+       return change_namespace(form, NamespaceChange::Kind::update, "namespace", "namespaceShowName");
+     }},
+    {"DELETE", "/v1/console/namespaces",
+     [](Form& form) { return change_namespace(form, NamespaceChange::Kind::remove, "namespaceId", {}); }},
+    // Health checks of compose files and charts. Many ask for the page of Nacos's console.
+    {"GET", "", nullptr, kNoConsole},
+    {"GET", "/index.html", nullptr, kNoConsole},
+    {"GET", "/actuator/health", nullptr, kStatusUp},
+    {"GET", "/actuator/health/readiness", nullptr, kStatusUp},
+    {"GET", "/actuator/health/liveness", nullptr, kStatusUp, false},
+    {"GET", "/v1/ns/operator/metrics", nullptr, kStatusUp},
     {"GET", "/v1/console/health/readiness", nullptr, "OK"},
     {"GET", "/v1/console/health/liveness", nullptr, "OK", false},
+    {"GET", "/v2/console/health/readiness", nullptr, kResultOk},
+    {"GET", "/v2/console/health/liveness", nullptr, kResultOk, false},
+    {"GET", "/v3/console/health/readiness", nullptr, kResultOk},
+    {"GET", "/v3/console/health/liveness", nullptr, kResultOk, false},
+    {"GET", "/v3/admin/core/state/readiness", nullptr, kResultOk},
+    {"GET", "/v3/admin/core/state/liveness", nullptr, kResultOk, false},
 };
 
 }  // namespace
@@ -344,7 +394,8 @@ Result<const HttpRoute*, HttpReply> find_route(std::string_view method, std::str
   if (path.ends_with('/')) path.remove_suffix(1);
   bool has_path = false;
   for (const HttpRoute& route : kRoutes) {
-    if (route.path == path && route.method == method) return &route;
+    const bool is_check_by_head = method == "HEAD" && route.read == nullptr;
+    if (route.path == path && (route.method == method || is_check_by_head)) return &route;
     has_path |= route.path == path;
   }
   if (has_path) return HttpReply{405, {"The route does not have this method."}};

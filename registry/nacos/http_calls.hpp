@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,12 +20,23 @@ struct HttpReply {
   std::vector<std::pair<std::string_view, std::string>> headers = {};
 };
 
+// A namespace is a vhost, which only an administrator may change.
+struct NamespaceChange {
+  enum class Kind : std::uint8_t { create, update, remove };
+
+  Kind kind = Kind::create;
+  std::string vhost;        // empty: the driver makes up a name
+  std::string description;  // the name for people, and after ": " a longer text
+};
+
 struct HttpCall {
   Call call = CheckLogin{};
   std::function<HttpReply(const Answer&)> reply = nullptr;
   // For a long poll without stale values: how long it waits for a change, and its reply to one.
   Instant hold_ms = 0;
   std::function<HttpReply(const Name& value)> reply_to_change = nullptr;
+  // The driver makes this change before it replies, for the user of the answer, which is a Token.
+  std::optional<NamespaceChange> namespace_change = {};
 };
 
 struct HttpRoute {

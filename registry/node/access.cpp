@@ -19,6 +19,11 @@ std::string resource_name(Subject subject, const Name& name) {
   return (resource += ':') += name.name;
 }
 
+// `address`: numeric, without a port.
+bool is_loopback_address(std::string_view address) {
+  return address == "::1" || address.starts_with("127.") || address.starts_with("::ffff:127.");
+}
+
 TokenSigner signer_for(const Secret& key, const broker::UserDefinition& user) {
   return {key.reveal(), "registry", user.password_hash};
 }
@@ -49,12 +54,15 @@ const LoginClaim* Access::verify(const std::string& token, const broker::Catalog
   return &tokens_.emplace(token, Verified{std::move(claim), std::string(user->password_hash)}).first->second.claim;
 }
 
-Result<std::string, Error> Access::authenticate(const Credentials& credentials, const View& view) {
+Result<std::string, Error> Access::authenticate(const Request& request, const View& view) {
+  const Credentials& credentials = request.credentials;
   if (credentials.is_operator) return std::string();
   if (!credentials.token.empty() && credentials.user.empty()) {
     const LoginClaim* verified = verify(credentials.token, view.catalog);
     if (verified == nullptr) return Error{Status::forbidden, "token invalid!"};
     if (verified->end_s <= view.now.wall_s) return Error{Status::forbidden, "token expired!"};
+    if (settings_.loopback_users.contains(verified->user) && !is_loopback_address(request.address))
+      return Error{Status::forbidden, "this user can only log in via localhost"};
     return verified->user;
   }
   const std::string& user = credentials.user.empty() ? settings_.anonymous_user : credentials.user;

@@ -30,7 +30,7 @@ class Access {
   void set_keys(std::vector<Secret> keys);
 
   // Returns the user; empty: an operator.
-  Result<std::string, Error> authenticate(const Credentials& credentials, const View& view);
+  Result<std::string, Error> authenticate(const Request& request, const View& view);
   // Requires: the user exists.
   Token issue(const std::string& user, const View& view) const;
   // Matches "service:GROUP:NAME" or "config:GROUP:NAME" against the user's permission in the vhost.

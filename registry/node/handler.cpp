@@ -41,6 +41,10 @@ class Registry::Handler {
     return registry_.access_.check(user_, Permission::read, subject, name, view_.catalog);
   }
   MaybeError check_write(Subject subject, const Name& name);
+  MaybeError check_with_metadata(const auto& record) const {
+    if (MaybeError error = check_metadata_size(record.metadata, registry_.settings_.metadata_bytes_max)) return error;
+    return registry::check(record);
+  }
   Connection connection() const { return {view_.process.node, view_.process.incarnation, request_.client}; }
   Reply propose(const Command& command, Answer answer = {});
   // For commands that may need more memory.
@@ -57,7 +61,7 @@ void Registry::on(Request& request, const View& view) {
   Handler::Reply reply;
   if (!view.is_serving)
     reply = Error{Status::unavailable, "this node does not serve clients at present"};
-  else if (Result<std::string, Error> user = access_.authenticate(request.credentials, view))
+  else if (Result<std::string, Error> user = access_.authenticate(request, view))
     reply = std::visit(Handler(*this, request, view, *std::move(user)), request.call);
   else
     reply = user.error();
@@ -91,7 +95,7 @@ Registry::Handler::Reply Registry::Handler::operator()(Register& call, Answer an
   if (added.instances.empty() || added.instances.size() > kBatchInstancesMax)
     return Error{Status::invalid, fmt::format("a registration has 1 to {} instances", kBatchInstancesMax)};
   for (const Instance& instance : added.instances)
-    if (MaybeError error = registry::check(instance)) return *error;
+    if (MaybeError error = check_with_metadata(instance)) return *error;
   if (size_of(added) > Settings::kValueBytesMost) return Error{Status::invalid, "the registration is too large"};
   if (added.lifetime == Lifetime::connection) {
     added.connection = connection();
@@ -109,13 +113,13 @@ Registry::Handler::Reply Registry::Handler::operator()(Deregister& call) {
 
 Registry::Handler::Reply Registry::Handler::operator()(SetOverride& call) {
   if (MaybeError error = check_write(Subject::service, call.values.service)) return *error;
-  if (MaybeError error = registry::check(call.values.instance)) return *error;
+  if (MaybeError error = check_with_metadata(call.values.instance)) return *error;
   return propose_unless_alarm(std::move(call));
 }
 
 Registry::Handler::Reply Registry::Handler::operator()(SetService& call) {
   if (MaybeError error = check_write(Subject::service, call.settings.service)) return *error;
-  if (MaybeError error = registry::check(call.settings)) return *error;
+  if (MaybeError error = check_with_metadata(call.settings)) return *error;
   return propose_unless_alarm(std::move(call));
 }
 

@@ -7,16 +7,32 @@ namespace warren::registry {
 void Probes::start_due(const Services& services, Instant now, std::vector<Output>& outputs) {
   const auto& persistent = services.of_addresses(Lifetime::persistent);
   std::erase_if(probed_, [&](const auto& one) { return !one.second.is_open && !persistent.contains(one.first); });
-  auto at = persistent.upper_bound(last_started_);
-  for (std::size_t left = persistent.size(); left > 0 && open_ < kOpenMax; --left, ++at) {
-    if (at == persistent.end()) at = persistent.begin();
-    Probed& probed = probed_[at->first];
-    if (probed.is_open || now < probed.next_at) continue;
-    probed.is_open = true;
-    probed.next_at = now + kProbeEach_ms;
+  struct VhostProbes {
+    std::size_t open = 0;
+    std::vector<std::pair<Instant, RecordId>> due;
+  };
+  std::map<std::string_view, VhostProbes> by_vhost;
+  for (const auto& [id, registration] : persistent) {
+    VhostProbes& vhost = by_vhost[registration->service.vhost];
+    const Probed& probed = probed_[id];
+    vhost.open += probed.is_open ? 1 : 0;
+    if (!probed.is_open && probed.next_at <= now) vhost.due.emplace_back(probed.next_at, id);
+  }
+  std::vector<std::pair<Instant, RecordId>> chosen;
+  for (auto& [name, vhost] : by_vhost) {
+    const std::size_t share = std::max<std::size_t>(kOpenMax / by_vhost.size(), 1);
+    const auto count = static_cast<std::ptrdiff_t>(std::min(share - std::min(share, vhost.open), vhost.due.size()));
+    std::ranges::nth_element(vhost.due, vhost.due.begin() + count);
+    chosen.insert(chosen.end(), vhost.due.begin(), vhost.due.begin() + count);
+  }
+  std::ranges::sort(chosen);
+  chosen.resize(std::min(chosen.size(), kOpenMax - open_));
+  for (const auto& [due_at, id] : chosen) {
+    const Registration& registration = *persistent.at(id);
+    probed_[id].is_open = true;
+    probed_[id].next_at = now + kProbeEach_ms;
     ++open_;
-    last_started_ = at->first;
-    outputs.emplace_back(Probe{at->first, at->second->instances.front().address});
+    outputs.emplace_back(Probe{id, registration.instances.front().address, registration.service.vhost});
   }
 }
 

@@ -16,7 +16,7 @@ class Probes {
   static constexpr std::size_t kOpenMax = 200;
   static constexpr int kFailuresMax = 3;
 
-  // Appends the probes that are due. The instances take turns.
+  // Appends the probes that are due, those that have waited longest first. The vhosts have equal parts of kOpenMax.
   void start_due(const Services& services, Instant now, std::vector<Output>& outputs);
   // Returns the change of health, if there is one.
   std::optional<SetHealth> on_result(const ProbeResult& result, const Services& services);
@@ -29,7 +29,6 @@ class Probes {
   };
 
   std::map<RecordId, Probed> probed_;
-  RecordId last_started_ = 0;
   std::size_t open_ = 0;
 };
 

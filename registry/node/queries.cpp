@@ -108,12 +108,11 @@ Outcome Queries::operator()(const ListServices& call) const {
 }
 
 Outcome Queries::operator()(const ListNamespaces&) const {
-  std::map<std::string_view, std::size_t> counts;
-  WorkBudget::spend_from_all(kRecordUnits * store.values().all().size());
-  for (const auto& [name, value] : store.values().all()) ++counts[name.vhost];
+  WorkBudget::spend_from_all(kRecordUnits * view.catalog.vhost_count());
   Page<Namespace> page;
   view.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    if (has_vhost(view, user, &vhost) && is_on_page(page, {})) page.items.push_back({vhost.name, counts[vhost.name]});
+    if (has_vhost(view, user, &vhost) && is_on_page(page, {}))
+      page.items.push_back({vhost.name, store.usage_of({vhost.name, {}, {}}).values, vhost.metadata.description});
   });
   return Answer(std::move(page));
 }

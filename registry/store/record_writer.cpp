@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/bytes.hpp"
+#include "base/fair_share.hpp"
 
 namespace warren::registry {
 namespace {
@@ -53,9 +54,47 @@ std::uint64_t size_of(const Value& value) {
 
 std::uint64_t size_of(const HistoryEntry& entry) { return kRecordBytes + size_of(entry.value); }
 
-MaybeError RecordWriter::check_room(std::uint64_t added_bytes, std::uint64_t freed_bytes) const {
-  if (added_bytes <= freed_bytes || bytes + added_bytes - freed_bytes <= limits.bytes) return {};
-  return limit_error("registry.size_max", limits.bytes);
+void RecordWriter::add_usage(const Name& name, const VhostUsage& added) {
+  VhostUsage& usage = usage_by_vhost[name.vhost];
+  bytes += added.bytes;
+  usage.bytes += added.bytes;
+  usage.value_bytes += added.value_bytes;
+  usage.values += added.values;
+  usage.instances += added.instances;
+}
+
+void RecordWriter::remove_usage(const Name& name, const VhostUsage& removed) {
+  VhostUsage& usage = usage_by_vhost.at(name.vhost);
+  bytes -= removed.bytes;
+  usage.bytes -= removed.bytes;
+  usage.value_bytes -= removed.value_bytes;
+  usage.values -= removed.values;
+  usage.instances -= removed.instances;
+  if (usage.bytes == 0) usage_by_vhost.erase(name.vhost);
+}
+
+VhostUsage RecordWriter::usage_of(const Name& name) const {
+  const auto found = usage_by_vhost.find(name.vhost);
+  return found == usage_by_vhost.end() ? VhostUsage() : found->second;
+}
+
+MaybeError RecordWriter::check_limit(std::string_view setting, std::uint64_t own, std::uint64_t total,
+                                     std::uint64_t limit) const {
+  if (total > limit) return limit_error(setting, limit);
+  if (has_several_vhosts && exceeds_fair_share(own, total, limit)) return share_error(setting, limit);
+  return {};
+}
+
+MaybeError RecordWriter::check_room(const Name& name, std::uint64_t added_bytes, std::uint64_t freed_bytes) const {
+  if (added_bytes <= freed_bytes) return {};
+  const std::uint64_t growth = added_bytes - freed_bytes;
+  return check_limit("registry.size_max", usage_of(name).bytes + growth, bytes + growth, limits.bytes);
+}
+
+Error share_error(std::string_view setting, std::uint64_t limit) {
+  return {Status::full, fmt::format("the registry is full for this vhost: {} is {}, and the last fifth is kept for "
+                                    "vhosts that use little",
+                                    setting, limit)};
 }
 
 Error limit_error(std::string_view setting, std::uint64_t limit) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -62,10 +63,20 @@ std::uint64_t size_of(const ServiceSettings& settings);
 std::uint64_t size_of(const Value& value);
 std::uint64_t size_of(const HistoryEntry& entry);
 
+// The part of the registry's limits that one vhost uses.
+struct VhostUsage {
+  std::uint64_t bytes = 0;  // of all records but the history
+  std::uint64_t value_bytes = 0;
+  std::uint64_t values = 0;
+  std::uint64_t instances = 0;
+};
+
 struct RecordWriter {
   Counters counters;
-  Limits limits;            // of the batch that is applied
-  std::uint64_t bytes = 0;  // of all records but the history
+  Limits limits;                                                  // of the batch that is applied
+  std::uint64_t bytes = 0;                                        // of all records but the history
+  std::map<std::string, VhostUsage, std::less<>> usage_by_vhost;  // has the vhosts with records; their bytes add up
+  bool has_several_vhosts = false;                                // in the catalog, when the batch is applied
   Changes changes;
   std::size_t ended_instances = 0;  // by EndConnection, in this batch
 
@@ -76,11 +87,18 @@ struct RecordWriter {
     changes.writes.push_back({record_key(record.id), encode_record(record), false});
   }
   void erase(RecordId id) { changes.writes.push_back({record_key(id), {}, true}); }
+  // Count a record that is inserted or removed.
+  void add_usage(const Name& name, const VhostUsage& added);
+  void remove_usage(const Name& name, const VhostUsage& removed);
+  VhostUsage usage_of(const Name& name) const;
+  // Checks a limit, and the vhost's fair share of it. `own` and `total` include the change.
+  MaybeError check_limit(std::string_view setting, std::uint64_t own, std::uint64_t total, std::uint64_t limit) const;
   // A change that does not grow the store is always allowed.
-  MaybeError check_room(std::uint64_t added_bytes, std::uint64_t freed_bytes) const;
+  MaybeError check_room(const Name& name, std::uint64_t added_bytes, std::uint64_t freed_bytes) const;
 };
 
 // For the limit with this name in the settings.
 Error limit_error(std::string_view setting, std::uint64_t limit);
+Error share_error(std::string_view setting, std::uint64_t limit);
 
 }  // namespace warren::registry

@@ -84,10 +84,13 @@ MaybeError Services::apply(Register command, RecordWriter& writer) {
   }
   if (list_bytes > kListBytesMax) return Error{Status::full, "the list of the service would be too long for clients"};
   const std::size_t replaced = former ? former->instances.size() : 0;
-  if (added.instances.size() > replaced &&
-      instance_count_ + added.instances.size() - replaced > writer.limits.instances)
-    return limit_error("registry.instances_max", writer.limits.instances);
-  if (MaybeError error = writer.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
+  if (added.instances.size() > replaced) {
+    const std::size_t more = added.instances.size() - replaced;
+    if (MaybeError error = writer.check_limit("registry.instances_max", writer.usage_of(added.service).instances + more,
+                                              instance_count_ + more, writer.limits.instances))
+      return error;
+  }
+  if (MaybeError error = writer.check_room(added.service, size_of(added), former ? size_of(*former) : 0)) return error;
   std::set<Address> addresses;
   for (const Instance& instance : added.instances) {
     writer.changes.events.push_back({"instance.registered", added.service, instance.address});
@@ -160,7 +163,7 @@ void Services::insert(Registration registration, RecordWriter& writer) {
   else
     (added->lifetime == Lifetime::beats ? beating_ : persistent_).emplace(added->id, added);
   instance_count_ += added->instances.size();
-  writer.bytes += size_of(*added);
+  writer.add_usage(added->service, {.bytes = size_of(*added), .instances = added->instances.size()});
   on_changed(added->service, writer);
 }
 
@@ -182,7 +185,8 @@ void Services::remove(RegistrationPtr registration, RecordWriter& writer) {
   beating_.erase(registration->id);
   persistent_.erase(registration->id);
   instance_count_ -= registration->instances.size();
-  writer.bytes -= size_of(*registration);
+  writer.remove_usage(registration->service,
+                      {.bytes = size_of(*registration), .instances = registration->instances.size()});
   writer.erase(registration->id);
   on_changed(registration->service, writer);
 }
@@ -213,7 +217,8 @@ MaybeError Services::apply(SetOverride command, RecordWriter& writer) {
     added.instance.metadata = std::move(merged);
     if (MaybeError error = check(added.instance)) return error;
   }
-  if (MaybeError error = writer.check_room(size_of(added), replaces ? size_of(former->second) : 0)) return error;
+  if (MaybeError error = writer.check_room(added.service, size_of(added), replaces ? size_of(former->second) : 0))
+    return error;
   if (replaces) remove_override(added.service, added.instance.address, writer);
   writer.changes.events.push_back({"instance.overridden", added.service, added.instance.address});
   added.id = 0;
@@ -232,7 +237,7 @@ MaybeError Services::apply(const ForgetOverride& command, RecordWriter& writer) 
 
 void Services::insert(Override values, RecordWriter& writer) {
   const Name name = values.service;
-  writer.bytes += size_of(values);
+  writer.add_usage(name, {size_of(values)});
   const Address address = values.instance.address;
   services_[name].overrides.emplace(address, std::move(values));
   update_address(services_[name], address);
@@ -242,7 +247,7 @@ void Services::insert(Override values, RecordWriter& writer) {
 void Services::remove_override(const Name& service, const Address& address, RecordWriter& writer) {
   const auto removed = services_.at(service).overrides.extract(address);
   update_address(services_.at(service), removed.key());
-  writer.bytes -= size_of(removed.mapped());
+  writer.remove_usage(removed.mapped().service, {size_of(removed.mapped())});
   writer.erase(removed.mapped().id);
   on_changed(removed.mapped().service, writer);
 }
@@ -257,11 +262,11 @@ MaybeError Services::apply(SetService command, RecordWriter& writer) {
   if (service != nullptr && command.expect == Expect::absent)
     return Error{Status::invalid, fmt::format("service {}@@{} exists", added.service.group, added.service.name)};
   const ServiceSettings* former = service != nullptr && service->settings ? &*service->settings : nullptr;
-  if (MaybeError error = writer.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
+  if (MaybeError error = writer.check_room(added.service, size_of(added), former ? size_of(*former) : 0)) return error;
   added.id = former ? former->id : 0;
   if (former != nullptr) {
     if (added.kind == ServiceKind::any) added.kind = former->kind;
-    writer.bytes -= size_of(*former);
+    writer.remove_usage(added.service, {size_of(*former)});
   }
   writer.changes.events.push_back({"service.set", added.service});
   writer.write(added);
@@ -274,7 +279,7 @@ MaybeError Services::apply(const DeleteService& command, RecordWriter& writer) {
   if (found == services_.end() || !found->second.exists()) return unknown_service(command.service);
   if (!found->second.registrations.empty()) return Error{Status::invalid, "the service has instances"};
   writer.changes.events.push_back({"service.deleted", command.service});
-  writer.bytes -= size_of(*found->second.settings);
+  writer.remove_usage(command.service, {size_of(*found->second.settings)});
   writer.erase(found->second.settings->id);
   found->second.settings.reset();
   on_changed(command.service, writer);
@@ -283,7 +288,7 @@ MaybeError Services::apply(const DeleteService& command, RecordWriter& writer) {
 
 void Services::insert(ServiceSettings settings, RecordWriter& writer) {
   const Name name = settings.service;
-  writer.bytes += size_of(settings);
+  writer.add_usage(name, {size_of(settings)});
   services_[name].settings = std::move(settings);
   on_changed(name, writer);
 }

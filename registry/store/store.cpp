@@ -25,6 +25,7 @@ const Name* added_name(const Command& command) {
 std::vector<MaybeError> RegistryStore::apply(const Batch& batch, std::vector<Command> commands,
                                              const broker::Catalog& catalog) {
   writer_.limits = batch.limits;
+  writer_.has_several_vhosts = catalog.vhost_count() > 1;
   writer_.ended_instances = 0;
   writer_.counters.time_ms = std::max(writer_.counters.time_ms + 1, batch.time_ms);
   WorkBudget::spend_from_all(kCommandUnits * commands.size());

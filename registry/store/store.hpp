@@ -46,6 +46,7 @@ class RegistryStore {
   WallMillis time_ms() const { return writer_.counters.time_ms; }
   // The size of all records but the history.
   std::uint64_t bytes() const { return writer_.bytes; }
+  VhostUsage usage_of(const Name& name) const { return writer_.usage_of(name); }
 
  private:
   RecordWriter writer_;

@@ -2,7 +2,16 @@
 
 #include <algorithm>
 
+#include "base/fair_share.hpp"
+
 namespace warren::registry {
+namespace {
+
+VhostUsage usage_of(const Value& value) {
+  return {.bytes = size_of(value), .value_bytes = size_of(value), .values = 1};
+}
+
+}  // namespace
 
 MaybeError Values::apply(SetValue command, RecordWriter& writer) {
   Value& added = command.value;
@@ -10,13 +19,20 @@ MaybeError Values::apply(SetValue command, RecordWriter& writer) {
   const bool is_compared = former && !command.expected_md5.empty();
   if (is_compared && former->md5 != command.expected_md5)
     return Error{Status::conflict, "Cas publish fail, server md5 may have changed."};
-  if (!former && values_.size() >= writer.limits.values)
-    return limit_error("registry.values_max", writer.limits.values);
-  if (MaybeError error = writer.check_room(size_of(added), former ? size_of(*former) : 0)) return error;
+  const VhostUsage own = writer.usage_of(added.name);
+  if (!former)
+    if (MaybeError error =
+            writer.check_limit("registry.values_max", own.values + 1, values_.size() + 1, writer.limits.values))
+      return error;
+  if (MaybeError error = writer.check_room(added.name, size_of(added), former ? size_of(*former) : 0)) return error;
   // Otherwise values could keep services from registering.
   const std::uint64_t bytes = value_bytes_ + size_of(added) - (former ? size_of(*former) : 0);
-  if (bytes > value_bytes_ && bytes > writer.limits.bytes / 4 * 3)
-    return limit_error("values may take three quarters of it, and registry.size_max", writer.limits.bytes);
+  constexpr std::string_view kValuesPart = "values may take three quarters of it, and registry.size_max";
+  const std::uint64_t bytes_max = writer.limits.bytes / 4 * 3;
+  if (bytes > value_bytes_ && bytes > bytes_max) return limit_error(kValuesPart, writer.limits.bytes);
+  if (bytes > value_bytes_ && writer.has_several_vhosts &&
+      exceeds_fair_share(own.value_bytes + bytes - value_bytes_, bytes, bytes_max))
+    return share_error(kValuesPart, writer.limits.bytes);
   if (!former || former->md5 != added.md5) writer.changes.values.insert(added.name);
   writer.changes.events.push_back({"config.set", added.name, {}, command.author.user});
   if (former) remove(former, writer);
@@ -49,13 +65,13 @@ void Values::drop_vhost(const std::string& vhost, RecordWriter& writer) {
 
 void Values::insert(Value value, RecordWriter& writer) {
   const auto added = std::make_shared<const Value>(std::move(value));
-  writer.bytes += size_of(*added);
+  writer.add_usage(added->name, usage_of(*added));
   value_bytes_ += size_of(*added);
   values_.emplace(added->name, added);
 }
 
 void Values::remove(ValuePtr value, RecordWriter& writer) {
-  writer.bytes -= size_of(*value);
+  writer.remove_usage(value->name, usage_of(*value));
   value_bytes_ -= size_of(*value);
   writer.erase(value->id);
   values_.erase(value->name);

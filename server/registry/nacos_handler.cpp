@@ -31,6 +31,8 @@ nacos::HttpReply not_serving() { return {503, {"this node does not serve clients
 
 nacos::HttpReply too_many_long_requests() { return {503, {"too many long requests are in progress; try again"}}; }
 
+nacos::HttpReply foreign_host() { return {403, {"the header Host has a name that is not in registry.allowed_hosts"}}; }
+
 nacos::HttpReply login_refusal(HttpAuth login) {
   if (login == HttpAuth::not_local) return {403, {"this user can only log in via localhost"}};
   if (login == HttpAuth::busy) return {503, {"too many passwords wait for their check; try again"}};
@@ -69,6 +71,8 @@ void NacosHandler::on_header() {
   if (route_->needs_serving_node && !context_.shared.is_serving) return reply(not_serving());
   if (route_->read == nullptr) return reply({200, {std::string(route_->text)}});
   if (is_forged_by_other_site(request, context_.http)) return reply({403, {"Origin not allowed"}});
+  if (!context_.http.allowed_hosts.empty() && !names_own_host(request, context_.http, context_.node_host))
+    return reply(foreign_host());
   form_.parse(query);
   for (const std::string_view name : nacos::kParameterHeaders) form_.add(std::string(name), request[name]);
   if (const std::string_view given = request[http::field::authorization]; given.starts_with("Bearer "))
@@ -98,9 +102,14 @@ void NacosHandler::on_failure(HttpFailure failure, std::string_view reason) {
 // ---- the call ----
 
 void NacosHandler::log_in(bool was_delayed) {
-  if (form_.text("username").empty()) return submit({std::string(form_.text("accessToken"))});
   const bool is_loopback =
       connection_.is_client_on_loopback() && names_own_host(connection_.request(), context_.http, context_.node_host);
+  if (form_.text("username").empty()) {
+    // A web page can point its own name at 127.0.0.1, and would then have the rights of the anonymous user.
+    const bool may_be_web_page = connection_.is_client_on_loopback() && !is_loopback;
+    if (may_be_web_page && form_.text("accessToken").empty()) return reply(foreign_host());
+    return submit({std::string(form_.text("accessToken"))});
+  }
   login_ = std::make_shared<const bool>(true);
   HttpCaller caller{{std::string(form_.text("username")), Secret(std::string(form_.text("password")))},
                     {connection_.client_address(), is_loopback},
@@ -129,9 +138,22 @@ void NacosHandler::on(registry::Response response) {
   if (!response.outcome) return reply(nacos::error_reply(response.outcome.error()));
   share_.on_login();
   if (!call_.reply) return connection_.read_body();
+  if (call_.namespace_change) return change_namespace(std::get<registry::Token>(*response.outcome));
   nacos::HttpReply answer = call_.reply(*response.outcome);
   if (call_.hold_ms != 0 && answer.body.size() == 0 && context_.shared.is_serving) return hold();
   reply(std::move(answer));
+}
+
+void NacosHandler::change_namespace(const registry::Token& caller) {
+  if (!caller.is_administrator) return reply({403, {"only an administrator may change namespaces"}});
+  const std::weak_ptr<NacosHandler> weak = std::static_pointer_cast<NacosHandler>(shared_from_this());
+  const auto on_done = [weak, executor = connection_.executor()](std::optional<nacos::HttpReply> refusal) {
+    asio::post(executor, [weak, refusal = std::move(refusal)] {
+      if (const auto self = weak.lock(); self && !self->connection_.is_closed())
+        self->reply(refusal ? *refusal : self->call_.reply({}));
+    });
+  };
+  context_.change_namespace(*call_.namespace_change, caller.user, on_done);
 }
 
 // ---- long polls ----

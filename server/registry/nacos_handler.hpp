@@ -42,6 +42,7 @@ class NacosHandler final : public RegistryClient, public HttpHandler {
   void log_in(bool was_delayed);
   void on_login(const RegistryLogin& login);
   void submit(registry::Credentials credentials);
+  void change_namespace(const registry::Token& caller);
   // Lets a long poll wait for a change of its values.
   void hold();
   void reply(registry::nacos::HttpReply reply);

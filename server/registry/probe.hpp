@@ -4,12 +4,12 @@
 #include <boost/asio/io_context.hpp>
 #include <functional>
 
-#include "registry/model.hpp"
+#include "registry/requests.hpp"
 
 namespace warren::server {
 
 // Calls `done` once, within two seconds, on the context's thread.
-void start_probe(boost::asio::io_context& context, const registry::Address& address,
+void start_probe(boost::asio::io_context& context, const registry::Probe& wanted,
                  std::function<void(bool is_reachable)> done);
 
 }  // namespace warren::server

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "registry/nacos/grpc_session.hpp"
+#include "registry/nacos/http_calls.hpp"
 #include "server/http/http_auth.hpp"
 #include "server/settings/listener_settings.hpp"
 
@@ -21,11 +22,17 @@ struct RegistryLogin {
 // Callable from any thread; calls the handler once, on any thread.
 using CheckRegistryLogin = std::function<void(HttpCaller, std::function<void(RegistryLogin)>)>;
 
+// Makes the change for an administrator. Callable from any thread; calls the handler once, on any thread, with the
+// reply unless the change was made.
+using ChangeNamespace = std::function<void(registry::nacos::NamespaceChange, std::string user,
+                                           std::function<void(std::optional<registry::nacos::HttpReply>)>)>;
+
 // All of it lives on the thread of the RegistryServer.
 struct RegistryContext {
   HttpListenerSettings http;
   std::string node_host;  // in the name of this node
   CheckRegistryLogin check_login;
+  ChangeNamespace change_namespace = nullptr;
   std::function<void(registry::Input)> submit = nullptr;
   std::function<void(registry::ClientGone)> on_closed = nullptr;
   // A connection holds this many more, or fewer, bytes of output.

@@ -33,10 +33,10 @@ constexpr std::size_t kHeldOutputBytesMax = 64 << 20;
 }  // namespace
 
 RegistryServer::RegistryServer(const RegistryListenerSettings& settings, std::string node_host, Submit submit,
-                               CheckRegistryLogin check_login)
+                               CheckRegistryLogin check_login, ChangeNamespace change_namespace)
     : connections_max_(settings.connections_max),
       submit_(std::move(submit)),
-      shared_{settings.http, std::move(node_host), std::move(check_login)},
+      shared_{settings.http, std::move(node_host), std::move(check_login), std::move(change_namespace)},
       descriptors_(raise_descriptor_limit()) {
   shared_.submit = [this](registry::Input input) { this->submit(std::move(input)); };
   shared_.on_closed = [this](registry::ClientGone gone) { on_closed(gone); };
@@ -236,7 +236,7 @@ void RegistryServer::on(const registry::Evict& evict) {
 }
 
 void RegistryServer::on(const registry::Probe& probe) {
-  start_probe(context_, probe.address, [this, id = probe.registration](bool is_reachable) {
+  start_probe(context_, probe, [this, id = probe.registration](bool is_reachable) {
     submit(registry::ProbeResult{id, is_reachable});
   });
 }

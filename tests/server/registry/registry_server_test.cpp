@@ -28,7 +28,7 @@ struct RefusingRegistry {
       port = tcp::acceptor(context, {asio::ip::address_v4::loopback(), 0}).local_endpoint().port();
       RegistryListenerSettings settings;
       settings.http.listeners = {{"127.0.0.1", port}};
-      server = std::make_unique<RegistryServer>(settings, "h", submit, nullptr);
+      server = std::make_unique<RegistryServer>(settings, "h", submit, nullptr, nullptr);
       if (!server->open().empty()) server.reset();
     }
     server->start();
@@ -109,7 +109,7 @@ TEST_CASE("a probe succeeds only if the port accepts connections") {
   const std::uint16_t port = acceptor.local_endpoint().port();
   std::vector<bool> results;
   const auto probe = [&](const char* host) {
-    start_probe(context, {host, port, {}}, [&](bool is_reachable) { results.push_back(is_reachable); });
+    start_probe(context, {0, {host, port, {}}, "/"}, [&](bool is_reachable) { results.push_back(is_reachable); });
     context.restart();
     context.run();
   };

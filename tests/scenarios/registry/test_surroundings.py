@@ -1,0 +1,56 @@
+"""What scripts and compose files do around a Nacos application, and what keeps namespaces apart."""
+
+from tests.support.registry.http_client import CONFIGS, NAMESPACES, Http
+from tests.support.registry.nodes import add_user, add_vhost, single
+from tests.support.registry.payloads import GROUP
+
+
+def test_health_checks_need_no_login(cluster):
+    """The paths that compose files ask for answer GET and HEAD."""
+    stranger = Http(single(cluster), None)
+    for path in "", "/", "/actuator/health", "/v3/admin/core/state/readiness":
+        for method in "GET", "HEAD":
+            stranger.call(method, path)
+
+
+def test_an_administrator_changes_namespaces(cluster):
+    """A namespace is created once, renamed, and deleted only while it is empty."""
+    node = single(cluster)
+    admin, wanted = Http(node), {"customNamespaceId": "staging", "namespaceName": "Staging", "namespaceDesc": "a test"}
+    Http(node, add_user(node, "ann")).call("POST", NAMESPACES, 403, **wanted)
+    admin.call("POST", NAMESPACES, 400, **wanted | {"customNamespaceId": "a/b"})
+    assert [admin.call("POST", NAMESPACES, **wanted).text for _ in range(2)] == ["true", "false"]
+    admin.call("PUT", NAMESPACES, namespace="staging", namespaceShowName="Trial", namespaceDesc="of: all")
+    user = Http(node, namespace="staging")
+    user.publish("v", "text")
+    listed = admin.call("GET", NAMESPACES).json["data"][-1]
+    assert (listed["namespaceShowName"], listed["namespaceDesc"], listed["configCount"]) == ("Trial", "of: all", 1)
+    admin.call("DELETE", NAMESPACES, 400, namespaceId="staging")
+    user.remove("v")
+    assert admin.call("DELETE", NAMESPACES, namespaceId="staging").text == "true"
+    assert [row["name"] for row in node.rows("list_vhosts")] == ["/"]
+
+
+def test_metadata_has_room_for_many_methods(cluster):
+    """The methods of a large Dubbo service fit by default."""
+    methods = {"methods": ",".join(f"findCustomerOrdersByCriterion{number}" for number in range(100))}
+    Http(single(cluster)).register("s", 1, metadata=methods)
+
+
+def test_one_vhost_cannot_fill_the_registry(cluster):
+    """The last fifth of a limit stays for vhosts that use little."""
+    node = single(cluster, values_max=10)
+    add_vhost(node, "other")
+    greedy = Http(node)
+    for number in range(8):
+        greedy.publish(f"v{number}", "text")
+    greedy.publish("more", "text", status=400)
+    Http(node, namespace="other").publish("v", "text")
+
+
+def test_a_web_page_is_not_the_anonymous_user(cluster):
+    """A request from this host is refused under a name that a stranger may have pointed at it."""
+    client = Http(single(cluster, anonymous_user="guest"), None)
+    client.publish("v", "secret")
+    for host, status in ("page.example.test", 403), ("localhost", 200):
+        client.call("GET", CONFIGS, status, headers={"Host": host}, dataId="v", group=GROUP)
