@@ -61,6 +61,10 @@ inline constexpr std::size_t kOutputHighWaterBytes = 256 << 10;
 // may write a lot before it reads, and blocking it would deadlock both.
 inline constexpr std::size_t kOutputBytesMax = 16 << 20;
 
+// A consumer of a partitioned queue costs as much as one for each partition. A connection may have this many of those,
+// which take about 15 MB.
+inline constexpr std::size_t kPartitionSubscriptionsMax = 32'768;
+
 // Bytes of deliveries that a queue may have in flight to one consumer.
 inline constexpr std::int64_t kConsumerWindowBytes = 256 << 10;
 // A consumer whose deliveries wait for another node may borrow this much more, and a shard lends to this many of them.

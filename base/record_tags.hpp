@@ -73,6 +73,7 @@ enum class CommandTag : std::uint8_t {
   start_rebalance = 52,
   end_rebalance = 53,
   set_decommissioning = 54,
+  end_login = 55,
 };
 
 // Types of Raft state in the catalog's table: the first byte of a key. Above all definition tags.

@@ -88,11 +88,13 @@ Result<std::vector<broker::Command>, std::string> first_definitions(const Settin
     std::ranges::move(
         broker::default_definitions(hash_password(settings.first_user.password.reveal(), salt), settings.first_user),
         std::back_inserter(first));
+    std::ranges::move(settings.admin_rules.new_vhosts.commands_for(settings.first_user.vhost),
+                      std::back_inserter(first));
     return first;
   }
   const auto files = read_definitions_files(settings.definitions_file);
   if (!files) return files.error();
-  auto commands = manage::initial_definitions(*files, shards, salt);
+  auto commands = manage::initial_definitions(*files, shards, salt, settings.admin_rules);
   if (!commands) return commands.error();
   std::ranges::move(*commands, std::back_inserter(first));
   return first;

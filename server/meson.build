@@ -98,6 +98,7 @@ server_control_sources = files(
   'settings/erlang/term_names.cpp',
   'settings/erlang/term_settings.cpp',
   'settings/options.cpp',
+  'settings/rows/admin_rows.cpp',
   'settings/rows/client_rows.cpp',
   'settings/rows/cluster_rows.cpp',
   'settings/rows/http_rows.cpp',
@@ -117,6 +118,7 @@ server_control_sources = files(
 server_registry_sources = files(
   'registry/grpc_connection.cpp',
   'registry/nacos_handler.cpp',
+  'registry/namespace_changes.cpp',
   'registry/probe.cpp',
   'registry/registry_server.cpp',
 )

@@ -1,8 +1,11 @@
 // Opens what a node serves beside AMQP: the HTTP API, the metrics and the registry.
 #include <boost/asio/post.hpp>
+#include <functional>
+#include <random>
 #include <utility>
 
 #include "server/log.hpp"
+#include "server/registry/namespace_changes.hpp"
 #include "server/server.hpp"
 
 namespace warren::server {
@@ -56,6 +59,21 @@ void Server::open_metrics() {
     log(fault_line(LastingFault::listener_failed, std::move(error)));
 }
 
+void Server::change_namespace(registry::nacos::NamespaceChange change, std::string user,
+                              std::function<void(std::optional<registry::nacos::HttpReply>)> done) {
+  asio::post(threads_.front()->context(), [this, change = std::move(change), user = std::move(user), done] {
+    std::random_device device;
+    const auto request = namespace_operation(change, user, admin_->catalog(), admin_->node_registry().store(),
+                                             std::uint64_t{device()} << 32 | device());
+    if (!request) return done(request.error());
+    gateway_->on_request(*request, fmt::format("user '{}'", user), [done](const manage::AdminResult& result) {
+      if (result) return done(std::nullopt);
+      done(registry::nacos::HttpReply{result.error().code == manage::kDataError ? 400u : 503u,
+                                      {result.error().message}});
+    });
+  });
+}
+
 void Server::make_registry() {
   if (!settings_.registry.is_on || identity_.kind == broker::NodeKind::witness) return;
   const auto submit = [this](std::vector<registry::Input> inputs) {
@@ -70,8 +88,9 @@ void Server::make_registry() {
       gateway_->check_password(caller, [user, done](HttpAuth result) { done({result, user}); });
     });
   };
-  registry_ = std::make_unique<RegistryServer>(
-      settings_.registry_listeners, settings_.name.substr(settings_.name.find('@') + 1), submit, check_login);
+  registry_ = std::make_unique<RegistryServer>(settings_.registry_listeners,
+                                               settings_.name.substr(settings_.name.find('@') + 1), submit, check_login,
+                                               std::bind_front(&Server::change_namespace, this));
   peer_driver_->set_registry([this](std::vector<registry::Output> outputs) { registry_->deliver(std::move(outputs)); });
 }
 

@@ -114,11 +114,18 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   }
   // A session that ends its step may send messages, and these may give other sessions more to do.
   do {
-    while ((replica_.queues_run() &&
-            publishers_.publish_node_events(settings_.identity.name, now_, shard_sender_.full())) ||
-           route_all() || control_->run()) {}
-  } while (sessions_.end_steps());
+    while (publish_events() || route_all() || control_->run()) {}
+  } while (sessions_.end_steps() || publish_events());
   collect_effects(effects);
+}
+
+bool Shard::publish_events() {
+  if (!sessions_.events().empty()) [[unlikely]] {
+    const bool is_busy =
+        !replica_.queues_run() || shard_sender_.full() || flow_.is_congested() || flow_.alarms().blocking() != 0;
+    return publishers_.publish_client_events(sessions_.events(), now_, is_busy);
+  }
+  return replica_.queues_run() && publishers_.publish_node_events(settings_.identity.name, now_, shard_sender_.full());
 }
 
 void Shard::check_invariants() {

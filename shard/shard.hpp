@@ -118,6 +118,8 @@ class Shard final : private CatalogFollower {
   void deliver_outgoing(std::span<broker::AddressedCommand> commands);
   void deliver_or_forward(std::span<broker::AddressedCommand> commands);
   void forward(broker::AddressedCommand& command);
+  // Returns whether there were any.
+  bool publish_events();
   void deliver_session_events();
   void deliver_to_service(broker::Service service, const broker::QueueEvent& event);
   SessionRef address_of(broker::Service service) const {

@@ -144,6 +144,12 @@ NodeDefinition* Catalog::node_record(NodeId id) const {
   return found == nodes_.end() || (*found)->id != id ? nullptr : found->get();
 }
 
+const Exchange* subscribed_event_exchange(const Catalog& catalog) {
+  const VhostDefinition* vhost = catalog.find_vhost(kEventVhost);
+  const Exchange* exchange = vhost == nullptr ? nullptr : catalog.find_exchange(vhost->id, kEventExchange);
+  return exchange == nullptr || exchange->outgoing_count == 0 ? nullptr : exchange;
+}
+
 }  // namespace warren::broker
 
 template struct warren::OutOfLine<warren::broker::ChangeVariant>;

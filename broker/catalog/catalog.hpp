@@ -145,8 +145,11 @@ class Catalog {
   const Binding* find_binding(const Bind& bind) const { return topology_.binding(bind); }
 
   // A partitioned queue counts once.
+  std::size_t vhost_count() const { return tenants_.vhost_count(); }
   std::size_t queue_count() const { return topology_.queue_count(); }
   std::size_t queue_count(VhostId vhost) const { return topology_.queue_count(vhost); }
+  // The count for the vhost's limit: each partition and each delayed exchange costs as much as a queue.
+  std::size_t limited_queue_count(VhostId vhost) const { return topology_.record_count(vhost); }
   // Queues and partitions that the node owns.
   std::size_t queues_of(NodeId node) const { return topology_.queue_count(node); }
   std::size_t exchange_count() const { return topology_.exchange_count(); }
@@ -252,5 +255,8 @@ class Catalog {
 // The definitions of a new cluster: a vhost and a user with permissions in it. Requires: valid regular expressions. The
 // password is given as a hash.
 std::vector<Command> default_definitions(std::string password_hash, const FirstUser& user = {});
+
+// Returns the exchange for events, or null if it has no binding.
+const Exchange* subscribed_event_exchange(const Catalog& catalog);
 
 }  // namespace warren::broker

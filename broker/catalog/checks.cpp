@@ -147,11 +147,26 @@ CheckError check_exchange_unused(const Exchange& exchange, std::string_view vhos
   return precondition_failed(describe_exchange(exchange.definition.name, vhost) + " in use");
 }
 
+std::size_t queue_room(const Catalog& catalog, VhostId id) {
+  const VhostDefinition* vhost = catalog.vhost(id);
+  if (vhost == nullptr || !vhost->limits.queues) return SIZE_MAX;
+  return *vhost->limits.queues - std::min<std::size_t>(*vhost->limits.queues, catalog.limited_queue_count(id));
+}
+
+CheckError check_queue_room(const Catalog& catalog, VhostId id, std::size_t count, const std::string& action) {
+  if (count <= queue_room(catalog, id)) return {};
+  const VhostDefinition& vhost = *catalog.vhost(id);
+  return precondition_failed("cannot " + action + ": queue limit in vhost " + quoted(vhost.name) + " (" +
+                             std::to_string(*vhost.limits.queues) + ") is reached" +
+                             (count > 1 ? "; each partition counts as a queue" : ""));
+}
+
 CheckError check_queue_limit(const Catalog& catalog, const QueueDefinition& wanted) {
-  const VhostDefinition* vhost = catalog.vhost(wanted.vhost);
-  if (vhost == nullptr || !vhost->limits.queues || catalog.queue_count(wanted.vhost) < *vhost->limits.queues) return {};
-  return precondition_failed("cannot declare queue " + quoted(wanted.name) + ": queue limit in vhost " +
-                             quoted(vhost->name) + " (" + std::to_string(*vhost->limits.queues) + ") is reached");
+  if (queue_room(catalog, wanted.vhost) >= kPartitionsMax) return {};
+  std::size_t count = wanted.partitioning->count;
+  if (count == 0) count = partition_count(wanted.arguments.find(kPartitionsArgument));
+  return check_queue_room(catalog, wanted.vhost, std::max<std::size_t>(count, 1),
+                          "declare queue " + quoted(wanted.name));
 }
 
 CheckError check_queue_owner(const Catalog& catalog, const QueueDefinition& wanted) {

@@ -71,7 +71,11 @@ CheckError check_vhost_metadata(const VhostMetadata& wanted);
 
 // ---- queue limit ----
 
-// The vhost has room for one more queue.
+// The queues that the vhost's limit still allows; see Catalog::limited_queue_count().
+std::size_t queue_room(const Catalog& catalog, VhostId vhost);
+// The vhost has room for this many more. `action`: for the error text, after "cannot".
+CheckError check_queue_room(const Catalog& catalog, VhostId vhost, std::size_t count, const std::string& action);
+// The vhost has room for the queue, with the partitions that its declaration asks for.
 CheckError check_queue_limit(const Catalog& catalog, const QueueDefinition& wanted);
 
 // ---- queue owner ----

@@ -159,6 +159,7 @@ Tenants::ApplyResult Tenants::put_user(UserDefinition wanted) {
                         added || held->second.tags != wanted.tags};
   if (!put.password_changed && !put.tags_changed) return applied;
   wanted.limits = held->second.limits;
+  wanted.ended_logins = held->second.ended_logins;
   held->second = std::move(wanted);
   applied.changes.push_back(put);
   return applied;
@@ -253,6 +254,17 @@ Tenants::ApplyResult Tenants::execute(const SetVhostMetadata& command) {
   traced_vhosts_ -= vhost->definition.metadata.tracing ? 1 : 0;
   vhost->definition.metadata = command.metadata;
   applied.changes.push_back(VhostMetadataChanged{vhost->definition.id});
+  return applied;
+}
+
+Tenants::ApplyResult Tenants::execute(const EndLogin& command) {
+  CatalogChanges applied;
+  const auto found = users_.find(command.user);
+  if (found == users_.end() || found->second.has_ended_login(command.end_s)) return applied;
+  std::vector<std::uint64_t>& ended = found->second.ended_logins;
+  ended.insert(std::ranges::upper_bound(ended, command.end_s), command.end_s);
+  if (ended.size() > UserDefinition::kEndedLoginsMax) ended.erase(ended.begin());
+  applied.changes.push_back(UserChanged{command.user});
   return applied;
 }
 

@@ -50,6 +50,7 @@ class Tenants {
   // The parameters of a vhost; without a vhost, the global ones. Empty for an unknown vhost.
   const Parameters& parameters(VhostId vhost) const;
   bool empty() const { return vhosts_.empty() && users_.empty(); }
+  std::size_t vhost_count() const { return vhosts_.size(); }
   // The names of the users with a limit.
   const std::set<std::string>& limited_users() const { return limited_users_; }
   // Whether VhostMetadata::tracing is set for any vhost.
@@ -86,6 +87,7 @@ class Tenants {
   ApplyResult execute(const SetVhostLimits& command);
   ApplyResult execute(const SetVhostMetadata& command);
   ApplyResult execute(const SetUserLimits& command);
+  ApplyResult execute(const EndLogin& command);
   ApplyResult execute(const SetParameter& command);
   ApplyResult execute(const ClearParameter& command);
   ApplyResult execute(const SetProgress& command);

@@ -119,6 +119,11 @@ std::size_t Topology::queue_count(VhostId vhost) const {
   return names == nullptr ? 0 : names->queues.size();
 }
 
+std::size_t Topology::record_count(VhostId vhost) const {
+  const Names* names = names_of(vhost);
+  return names == nullptr ? 0 : names->queues.size() + names->hidden.size();
+}
+
 std::size_t Topology::queue_count(NodeId owner) const {
   const auto found = queue_counts_.find(owner);
   return found == queue_counts_.end() ? 0 : found->second;

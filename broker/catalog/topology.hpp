@@ -53,6 +53,8 @@ class Topology {
   // These two do not count hidden partitions.
   std::size_t queue_count() const { return queues_.size() - hidden_count_; }
   std::size_t queue_count(VhostId vhost) const;
+  // With further partitions, and the queues of delayed exchanges.
+  std::size_t record_count(VhostId vhost) const;
   std::size_t queue_count(NodeId owner) const;
   std::size_t binding_count() const { return bindings_.size(); }
   const std::set<QueueId>& partitioned_queues() const { return partitioned_; }

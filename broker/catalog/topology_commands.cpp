@@ -69,6 +69,9 @@ void Catalog::TopologyCommands::add_predeclared_exchanges(VhostRecord& vhost) {
 CheckError Catalog::TopologyCommands::execute(const DeleteVhost& command) {
   VhostRecord* vhost = tenants_.vhost(command.name);
   if (vhost == nullptr) return {};
+  if (vhost->definition.metadata.is_protected)
+    return precondition_failed("vhost '" + command.name +
+                               "' is protected from deletion; run disable_vhost_protection_from_deletion first");
   if (topology_.remove_part_of_vhost(vhost->definition.id, changes_)) {
     // Clients must not declare faster than the parts delete.
     Tenants::clear_permissions(*vhost, changes_);
@@ -93,6 +96,10 @@ CheckError Catalog::TopologyCommands::execute(const DeclareExchange& command) {
     return {};
   }
   if (CheckError error = check_new_exchange(wanted, vhost->definition.name)) return error;
+  if (is_delayed(wanted))
+    if (CheckError error =
+            check_queue_room(catalog_, wanted.vhost, 1, "declare delayed exchange '" + wanted.name + "'"))
+      return error;
   add_exchange(wanted);
   if (is_delayed(wanted)) DelayedCommands(catalog_, changes_).add_queue(wanted);
   return {};

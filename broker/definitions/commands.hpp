@@ -96,6 +96,12 @@ struct SetUserLimits {
   UserLimits limits;
 };
 
+// Ends a login to the web interface, whose cookie is valid until `end_s`.
+struct EndLogin {
+  std::string user;
+  std::uint64_t end_s = 0;
+};
+
 // Creates or replaces a parameter.
 struct SetParameter {
   std::string vhost;      // empty: a global parameter
@@ -386,7 +392,7 @@ using CommandVariant =
                  ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
                  SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors, SetPartitions,
                  MoveSlots, EndHandOver, MoveQueue, SetMember, ConvertQueue, SetProgress, DeleteOwnedQueue,
-                 ChangeMembers, SetNodeHealth, StartRebalance, EndRebalance, SetDecommissioning>;
+                 ChangeMembers, SetNodeHealth, StartRebalance, EndRebalance, SetDecommissioning, EndLogin>;
 using Command = OutOfLine<CommandVariant>;
 
 }  // namespace warren::broker

@@ -80,6 +80,7 @@ struct VhostMetadata {
   std::vector<std::string> tags = {};
   std::string default_queue_type = {};  // of queues declared without x-queue-type; see default_type_of()
   bool tracing = false;                 // messages are copied to the exchange amq.rabbitmq.trace
+  bool is_protected = false;            // from deletion
   friend bool operator==(const VhostMetadata&, const VhostMetadata&) = default;
 };
 
@@ -104,6 +105,15 @@ struct UserDefinition {
   std::string password_hash;  // see base/password; empty matches no password
   std::vector<std::string> tags;
   UserLimits limits = {};
+  // The logins to the web interface that the user has ended early, by the times at which they would expire; ascending.
+  // If the list is full, all logins that expire before its first one have ended too.
+  std::vector<std::uint64_t> ended_logins = {};
+
+  static constexpr std::size_t kEndedLoginsMax = 32;
+  bool has_ended_login(std::uint64_t end_s) const {
+    return std::ranges::binary_search(ended_logins, end_s) ||
+           (ended_logins.size() == kEndedLoginsMax && end_s < ended_logins.front());
+  }
 };
 
 // A number that a shovel or migration needs to continue after a restart, or on another node.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/session/checks/client_limits.hpp"
+#include "broker/session/client_events.hpp"
 #include "broker/session/connection_log.hpp"
 #include "broker/session/session.hpp"
 
@@ -25,6 +26,7 @@ void Session::on_disconnect(SessionContext& context) {
   count_channels(session_, 0, context);
   if (session_.owns_exclusive_queues) context.proposals.push_back({{}, {}, DeleteExclusiveQueues{session_.self}});
   session_.owns_exclusive_queues = false;
+  emit_connection_closed(session_, context);
   // tick() has logged why a connection is aborted.
   if (!wants_abort_) log_disconnect(session_, wants_close_ ? State::close_sent : state_, context);
   wants_close_ = true;

@@ -39,8 +39,9 @@ struct SessionSettings {
   std::uint64_t max_message_size = limits::kBodyBytesMaxDefault;
   std::int64_t consumer_timeout_ms = 1'800'000;  // 0: none
   std::int64_t handshake_timeout_ms = 10'000;
-  std::int64_t send_timeout_ms = 30'000;       // a client that reads no output for this long is disconnected; 0: never
-  std::uint32_t consumer_max_per_channel = 0;  // 0: no limit
+  std::int64_t send_timeout_ms = 30'000;        // a client that reads no output for this long is disconnected; 0: never
+  std::uint32_t consumer_max_per_channel = 0;   // 0: no limit
+  std::uint16_t default_consumer_prefetch = 0;  // of a channel without basic.qos; 0: no limit
   // Limits of the whole node; none: no limit.
   std::optional<std::uint32_t> connection_max = {};
   std::optional<std::uint32_t> channel_max_per_node = {};
@@ -57,6 +58,13 @@ struct PasswordCheck {
   std::string source;  // the client's address and user
   std::string hash;
   Secret password;
+};
+
+// For the event exchange; see client_events.hpp.
+struct ClientEvent {
+  std::string_view key;  // a literal
+  amqp::Table headers;
+  std::string user;
 };
 
 enum Alarm : std::uint8_t {
@@ -91,6 +99,7 @@ struct SessionContext {
   Ring<UnfinishedCommit> unfinished_commits = {};  // the shard continues them in later steps
   Ring<EndedConsumers> ended_consumers = {};       // the shard frees them in later steps
   std::vector<PasswordCheck> password_checks = {};
+  std::vector<ClientEvent> events = {};
   ClientCounts counts = {};                                   // of all sessions of the shard
   std::shared_ptr<const std::string> client_properties = {};  // of the last client; most clients send equal ones
 

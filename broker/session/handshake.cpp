@@ -9,6 +9,7 @@
 
 #include "amqp/emulated_release.hpp"
 
+#include "broker/session/client_events.hpp"
 #include "broker/session/connection_log.hpp"
 
 namespace warren::broker::session {
@@ -175,8 +176,10 @@ Handshake::Result Handshake::on_login(const Authentication& login, SessionState&
   if (!session.client.internal)
     ++(login.result == AuthenticationResult::accepted ? churn.logins_accepted : churn.logins_refused);
   if (!login.failure_reason.empty()) log_login_failure(session, login.failure_reason, context);
+  if (login.result != AuthenticationResult::accepted) emit_login(session, login.user, login.failure_reason, context);
   if (login.result == AuthenticationResult::accepted) {
     session.user = login.user;
+    emit_login(session, login.user, std::nullopt, context);
     const UserDefinition* user = context.catalog.find_user(login.user);
     const auto has_tag = [user](std::string_view tag) {
       return user != nullptr && std::ranges::count(user->tags, tag) != 0;
@@ -232,8 +235,10 @@ Handshake::Result Handshake::on_open(const amqp::ConnectionOpen& method, Session
   session.vhost = vhost->id;
   session.vhost_name = vhost->name;
   session.vhost_traffic = context.counts.vhost(vhost->id, context.catalog);
-  if (context.connections != nullptr) context.connections->add(session.vhost, session.user);
+  if (context.connections != nullptr && session.client.counts_towards_limits())
+    context.connections->add(session.vhost, session.user);
   log_opened(session, context);
+  emit_connection_created(session, context);
   session.send(0, amqp::ConnectionOpenOk{});
   return {Progress::opened};
 }

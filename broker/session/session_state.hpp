@@ -58,6 +58,9 @@ struct ClientAddress {
   bool internal = false;
   NodeId queue_owner = {};  // of the queues that an internal connection declares; none: their locator decides
   LinkRole link = LinkRole::none;
+
+  // A migration must not take the places of the clients for which it runs.
+  bool counts_towards_limits() const { return link != LinkRole::migration; }
 };
 
 // The capabilities that the client declared.
@@ -107,9 +110,11 @@ struct SessionState {
   std::optional<ShardIndex> wanted_shard;  // input is paused until the session has moved
   std::uint32_t channels_opened = 0;       // the serial number of the last one
   std::uint32_t consumers_opened = 0;      // last consumer id
-  std::uint32_t counted_channels = 0;      // as last reported by count_channels()
-  bool waits_for_disk = false;             // see Session::wait_for_disk()
-  std::size_t deferred_bytes = 0;          // size of the deferred methods of all channels
+  // Consumers of partitioned queues, each times the partitions of its queue. Null: there has never been one.
+  std::shared_ptr<std::size_t> partition_subscriptions;
+  std::uint32_t counted_channels = 0;  // as last reported by count_channels()
+  bool waits_for_disk = false;         // see Session::wait_for_disk()
+  std::size_t deferred_bytes = 0;      // size of the deferred methods of all channels
   std::vector<ChannelNumber>
       unflushed_channels;  // channels with confirms or window updates to send at the end of the step
   std::vector<ChannelRef> unfinished_channels;  // channels that continue in the session's next turn

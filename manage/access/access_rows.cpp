@@ -47,6 +47,8 @@ constexpr Column<VhostListing> kVhostColumns[] = {
     {{"default_queue_type", "default_queue_type", type_or_undefined},
      [](const VhostListing& listing) { return listing.vhost.metadata.default_queue_type; }},
     {"tracing", [](const VhostListing& listing) { return listing.vhost.metadata.tracing; }},
+    {unless_null({"protected_from_deletion", "protected_from_deletion"}),
+     [](const VhostListing& listing) { return listing.vhost.metadata.is_protected ? JsonValue(true) : JsonValue(); }},
     {"cluster_state", vhost_state_by_node},
     // Further fields from the cells above.
     {api_only(unless_null({"default_queue_type", "metadata.default_queue_type", type_or_null})), {}},

@@ -24,7 +24,7 @@ void examine_vhost(const broker::Catalog& catalog, const broker::VhostDefinition
     return ctl_command({"set_vhost_limits", "-p", vhost.name},
                        {limits_json({{"max-connections", limits.connections}, {"max-queues", limits.queues}})});
   };
-  const auto queues = static_cast<std::uint32_t>(catalog.queue_count(vhost.id));
+  const auto queues = static_cast<std::uint32_t>(catalog.limited_queue_count(vhost.id));
   if (vhost.limits.connections == 0u)
     problems.add("vhost_closed", Severity::warning, [&] {
       return problem("allows no connections", "Remove the limit.", set_limits({{}, vhost.limits.queues}));

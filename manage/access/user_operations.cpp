@@ -33,6 +33,8 @@ RequestStep add_user(const JsonMap& arguments, const AdminContext& context) {
   const bool is_hash = flag_of(arguments, "pre_hashed_password");
   if (is_hash && hashing_algorithm(password).empty())
     return refuse("the password is no hash of hash_password", kDataError, "bad_argument");
+  if (auto reason = is_hash ? std::nullopt : context.rules.passwords.check(password))
+    return refuse(*std::move(reason), kDataError, "bad_argument");
   return propose(broker::PutUser{{name, is_hash ? std::string(password) : hash_password(password, context.salt), {}}},
                  "Done. Don't forget to grant the user permissions to some virtual hosts! See 'warrenctl help "
                  "set_permissions' to learn more.");
@@ -47,6 +49,8 @@ RequestStep change_password(const JsonMap& arguments, const AdminContext& contex
   if (auto failure = unknown_user(arguments, context)) return AdminResult(std::move(*failure));
   const std::string_view password = text_of(arguments, "password");
   if (password.empty()) return refuse("the password must not be empty", kDataError, "bad_argument");
+  if (auto reason = context.rules.passwords.check(password))
+    return refuse(*std::move(reason), kDataError, "bad_argument");
   return propose(broker::SetPassword{text_in(arguments, "username"), hash_password(password, context.salt)});
 }
 
@@ -104,12 +108,16 @@ RequestStep list_users_without_permissions(const JsonMap& arguments, const Admin
 }
 
 // The hash for the new user, from one of password and password_hash; empty: no password matches.
-Result<std::string, AdminError> password_hash_in(const JsonMap& arguments, std::uint32_t salt) {
+Result<std::string, AdminError> password_hash_in(const JsonMap& arguments, const AdminContext& context) {
   const bool has_hash = arguments.contains("password_hash");
   if (has_hash && arguments.contains("password"))
     return invalid_argument("both_password_and_password_hash_are_provided");
   const std::string_view password = text_of(arguments, "password");
-  if (!has_hash) return password.empty() ? std::string() : hash_password(password, salt);
+  if (!has_hash && password.empty()) return std::string();
+  if (!has_hash) {
+    if (auto reason = context.rules.passwords.check(password)) return invalid_argument(*std::move(reason));
+    return hash_password(password, context.salt);
+  }
   const std::string_view hash = text_of(arguments, "password_hash");
   const std::optional<std::string> bytes = decode_base64(hash);
   if (!bytes) return invalid_argument(fmt::format("not_base64: {}", hash));
@@ -140,7 +148,7 @@ RequestStep put_user(const JsonMap& arguments, const AdminContext& context) {
   if (name.empty() || name.size() > warren::limits::kUserNameBytesMax)
     return AdminResult(invalid_argument("invalid user name"));
   if (!arguments.contains("tags")) return AdminResult(invalid_argument("tags_not_present"));
-  Result<std::string, AdminError> hash = password_hash_in(arguments, context.salt);
+  Result<std::string, AdminError> hash = password_hash_in(arguments, context);
   if (!hash) return AdminResult(std::move(hash.error()));
   broker::UserDefinition user{name, std::move(*hash), {}};
   for (const JsonValue& tag : list_of(arguments, "tags")) user.tags.emplace_back(*tag.if_string());

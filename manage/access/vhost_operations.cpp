@@ -25,15 +25,19 @@ broker::VhostMetadata change_metadata(broker::VhostMetadata metadata, const Json
   return metadata;
 }
 
-RequestStep add_vhost(const JsonMap& arguments, const AdminContext&) {
+RequestStep add_vhost(const JsonMap& arguments, const AdminContext& context) {
   const std::string name = text_in(arguments, "name");
   if (name.empty() || name.size() > warren::limits::kShortStringBytesMax)
     return refuse("a virtual host name must have 1 to 255 bytes", kDataError, "bad_argument");
   const broker::VhostMetadata metadata = change_metadata({}, arguments);
-  if (metadata == broker::VhostMetadata{}) return propose(broker::AddVhost{name});
   if (const auto error = broker::check_vhost_metadata(metadata)) return AdminResult(admin_error(*error));
-  return NodeCommandStep{ImportDefinitions{{{ImportStage::vhosts, {}, broker::AddVhost{name}},
-                                            {ImportStage::settings, {}, broker::SetVhostMetadata{name, metadata}}}}};
+  ImportDefinitions import{{{ImportStage::vhosts, {}, broker::AddVhost{name}}}};
+  if (metadata != broker::VhostMetadata{})
+    import.commands.push_back({ImportStage::settings, {}, broker::SetVhostMetadata { name, metadata }});
+  if (context.catalog.find_vhost(name) == nullptr)
+    for (broker::Command& command : context.rules.new_vhosts.commands_for(name))
+      import.commands.push_back({ImportStage::settings, {}, std::move(command)});
+  return import.commands.size() == 1 ? propose(broker::AddVhost{name}) : NodeCommandStep{std::move(import)};
 }
 
 RequestStep set_tracing(const JsonMap& arguments, const AdminContext& context, bool on) {
@@ -52,6 +56,16 @@ RequestStep trace_on(const JsonMap& arguments, const AdminContext& context) {
 
 RequestStep trace_off(const JsonMap& arguments, const AdminContext& context) {
   return set_tracing(arguments, context, false);
+}
+
+template <bool kIsProtected>
+RequestStep set_protection(const JsonMap& arguments, const AdminContext& context) {
+  const std::string name = text_in(arguments, "name");
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(name);
+  if (vhost == nullptr) return AdminResult(no_such_vhost(name));
+  broker::VhostMetadata metadata = vhost->metadata;
+  metadata.is_protected = kIsProtected;
+  return propose(broker::SetVhostMetadata{name, std::move(metadata)});
 }
 
 RequestStep update_vhost_metadata(const JsonMap& arguments, const AdminContext& context) {
@@ -165,6 +179,16 @@ const Operation kVhostOperations[] = {
      .banner = "Deleting vhost \"{name}\" ...",
      .run = delete_vhost,
      .routes = {{"DELETE", "/api/vhosts/{name}"}}},
+    {.name = "enable_vhost_protection_from_deletion",
+     .meaning = "Makes delete_vhost fail for a virtual host",
+     .arguments = {{"name"}},
+     .banner = "Protecting vhost \"{name}\" from deletion ...",
+     .run = set_protection<true>},
+    {.name = "disable_vhost_protection_from_deletion",
+     .meaning = "Allows the deletion of a virtual host again",
+     .arguments = {{"name"}},
+     .banner = "Removing deletion protection from vhost \"{name}\" ...",
+     .run = set_protection<false>},
     {.name = "restart_vhost",
      .meaning = "Succeeds if the virtual host exists: it always runs on every running node",
      .takes_vhost = true,

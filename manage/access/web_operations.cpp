@@ -35,6 +35,14 @@ RequestStep get_login(const JsonMap&, const AdminContext& context) {
 
 RequestStep change_login(const JsonMap&, const AdminContext&) { return AdminResult(JsonValue()); }
 
+// A copy of the cookie must end too. If the catalog cannot change now, the browser still loses its own.
+RequestStep log_out(const ApiRequest& request, const AdminContext& context) {
+  if (request.login_end_s == 0 || !context.app_running) return AdminResult(JsonValue());
+  const broker::EndLogin command{std::string(context.user), static_cast<std::uint64_t>(request.login_end_s)};
+  return NodeCommandStep{.command = ChangeCatalog{command},
+                         .resume = [](const AdminResult&, const AdminContext&) { return AdminResult(JsonValue()); }};
+}
+
 HttpResponse respond_cookie(const ApiRequest& request, const AdminResult& result) {
   HttpResponse response = respond_value(request, result);
   response.login_token = request.login_token;
@@ -57,13 +65,13 @@ RequestStep get_known_keys(const JsonMap&, const AdminContext&) { return AdminRe
 
 const Operation kWebOperations[] = {
     {.name = "change_login",
-     .meaning = "Sets the login cookie of the web interface for the password of the request, or removes it",
+     .meaning = "Sets the login cookie of the web interface for the password of the request, or ends that login",
      .is_command = false,
      .app = AppState::any,
      .run = change_login,
      .required_tag = RequiredTag::management,
      .routes = {{.method = "POST", .path = "/api/web-login", .respond = respond_cookie, .issues_token = true},
-                {"DELETE", "/api/web-login", respond_cookie}}},
+                {.method = "DELETE", .path = "/api/web-login", .respond = respond_cookie, .list = log_out}}},
     {.name = "get_login",
      .meaning = "Shows the user of the request, and the cluster, node and version that answer it",
      .is_command = false,

@@ -43,6 +43,7 @@ struct ImportFile {
   std::string json;
   std::string vhost;  // ImportContext::only
   std::uint32_t salt = 0;
+  bool is_balanced = false;  // as in ImportContext
 };
 
 // Checks a password against a slow hash. The reply is Done if it matches, otherwise `mismatch`.

@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "broker/catalog/catalog.hpp"
+#include "manage/core/admin_rules.hpp"
 #include "manage/core/amqp_task.hpp"
 #include "manage/core/errors.hpp"
 #include "manage/core/node_command.hpp"
@@ -40,6 +41,7 @@ struct AdminContext {
   WallSeconds now_s = 0;
   std::function<ClusterStatus()> cluster_status = [] { return ClusterStatus(); };
   const registry::Registry* node_registry = nullptr;  // also where it is off; null: the node has not started yet
+  const AdminRules& rules = kNoAdminRules;
 };
 
 // Whether the registry is on at this node.

@@ -103,10 +103,32 @@ RequestStep clear_parameter(const JsonMap& arguments, const AdminContext& contex
                        {vhost, text_in(arguments, "component"), text_in(arguments, "name")});
 }
 
+// Reduces each URI to its address and vhost. A text that has JSON is treated as that.
+void hide_passwords(JsonValue& value) {
+  if (JsonList* list = value.if_array())
+    for (JsonValue& one : *list) hide_passwords(one);
+  if (JsonMap* map = value.if_object())
+    for (auto& one : *map) hide_passwords(one.value());
+  if (!value.is_string()) return;
+  const std::string_view text = value.get_string();
+  if (text.find("://") == std::string_view::npos) return;
+  if (Result<JsonValue, std::string> inner = read_json(text)) {
+    hide_passwords(*inner);
+    value = to_json(*inner);
+    return;
+  }
+  const Result<shovel::Uri, std::string> uri = shovel::read_uri(text, {});
+  value = uri ? uri->shown : "(hidden)";
+}
+
 RequestStep list_parameters(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = unknown_vhost(arguments, context)) return AdminResult(std::move(*failure));
-  return list_in_vhosts(arguments, context, [](const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
-    return parameter_rows(catalog, vhost.id);
+  const bool hides_passwords = flag_of(arguments, "hide_passwords");
+  return list_in_vhosts(arguments, context, [=](const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
+    JsonList rows = parameter_rows(catalog, vhost.id);
+    if (hides_passwords)
+      for (JsonValue& row : rows) hide_passwords(row.as_object()["value"]);
+    return rows;
   });
 }
 
@@ -146,7 +168,8 @@ RequestStep run_import(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = check_format(arguments)) return AdminResult(std::move(*failure));
   const std::string_view vhost = text_of(arguments, "vhost");
   if (!vhost.empty() && context.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
-  return NodeCommandStep{ImportFile{text_in(arguments, "definitions"), std::string(vhost), context.salt}};
+  return NodeCommandStep{
+      ImportFile{text_in(arguments, "definitions"), std::string(vhost), context.salt, flag_of(arguments, "balanced")}};
 }
 
 constexpr Option kOnlyVhost{"vhost", 'p', "vhost", "only the definitions of this virtual host, without its name"};
@@ -172,7 +195,8 @@ const Operation kDefinitionOperations[] = {
      .routes = {{"DELETE", "/api/parameters/{component}/{vhost}/{name}"}}},
     {.name = "list_parameters",
      .meaning = "Lists the runtime parameters of a virtual host",
-     .options = {{.name = "global", .meaning = "of all virtual hosts"}},
+     .options = {{.name = "global", .meaning = "of all virtual hosts"},
+                 {.name = "hide_passwords", .meaning = "shows URIs without their logins and options"}},
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing runtime parameters for vhost \"{vhost}\" ...",
@@ -226,6 +250,7 @@ const Operation kDefinitionOperations[] = {
      .arguments = {{"definitions", Presence::optional}},
      .options = {kOnlyVhost,
                  kFileFormat,
+                 {.name = "balanced", .meaning = "spreads the new queues over the nodes"},
                  {.name = "skip_if_unchanged", .meaning = "accepted for old scripts; equal objects stay"}},
      .adds = Adds::definitions,
      .run = run_import,

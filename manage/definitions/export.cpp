@@ -265,6 +265,7 @@ class Exporter final : public TextSource {
     const broker::VhostMetadata& metadata = vhost.metadata;
     JsonMap values{{"description", metadata.description}, {"tags", list_of_texts(metadata.tags)}};
     if (!metadata.default_queue_type.empty()) values["default_queue_type"] = metadata.default_queue_type;
+    if (metadata.is_protected) values["protected_from_deletion"] = true;
     // RabbitMQ 3.11 reads the outer values, and later versions those in `metadata`.
     JsonMap written{{"name", vhost.name}};
     for (const auto& [name, value] : values) written[name] = value;

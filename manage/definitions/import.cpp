@@ -37,6 +37,14 @@ using broker::PolicyKind;
 // Vhost and name.
 using ObjectKey = std::pair<std::string, std::string>;
 
+// A later version of RabbitMQ may have further limits, which must not be dropped in silence.
+void refuse_other_limits(ObjectReader& object, const JsonValue& limits, std::string_view second_key) {
+  if (!limits.is_object()) return;
+  for (const auto& [key, value] : limits.get_object())
+    if (key != "max-connections" && key != second_key)
+      object.fail(fmt::format("Warren has no limit '{}'", std::string_view(key)));
+}
+
 }  // namespace
 
 class ImportReader::Reader {
@@ -46,6 +54,8 @@ class ImportReader::Reader {
         salt_(context.salt),
         only_(context.only),
         user_(context.user),
+        is_balanced_(context.is_balanced),
+        rules_(context.rules),
         on_invalid_(context.on_invalid),
         json_(std::move(json)),
         registry_(context.catalog, context.node_registry) {}
@@ -133,7 +143,7 @@ class ImportReader::Reader {
   }
 
   void add(ImportStage stage, Command command, std::string vhost = {}) {
-    commands_[static_cast<std::size_t>(stage)].push_back({stage, std::move(vhost), std::move(command)});
+    commands_[static_cast<std::size_t>(stage)].push_back({stage, std::move(vhost), std::move(command), is_balanced_});
   }
 
   // ---- references ----
@@ -185,8 +195,10 @@ class ImportReader::Reader {
     if (!user.password_hash.empty() && hashing_algorithm(user.password_hash).empty())
       object.fail("'password_hash' is not base64 of a salt and its SHA-256, SHA-512 or MD5 digest");
     // Every user gets another salt.
-    if (user.password_hash.empty() && !password.empty())
+    if (user.password_hash.empty() && !password.empty()) {
+      if (const auto reason = rules_.passwords.check(password)) object.fail(*reason);
       user.password_hash = hash_password(password, salt_ + static_cast<std::uint32_t>(users_.size()));
+    }
     if (user.tags.size() > warren::limits::kUserTagsMax) object.fail("too many tags");
     for (const std::string& tag : user.tags)
       if (tag.size() > warren::limits::kShortStringBytesMax) object.fail("a tag has at most 255 bytes");
@@ -196,6 +208,7 @@ class ImportReader::Reader {
       add(ImportStage::vhosts,
           broker::SetUserLimits{name, {read_limit(limits, "max-connections"), read_limit(limits, "max-channels")}});
       if (!limits.error().empty()) object.fail(limits.error());
+      refuse_other_limits(object, object.value("limits"), "max-channels");
     }
     users_.insert(user.name);
     add(ImportStage::users, broker::PutUser{std::move(user)});
@@ -209,6 +222,10 @@ class ImportReader::Reader {
     const bool was_traced = existing != nullptr && existing->metadata.tracing;
     broker::VhostMetadata metadata{fields.text("description", {}), fields.words("tags"),
                                    fields.text("default_queue_type", {}), object.flag("tracing", was_traced)};
+    // A file that does not name the protection must not end it.
+    const bool was_protected = existing != nullptr && existing->metadata.is_protected;
+    metadata.is_protected =
+        fields.flag("protected_from_deletion", object.flag("protected_from_deletion", was_protected));
     // Exports have the type in the metadata, beside it, or in both places.
     const std::string type_beside = object.text("default_queue_type", {});
     fail_if(object, broker::check_vhost_metadata({.default_queue_type = type_beside}));
@@ -219,7 +236,8 @@ class ImportReader::Reader {
     if (existing == nullptr) {
       (void)new_vhosts_.apply(broker::AddVhost{name});
       add(ImportStage::vhosts, broker::AddVhost{name});
-      // Permissions in the file follow, and replace these.
+      // Limits, policies and permissions in the file follow, and replace these.
+      for (Command& command : rules_.new_vhosts.commands_for(name)) add(ImportStage::settings, std::move(command));
       if (!user_.empty()) add(ImportStage::settings, broker::SetPermission{name, user_, ".*", ".*", ".*"});
     }
     if (metadata != (existing == nullptr ? broker::VhostMetadata{} : existing->metadata))
@@ -267,6 +285,7 @@ class ImportReader::Reader {
       add(ImportStage::settings,
           broker::SetVhostLimits{vhost, {read_limit(limits, "max-connections"), read_limit(limits, "max-queues")}});
       if (!limits.error().empty()) object.fail(limits.error());
+      refuse_other_limits(object, value, "max-queues");
     } else if (component == names::kOperatorPolicy || component == names::kPolicy) {
       ObjectReader policy(value, "value");
       add_policy(policy, vhost, component == names::kPolicy ? PolicyKind::user : PolicyKind::operators, name);
@@ -369,6 +388,8 @@ class ImportReader::Reader {
   const std::uint32_t salt_;
   const std::string only_;  // as in ImportContext
   const std::string user_;  // likewise
+  const bool is_balanced_;  // likewise
+  const AdminRules& rules_;
   const ImportContext::InvalidHandler on_invalid_;
   std::string json_;  // until it is parsed
   RegistryImport registry_;

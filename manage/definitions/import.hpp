@@ -13,6 +13,7 @@
 #include "base/result.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/definitions/commands.hpp"
+#include "manage/core/admin_rules.hpp"
 #include "registry/requests.hpp"
 
 namespace warren::registry {
@@ -31,6 +32,7 @@ struct ImportCommand {
   // commands, which have the name.
   std::string vhost = {};
   broker::Command command = {};
+  bool is_balanced = false;  // a queue without a locator of its own goes to the node that has the fewest
 };
 
 struct ImportContext {
@@ -43,13 +45,15 @@ struct ImportContext {
   std::string_view only = {};
   std::string_view user = {};  // of the HTTP API, who gets all permissions in the new vhosts; empty: none
   const registry::Registry* node_registry = nullptr;  // null: its definitions are not compared with a state or limits
+  bool is_balanced = false;                           // see ImportCommand
+  const AdminRules& rules = kNoAdminRules;
   InvalidHandler on_invalid = {};  // not null: gets every invalid definition, and the commands must not be used
 };
 
 // Reads a file in steps, so that no client waits. Only step() reads the node's state: another thread may do the rest.
 class ImportReader {
  public:
-  // Requires: catalog and registry outlive the reader.
+  // Requires: catalog, registry and rules outlive the reader.
   ImportReader(std::string json, const ImportContext& context);
   ~ImportReader();
   ImportReader(const ImportReader&) = delete;

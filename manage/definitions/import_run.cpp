@@ -38,6 +38,7 @@ std::vector<broker::Command> ImportRun::take(const broker::Catalog& catalog) {
 
 void ImportRun::on_reply(const std::optional<broker::ClientError>& error) {
   --pending_;
+  if (!proposed_owners_.empty()) proposed_owners_.erase(proposed_owners_.begin());
   if (error) fail(error->text);
 }
 
@@ -75,13 +76,16 @@ bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) 
       return false;
     }
     broker::session::add_defaults(catalog, placement_.defaults, queue);
+    if (catalog.find_queue(vhost->id, queue.name) != nullptr) return false;
     // Queues are spread over the shards, as those of many clients would be.
     next_shard_ = static_cast<ShardIndex>((next_shard_ + 1) % placement_.shards);
+    const std::string_view locator = command.is_balanced ? broker::session::kMinMasters : placement_.locator;
     const broker::session::QueuePlacement place = broker::session::place_queue(
-        catalog, {SessionId(), placement_.node, next_shard_}, queue, placement_.locator, rng_);
+        catalog, {SessionId(), placement_.node, next_shard_}, queue, locator, rng_, proposed_owners_);
     queue.owner = place.owner;
     queue.declared_on = place.declared_on;
-    return catalog.find_queue(vhost->id, queue.name) == nullptr;
+    proposed_owners_.push_back(queue.owner);
+    return true;
   }
   if (auto* bind = std::get_if<broker::Bind>(&command.command)) {
     bind->vhost = vhost->id;

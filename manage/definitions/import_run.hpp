@@ -60,6 +60,7 @@ class ImportRun {
   std::size_t pending_ = 0;
   ImportStage stage_ = ImportStage::users;  // of the pending commands
   ShardIndex next_shard_ = 0;
+  std::vector<NodeId> proposed_owners_;  // of the pending declarations of queues, the oldest first
   std::string error_;
   std::vector<std::string> warnings_;
   std::size_t warning_count_ = 0;

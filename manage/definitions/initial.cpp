@@ -18,12 +18,13 @@ constexpr NodeId kFirstNode{1};
 }  // namespace
 
 Result<std::vector<broker::Command>, std::string> initial_definitions(const std::vector<DefinitionsFile>& files,
-                                                                      ShardIndex shards, std::uint32_t salt) {
+                                                                      ShardIndex shards, std::uint32_t salt,
+                                                                      const AdminRules& rules) {
   // Has the ids that the cluster's catalog will assign.
   broker::Catalog catalog;
   std::vector<broker::Command> all;
   for (const DefinitionsFile& file : files) {
-    auto commands = read_definitions(file.text, {catalog, salt});
+    auto commands = read_definitions(file.text, {.catalog = catalog, .salt = salt, .rules = rules});
     if (!commands) return fmt::format("definitions file {}: {}", file.path, commands.error());
     ImportRun run(*std::move(commands), {kFirstNode, shards}, salt);
     while (!run.is_finished())

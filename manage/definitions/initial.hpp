@@ -7,6 +7,7 @@
 
 #include "base/result.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "manage/core/admin_rules.hpp"
 #include "manage/protocol/request.hpp"
 
 namespace warren::manage {
@@ -20,7 +21,8 @@ struct DefinitionsFile {
 // the cluster, which is added after them, owns the queues; it has `shards` shards. A file may refer to definitions of
 // earlier ones. The error names the file.
 Result<std::vector<broker::Command>, std::string> initial_definitions(const std::vector<DefinitionsFile>& files,
-                                                                      ShardIndex shards, std::uint32_t salt);
+                                                                      ShardIndex shards, std::uint32_t salt,
+                                                                      const AdminRules& rules = kNoAdminRules);
 
 // Returns the requests that import the files into a running cluster, in this order. With `skip_if_unchanged` the last
 // one stores the hash of the files, and there are none if the catalog has that hash.

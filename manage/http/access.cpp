@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "manage/http/routes.hpp"
+#include "manage/protocol/names.hpp"
 
 namespace warren::manage {
 namespace {
@@ -83,6 +84,17 @@ std::optional<HttpResponse> authorize(ApiRequest& request, const broker::UserDef
   if (route.exists == nullptr) return std::nullopt;
   request.existed = route.exists(request.path, catalog);
   if (!request.existed && route.method != "PUT") return not_found();
+  return std::nullopt;
+}
+
+std::optional<HttpResponse> check_restrictions(const ApiRequest& request, const AdminRules& rules) {
+  const Route& route = *request.route;
+  if (route.method == "GET") return std::nullopt;
+  const bool is_operator_policy =
+      route.path.starts_with("/api/operator-policies") || text_of(request.path, "component") == names::kOperatorPolicy;
+  const bool is_member_change = route.path.find("/replicas/") != std::string_view::npos;
+  if ((rules.locks_operator_policies && is_operator_policy) || (rules.locks_members && is_member_change))
+    return error_response(405, "method_not_allowed", "Broker settings disallow this change; use warrenctl");
   return std::nullopt;
 }
 

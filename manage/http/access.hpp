@@ -23,5 +23,7 @@ std::string_view tag_name(RequiredTag tag);
 // Requires: the user has logged in.
 std::optional<HttpResponse> authorize(ApiRequest& request, const broker::UserDefinition& user,
                                       const broker::Catalog& catalog);
+// Returns the error response if the settings keep this change from the HTTP API.
+std::optional<HttpResponse> check_restrictions(const ApiRequest& request, const AdminRules& rules);
 
 }  // namespace warren::manage

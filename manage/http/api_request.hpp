@@ -35,6 +35,7 @@ struct ApiRequest {
   bool existed = false;                      // the object of a PUT exists already
   std::optional<HttpResponse> refusal = {};  // the user may not make this request
   std::string login_token = {};              // for Route::issues_token, if the request has a password
+  WallSeconds login_end_s = 0;               // of the request's cookie; zero: it has a password
 };
 
 // `text`: "a=1&b=x%20y". Invalid escapes are kept.

@@ -24,7 +24,8 @@ struct Route {
   // Whether the object of the path exists. If so, PUT has status 204 instead of 201; if not, other methods have status
   // 404. Requires: the vhost in the path exists.
   bool (*exists)(const JsonMap& path, const broker::Catalog&) = nullptr;
-  // For listings that may be long (lists/): finds only the rows that path and page select, in place of the handler.
+  // Runs in place of the handler, and has the whole request. A listing that may be long (lists/) finds only the rows
+  // that path and page select.
   RequestStep (*list)(const ApiRequest&, const AdminContext&) = nullptr;
   std::string_view preset = {};         // arguments that the route fixes, in the format of a query
   std::string_view defaults = {};       // likewise but as JSON, for those that the request does not have

@@ -72,10 +72,24 @@ RequestStep restart_federation_link(const JsonMap& arguments, const AdminContext
   return restart_link(text_in(arguments, "vhost"), text_in(arguments, "id"));
 }
 
-RequestStep set_migration(const JsonMap& arguments, const AdminContext&) {
+// Returns the value of a running migration, with the keys of `changes` instead of its own.
+JsonValue amended_migration(const JsonMap& arguments, const JsonValue& changes, const broker::Catalog& catalog) {
+  const broker::VhostDefinition* vhost = catalog.find_vhost(vhost_in(arguments));
+  const broker::ParameterDefinition* running =
+      vhost == nullptr ? nullptr
+                       : broker::find_parameter(catalog.parameters(vhost->id), shovel::kMigrationComponent,
+                                                text_of(arguments, "name"));
+  Result<JsonValue, std::string> value = read_json(running == nullptr ? "{}" : running->value);
+  if (!value || !value->is_object() || !changes.is_object()) return changes;
+  for (const auto& [key, changed] : changes.get_object()) value->get_object()[key] = changed;
+  return std::move(*value);
+}
+
+RequestStep set_migration(const JsonMap& arguments, const AdminContext& context) {
   // Always the same, so that the offsets of streams outlast changes of the direction.
   constexpr std::uint64_t kMigrationId = 1;
-  const JsonValue& value = arguments.at("value");
+  const JsonValue& given = arguments.at("value");
+  const JsonValue value = flag_of(arguments, "amend") ? amended_migration(arguments, given, context.catalog) : given;
   if (const auto read = shovel::read_migration(value, vhost_in(arguments)); !read)
     return AdminResult(invalid_argument(read.error()));
   broker::SetParameter command{.vhost = vhost_in(arguments),
@@ -113,7 +127,8 @@ RequestStep check_definitions(const JsonMap& arguments, const AdminContext& cont
     errors->emplace_back(JsonMap{{"list", list}, {"index", index}, {"error", error}});
   };
   const auto reader = std::make_shared<ImportReader>(
-      text_in(arguments, "definitions"), ImportContext{.catalog = context.catalog, .on_invalid = on_invalid});
+      text_in(arguments, "definitions"),
+      ImportContext{.catalog = context.catalog, .rules = context.rules, .on_invalid = on_invalid});
   return LaterStep{[reader, errors](const AdminContext&) { return continue_check(reader, errors); },
                    [reader] { reader->parse(); }};
 }
@@ -224,11 +239,14 @@ const Operation kLinkOperations[] = {
      .meaning = "Moves definitions and messages from RabbitMQ to this cluster, or back, while the clients move",
      .options = {{.name = "from", .value = "url", .meaning = "RabbitMQ's HTTP API: http[s]://USER:PASSWORD@HOST:15672"},
                  {.name = "to", .value = "url", .meaning = "the same, for the way back"},
+                 {.name = "password_file", .value = "file", .meaning = "has the password, if the URL has only a user"},
+                 kLinkVhost,
+                 {.name = "queues", .value = "pattern", .meaning = "move only the messages of queues that match"},
                  {.name = "check", .meaning = "change nothing, and list what will not carry over"},
                  {.name = "no_wait", .meaning = "start it, and do not show its progress"},
                  {.name = "finish", .meaning = "compare the counts of both sides, and end it"},
                  {.name = "force", .meaning = "with --finish: although clients or messages remain"},
-                 {.name = "cancel", .meaning = "end all migrations, without asking RabbitMQ"},
+                 {.name = "cancel", .meaning = "end all migrations, or that of --vhost, without asking RabbitMQ"},
                  {.name = "amqp",
                   .value = "uris",
                   .meaning = "where the nodes reach RabbitMQ, if not at its listeners: amqp[s]://HOST:PORT,..."},
@@ -254,6 +272,7 @@ const Operation kLinkOperations[] = {
     {.name = "set_migration",
      .meaning = "A step of migrate: starts or ends the moving of messages in one virtual host",
      .arguments = {{"name"}, {"value", Presence::required, ValueType::json}},
+     .options = {{.name = "amend", .meaning = "keep the keys that the value lacks"}},
      .takes_vhost = true,
      .run = set_migration},
     // In a request, `definitions` is the content of the file.

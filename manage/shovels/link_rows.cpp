@@ -70,6 +70,15 @@ JsonMap federation_cells(const ListedLink& listed) {
   return cells;
 }
 
+std::string_view migration_state(const shovel::MigratedQueue& counts, bool runs, std::string_view reason) {
+  if (reason.empty())
+    return counts.left + counts.held != 0 ? "moving" : runs && counts.is_counted ? "empty" : "starting";
+  if (!runs) return "failed";
+  if (counts.is_absent) return "absent";
+  if (counts.waits_for_expiry) return "expiring";
+  return counts.waits_for_room ? "full" : "waiting";
+}
+
 JsonMap migration_cells(const ListedLink& listed, const broker::QueueDefinition& queue) {
   const shovel::LinkStatus& status = listed.status;
   const auto& migration = std::get<shovel::MigrationDefinition>(status.plan.definition);
@@ -85,13 +94,7 @@ JsonMap migration_cells(const ListedLink& listed, const broker::QueueDefinition&
           {"migration", status.plan.key.name},
           {"direction", is_outbound ? "to" : "from"},
           {"peer", (is_outbound ? migration.destinations[status.destination] : migration.sources[status.source]).shown},
-          {"state", !reason.empty()             ? (!runs                   ? "failed"
-                                                   : counts.is_absent      ? "absent"
-                                                   : counts.waits_for_room ? "full"
-                                                                           : "waiting")
-                    : left != 0                 ? "moving"
-                    : runs && counts.is_counted ? "empty"
-                                                : "starting"},
+          {"state", migration_state(counts, runs, reason)},
           {"moved", counts.moved},
           {"left", left},
           {"consumers", counts.consumers},

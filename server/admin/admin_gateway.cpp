@@ -8,6 +8,7 @@
 #include <utility>
 #include <variant>
 
+#include "broker/session/checks/login_token.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/routes.hpp"
@@ -94,7 +95,10 @@ void AdminGateway::log_in(const HttpCaller& caller, const ApiRequestPtr& request
     answer({login == HttpAuth::authenticated ? authorize(user, *request) : login});
   };
   const WallSeconds now_s = read_clocks().wall_s;
-  if (!caller.token.empty()) return conclude(cookies_.check(caller, admin_.catalog(), settings_, now_s));
+  if (!caller.token.empty()) {
+    request->login_end_s = claim_of(caller.token.reveal()).end_s;
+    return conclude(cookies_.check(caller, admin_.catalog(), settings_, now_s));
+  }
   // Before the check, which may take long: the token must belong to the password that is checked.
   if (request->route->issues_token)
     request->login_token = cookies_.issue(caller.credentials.user, admin_.catalog(), now_s);
@@ -105,6 +109,7 @@ HttpAuth AdminGateway::authorize(const std::string& user, manage::ApiRequest& re
   const broker::UserDefinition* definition = admin_.catalog().find_user(user);
   if (definition == nullptr) return HttpAuth::unknown;
   request.refusal = manage::authorize(request, *definition, admin_.catalog());
+  if (!request.refusal) request.refusal = manage::check_restrictions(request, admin_.rules());
   if (!request.refusal) return HttpAuth::authenticated;
   if (request.refusal->status == 401)
     log({fmt::format("HTTP access denied: user '{}' may not run {}", user, request.route->operation->name),
@@ -143,9 +148,9 @@ void AdminGateway::run(manage::RequestStep step, std::string user, Change change
 
 manage::AdminContext AdminGateway::context(std::string_view user) const {
   std::random_device device;
-  return {admin_.catalog(),       node_, admin_.app_running(), device(),
-          admin_.condition(),     user,  read_clocks().wall_s, [this] { return admin_.cluster_status(); },
-          &admin_.node_registry()};
+  return {admin_.catalog(),        node_,         admin_.app_running(), device(),
+          admin_.condition(),      user,          read_clocks().wall_s, [this] { return admin_.cluster_status(); },
+          &admin_.node_registry(), admin_.rules()};
 }
 
 void AdminGateway::run_step(RequestId id, manage::RequestStep step) {

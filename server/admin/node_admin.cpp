@@ -59,7 +59,8 @@ NodeAdmin::NodeAdmin(const Settings& settings, std::string run_dir, const cluste
         one.inputs.emplace_back(std::move(request));
         threads_.front()->post_input(std::move(one));
       }),
-      links_(*threads.front(), identity, settings.session.cluster_name, settings.session.max_message_size),
+      links_(*threads.front(), identity, settings.session.cluster_name, settings.session.max_message_size,
+             settings.link_tls),
       operations_(identity_, random_identity()),
       membership_check_(identity_, listed_seeds(settings)),
       dns_seeds_(threads_.front()->context().get_executor(), settings.cluster, kSeedLookupInterval_ms,
@@ -157,7 +158,8 @@ void NodeAdmin::on(manage::ImportDefinitions& request, Requester& from) {
 }
 
 void NodeAdmin::on(manage::ImportFile& request, Requester& from) {
-  const manage::ImportContext context{catalog(), request.salt, request.vhost, from.user, &node_registry()};
+  const manage::ImportContext context{catalog(),        request.salt,        request.vhost, from.user,
+                                      &node_registry(), request.is_balanced, rules()};
   const auto reader = std::make_shared<manage::ImportReader>(std::move(request.json), context);
   offload(
       threads_.front()->context().get_executor(), [reader] { reader->parse(); },

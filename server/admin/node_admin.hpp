@@ -75,6 +75,7 @@ class NodeAdmin {
   // For all threads of the node.
   PasswordHasher& passwords() { return passwords_; }
   LinkDriver& links() { return links_; }
+  const manage::AdminRules& rules() const { return settings_.admin_rules; }
   RegistryCalls& registry_calls() { return registry_calls_; }
   const registry::Registry& node_registry() const { return shard().registry()->registry(); }
   const broker::Catalog& catalog() const;

@@ -27,7 +27,11 @@ TokenSigner cookie_signer(const Secret& key, const broker::UserDefinition& user)
 std::string LoginCookies::issue(const std::string& user, const broker::Catalog& catalog, WallSeconds now_s) const {
   const broker::UserDefinition* known = catalog.find_user(user);
   if (known == nullptr) return {};
-  return cookie_signer(keys().front(), *known).sign({user, now_s + lifetime_s});
+  // The end also identifies the login. The lifetime may have been longer when earlier ones were issued.
+  WallSeconds end_s = now_s + lifetime_s;
+  if (!known->ended_logins.empty() && known->has_ended_login(static_cast<std::uint64_t>(end_s)))
+    end_s = static_cast<WallSeconds>(known->ended_logins.back() + 1);
+  return cookie_signer(keys().front(), *known).sign({user, end_s});
 }
 
 // A signature cannot be guessed, so failures are neither throttled nor logged. Most are expired logins.
@@ -35,7 +39,8 @@ HttpAuth LoginCookies::check(const HttpCaller& caller, const broker::Catalog& ca
                              const broker::session::SessionSettings& settings, WallSeconds now_s) const {
   const LoginClaim claim = claim_of(caller.token.reveal());
   const broker::UserDefinition* user = catalog.find_user(claim.user);
-  if (user == nullptr || claim.end_s <= now_s) return HttpAuth::unknown;
+  if (user == nullptr || claim.end_s <= now_s || user->has_ended_login(static_cast<std::uint64_t>(claim.end_s)))
+    return HttpAuth::unknown;
   const auto has_signed = [&](const Secret& key) {
     return cookie_signer(key, *user).has_signed(caller.token.reveal());
   };

@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "base/fair_share.hpp"
 #include "manage/shovels/link_rows.hpp"
 #include "server/clocks.hpp"
 #include "server/descriptor_limit.hpp"
@@ -19,10 +20,11 @@ constexpr cluster::AdminRequestId kProgressRequest = cluster::AdminRequestId{1} 
 }  // namespace
 
 LinkDriver::LinkDriver(ShardThread& thread, const cluster::NodeIdentity& identity, std::string default_cluster_name,
-                       std::uint64_t max_message_size)
+                       std::uint64_t max_message_size, shovel::TlsOptions tls_defaults)
     : thread_(thread),
       node_(identity.name),
       sockets_max_(raise_descriptor_limit() / 4),
+      tls_defaults_(std::move(tls_defaults)),
       supervisor_(identity.self, {thread.shard().catalog(), node_, std::move(default_cluster_name), identity.generation,
                                   Rng(static_cast<std::uint64_t>(read_clocks().wall_ms())), max_message_size}),
       timer_(thread.context()) {}
@@ -84,11 +86,23 @@ void LinkDriver::apply(shovel::Connect& connect) {
   Owner& owner = *this;
   LinkSocket& socket =
       *(sockets_[connect.socket] = std::make_shared<LinkSocket>(thread_.context(), connect.socket, owner));
-  if (sockets_.size() > sockets_max_) return socket.fail("the node has too few file descriptors for further links");
-  if (connect.uri.is_local())
-    socket.connect(thread_, std::move(connect.client));
-  else
-    socket.connect(std::move(connect.uri));
+  const auto own = sockets_by_vhost_.find(connect.vhost);
+  const std::size_t total = vhost_by_socket_.size() + 1;
+  if (total > sockets_max_) return socket.fail("the node has too few file descriptors for further links");
+  if (thread_.shard().catalog().vhost_count() > 1 && own != sockets_by_vhost_.end() &&
+      exceeds_fair_share(own->second + 1, total, sockets_max_))
+    return socket.fail("the node has too few file descriptors for further links of this vhost");
+  ++sockets_by_vhost_[connect.vhost];
+  vhost_by_socket_[connect.socket] = connect.vhost;
+  if (connect.uri.is_local()) return socket.connect(thread_, std::move(connect.client));
+  if (connect.uri.tls) connect.uri.tls = shovel::with_defaults(*std::move(connect.uri.tls), tls_defaults_);
+  socket.connect(std::move(connect.uri), std::move(connect.vhost));
+}
+
+void LinkDriver::apply(const shovel::Close& close) {
+  sockets_.extract(close.socket).mapped()->close();
+  const auto allowed = vhost_by_socket_.extract(close.socket);
+  if (allowed && --sockets_by_vhost_.at(allowed.mapped()) == 0) sockets_by_vhost_.erase(allowed.mapped());
 }
 
 void LinkDriver::apply(broker::Command& command) {

@@ -17,9 +17,9 @@ namespace warren::server {
 
 class LinkDriver final : private LinkSocket::Owner {
  public:
-  // Requires: the thread outlives the driver.
+  // `tls_defaults`: for URIs with amqps. Requires: the thread outlives the driver.
   LinkDriver(ShardThread& thread, const cluster::NodeIdentity& identity, std::string default_cluster_name,
-             std::uint64_t max_message_size);
+             std::uint64_t max_message_size, shovel::TlsOptions tls_defaults);
   ~LinkDriver();
 
   // Must follow each step of the shard.
@@ -42,15 +42,19 @@ class LinkDriver final : private LinkSocket::Owner {
   void apply(shovel::Connect& connect);
   void apply(shovel::Write& write) { sockets_.at(write.socket)->write(std::move(write.bytes)); }
   void apply(const shovel::SetReading& reading) { sockets_.at(reading.socket)->set_reading(reading.on); }
-  void apply(const shovel::Close& close) { sockets_.extract(close.socket).mapped()->close(); }
+  void apply(const shovel::Close& close);
   void apply(broker::Command& command);
   void apply(const LogLine& line);
 
   ShardThread& thread_;
   const std::string node_;
   const std::size_t sockets_max_;  // leaves half of the file descriptors to clients
+  const shovel::TlsOptions tls_defaults_;
   shovel::Supervisor supervisor_;
   std::unordered_map<shovel::SocketId, std::shared_ptr<LinkSocket>> sockets_;
+  // Only the sockets that were allowed. Others are about to report that they have failed.
+  std::unordered_map<shovel::SocketId, std::string> vhost_by_socket_;
+  std::unordered_map<std::string, std::size_t> sockets_by_vhost_;  // counts those; no entry is zero
   boost::asio::steady_timer timer_;
   Instant wakeup_at_ms_ = kNever;
 };

@@ -30,8 +30,9 @@ void LinkSocket::connect(ShardThread& thread, broker::session::ClientAddress cli
   fail(error);
 }
 
-void LinkSocket::connect(shovel::Uri uri) {
+void LinkSocket::connect(shovel::Uri uri, std::string vhost) {
   uri_ = std::move(uri);
+  vhost_ = std::move(vhost);
   if (!uri_.tls) return resolve();
   offload_if(
       true, socket_.get_executor(), [options = *uri_.tls] { return TlsContext::read(options); },
@@ -46,15 +47,12 @@ void LinkSocket::resolve() {
   error_code error;
   if (const asio::ip::address address = asio::ip::make_address(uri_.host, error); !error)
     return connect(Lookup::Results::create(tcp::endpoint(address, uri_.port), {}, {}));
-  lookup_ = Lookup::start(socket_.get_executor(), uri_.host, uri_.port,
-                          [weak = weak_from_this()](error_code failed, const Lookup::Results& found) {
-                            if (const std::shared_ptr<LinkSocket> self = weak.lock()) {
-                              if (failed)
-                                self->fail(failed);
-                              else
-                                self->connect(found);
-                            }
-                          });
+  const auto on_resolved = [weak = weak_from_this()](error_code failed, const Lookup::Results& found) {
+    const std::shared_ptr<LinkSocket> self = weak.lock();
+    if (self && failed) self->fail(failed);
+    if (self && !failed) self->connect(found);
+  };
+  lookup_ = Lookup::start(socket_.get_executor(), uri_.host, uri_.port, on_resolved, vhost_);
 }
 
 void LinkSocket::connect(const Lookup::Results& addresses) {

@@ -31,7 +31,8 @@ class LinkSocket : public std::enable_shared_from_this<LinkSocket> {
   LinkSocket(boost::asio::io_context& context, shovel::SocketId id, Owner& owner)
       : id_(id), owner_(&owner), socket_(context) {}
 
-  void connect(shovel::Uri uri);
+  // `vhost`: of the link.
+  void connect(shovel::Uri uri, std::string vhost);
   void connect(ShardThread& thread, broker::session::ClientAddress client);
   // See shovel::Write.
   void write(ByteBuffer bytes);
@@ -51,6 +52,7 @@ class LinkSocket : public std::enable_shared_from_this<LinkSocket> {
   const shovel::SocketId id_;
   Owner* owner_;  // null: it is closed
   shovel::Uri uri_;
+  std::string vhost_;
   std::shared_ptr<const TlsContext> tls_;
   std::shared_ptr<Lookup> lookup_;
   boost::asio::ip::tcp::socket socket_;  // until it is connected

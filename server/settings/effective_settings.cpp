@@ -74,6 +74,7 @@ void add_sessions(const broker::session::SessionSettings& session, Lines& lines)
     lines.add("consumer_max_per_channel", "infinity");
   else
     lines.add("consumer_max_per_channel", session.consumer_max_per_channel);
+  if (session.default_consumer_prefetch != 0) lines.add("default_consumer_prefetch", session.default_consumer_prefetch);
   lines.add("queue_master_locator", session.queue_master_locator);
   const broker::session::QueueDefaults& queues = session.queue_defaults;
   lines.add("default_queue_type", broker::queue_type_name(queues.type));
@@ -128,6 +129,7 @@ void add_registry(const Settings& settings, Lines& lines) {
   lines.add("registry.instances_max", own.limits.instances);
   lines.add("registry.values_max", own.limits.values);
   lines.add("registry.value_size_max", own.value_bytes_max);
+  lines.add("registry.metadata_size_max", own.metadata_bytes_max);
   lines.add("registry.size_max", own.limits.bytes);
   lines.add("registry.history_entries_max", own.limits.history_entries);
   lines.add("registry.history_size_max", own.limits.history_bytes);

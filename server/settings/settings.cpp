@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "broker/catalog/policies/policy_checks.hpp"
 #include "server/settings/config_sources.hpp"
 #include "server/settings/options.hpp"
 #include "server/settings/setting_row.hpp"
@@ -87,6 +88,27 @@ void report_unused(Settings& settings) {
     settings.notices.emplace_back("proxy_protocol.networks has no effect: proxy_protocol is false");
 }
 
+// As in RabbitMQ, an HTTPS listener without a certificate of its own has the options of AMQP's, but asks browsers for
+// no certificate.
+void inherit_tls(const TlsSettings& of_amqp, HttpListenerSettings& http) {
+  if (http.tls != TlsSettings() || std::ranges::none_of(http.listeners, &ListenerSettings::tls)) return;
+  http.tls = of_amqp;
+  http.tls.verify_peer = http.tls.requires_peer_certificate = false;
+}
+
+// Returns an error message, or an empty text.
+std::string check_admin_rules(Settings& settings) {
+  const manage::PasswordRule& rule = settings.admin_rules.passwords;
+  using Kind = manage::PasswordRule::Kind;
+  if (rule.kind == Kind::pattern && rule.pattern.empty()) return "credential_validator.regexp is missing";
+  if (rule.kind == Kind::none && (!rule.pattern.empty() || rule.min_length != manage::PasswordRule().min_length))
+    settings.notices.emplace_back("credential_validator.* has no effect without its validation_backend");
+  for (const auto& [name, one] : settings.admin_rules.new_vhosts.policies)
+    if (const auto error = broker::check_new_policy(one.policy))
+      return fmt::format("default_policies.operator.{}: {}", name, error->text.substr(error->text.rfind('\n') + 1));
+  return {};
+}
+
 // Returns an error message, or an empty text.
 std::string complete(Settings& settings) {
   set_node_name(settings, std::string(settings.name));
@@ -97,6 +119,8 @@ std::string complete(Settings& settings) {
   if (std::erase_if(settings.registry_listeners.http.listeners,
                     [](const ListenerSettings& one) { return one.port == 0; }))
     settings.notices.emplace_back("a listen address of the registry has no effect without its port");
+  for (HttpListenerSettings* http : {&settings.management, &settings.prometheus, &settings.registry_listeners.http})
+    inherit_tls(settings.amqp.tls, *http);
   settings.registry.is_on = !settings.registry_listeners.http.listeners.empty();
   if (!settings.registry.is_on && !settings.registry.anonymous_user.empty())
     settings.notices.emplace_back("registry.anonymous_user has no effect without registry.tcp.port");
@@ -110,6 +134,7 @@ std::string complete(Settings& settings) {
         "default_user and default_pass have no effect: with load_definitions, a new cluster has only the users of the "
         "definitions");
   report_unused(settings);
+  if (std::string error = check_admin_rules(settings); !error.empty()) return error;
   if (std::string error = check_discovery(settings.cluster, settings.name, settings.notices); !error.empty())
     return error;
   if (std::string error = check_placement(settings.cluster.placement); !error.empty()) return error;

@@ -13,11 +13,13 @@
 #include "broker/definitions/definitions.hpp"
 #include "broker/session/context.hpp"
 #include "cluster/controller/proposals/definition_limits.hpp"
+#include "manage/core/admin_rules.hpp"
 #include "registry/settings.hpp"
 #include "server/settings/cluster_settings.hpp"
 #include "server/settings/config_file.hpp"
 #include "server/settings/listener_settings.hpp"
 #include "server/settings/log_settings.hpp"
+#include "shovel/definitions/uri.hpp"
 
 namespace warren::server {
 
@@ -49,6 +51,7 @@ struct Settings {
   std::uint64_t scrub_bytes_per_s = 4 << 20;    // of all shards together; not zero
   bool compact = false;                         // shrink the store at start
   AmqpListenerSettings amqp;
+  shovel::TlsOptions link_tls;  // amqp_client.ssl_options: the defaults of shovels, federation and migrations
   HttpListenerSettings management;
   HttpListenerSettings prometheus;
   MetricsSettings metrics;
@@ -60,6 +63,7 @@ struct Settings {
   cluster::DefinitionLimits definition_limits;
   broker::session::SessionSettings session;
   broker::FirstUser first_user;
+  manage::AdminRules admin_rules;
   bool has_slow_password_hashes = false;  // every hash that this node stores is made a slow one
   std::vector<std::string> notices;       // for the operator: settings without effect
   // The settings that were given, by name. Values may be secrets, so only their hashes are kept.

@@ -1,5 +1,8 @@
-// Resolves a host name on its own thread. A name server that does not answer for seconds must not delay lookups of
+// Resolves host names on threads of their own. A name server that does not answer for seconds must not delay lookups of
 // other hosts, nor the end of the process.
+//
+// Each vhost has its own line of lookups, and so has the node. So the names of one vhost never delay those of another
+// one, or those of the node's peers.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -19,15 +22,18 @@ class Lookup : public std::enable_shared_from_this<Lookup> {
   // Called once by the executor, never after cancel().
   using LookupHandler = std::function<void(boost::system::error_code, const Results&)>;
 
-  // Requires: cancel() is called before the executor's context ends.
+  // `vhost`: whose user has named the host; empty: the node needs it. Requires: the caller keeps the result, and
+  // calls cancel() before it drops that or the executor's context ends.
   static std::shared_ptr<Lookup> start(boost::asio::any_io_executor executor, const std::string& host,
-                                       std::uint16_t port, LookupHandler outcome);
+                                       std::uint16_t port, LookupHandler outcome, const std::string& vhost = {});
   void cancel();
 
   Lookup(boost::asio::any_io_executor executor, LookupHandler outcome)
       : executor_(std::move(executor)), handler_(std::move(outcome)) {}
 
  private:
+  class Lines;
+
   void on_resolved(boost::system::error_code error, Results results);
 
   std::mutex mutex_;

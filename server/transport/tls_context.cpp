@@ -196,10 +196,13 @@ TlsContext::ReadResult TlsContext::read(const shovel::TlsOptions& options) {
       return fmt::format("cannot use the file {}: {}", *path, error ? error.message() : "it is too large");
   std::shared_ptr<SSL_CTX> context = make_context();
   SSL_CTX* const raw = context.get();
-  SSL_CTX_set_verify(raw, options.verifies_peer ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
-  SSL_CTX_set_verify_depth(raw, options.depth);
+  SSL_CTX_set_verify(raw, options.verifies_peer.value_or(true) ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
+  TlsSettings protocol;
+  if (!options.versions.empty()) protocol.versions = options.versions;
+  SSL_CTX_set_verify_depth(raw, options.depth ? *options.depth : protocol.depth);
   const FileLoader loader(raw, "uri");
-  std::string error = options.ca_file.empty() ? "" : loader.load_authorities(options.ca_file);
+  std::string error = set_protocol(raw, protocol, "amqp_client.ssl_options");
+  if (error.empty() && !options.ca_file.empty()) error = loader.load_authorities(options.ca_file);
   // The folder is searched when a certificate arrives. The system's bundle would take a megabyte per connection.
   if (options.ca_file.empty()) SSL_CTX_set_default_verify_dir(raw);
   if (error.empty() && !options.certificate_file.empty()) {

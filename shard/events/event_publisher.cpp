@@ -351,13 +351,6 @@ broker::MessageRef make_message(cluster::EventMessage event, std::string_view us
 
 }  // namespace
 
-const broker::Exchange* EventPublisher::subscribed_exchange() const {
-  const broker::VhostDefinition* vhost = catalog_.find_vhost(broker::kEventVhost);
-  if (vhost == nullptr) return nullptr;
-  const broker::Exchange* exchange = catalog_.find_exchange(vhost->id, broker::kEventExchange);
-  return exchange == nullptr || exchange->outgoing_count == 0 ? nullptr : exchange;
-}
-
 void EventPublisher::emit(const broker::CatalogChanges& applied, std::string_view user, const Now& now) {
   const broker::Exchange* exchange = subscribed_exchange();
   if (exchange == nullptr) return;

@@ -29,7 +29,7 @@ class EventPublisher {
   }
 
  private:
-  const broker::Exchange* subscribed_exchange() const;
+  const broker::Exchange* subscribed_exchange() const { return broker::subscribed_event_exchange(catalog_); }
   void publish(const broker::Exchange& exchange, cluster::EventMessage event, std::string_view user, const Now& now);
 
   const broker::Catalog& catalog_;

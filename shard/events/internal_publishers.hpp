@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "broker/session/context.hpp"
 #include "shard/events/event_publisher.hpp"
 #include "shard/events/exchange_history.hpp"
 #include "shard/events/internal_publisher.hpp"
@@ -36,6 +37,14 @@ class InternalPublishers {
     if (node_events_.empty()) return false;
     for (const cluster::NodeEvent& event : std::exchange(node_events_, {}))
       if (!busy || !std::holds_alternative<cluster::DefinitionRejected>(event)) events_.emit(event, self, now);
+    return true;
+  }
+  // Publishes the events, and clears the list. `busy`: they are left out, because clients can cause any number of them.
+  // Returns whether there were any.
+  bool publish_client_events(std::vector<broker::session::ClientEvent>& events, const Now& now, bool busy) {
+    if (events.empty()) return false;
+    for (broker::session::ClientEvent& event : std::exchange(events, {}))
+      if (!busy && events_.has_subscribers()) events_.emit({event.key, std::move(event.headers)}, event.user, now);
     return true;
   }
 

@@ -108,6 +108,8 @@ class SessionHost {
   bool end_steps();
   // The next outgoing commands do not come from a session, until one is given input again. If the former sender has
   // sent more than one step can process, the surplus waits for its turns.
+  // The shard must take them in each step.
+  std::vector<broker::session::ClientEvent>& events() { return context_.events; }
   void end_sender() { set_sender({}); }
   // The outgoing commands were delivered, except for those that are still there.
   void on_commands_taken();

@@ -22,6 +22,11 @@ std::size_t partitions_on(const Catalog& catalog, const QueueDefinition& first, 
   return count;
 }
 
+// With retired ones. An ordinary queue would become partition 0.
+std::size_t existing_partitions(const QueueDefinition& first) {
+  return std::max<std::size_t>(first.partitioning->partitions.size(), 1);
+}
+
 }  // namespace
 
 // ---- the number of partitions ----
@@ -32,6 +37,10 @@ CheckError Catalog::PartitionCommands::execute(const SetPartitions& command) {
   if (command.count == 0 || command.count > kPartitionsMax)
     return precondition_failed(fmt::format("a queue has 1 to {} partitions", kPartitionsMax));
   if (CheckError error = check_partitionable(queue->definition, catalog_.vhost(queue->definition.vhost)->name))
+    return error;
+  const QueueDefinition& definition = queue->definition;
+  const std::size_t added = command.count - std::min<std::size_t>(command.count, existing_partitions(definition));
+  if (CheckError error = check_queue_room(catalog_, definition.vhost, added, fmt::format("add {} partitions", added)))
     return error;
   resize(*queue, command.count, false);
   return {};
@@ -64,6 +73,9 @@ void Catalog::PartitionCommands::apply_policy(QueueRecord& queue) {
 }
 
 void Catalog::PartitionCommands::resize(QueueRecord& queue, std::size_t count, bool is_empty) {
+  // A policy cannot be refused, so it gives a queue as many partitions as the vhost's limit allows.
+  const std::size_t room = std::min<std::size_t>(queue_room(catalog_, queue.definition.vhost), kPartitionsMax);
+  count = std::min(count, existing_partitions(queue.definition) + room);
   Partitioning& state = queue.definition.partitioning.edit();
   if (state.count == count) return;
   // The queue becomes partition 0. If it may have messages, it begins with all slots, so that resized() below starts a

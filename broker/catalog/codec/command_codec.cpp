@@ -81,12 +81,18 @@ void fields(IsCommand<SetVhostMetadata> auto& command, auto& visit) {
   visit.names(3, command.metadata.tags, limits::kVhostTagsMax);
   visit.name(4, command.metadata.default_queue_type);
   visit.flag(5, command.metadata.tracing);
+  visit.flag(6, command.metadata.is_protected);
 }
 
 void fields(IsCommand<SetUserLimits> auto& command, auto& visit) {
   visit.name(1, command.user, kUserNameBytesMax);
   visit.limit(2, command.limits.connections);
   visit.limit(3, command.limits.channels);
+}
+
+void fields(IsCommand<EndLogin> auto& command, auto& visit) {
+  visit.name(1, command.user, kUserNameBytesMax);
+  visit.number(2, command.end_s);
 }
 
 void fields(IsCommand<SetParameter> auto& command, auto& visit) {
@@ -360,6 +366,7 @@ constexpr CommandTag tag_of(const MoveQueue&) { return CommandTag::move_queue; }
 constexpr CommandTag tag_of(const StartRebalance&) { return CommandTag::start_rebalance; }
 constexpr CommandTag tag_of(const EndRebalance&) { return CommandTag::end_rebalance; }
 constexpr CommandTag tag_of(const SetDecommissioning&) { return CommandTag::set_decommissioning; }
+constexpr CommandTag tag_of(const EndLogin&) { return CommandTag::end_login; }
 constexpr CommandTag tag_of(const SetMember&) { return CommandTag::set_member; }
 constexpr CommandTag tag_of(const ConvertQueue&) { return CommandTag::convert_queue; }
 constexpr CommandTag tag_of(const SetProgress&) { return CommandTag::set_progress; }

@@ -59,6 +59,7 @@ void fields(IsOne<VhostDefinition> auto& vhost, Visitor& visit) {
   visit.text(6, vhost.metadata.default_queue_type);
   visit.flag(7, vhost.metadata.tracing);
   visit.number(8, vhost.reassign_from.value);
+  visit.flag(9, vhost.metadata.is_protected);
 }
 
 template <class Visitor>
@@ -67,6 +68,7 @@ void fields(IsOne<UserDefinition> auto& user, Visitor& visit) {
   visit.texts(2, user.tags);
   limit_field(3, user.limits.connections, visit);
   limit_field(4, user.limits.channels, visit);
+  visit.numbers(5, user.ended_logins, UserDefinition::kEndedLoginsMax);
 }
 
 template <class Visitor>

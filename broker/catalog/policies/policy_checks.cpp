@@ -84,7 +84,7 @@ constexpr KeyRow kPolicyKeys[] = {
     {"stream-filter-size-bytes", integer<16, 255>, "is not a valid filter size"},
     {"initial-cluster-size", kPositive, "is not a valid cluster size"},
     {kGroupSizeKey, kPositive, "is not a valid target group size", true},
-    {kMaxDelayedKey, kAnyCount, "is not a valid maximum of delayed messages"},
+    {kMaxDelayedKey, kAnyCount, "is not a valid maximum of delayed messages", true},
     {kFederationKeys[0], text, "is not a valid federation upstream name"},
     {kFederationKeys[1], text, "is not a valid federation upstream set name"},
     {kFederationKeys[2], text, "is not a valid federation upstream pattern"},

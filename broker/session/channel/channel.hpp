@@ -75,6 +75,8 @@ struct PartitionedConsumer {
   std::uint32_t unacked = 0;   // their sum
   Ring<Delivery> held = {};    // beyond a prefetch limit; each partition keeps to the limit only by itself
   bool is_cancelled = false;   // basic.cancel removes the subscriptions one by one, the last one first
+  // Keeps the subscriptions in SessionState::partition_subscriptions until this object ends.
+  std::shared_ptr<void> counted = {};
 };
 
 // A method that asks the partitions of a queue one after the other (methods/partition_walk.hpp).

@@ -8,6 +8,7 @@
 #include "broker/session/channel/consumers.hpp"
 #include "broker/session/checks/client_limits.hpp"
 #include "broker/session/checks/consumer_timeout.hpp"
+#include "broker/session/client_events.hpp"
 #include "broker/session/connection_log.hpp"
 #include "broker/session/methods/handlers.hpp"
 
@@ -46,7 +47,9 @@ std::optional<ProtocolError> ChannelLifecycle::open(const amqp::Frame& frame) {
   ++context_.counts.churn().channel_created;
   auto opened = std::make_unique<Channel>(ChannelRef{++session_.channels_opened, frame.channel});
   opened->opened_in = context_.counts.interval();
+  opened->prefetch = session_.client.internal ? 0 : context_.settings.default_consumer_prefetch;
   channels_.insert(std::move(opened));
+  emit_channel_created(session_, frame.channel, context_);
   session_.send(frame.channel, amqp::ChannelOpenOk{});
   return {};
 }
@@ -74,9 +77,11 @@ std::optional<ProtocolError> ChannelLifecycle::reopen(Channel& closed, Ring<Defe
   ++context_.counts.churn().channel_created;
   auto opened = std::make_unique<Channel>(ChannelRef{++session_.channels_opened, closed.ref.number});
   opened->opened_in = context_.counts.interval();
+  opened->prefetch = session_.client.internal ? 0 : context_.settings.default_consumer_prefetch;
   opened->content = std::move(closed.content);
   opened->deferred = std::move(later);
   channels_.remove(closed);
+  emit_channel_created(session_, opened->ref.number, context_);
   session_.send(opened->ref.number, amqp::ChannelOpenOk{});
   channels_.insert(std::move(opened));
   return {};

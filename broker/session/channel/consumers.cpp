@@ -7,6 +7,7 @@
 #include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/channel/stream_consumers.hpp"
 #include "broker/session/checks/route_targets.hpp"
+#include "broker/session/client_events.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/quorum/reclaims.hpp"
 
@@ -83,6 +84,7 @@ void remove_consumer(MethodContext& ctx, ConsumerId id) {
   if (consumer == nullptr) return;
   if (consumer->first) return remove_subscription(ctx, id);
   leave_shared_prefetch(ctx, *consumer);
+  emit_consumer_deleted(ctx.session, ctx.channel, *consumer, ctx.step);
   ctx.channel.consumer_tags.erase(consumer->tag);
   ctx.channel.consumers.erase(id);
   update_pauses(ctx);

@@ -4,6 +4,7 @@
 
 #include "broker/session/channel/consumers.hpp"
 #include "broker/session/checks/route_targets.hpp"
+#include "broker/session/client_events.hpp"
 #include "broker/session/methods/handlers.hpp"
 
 namespace warren::broker::session {
@@ -115,6 +116,13 @@ ChannelConsumer subscription_like(const ChannelConsumer& first, ConsumerId id, s
   return subscription;
 }
 
+void count_subscriptions(SessionState& session, PartitionedConsumer& consumer) {
+  if (!session.partition_subscriptions) session.partition_subscriptions = std::make_shared<std::size_t>(0);
+  const std::size_t own = consumer.subscriptions.size();
+  *session.partition_subscriptions += own;
+  consumer.counted = {nullptr, [total = session.partition_subscriptions, own](void*) { *total -= own; }};
+}
+
 // Subscribes to the partitions that the consumer lacks, also to retired ones, which may still have messages.
 void add_subscriptions(MethodContext& ctx, PartitionedConsumer& consumer, const Partitioning& state) {
   FlatMap<ConsumerId, ChannelConsumer>& all = ctx.channel.consumers;
@@ -128,6 +136,7 @@ void add_subscriptions(MethodContext& ctx, PartitionedConsumer& consumer, const 
     consumer.shares.resize(subscriptions.size(), subscriptions.size());
     start_subscription(ctx, *all.find(id), *partition);
   }
+  count_subscriptions(ctx.session, consumer);
   consumer.shares.resize(subscriptions.size(), std::min<std::size_t>(subscriptions.size(), state.count));
   claim_share(ctx, consumer);
 }
@@ -142,6 +151,7 @@ bool pop_subscription(MethodContext& ctx, ConsumerId first) {
   consumer.subscriptions.pop_back();
   const bool is_any_left = !consumer.subscriptions.empty();
   if (!is_any_left) {
+    emit_consumer_deleted(ctx.session, channel, last, ctx.step);
     channel.consumer_tags.erase(last.tag);
     channel.partitions->consumers.erase(first);
   }

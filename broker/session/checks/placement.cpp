@@ -24,9 +24,13 @@ std::vector<Candidate> candidates(const Catalog& catalog) {
   return nodes;
 }
 
-void keep_least_loaded(const Catalog& catalog, std::vector<Candidate>& nodes) {
+void keep_least_loaded(const Catalog& catalog, std::span<const NodeId> proposed_owners, std::vector<Candidate>& nodes) {
   std::size_t least = std::numeric_limits<std::size_t>::max();
-  for (Candidate& node : nodes) least = std::min(least, node.queues = catalog.queues_of(node.node));
+  for (Candidate& node : nodes) {
+    node.queues =
+        catalog.queues_of(node.node) + static_cast<std::size_t>(std::ranges::count(proposed_owners, node.node));
+    least = std::min(least, node.queues);
+  }
   std::erase_if(nodes, [&](const Candidate& node) { return node.queues > least; });
 }
 
@@ -44,7 +48,7 @@ std::string_view locator_of(const QueueDefinition& wanted, const PolicyList::Eff
 }  // namespace
 
 QueuePlacement place_queue(const Catalog& catalog, SessionRef self, const QueueDefinition& wanted,
-                           std::string_view locator, Rng& rng) {
+                           std::string_view locator, Rng& rng, std::span<const NodeId> proposed_owners) {
   const QueuePlacement local{self.node, self.shard};
   const PolicyList::EffectivePolicyPtr policy = catalog.policy_for_queue(wanted);
   locator = locator_of(wanted, policy, locator);
@@ -56,7 +60,7 @@ QueuePlacement place_queue(const Catalog& catalog, SessionRef self, const QueueD
     locator = kMinMasters;
   }
   std::vector<Candidate> nodes = candidates(catalog);
-  if (locator == kMinMasters) keep_least_loaded(catalog, nodes);
+  if (locator == kMinMasters) keep_least_loaded(catalog, proposed_owners, nodes);
   if (nodes.empty()) return local;
   const NodeId chosen = nodes[rng.below(nodes.size())].node;
   if (chosen == self.node) return local;

@@ -1,6 +1,7 @@
 // Chooses the node of a new queue.
 #pragma once
 
+#include <span>
 #include <string_view>
 
 #include "base/ids.hpp"
@@ -30,8 +31,9 @@ struct QueuePlacement {
 
 // The argument of the queue takes precedence over its policy, and the policy over `locator`; for a queue with members
 // the policy comes first. Exclusive queues are always local. Other locators choose among the nodes that are running,
-// not draining and no witness; if there is none, the queue is local.
+// not draining and no witness; if there is none, the queue is local. `proposed_owners`: of queues that the catalog does
+// not have yet, and which count for min-masters.
 QueuePlacement place_queue(const Catalog& catalog, SessionRef self, const QueueDefinition& wanted,
-                           std::string_view locator, Rng& rng);
+                           std::string_view locator, Rng& rng, std::span<const NodeId> proposed_owners = {});
 
 }  // namespace warren::broker::session

@@ -13,6 +13,7 @@
 #include "broker/session/channel/consumers.hpp"
 #include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/channel/stream_consumers.hpp"
+#include "broker/session/client_events.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
@@ -83,6 +84,7 @@ void open_consumer(MethodContext& ctx, const amqp::BasicConsume& method, const Q
   consumer.prefetch = ctx.channel.prefetch;
   consumer.arguments = method.arguments;
   if (queue.type == QueueType::stream) open_stream_cursor(consumer, ctx.step.now);
+  emit_consumer_created(ctx.session, ctx.channel, consumer, queue.name, ctx.step);
   if (!queue.is_partition()) return subscribe(ctx, std::move(consumer), queue);
   subscribe_to_partitions(ctx, std::move(consumer), queue);
   if (!method.nowait) ctx.reply(amqp::BasicConsumeOk{.consumer_tag = tag});
@@ -90,7 +92,13 @@ void open_consumer(MethodContext& ctx, const amqp::BasicConsume& method, const Q
 
 MethodError check_partitioned_consumer(const MethodContext& ctx, const amqp::BasicConsume& method,
                                        const QueueDefinition& queue, const ConsumerArguments& parsed) {
-  if (!queue.is_partition() || (!method.exclusive && parsed.priority == 0)) return {};
+  if (!queue.is_partition()) return {};
+  const std::shared_ptr<std::size_t>& present = ctx.session.partition_subscriptions;
+  if (present && *present + queue.partitioning->partitions.size() > limits::kPartitionSubscriptionsMax)
+    return method_error(ReplyCode::precondition_failed,
+                        fmt::format("reached maximum ({}) of consumers times partitions per connection",
+                                    limits::kPartitionSubscriptionsMax));
+  if (!method.exclusive && parsed.priority == 0) return {};
   return method_error(
       ReplyCode::precondition_failed,
       fmt::format("{} is partitioned: its consumers cannot {}", describe_queue(queue.name, ctx.session.vhost_name),

@@ -8,6 +8,7 @@
 #include "amqp/frame_writer.hpp"
 #include "amqp/properties.hpp"
 #include "broker/session/channel/partitioned_consumers.hpp"
+#include "broker/session/client_events.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
 #include "broker/session/methods/tracing.hpp"
@@ -134,6 +135,7 @@ ClientError consumer_timeout_error(ChannelNumber channel, std::int64_t timeout_m
 void abandon_channel(MethodContext& ctx) {
   Channel& channel = ctx.channel;
   ++ctx.step.counts.churn().channel_closed;
+  emit_channel_closed(ctx.session, channel, ctx.step);
   if (std::vector<AddressedCommand>& commands = ctx.step.queue_commands; channel.consumers.size() > commands.capacity())
     commands.reserve(commands.size() + channel.consumers.size());
   // Cancel consumers first, so that they do not get the requeued messages again.

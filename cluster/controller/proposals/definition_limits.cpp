@@ -15,18 +15,12 @@ std::optional<broker::ClientError> limit_error(std::string text) {
   return broker::ClientError{amqp::ReplyCode::precondition_failed, std::move(text)};
 }
 
-std::size_t vhost_count(const broker::Catalog& catalog) {
-  std::size_t count = 0;
-  catalog.for_each_vhost([&](const broker::VhostDefinition&) { ++count; });
-  return count;
-}
-
 }  // namespace
 
 std::optional<broker::ClientError> check_limits(const DefinitionLimits& limits, const broker::Command& command,
                                                 const broker::Catalog& catalog) {
   if (const auto* add = std::get_if<broker::AddVhost>(&command); add != nullptr && limits.vhosts) {
-    if (catalog.find_vhost(add->name) != nullptr || vhost_count(catalog) < *limits.vhosts) return std::nullopt;
+    if (catalog.find_vhost(add->name) != nullptr || catalog.vhost_count() < *limits.vhosts) return std::nullopt;
     return limit_error(
         fmt::format("cannot create vhost '{}': vhost limit of {} is reached", add->name, *limits.vhosts));
   }

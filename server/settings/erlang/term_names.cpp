@@ -44,6 +44,7 @@ constexpr std::pair<std::string_view, std::string_view> kTermNames[] = {
     {"rabbitmq_prometheus.ssl_config.ssl_opts.", "prometheus.ssl."},
     {"rabbitmq_prometheus.ssl_config.", "prometheus.ssl."},
     {"rabbitmq_prometheus.", "prometheus."},
+    {"amqp_client.", "amqp_client."},
     {"kernel.net_ticktime", "net_ticktime"},
     {"kernel.inet_dist_listen_", "distribution.listener.port_range."},
     {"kernel.inet_dist_use_interface", "distribution.listener.interface"},

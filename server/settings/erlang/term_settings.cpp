@@ -27,6 +27,30 @@ std::string_view reason_against(std::string_view name) {
   return found->row->use == SettingRow::Use::applied ? std::string_view() : found->row->description;
 }
 
+// The beginnings of names whose parameters protect something, or change what clients see.
+constexpr std::string_view kEssential[] = {"amqp_client.ssl_options",
+                                           "auth_",
+                                           "channel_interceptors",
+                                           "credential_validator",
+                                           "default_",
+                                           "incoming_message_interceptors",
+                                           "loopback_users",
+                                           "management.listener.ssl_opts.",
+                                           "management.restrictions",
+                                           "management.ssl.",
+                                           "prometheus.ssl.",
+                                           "runtime_parameters",
+                                           "ssl_options.",
+                                           "trace_vhosts"};
+
+// Whether the node must not start without the parameter, which it cannot apply.
+bool is_essential(std::string_view name, const Term& value) {
+  if ((value.kind == Term::Kind::list && value.items.empty()) || value.is_atom("undefined")) return false;
+  const std::optional<FoundSetting> found = find_setting(name);
+  if (found && found->row->use != SettingRow::Use::applied) return found->row->use == SettingRow::Use::rejected;
+  return std::ranges::any_of(kEssential, [name](std::string_view begin) { return name.starts_with(begin); });
+}
+
 // ---- values ----
 
 // {127,0,0,1}, or eight numbers for IPv6.
@@ -132,6 +156,12 @@ bool translate_consumer_timeout(const Term& term, TermLines& out) {
   return term.kind == Term::Kind::atom ? out.add("", "undefined") : out.add("", term);
 }
 
+// {Global, Count}. Warren has no default for the limit that all consumers of a channel share.
+bool translate_prefetch(const Term& term, TermLines& out) {
+  return term.is_tuple(2) && (term.items[0].is_atom("false") || term.items[1].text == "0") &&
+         out.add("", term.items[1]);
+}
+
 bool translate_optional_text(const Term& term, TermLines& out) {
   return term.is_atom("none") || (term.kind == Term::Kind::string && term.text.empty()) || translate_plain(term, out);
 }
@@ -150,6 +180,7 @@ constexpr std::pair<std::string_view, Translation> kTranslations[] = {
     {"cluster_formation.classic_config.nodes", translate_seeds},
     {"cluster_partition_handling", translate_partition_handling},
     {"consumer_timeout", translate_consumer_timeout},
+    {"default_consumer_prefetch", translate_prefetch},
     {"ssl_options.password", translate_optional_text},
     {"load_definitions", translate_optional_text},
     {"management.load_definitions", translate_optional_text},
@@ -181,12 +212,13 @@ class ParameterReader {
 
   void read(const std::string& path, const Term& value) {
     TermLines translated{erlang::setting_name_of(path)};
+    if (path == "rabbitmq_shovel.shovels" && !value.items.empty())
+      return out_.add_error(place_of(value), "Warren runs no static shovels; use 'warrenctl set_parameter shovel'");
     if (translated.name.empty())
       return add_notice(path, value,
-                        path.starts_with("rabbitmq_shovel")
-                            ? "Warren runs no static shovels; use 'warrenctl set_parameter shovel'"
-                        : path.starts_with("rabbitmq_") ? "Warren does not have this plugin"
-                                                        : kNoSuchSetting);
+                        path.starts_with("rabbitmq_") && !path.starts_with("rabbitmq_shovel")
+                            ? "Warren does not have this plugin"
+                            : kNoSuchSetting);
     const Translation special = special_translation(translated.name);
     const bool is_list = value.kind == Term::Kind::list;
     if (special == nullptr && is_list && std::ranges::any_of(value.items, &Term::is_property))
@@ -194,14 +226,14 @@ class ParameterReader {
     if (!(special != nullptr ? special : translate_plain)(value, translated)) {
       const bool is_known = special != nullptr || reason_against(translated.name).empty() ||
                             reason_against(translated.name + ".1").empty();
-      return add_notice(path, value, is_known ? kUnknownForm : reason_against(translated.name));
+      return pass_over(path, translated.name, value, is_known ? kUnknownForm : reason_against(translated.name));
     }
     // A part without effect, such as the way in which pause_if_all_down recovers, does not cancel the parts before it.
     const auto useless =
         std::ranges::find_if(translated.lines, [](const auto& line) { return !reason_against(line.first).empty(); });
     if (useless != translated.lines.end()) {
       const bool is_first = useless == translated.lines.begin();
-      add_notice(is_first ? path : useless->first, value, reason_against(useless->first));
+      pass_over(is_first ? path : useless->first, useless->first, value, reason_against(useless->first));
       if (is_first) return;
       translated.lines.erase(useless, translated.lines.end());
     }
@@ -215,6 +247,12 @@ class ParameterReader {
   }
 
  private:
+  // `name`: of the parameter in rabbitmq.conf.
+  void pass_over(std::string_view what, std::string_view name, const Term& value, std::string_view reason) {
+    if (!is_essential(name, value)) return add_notice(what, value, reason);
+    out_.add_error(place_of(value), fmt::format("{} cannot be applied: {}", what, reason));
+  }
+
   std::string place_of(const Term& term) const {
     return has_lines_ ? fmt::format("{}:{}", source_, term.line) : source_;
   }

@@ -1,5 +1,6 @@
 // Translates the parameters of Erlang applications to the settings of rabbitmq.conf. A parameter that has no such
-// setting, or a value in a form that no setting has, adds a notice. Notices never contain values.
+// setting, or a value in a form that no setting has, adds a notice; or an error, if it protects something or changes
+// what clients see. Neither contains values.
 #pragma once
 
 #include <string>

@@ -56,7 +56,6 @@ bool parse_password_hashing(const SettingValue& value, Settings& settings) {
 }
 
 constexpr std::string_view kInternal = "internal: Warren has no other database of users";
-constexpr std::string_view kNewVhosts = "Warren has no users, policies or limits for new vhosts";
 
 constexpr SettingRow kAccountRows[] = {
     {"auth_mechanisms.N", "PLAIN, AMQPLAIN, EXTERNAL or RABBIT-CR-DEMO", "allowed SASL mechanism (PLAIN, AMQPLAIN)",
@@ -88,9 +87,6 @@ constexpr SettingRow kAccountRows[] = {
      [](V v, S s) { return parse_pattern(v.text, s.first_user.write); }},
     {"default_permissions.read", "regular expression", "what this user may consume (.*)",
      [](V v, S s) { return parse_pattern(v.text, s.first_user.read); }},
-    rejected("default_users.*", kNewVhosts),
-    rejected("default_policies.*", kNewVhosts),
-    rejected("default_limits.*", kNewVhosts),
     ignored("anonymous_login_user", "every client needs a user"),
     ignored("anonymous_login_pass", "every client needs a user"),
     {"password_hashing_module", "rabbit_password_hashing_sha256 or warren_password_hashing_pbkdf2_sha256",
@@ -98,9 +94,6 @@ constexpr SettingRow kAccountRows[] = {
     {"passive_declare_needs_permission", "true or false",
      "a passive declare needs some permission on its queue or exchange; false: as RabbitMQ 3.13 (true)",
      [](V v, S s) { return parse_flag(v.text, s.session.passive_declare_needs_permission); }},
-    ignored("credential_validator.validation_backend", "Warren accepts every new password"),
-    ignored("credential_validator.min_length", "Warren accepts every new password"),
-    ignored("credential_validator.regexp", "Warren accepts every new password"),
     rejected("config_entry_decoder.*", "Warren cannot decrypt values"),
 };
 
@@ -149,7 +142,14 @@ bool parse_limit(std::string_view text, std::optional<std::uint32_t>& out) {
   return parse_number(text, 0u, kMost, out.emplace());
 }
 
-constexpr std::string_view kUnlimited = "Warren does not limit this number";
+// RabbitMQ has two limits of connections, and the lower one counts.
+bool parse_connection_max(const SettingValue& value, Settings& settings) {
+  std::optional<std::uint32_t> limit;
+  std::optional<std::uint32_t>& lowest = settings.session.connection_max;
+  if (!parse_limit(value.text, limit)) return false;
+  if (limit) lowest = std::min(*limit, lowest.value_or(*limit));
+  return true;
+}
 
 constexpr SettingRow kSessionRows[] = {
     {"frame_max", "bytes, at least 4096", "largest frame (131072), 0 for no limit", parse_frame_max},
@@ -173,6 +173,8 @@ constexpr SettingRow kSessionRows[] = {
        }
        return parse_number(v.text, 1u, kMost, s.session.consumer_max_per_channel);
      }},
+    {"default_consumer_prefetch", "integer", "prefetch of consumers on a channel without basic.qos (0), 0 for no limit",
+     [](V v, S s) { return parse_number<std::uint16_t>(v.text, 0, 65535, s.session.default_consumer_prefetch); }},
     {"queue_master_locator", "client-local, min-masters or random", "default placement of new queues (client-local)",
      parse_locator},
     {"queue_leader_locator", "client-local or balanced", {}, parse_locator},
@@ -185,12 +187,9 @@ constexpr SettingRow kSessionRows[] = {
      [](V v, S s) { return parse_flag(v.text, s.session.queue_defaults.relaxes_redeclaration); }},
     ignored("initial_frame_max", "the first frames may have 4096 bytes"),
     ignored("channel_operation_timeout", "channels do not wait for other processes"),
-    {"connection_max", "integer or 'infinity'", "connections of clients to this node (infinity)",
-     [](V v, S s) { return parse_limit(v.text, s.session.connection_max); }},
-    {"max_connections",
-     "integer or 'infinity'",
-     {},
-     [](V v, S s) { return parse_limit(v.text, s.session.connection_max); }},
+    {"connection_max", "integer or 'infinity'", "connections of clients to this node (infinity)", parse_connection_max},
+    {"max_connections", "integer or 'infinity'", {}, parse_connection_max},
+    {"ranch_connection_max", "integer or 'infinity'", {}, parse_connection_max},
     {"channel_max_per_node", "integer or 'infinity'", "channels of clients on this node (infinity)",
      [](V v, S s) { return parse_limit(v.text, s.session.channel_max_per_node); }},
     {"vhost_max", "integer or 'infinity'", "virtual hosts in the cluster (infinity)",
@@ -200,8 +199,7 @@ constexpr SettingRow kSessionRows[] = {
     {"cluster_exchange_limit", "integer or 'infinity'",
      "exchanges in the cluster, with the predeclared ones (infinity)",
      [](V v, S s) { return parse_limit(v.text, s.definition_limits.exchanges); }},
-    ignored("ranch_connection_max", kUnlimited),
-    ignored("runtime_parameters.limits.NAME", kUnlimited),
+    {"runtime_parameters.limits.NAME", "infinity: Warren does not limit the number of parameters", {}, is_infinity},
     ignored("session_max_per_connection", "Warren has no AMQP 1.0"),
     ignored("link_max_per_session", "Warren has no AMQP 1.0"),
 };

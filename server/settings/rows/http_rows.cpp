@@ -34,6 +34,8 @@ bool is_none(const SettingValue& value, Settings&) { return value.text == "none"
 
 constexpr std::string_view kHttpTimes = "Warren has fixed limits for HTTP connections";
 
+constexpr std::string_view kNoHttpLimit = "infinity: Warren has a fixed limit of HTTP connections";
+
 template <class Http, bool kTls>
 bool set_http_address(const SettingValue& value, Settings& settings) {
   Http::of(settings).has_address = true;
@@ -80,12 +82,12 @@ constexpr SettingRow kHttpListenerRows[] = {
     ignored("tcp.inactivity_timeout", kHttpTimes),
     ignored("tcp.request_timeout", kHttpTimes),
     ignored("tcp.shutdown_timeout", kHttpTimes),
-    ignored("tcp.max_connections", kHttpTimes),
+    {"tcp.max_connections", kNoHttpLimit, {}, is_infinity},
     ignored("ssl.backlog", kHttpTimes),
     ignored("ssl.inactivity_timeout", kHttpTimes),
     ignored("ssl.request_timeout", kHttpTimes),
     ignored("ssl.shutdown_timeout", kHttpTimes),
-    ignored("ssl.max_connections", kHttpTimes),
+    {"ssl.max_connections", kNoHttpLimit, {}, is_infinity},
 };
 
 constexpr std::string_view kNoPageSetting = "Warren's web interface has no such setting";
@@ -106,8 +108,6 @@ bool parse_path_prefix(std::string_view text, std::string& prefix) {
   prefix = text == "/" ? "" : text;
   return text.starts_with('/') && (text == "/" || !text.ends_with('/'));
 }
-
-bool is_false(const SettingValue& value, Settings&) { return value.text == "false"; }
 
 bool set_rates_mode(const SettingValue& value, Settings& settings) {
   settings.keeps_history = value.text != "none";
@@ -168,10 +168,7 @@ constexpr SettingRow kHttpRows[] = {
      }},
     {"management.allowed_hosts.N", "host name",
      "name by which clients reach the HTTP API, without a port; other names of DNS are then refused (all)",
-     [](V v, S s) {
-       s.management.allowed_hosts.emplace_back(v.text);
-       return !v.text.empty() && v.text.find_first_of(":/*") == std::string_view::npos;
-     }},
+     [](V v, S s) { return add_allowed_host(v.text, s.management.allowed_hosts); }},
     {"management.cors.allow_origins", "none", {}, is_none},
     {"management.cors.allow_origins.N", "origin", "web site whose scripts may use the HTTP API; *: all",
      [](V v, S s) {
@@ -194,7 +191,7 @@ constexpr SettingRow kHttpRows[] = {
      [](V v, S s) { return parse_text(v.text, s.management.headers["Referrer-Policy"]); }},
     ignored("management.credential_encryption_secret", kNoPageSetting),
     ignored("management.require_auth_for_api_reference", kNoPageSetting),
-    ignored("management.definitions.require_json_extension", kNoPageSetting),
+    {"management.definitions.require_json_extension", "false: Warren checks the content of a file", {}, is_false},
     ignored("management.disable_stats", kAlwaysCounts),
     ignored("management.enable_queue_totals", kAlwaysCounts),
     {"management.rates_mode", "basic or none", "message rates in the HTTP API (basic)", set_rates_mode},
@@ -205,7 +202,6 @@ constexpr SettingRow kHttpRows[] = {
     ignored("management_agent.filter_aggregated_queue_metrics_pattern", kFixedSamples),
     ignored("collect_statistics", kAlwaysCounts),
     ignored("collect_statistics_interval", kFixedSamples),
-    ignored("management.restrictions.*", "Warren does not restrict administrators"),
     {"management.disable_basic_auth", "false: Warren has no other authentication for HTTP", {}, is_false},
     {"management.oauth_enabled", "false: Warren has no OAuth", {}, is_false},
     rejected("management.oauth_disable_basic_auth", kNoOauth),
@@ -229,6 +225,11 @@ constexpr SettingRow kHttpRows[] = {
 };
 
 }  // namespace
+
+bool add_allowed_host(std::string_view name, std::vector<std::string>& hosts) {
+  hosts.emplace_back(name);
+  return !name.empty() && name.find_first_of(":/*") == std::string_view::npos;
+}
 
 std::span<const SettingRow> management_listeners() { return kHttpListenerRows<ManagementHttp>; }
 std::span<const SettingRow> prometheus_listeners() { return kHttpListenerRows<PrometheusHttp>; }

@@ -69,7 +69,7 @@ constexpr SettingRow kLogRows[] = {
     ignored("file.formatter.*", kFormat),
     ignored("file.rotation.date", kRotation),
     ignored("file.rotation.compress", "older files are not compressed"),
-    ignored("exchange", kOutputs),
+    {"exchange", "false: Warren publishes no log lines", {}, is_false},
     ignored("exchange.*", kOutputs),
     ignored("syslog", kOutputs),
     ignored("syslog.*", kOutputs),

@@ -36,6 +36,8 @@ constexpr SettingRow kResourceRows[] = {
 constexpr std::string_view kErlang = "Warren does not run on Erlang";
 constexpr std::string_view kStorage = "Warren's storage has no such setting";
 
+constexpr std::string_view kAlwaysPermitted = "true: Warren cannot forbid this feature";
+
 constexpr SettingRow kUnusedRows[] = {
     ignored("hipe_compile", kErlang),
     ignored("background_gc_enabled", kErlang),
@@ -50,16 +52,21 @@ constexpr SettingRow kUnusedRows[] = {
     ignored("queue_index_embed_msgs_below", kStorage),
     ignored("classic_queue.default_version", kStorage),
     ignored("metadata_store.khepri.*", kStorage),
-    ignored("queue_types.NAME.enabled", "all queue types are enabled"),
+    {"queue_types.NAME.enabled", "true: Warren cannot disable a queue type", {}, is_true},
     ignored("vhost_restart_strategy", "vhosts cannot fail separately"),
     ignored("prevent_startup_if_node_was_reset", "the identity in the data directory is checked always"),
+    {"deprecated_features.permit.transient_nonexcl_queues", kAlwaysPermitted, {}, is_true},
+    {"deprecated_features.permit.global_qos", kAlwaysPermitted, {}, is_true},
+    {"deprecated_features.permit.classic_queue_mirroring", kAlwaysPermitted, {}, is_true},
     ignored("deprecated_features.permit.NAME", "Warren has the features of RabbitMQ 3.13"),
     ignored("product.name", "the product is Warren"),
     ignored("product.version", "the product is Warren"),
     ignored("motd_file", "Warren prints no banner"),
     ignored("channel_interceptor.priorities.NAME", "Warren has no interceptors"),
+    {"shovel.topology.predeclared", "false: use src-predeclared and dest-predeclared in each shovel", {}, is_false},
     ignored("shovel.*", "each shovel has its settings in its parameter"),
-    ignored("amqp_client.*", "Warren connects to no other broker"),
+    rejected("amqp_client.ssl_options.*", "Warren has no such option of TLS"),
+    ignored("amqp_client.*", "the URI of each link has its options"),
     rejected("message_interceptors.*", "Warren has no interceptors"),
     rejected("stream.*", "Warren serves streams only over AMQP 0-9-1"),
     rejected("mqtt.*", "Warren has no MQTT"),

@@ -6,6 +6,7 @@ std::vector<SettingGroup> setting_groups() {
   return {{"", rows::listeners()},
           {"ssl_options.", rows::amqp_tls()},
           {"", rows::accounts()},
+          {"", rows::admin_rules()},
           {"", rows::sessions()},
           {"", rows::clustering()},
           {"", rows::resources()},
@@ -17,6 +18,7 @@ std::vector<SettingGroup> setting_groups() {
           {"", rows::http_common()},
           {"registry.", rows::registry_common()},
           {"registry.ssl.", rows::registry_tls(), false},
+          {"amqp_client.ssl_options.", rows::link_tls()},
           {"log.", rows::logs()},
           {"", rows::unused()}};
 }

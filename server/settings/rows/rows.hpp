@@ -20,9 +20,18 @@ constexpr SettingRow rejected(std::string_view name, std::string_view reason) {
   return {name, {}, reason, nullptr, SettingRow::Use::rejected};
 }
 
+// For a setting that restricts something in a way that Warren cannot: it is accepted only if it restricts nothing.
+inline bool is_false(V value, S) { return value.text == "false"; }
+inline bool is_true(V value, S) { return value.text == "true"; }
+inline bool is_infinity(V value, S) { return value.text == "infinity"; }
+
+// Returns whether the name is valid.
+bool add_allowed_host(std::string_view name, std::vector<std::string>& hosts);
+
 std::span<const SettingRow> listeners();        // AMQP
 std::span<const SettingRow> sessions();         // limits and timeouts of clients
 std::span<const SettingRow> accounts();         // authentication, and the first user
+std::span<const SettingRow> admin_rules();      // passwords, new vhosts, the HTTP API
 std::span<const SettingRow> resources();        // memory, disk
 std::span<const SettingRow> clustering();       // forming a cluster, partitions, mirrors
 std::span<const SettingRow> logs();             // log.*
@@ -39,5 +48,7 @@ std::span<const SettingRow> amqp_tls();
 std::span<const SettingRow> management_tls();
 std::span<const SettingRow> prometheus_tls();
 std::span<const SettingRow> registry_tls();
+// The keys below amqp_client.ssl_options.
+std::span<const SettingRow> link_tls();
 
 }  // namespace warren::server::rows

@@ -74,8 +74,31 @@ constexpr SettingRow kTlsRows[] = {
     rejected("key.NAME", kInline),
 };
 
+constexpr SettingRow kLinkTlsRows[] = {
+    {"cacertfile", "file", "CA certificates for shovels, federation and migrations whose URI names none (the system's)",
+     [](V v, S s) { return parse_text(v.text, s.link_tls.ca_file); }},
+    {"certfile", "file", "their certificate, unless their author is no administrator (none)",
+     [](V v, S s) { return parse_text(v.text, s.link_tls.certificate_file); }},
+    {"keyfile", "file", "its key", [](V v, S s) { return parse_text(v.text, s.link_tls.key_file); }},
+    {"password", "string", "password of the key", [](V v, S s) { return parse_text(v.text, s.link_tls.key_password); }},
+    {"verify", "verify_peer or verify_none", "whether they check the other broker's certificate (verify_peer)",
+     [](V v, S s) {
+       s.link_tls.verifies_peer = v.text == "verify_peer";
+       return v.text == "verify_peer" || v.text == "verify_none";
+     }},
+    {"depth", "integer", "most intermediate authorities in its chain (10)",
+     [](V v, S s) { return parse_number<std::uint8_t>(v.text, 0, 255, s.link_tls.depth.emplace()); }},
+    {"versions.N", "tlsv1.2 or tlsv1.3", "allowed version (both)",
+     [](V v, S s) { return add_item(v, s.link_tls.versions) && is_tls_version(v.text); }},
+    ignored("fail_if_no_peer_cert", "a server always has a certificate"),
+    ignored("server_name_indication", "the certificate must have the host of the URI, unless the URI says otherwise"),
+    ignored("customize_hostname_check.*", "wildcards in certificates always count"),
+    ignored("secure_renegotiate", "links do not renegotiate"),
+};
+
 }  // namespace
 
+std::span<const SettingRow> link_tls() { return kLinkTlsRows; }
 std::span<const SettingRow> amqp_tls() { return kTlsRows<tls_of_amqp>; }
 std::span<const SettingRow> management_tls() { return kTlsRows<tls_of_management>; }
 std::span<const SettingRow> prometheus_tls() { return kTlsRows<tls_of_prometheus>; }

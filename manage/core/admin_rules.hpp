@@ -1,0 +1,57 @@
+// The node's settings that restrict or complete what operators define.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/definitions/commands.hpp"
+
+namespace warren::manage {
+
+// credential_validator.*: the requirement for new passwords. Hashes cannot be checked.
+struct PasswordRule {
+  enum class Kind : std::uint8_t { none, min_length, pattern };
+
+  Kind kind = Kind::none;
+  std::size_t min_length = 5;  // in bytes
+  std::string pattern = {};    // a valid regular expression
+
+  // Returns why the password is refused; none: it is accepted.
+  std::optional<std::string> check(std::string_view password) const;
+};
+
+// default_limits.* and default_policies.*: what a new vhost gets. All patterns are valid regular expressions.
+struct VhostDefaults {
+  struct Limits {
+    std::string vhost_pattern = {};
+    broker::VhostLimits limits = {};
+  };
+  struct Policy {
+    std::string vhost_pattern = {};
+    broker::PolicyDefinition policy = {};
+  };
+
+  // Both by the name in the settings. The first limits that match apply, and all operator policies that do.
+  std::map<std::string, Limits, std::less<>> limits = {};
+  std::map<std::string, Policy, std::less<>> policies = {};
+
+  // The commands that follow the creation of the vhost.
+  std::vector<broker::Command> commands_for(const std::string& vhost) const;
+};
+
+struct AdminRules {
+  PasswordRule passwords = {};
+  VhostDefaults new_vhosts = {};
+  // management.restrictions.*: changes that the routes of the HTTP API refuse, also to administrators.
+  bool locks_operator_policies = false;
+  bool locks_members = false;
+};
+
+// The rules of a node without such settings.
+inline const AdminRules kNoAdminRules;
+
+}  // namespace warren::manage

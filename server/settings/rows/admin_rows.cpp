@@ -1,0 +1,136 @@
+#include <algorithm>
+#include <limits>
+
+#include "server/settings/rows/rows.hpp"
+#include "server/settings/settings.hpp"
+#include "server/settings/values.hpp"
+
+namespace warren::server::rows {
+namespace {
+
+bool parse_validator(V value, S settings) {
+  using Kind = manage::PasswordRule::Kind;
+  Kind& kind = settings.admin_rules.passwords.kind;
+  kind = value.text == "rabbit_credential_validator_min_password_length" ? Kind::min_length
+         : value.text == "rabbit_credential_validator_password_regexp"   ? Kind::pattern
+                                                                         : Kind::none;
+  return kind != Kind::none || value.text == "rabbit_credential_validator_accept_everything";
+}
+
+// ---- new vhosts ----
+
+manage::VhostDefaults::Limits& default_limits(V value, S settings) {
+  return settings.admin_rules.new_vhosts.limits[std::string(value.item)];
+}
+
+// A negative number means no limit.
+bool parse_vhost_limit(std::string_view text, std::optional<std::uint32_t>& limit) {
+  std::int64_t number = 0;
+  if (!parse_number<std::int64_t>(text, -1, std::numeric_limits<std::uint32_t>::max(), number)) return false;
+  limit = number < 0 ? std::nullopt : std::optional(static_cast<std::uint32_t>(number));
+  return true;
+}
+
+manage::VhostDefaults::Policy& default_policy(V value, S settings) {
+  const std::string name(value.item);
+  const broker::PolicyDefinition empty{
+      .vhost = {}, .kind = broker::PolicyKind::operators, .name = name, .pattern = ".*", .definition = {}};
+  return settings.admin_rules.new_vhosts.policies.try_emplace(name, std::string(), empty).first->second;
+}
+
+// The whole policy is checked when all settings are read.
+bool set_policy_key(std::string_view key, V value, S settings) {
+  std::int64_t number = 0;
+  const bool is_number = parse_number<std::int64_t>(value.text, INT64_MIN, INT64_MAX, number);
+  amqp::Table& definition = default_policy(value, settings).policy.definition;
+  definition.set(key, is_number ? amqp::Value(number) : amqp::Value(value.text));
+  definition.sort_and_dedupe();
+  return !value.text.empty();
+}
+
+constexpr std::string_view kNumber = "integer";
+
+constexpr SettingRow kAdminRows[] = {
+    {"credential_validator.validation_backend",
+     "rabbit_credential_validator_min_password_length, ..._password_regexp or ..._accept_everything",
+     "which rule new passwords must meet (none)", parse_validator},
+    {"credential_validator.min_length", "integer", "bytes of a new password, for the first rule (5)",
+     [](V v, S s) { return parse_number<std::size_t>(v.text, 0, 4096, s.admin_rules.passwords.min_length); }},
+    {"credential_validator.regexp", "regular expression", "that a new password matches, for the second rule",
+     [](V v, S s) { return parse_pattern(v.text, s.admin_rules.passwords.pattern); }},
+    {"default_limits.vhosts.NAME.pattern", "regular expression", "new vhosts that get these limits (all)",
+     [](V v, S s) { return parse_pattern(v.text, default_limits(v, s).vhost_pattern); }},
+    {"default_limits.vhosts.NAME.max_connections", "integer", "their limit of connections (none)",
+     [](V v, S s) { return parse_vhost_limit(v.text, default_limits(v, s).limits.connections); }},
+    {"default_limits.vhosts.NAME.max_queues", "integer", "their limit of queues (none)",
+     [](V v, S s) { return parse_vhost_limit(v.text, default_limits(v, s).limits.queues); }},
+    {"default_policies.operator.NAME.vhost_pattern", "regular expression",
+     "new vhosts that get this operator policy (all)",
+     [](V v, S s) { return parse_pattern(v.text, default_policy(v, s).vhost_pattern); }},
+    {"default_policies.operator.NAME.queue_pattern", "regular expression", "the pattern of the policy (.*)",
+     [](V v, S s) { return parse_pattern(v.text, default_policy(v, s).policy.pattern); }},
+    {"default_policies.operator.NAME.apply_to", "all, queues, classic_queues, quorum_queues or streams",
+     "to what it applies (all)",
+     [](V v, S s) { return broker::parse_apply_to(v.text, default_policy(v, s).policy.apply_to); }},
+    {"default_policies.operator.NAME.max_length", kNumber,
+     "its key max-length; likewise max_length_bytes, message_ttl, expires, delivery_limit, classic_queues.ha_mode, ...",
+     [](V v, S s) { return set_policy_key("max-length", v, s); }},
+    {"default_policies.operator.NAME.max_length_bytes",
+     kNumber,
+     {},
+     [](V v, S s) { return set_policy_key("max-length-bytes", v, s); }},
+    {"default_policies.operator.NAME.message_ttl",
+     kNumber,
+     {},
+     [](V v, S s) { return set_policy_key("message-ttl", v, s); }},
+    {"default_policies.operator.NAME.expires", kNumber, {}, [](V v, S s) { return set_policy_key("expires", v, s); }},
+    {"default_policies.operator.NAME.delivery_limit",
+     kNumber,
+     {},
+     [](V v, S s) { return set_policy_key("delivery-limit", v, s); }},
+    {"default_policies.operator.NAME.max_in_memory_length",
+     kNumber,
+     {},
+     [](V v, S s) { return set_policy_key("max-in-memory-length", v, s); }},
+    {"default_policies.operator.NAME.max_in_memory_bytes",
+     kNumber,
+     {},
+     [](V v, S s) { return set_policy_key("max-in-memory-bytes", v, s); }},
+    {"default_policies.operator.NAME.target_group_size",
+     kNumber,
+     {},
+     [](V v, S s) { return set_policy_key("target-group-size", v, s); }},
+    {"default_policies.operator.NAME.max_delayed_messages",
+     kNumber,
+     {},
+     [](V v, S s) { return set_policy_key("max-delayed-messages", v, s); }},
+    {"default_policies.operator.NAME.classic_queues.queue_version",
+     kNumber,
+     {},
+     [](V v, S s) { return set_policy_key("queue-version", v, s); }},
+    {"default_policies.operator.NAME.classic_queues.ha_params",
+     kNumber,
+     {},
+     [](V v, S s) { return set_policy_key("ha-params", v, s); }},
+    {"default_policies.operator.NAME.classic_queues.ha_mode",
+     "all or exactly",
+     {},
+     [](V v, S s) { return set_policy_key("ha-mode", v, s); }},
+    {"default_policies.operator.NAME.classic_queues.ha_sync_mode",
+     "manual or automatic",
+     {},
+     [](V v, S s) { return set_policy_key("ha-sync-mode", v, s); }},
+    rejected("default_users.*", "Warren creates no users for new vhosts; use load_definitions"),
+    {"management.restrictions.operator_policy_changes.disabled", "true or false",
+     "the HTTP API refuses to change operator policies (false)",
+     [](V v, S s) { return parse_flag(v.text, s.admin_rules.locks_operator_policies); }},
+    {"management.restrictions.quorum_queue_replica_operations.disabled", "true or false",
+     "the HTTP API refuses to change the members of queues (false)",
+     [](V v, S s) { return parse_flag(v.text, s.admin_rules.locks_members); }},
+};
+
+}  // namespace
+
+std::span<const SettingRow> admin_rules() { return kAdminRows; }
+
+}  // namespace warren::server::rows
