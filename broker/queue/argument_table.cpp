@@ -15,6 +15,7 @@ using amqp::Value;
 
 constexpr std::int64_t kPriorityMax = 255;
 constexpr std::string_view kStrategyArgument = "x-dead-letter-strategy";
+constexpr std::string_view kDeliveryLimitArgument = "x-delivery-limit";
 constexpr std::string_view kRetryMinArgument = "x-delayed-retry-min";
 
 // ---- error details, printed like RabbitMQ's Erlang terms ----
@@ -137,6 +138,8 @@ ArgumentError check_retry_type(const Value& value, const Table& all) {
 void no_effect(const Value&, QueueSettings&) {}
 // The argument decides where the queue is, which is no setting of the queue.
 void applied_by_catalog(const Value&, QueueSettings&) {}
+// The effect depends on the policy, so add_quorum_rules() has it.
+void applied_with_policy(const Value&, QueueSettings&) {}
 
 void set_expires(const Value& value, QueueSettings& settings) { settings.expires_ms = amqp::as_integer(value); }
 void set_ttl(const Value& value, QueueSettings& settings) { settings.message_ttl_ms = amqp::as_integer(value); }
@@ -280,7 +283,7 @@ constexpr ArgumentSpec kRows[] = {
      .apply = applied_by_catalog,
      .help = {"integer", "The number of members at the declaration (3)."},
      .accepted_by = kQuorum},
-    {.name = "x-delivery-limit",
+    {.name = kDeliveryLimitArgument,
      .check = check_delivery_limit,
      .apply = set_delivery_limit,
      .help = {"integer", "A message that returns more often is dead-lettered or dropped."},
@@ -318,6 +321,18 @@ constexpr ArgumentSpec kRows[] = {
      .apply = applied_by_catalog,
      .help = {"integer", "Spreads the queue over 1 to 256 partitions; each key keeps its order."},
      .accepted_by = kClassic | kQuorum},
+    {.name = kDefaultDeliveryLimitArgument,
+     .check = check_non_negative,
+     .apply = applied_with_policy,
+     .help = {"integer", "The delivery limit while neither an argument nor a policy sets one."},
+     .accepted_by = kQuorum,
+     .is_compared = false},
+    {.name = kQuorumPriorityArgument,
+     .check = check_priority_levels,
+     .apply = set_priorities,
+     .help = {"integer", "The highest priority of messages in a quorum queue, up to 255."},
+     .accepted_by = kQuorum,
+     .is_compared = false},
 };
 
 // stream/stream_type.cpp has their rows.
@@ -409,11 +424,14 @@ void add_policy(const Table& policy, const Table& arguments, QueueSettings& sett
   if (overflow != nullptr && arguments.find(kOverflowArgument) == nullptr) read_overflow(*overflow, settings);
 }
 
-void add_quorum_rules(const Table& policy, QueueSettings& settings) {
+void add_quorum_rules(const Table& policy, const Table& arguments, QueueSettings& settings) {
+  std::int64_t& limit = settings.quorum->delivery_limit;
   if (const Value* value = policy.find("delivery-limit")) {
     const std::int64_t other = amqp::as_integer(*value).value_or(-1);
-    std::int64_t& limit = settings.quorum->delivery_limit;
     limit = limit < 0 || other < 0 ? std::max(limit, other) : std::min(limit, other);
+  } else if (const Value* by_default = arguments.find(kDefaultDeliveryLimitArgument);
+             by_default != nullptr && arguments.find(kDeliveryLimitArgument) == nullptr) {
+    limit = amqp::as_integer(*by_default).value_or(-1);
   }
   if (const std::string* overflow = text(policy, kOverflow)) read_overflow(*overflow, settings);
 }

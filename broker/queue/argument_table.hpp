@@ -37,10 +37,14 @@ struct ArgumentSpec {
   ArgumentHelp help;
   QueueTypeSet accepted_by = 0;
   QueueTypeSet ignored_by = 0;  // treat it like an unknown argument; all remaining types refuse it
+  bool is_compared = true;      // at a redeclaration; not so if the node adds it, because clients cannot know of that
 };
 
 inline constexpr std::string_view kQueueTypeArgument = "x-queue-type";
 inline constexpr std::string_view kClassicType = "classic";
+// Two features that every quorum queue of RabbitMQ 4 has. A node's settings can add them to new ones (QueueDefaults).
+inline constexpr std::string_view kDefaultDeliveryLimitArgument = "x-default-delivery-limit";
+inline constexpr std::string_view kQuorumPriorityArgument = "x-quorum-max-priority";
 
 // Returns the rows of the arguments that a type accepts, in the order in which RabbitMQ checks and compares them.
 // Streams have further rows of their own. The effects for quorum queues require QueueSettings::quorum. Requires, like
@@ -50,9 +54,9 @@ std::vector<ArgumentSpec> accepted_arguments(QueueType type);
 std::vector<std::string_view> refused_arguments(QueueType type);
 
 // Arguments that only tune classic or quorum queues. A conversion removes them, and clients may still declare them.
-inline constexpr std::string_view kTuningArguments[] = {"x-queue-mode",           "x-queue-version",
-                                                        kMasterLocatorArgument,   "x-quorum-initial-group-size",
-                                                        "x-max-in-memory-length", "x-max-in-memory-bytes"};
+inline constexpr std::string_view kTuningArguments[] = {
+    "x-queue-mode",           "x-queue-version",       kMasterLocatorArgument,       "x-quorum-initial-group-size",
+    "x-max-in-memory-length", "x-max-in-memory-bytes", kDefaultDeliveryLimitArgument};
 
 // Checks the name of a queue type. Accepts types that only RabbitMQ supports, too.
 ArgumentError check_queue_type_name(const amqp::Value& value);
@@ -66,9 +70,9 @@ ArgumentError check_bool(const amqp::Value& value);
 // precedes the policy. Ignores unknown keys and invalid values.
 void add_policy(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
-// Adds the rules of quorum queues: the policy's delivery limit and overflow. Requires: add_policy() has run, if there
-// is a policy; otherwise the table is empty.
-void add_quorum_rules(const amqp::Table& policy, QueueSettings& settings);
+// Adds the rules of quorum queues: the policy's delivery limit or else the default one, and the policy's overflow.
+// Requires: add_policy() has run, if there is a policy; otherwise the table is empty.
+void add_quorum_rules(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
 // Decides whether the queue keeps a message whose dead letter reaches no queue. `policy`: null if there is none.
 // Requires: all other settings are complete.

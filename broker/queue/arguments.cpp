@@ -168,7 +168,7 @@ QueueSettings settings_of(const QueueDefinition& definition, const Table* policy
     add_stream_policy(*policy, settings);
   else if (policy != nullptr)
     add_policy(*policy, definition.arguments, settings);
-  if (settings.quorum) add_quorum_rules(policy == nullptr ? Table() : *policy, settings);
+  if (settings.quorum) add_quorum_rules(policy == nullptr ? Table() : *policy, definition.arguments, settings);
   add_dead_letter_rule(policy, definition.arguments, settings);
   // As in RabbitMQ. But a conversion must not make a queue drop the messages that it has confirmed.
   if (settings.quorum && settings.overflow == Overflow::reject_publish_dlx && !definition.group->is_converted)
@@ -203,6 +203,7 @@ std::optional<ClientError> check_equivalence(const QueueDefinition& existing, co
     return error;
   if (auto error = compare_flags("auto_delete", where, wanted.auto_delete, existing.auto_delete)) return error;
   for (const ArgumentSpec& row : queue_type_info(existing.type).arguments) {
+    if (!row.is_compared) continue;
     if (existing.group->is_converted && std::ranges::count(kTuningArguments, row.name) != 0) continue;
     if (auto error = row.name == kQueueTypeArgument
                          ? compare_types(where, wanted, existing)

@@ -79,6 +79,8 @@ void add_sessions(const broker::session::SessionSettings& session, Lines& lines)
   const broker::session::QueueDefaults& queues = session.queue_defaults;
   lines.add("default_queue_type", broker::queue_type_name(queues.type));
   if (queues.quorum_members != 0) lines.add("quorum_queue.initial_cluster_size", unsigned{queues.quorum_members});
+  if (queues.quorum_delivery_limit) lines.add("quorum_queue.default_delivery_limit", *queues.quorum_delivery_limit);
+  if (queues.quorum_max_priority != 0) lines.add("quorum_queue.max_priority", unsigned{queues.quorum_max_priority});
   lines.add("quorum_queue.property_equivalence.relaxed_checks_on_redeclaration", queues.relaxes_redeclaration);
 }
 

@@ -17,7 +17,8 @@ constexpr VhostId kOtherNodesVhost{std::numeric_limits<std::uint32_t>::max()};
 constexpr std::string_view kOtherNodesVhostName = "(other nodes)";
 
 // A queue reads these arguments only when it is created. It gets the rest again with the leader's snapshot.
-constexpr std::string_view kFixedArguments[] = {"x-queue-type", "x-max-priority", "x-single-active-consumer"};
+constexpr std::string_view kFixedArguments[] = {"x-queue-type", "x-max-priority", "x-quorum-max-priority",
+                                                "x-single-active-consumer"};
 
 amqp::Table fixed_arguments(const amqp::Table& arguments) {
   amqp::Table fixed;

@@ -111,13 +111,14 @@ class DeliveryRule {
 
   // Whether the rule waits for paged-out messages as a consumer would.
   virtual bool waits_for_chunks() const { return false; }
-  // Whether the first ready message must be in memory even without a consumer, because the rule may discard it.
+  // Whether the first ready message of each priority must be in memory even without a consumer, because the rule may
+  // discard it or hold it back.
   virtual bool needs_head() const { return false; }
 
   // ---- for operators ----
 
   // Does Queue::visit_ready() if the rule has messages to add to the visit. None: the queue does it.
-  virtual std::optional<bool> visit_ready(Position /*after*/, ReadyVisitor&) const { return std::nullopt; }
+  virtual std::optional<bool> visit_ready(Level, Position /*after*/, ReadyVisitor&) const { return std::nullopt; }
   // Makes these messages ready if they are held back, so that the queue can remove them.
   virtual void release(std::span<const Removal>) {}
   virtual void describe(QueueDescription&) const {}

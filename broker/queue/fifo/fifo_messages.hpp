@@ -37,6 +37,7 @@ class FifoMessages final : public QueueMessages {
   // Messages whose dead letters are unconfirmed; null: none.
   DeadMessages* dead() const { return dead_.get(); }
   Level level_of(const QueuedMessage& queued) const { return ready_.level_of(*queued.message); }
+  Level level_of(const UnackedMessage& one) const { return one.queued.message ? level_of(one.queued) : one.level; }
   // The position of the next new message.
   Position next_position() const { return next_position_; }
   bool is_durable() const { return durable_; }
@@ -66,8 +67,10 @@ class FifoMessages final : public QueueMessages {
   void record_consumer_nodes(const std::vector<NodeId>& nodes) {
     if (storage_ != nullptr) storage_->set_consumer_nodes(nodes);
   }
-  // For rules that count deliveries. Requires: the queue has one priority level.
-  bool was_delivered(Position position) const { return storage_ != nullptr && storage_->was_delivered(0, position); }
+  // For rules that count deliveries.
+  bool was_delivered(Level level, Position position) const {
+    return storage_ != nullptr && storage_->was_delivered(level, position);
+  }
   void record_count(Position position, std::uint32_t count) {
     storage().on_counted({position, position, count}, durable_);
   }

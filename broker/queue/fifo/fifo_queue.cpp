@@ -247,7 +247,7 @@ std::uint32_t FifoQueue::on_chunk_loaded(Level level, Position chunk, const std:
 
 bool FifoQueue::visit_ready(Level level, Position after, ReadyVisitor& visitor) const {
   for (const DeliveryRule* rule : rules())
-    if (const std::optional<bool> is_complete = rule->visit_ready(after, visitor)) return *is_complete;
+    if (const std::optional<bool> is_complete = rule->visit_ready(level, after, visitor)) return *is_complete;
   return messages_.ready().level(level).visit_behind(after, {messages_.chunks(), level}, visitor);
 }
 

@@ -6,7 +6,7 @@ namespace warren::broker {
 
 void HeldGroup::release(Position first, Position last) {
   take(first, last, [this](UnackedMessage&& held) {
-    const Level level = held.queued.message ? messages_.level_of(held.queued) : held.level;
+    const Level level = messages_.level_of(held);
     messages_.ready().requeue(level, {std::move(held.queued), held.body_bytes});
   });
 }

@@ -52,6 +52,10 @@ class ReadyMessages {
   QueuedMessage pop() {
     return count_out(levels_ == nullptr ? single_level_.pop() : levels_->pop_from(levels_->highest()));
   }
+  // Requires: the head of this level is in memory.
+  QueuedMessage pop(Level level) {
+    return count_out(levels_ == nullptr ? single_level_.pop() : levels_->pop_from(level));
+  }
   // Removes and returns the head of a level if it has expired (only heads expire).
   std::optional<QueuedMessage> pop_expired(Instant now);
   // Returns the first deadline among the heads.

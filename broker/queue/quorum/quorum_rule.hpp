@@ -43,10 +43,10 @@ class QuorumRule final : public DeliveryRule {
   Instant deadline() const override;
 
   bool waits_for_chunks() const override { return takeover_ != nullptr && takeover_->is_reading(); }
-  bool needs_head() const override { return redeliveries_.needs_head(); }
+  bool needs_head() const override { return waits_for_chunks() || redeliveries_.needs_head(); }
 
-  std::optional<bool> visit_ready(Position after, ReadyVisitor& visitor) const override {
-    return redeliveries_.visit_ready(after, visitor);
+  std::optional<bool> visit_ready(Level level, Position after, ReadyVisitor& visitor) const override {
+    return redeliveries_.visit_ready(level, after, visitor);
   }
   void release(std::span<const Removal> removals) override { redeliveries_.release(removals); }
   std::size_t footprint_bytes() const override { return sizeof(QuorumRule); }

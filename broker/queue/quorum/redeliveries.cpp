@@ -43,7 +43,8 @@ std::int64_t Redeliveries::delay_ms(RequeueCause cause, std::uint32_t count) con
 }
 
 void Redeliveries::requeue(RequeueCause cause, Instant now) {
-  const bool goes_to_tail = settings_.delivery_limit < 0 && !keeps_order_ && cause != RequeueCause::channel_end;
+  const bool has_tail = !keeps_order_ && messages_.levels() == 1;
+  const bool goes_to_tail = has_tail && settings_.delivery_limit < 0 && cause != RequeueCause::channel_end;
   const bool are_many = added_.size() > kReleasedAtOnceMax;
   while (!added_.empty()) {
     UnackedMessage message = added_.pop_front();
@@ -61,7 +62,8 @@ void Redeliveries::requeue(RequeueCause cause, Instant now) {
       tail_order_.push_back({position, messages_.next_position()});
       tail_.add(std::move(message));
     } else {
-      messages_.ready().requeue(0, {std::move(message.queued), message.body_bytes});
+      const Level level = messages_.level_of(message);
+      messages_.ready().requeue(level, {std::move(message.queued), message.body_bytes});
     }
   }
   if (are_many) added_ = {};  // frees the capacity
@@ -125,11 +127,12 @@ void Redeliveries::check_invariants() const {
 
 // ---- for operators ----
 
-// Passes on ready messages, and before each one the older messages that are held back. These all have a count.
+// Passes on the ready messages of a level, and before each one the older messages that are held back. These all have a
+// count.
 class Redeliveries::MergingVisitor final : public ReadyVisitor {
  public:
-  MergingVisitor(const Redeliveries& redeliveries, Position after, ReadyVisitor& visitor)
-      : redeliveries_(redeliveries), visitor_(visitor), next_(redeliveries.next_counted(after)) {}
+  MergingVisitor(const Redeliveries& redeliveries, Level level, Position after, ReadyVisitor& visitor)
+      : redeliveries_(redeliveries), level_(level), visitor_(visitor), next_(redeliveries.next_counted(after)) {}
 
   bool on_message(const QueuedMessage& queued) override {
     return visit_below(queued.position) && visitor_.on_message(queued);
@@ -139,10 +142,11 @@ class Redeliveries::MergingVisitor final : public ReadyVisitor {
   }
 
   bool visit_below(Position end) {
-    const LevelChunks chunks{redeliveries_.messages_.chunks()};
+    const LevelChunks chunks{redeliveries_.messages_.chunks(), level_};
     for (; next_ != 0 && next_ < end; next_ = redeliveries_.next_counted(next_)) {
       const UnackedMessage* held = redeliveries_.messages_.unacked().find(next_);
       if (held == nullptr || !(redeliveries_.tail_.has(*held) || redeliveries_.delayed_.has(*held))) continue;
+      if (redeliveries_.messages_.level_of(*held) != level_) continue;
       if (!(held->queued.message ? visitor_.on_message(held->queued)
                                  : visitor_.on_paged(chunks.holding(next_), {next_, next_})))
         return false;
@@ -152,13 +156,14 @@ class Redeliveries::MergingVisitor final : public ReadyVisitor {
 
  private:
   const Redeliveries& redeliveries_;
+  const Level level_;
   ReadyVisitor& visitor_;
   Position next_;  // 0: none is left
 };
 
-bool Redeliveries::visit_ready(Position after, ReadyVisitor& visitor) const {
-  MergingVisitor merging(*this, after, visitor);
-  return messages_.ready().level(0).visit_behind(after, {messages_.chunks()}, merging) &&
+bool Redeliveries::visit_ready(Level level, Position after, ReadyVisitor& visitor) const {
+  MergingVisitor merging(*this, level, after, visitor);
+  return messages_.ready().level(level).visit_behind(after, {messages_.chunks(), level}, merging) &&
          merging.visit_below(messages_.next_position());
 }
 

@@ -6,7 +6,8 @@
 //   - the queue has no delivery limit: the message goes to the tail, so that one which always fails does not block the
 //     rest. This does not apply to the messages of a channel that has closed;
 //   - otherwise it goes to the head, as in a classic queue.
-// A partition must keep the order of each key, so it has neither delay nor tail.
+// A partition must keep the order of each key, so it has neither delay nor tail. A queue with priorities has no
+// single tail, so its messages go to the head of their priority, as in RabbitMQ 4.
 //
 // A message never changes its position, because the WAL, the chunks and the mirrors know it by that. "At the tail"
 // means that it is held back until the messages that were ready at its requeue have left the queue.
@@ -71,7 +72,7 @@ class Redeliveries {
   // ---- for operators ----
 
   // Queue::visit_ready() with the messages that are held back.
-  bool visit_ready(Position after, ReadyVisitor& visitor) const;
+  bool visit_ready(Level level, Position after, ReadyVisitor& visitor) const;
   // Makes these messages ready, so that they can be removed.
   void release(std::span<const Removal> removals);
 

@@ -18,20 +18,25 @@ Position head_position(const PriorityLevel& level) {
 }  // namespace
 
 void Takeover::collect() {
-  ReadyMessages& ready = messages_.ready();
   // A queue without mirrors gets a new epoch only by a restart. Sessions give up its deliveries then, so no Reclaim
-  // would come. Messages are delivered in order, so the first one that was not ends the search.
-  for (; !is_collected_ && messages_.is_mirrored() && !ready.empty() && collected_ < kMessagesMax; ++collected_) {
-    const Position head = head_position(ready.level(0));
-    if (!messages_.was_delivered(head) || epoch_of(head) >= messages_.ref().epoch) break;
-    if (!ready.available()) {
-      is_reading_ = true;
-      return;
-    }
-    unclaimed_.add({ready.pop(), {}, {}});
-  }
-  is_collected_ = true;
+  // would come.
+  is_collected_ |= !messages_.is_mirrored();
   is_reading_ = false;
+  for (std::size_t level = 0; !is_collected_ && level < messages_.levels(); ++level)
+    is_reading_ |= !collect_level(static_cast<Level>(level));
+  is_collected_ = !is_reading_;
+}
+
+// The messages of a level are delivered in order, so the first one that was not ends the search.
+bool Takeover::collect_level(Level level) {
+  const PriorityLevel& ready = messages_.ready().level(level);
+  for (; !ready.empty() && collected_ < kMessagesMax; ++collected_) {
+    const Position head = head_position(ready);
+    if (!messages_.was_delivered(level, head) || epoch_of(head) >= messages_.ref().epoch) break;
+    if (!ready.available()) return false;
+    unclaimed_.add({messages_.ready().pop(level), {}, {}});
+  }
+  return true;
 }
 
 std::size_t Takeover::assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel,
@@ -40,7 +45,7 @@ std::size_t Takeover::assign(std::span<const PositionRange> ranges, const Consum
   for (const PositionRange& range : ranges)
     unclaimed_.take(range.first, range.last, [&](UnackedMessage&& message) { taken.push_back(std::move(message)); });
   for (UnackedMessage& message : taken)
-    messages_.unacked().add({std::move(message.queued), handle, channel, message.body_bytes});
+    messages_.unacked().add({std::move(message.queued), handle, channel, message.body_bytes, message.level});
   return taken.size();
 }
 

@@ -63,6 +63,8 @@ class Takeover {
   void check_invariants() const;
 
  private:
+  // Returns false if it must wait for a chunk.
+  bool collect_level(Level level);
   // Returns the number of messages.
   std::size_t assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel, ConsumerHandle handle);
 

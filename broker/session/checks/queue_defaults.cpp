@@ -8,6 +8,17 @@
 #include "broker/session/methods/names.hpp"
 
 namespace warren::broker::session {
+namespace {
+
+void add_quorum_arguments(const QueueDefaults& defaults, amqp::Table& arguments) {
+  const auto add = [&arguments](std::string_view name, std::int64_t number) {
+    if (arguments.find(name) == nullptr) arguments.set(name, number);
+  };
+  if (defaults.quorum_delivery_limit) add(kDefaultDeliveryLimitArgument, *defaults.quorum_delivery_limit);
+  if (defaults.quorum_max_priority != 0) add(kQuorumPriorityArgument, defaults.quorum_max_priority);
+}
+
+}  // namespace
 
 QueueType wanted_type(const QueueDefinition& wanted, QueueType default_type) {
   const bool may_have_members =
@@ -19,6 +30,7 @@ void add_defaults(const Catalog& catalog, const QueueDefaults& defaults, QueueDe
   if (!queue.has_members()) return;
   queue.arguments.set(kQueueTypeArgument, queue_type_name(queue.type));
   const bool is_quorum = queue.type == QueueType::quorum;
+  if (is_quorum) add_quorum_arguments(defaults, queue.arguments);
   std::int64_t size = is_quorum ? defaults.quorum_members : 0;
   if (const PolicyList::EffectivePolicyPtr policy = catalog.policy_for_queue(queue))
     if (const amqp::Value* value = policy->settings.find(is_quorum ? kGroupSizeKey : "initial-cluster-size"))

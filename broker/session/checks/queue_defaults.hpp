@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "broker/catalog/catalog.hpp"
 
@@ -12,12 +13,17 @@ struct QueueDefaults {
   QueueType type = QueueType::classic;  // unless the vhost names one
   std::uint8_t quorum_members = 0;      // zero: kDefaultGroupSize
   bool relaxes_redeclaration = false;   // see check_equivalence()
+  // For quorum queues that behave like those of RabbitMQ 4.
+  std::optional<std::uint32_t> quorum_delivery_limit = {};
+  std::uint8_t quorum_max_priority = 0;  // zero: no priorities
 };
 
 // Returns the type that the declaration asks for. A default gives way to classic if it does not allow such a queue.
 QueueType wanted_type(const QueueDefinition& wanted, QueueType default_type);
 
-// Gives a new queue with members its x-queue-type, and the number of members that counts if no argument names one.
+// Gives a new queue with members its x-queue-type, and the number of members that counts if no argument names one. A
+// quorum queue also gets the node's delivery limit and priorities as arguments. So all members agree on them, and a
+// change of the settings leaves existing queues as they are.
 void add_defaults(const Catalog& catalog, const QueueDefaults& defaults, QueueDefinition& queue);
 
 }  // namespace warren::broker::session

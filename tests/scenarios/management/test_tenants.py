@@ -158,3 +158,24 @@ def test_clients_cause_events(cluster):
     stranger.send_start_ok(response=plain_response("guest", "wrong"))
     failure = listener.expect("basic.deliver")
     assert (failure.routing_key, failure.properties["headers"]["name"]) == ("user.authentication.failure", "guest")
+
+
+def test_settings_give_quorum_queues_the_defaults_of_rabbitmq_4(cluster):
+    """A queue has priorities and a delivery limit, keeps both over a restart, and a policy replaces the limit."""
+    node = configured(cluster, "quorum_queue.default_delivery_limit = 1", "quorum_queue.max_priority = 9")
+    declaration = {"queue": "q", "durable": True, "arguments": {"x-queue-type": "quorum"}}
+    channel = node.connect().channel()
+    channel.call("confirm.select")
+    channel.call("queue.declare", **declaration)
+    for priority in 0, 9, 5:
+        channel.publish_confirmed("q", b"%d" % priority, priority=priority)
+    node.stop()
+    channel = node.start().connect().channel()
+    channel.call("queue.declare", **declaration)
+    for _ in range(2):
+        urgent = channel.call("basic.get", queue="q")
+        assert urgent.body == b"9"
+        channel.send("basic.reject", delivery_tag=urgent.delivery_tag, requeue=True)
+    assert channel.drain("q") == [b"5", b"0"]
+    node.ctl("set_policy", "p", "^q$", '{"delivery-limit": 7}')
+    assert node.rows("list_queues", "delivery_limit") == [{"delivery_limit": 7}]

@@ -56,13 +56,17 @@ void examine_queues(const Survey& survey, Findings& findings) {
   find(
       [&](const JsonMap& one) { return has_setting(one, "message-ttl") && !has_dead_letters(one); },
       {"The time to live of a moved message starts again", "Where that matters, let the queue run empty on RabbitMQ."});
-  const bool has_default_limit = survey.version() >= "4";
+  const bool is_version_4 = survey.version() >= "4";
   find(
       [&](const JsonMap& one) {
-        return has_setting(one, "delivery-limit") || (has_default_limit && declared_type(one) == "quorum");
+        return has_setting(one, "delivery-limit") || (is_version_4 && declared_type(one) == "quorum");
       },
       {"Delivery counts start again, and each broken connection counts as a delivery on RabbitMQ",
        "If the limit is low, give the queue a dead-letter exchange."});
+  find([&](const JsonMap& one) { return is_version_4 && declared_type(one) == "quorum"; },
+       {"A quorum queue of RabbitMQ 4 has a delivery limit and priorities, which Warren gives it only by settings",
+        "Before the migration, set quorum_queue.default_delivery_limit = 20 and quorum_queue.max_priority = 9 on "
+        "every node."});
   find([](const JsonMap& one) { return declared_type(one) == "stream"; },
        {"Copied streams get new offsets and times, and stored offsets of consumers are not copied",
         "The header x-source-offset has the former offset."});

@@ -49,6 +49,19 @@ TEST_CASE("without a limit, messages go to the tail in the order of their return
   }
 }
 
+TEST_CASE("with priorities, a message returns to the head of its own, also if it was paged out") {
+  QuorumFixture q({.max_priority = 5, .quorum = QuorumSettings()});
+  q.publish(priority_message("low", 0));
+  q.publish(priority_message("a", 5));
+  q.publish(priority_message("b", 5));
+  q.get(false);
+  q.page_out_unacked();
+  q.give_back(2, 2);
+  q.consume(1);
+  q.load_chunks();
+  CHECK(q.take_deliveries() == "a* b low");
+}
+
 TEST_CASE("the messages of a channel that ends return to the head, and count") {
   QuorumFixture q;
   q.publish_all({"a", "b"});

@@ -45,6 +45,27 @@ TEST_CASE("reclaimed messages stay unacked and count against the prefetch, even 
   }
 }
 
+TEST_CASE("messages of every priority are reclaimed") {
+  const QueueSettings settings{.max_priority = 5, .quorum = QuorumSettings()};
+  WalRecordWriter records;
+  QuorumFixture former(settings);
+  QuorumFixture q(settings, Epoch(2));
+  former.effects.replication = q.effects.replication = &records;
+  former.queue.set_mirrored(true);
+  former.consume(1, {.prefetch = 2});
+  former.publish(priority_message("low", 0));
+  former.publish(priority_message("high", 5));
+  former.publish(priority_message("later", 5));
+  former.page_out_unacked();
+  q.store = former.store;
+  q.queue.messages().load(former.queue.take_contents());
+  q.queue.set_mirrored(true);
+  q.consume(1);
+  q.run(Reclaim{kConsumerSession, kChannel, ConsumerId(1), {{1, 2}}});
+  q.load_chunks();
+  CHECK(q.take_deliveries() == "later");
+}
+
 TEST_CASE("an unclaimed message is redelivered first and does not count; publishes do not wait for that") {
   NewOwner q;
   q.consume(1);

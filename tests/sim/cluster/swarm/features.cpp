@@ -40,6 +40,7 @@ const std::map<std::string_view, MakeValue>& value_makers() {
       {"dead-letter-exchange", word_of({"", "", "", "", "amq.fanout", "missing"})},
       {"dead-letter-routing-key", word_of({"q"})},  // make_value() appends a number
       {"dead-letter-strategy", word_of({"at-least-once", "at-least-once", "at-most-once"})},
+      {"default-delivery-limit", number_between(1, 20)},
       {"delayed-retry-max", number_between(1, 500)},
       {"delayed-retry-min", number_between(1, 200)},
       {"delayed-retry-type", word_of({"all", "failed", "returned", "disabled"})},
@@ -71,6 +72,7 @@ const std::map<std::string_view, MakeValue>& value_makers() {
       {"queue-type", word_of({"classic"})},  // make_queue() replaces it
       {"queue-version", number_between(1, 2)},
       {"quorum-initial-group-size", number_between(1, 5)},
+      {"quorum-max-priority", number_between(1, 5)},
       {"single-active-consumer", [](Rng& rng) { return amqp::Value(!rng.one_in(4)); }},
       {"stream-filter-size-bytes", number_between(16, 255)},
       {"stream-max-segment-size-bytes", number_between(0, 10'000)},
