@@ -87,6 +87,7 @@ class MigrationLink final : public Link {
     Instant began_at = 0;
     Stage stage = Stage::counting;
     bool is_getting = false;
+    bool has_recent_acks = false;  // see finish_visit()
     std::uint64_t received = 0;  // since the last count
     std::uint64_t expected = 0;  // deliveries until the next one
     Instant count_at = kNever;   // kNever: a reply is awaited
@@ -340,6 +341,7 @@ class MigrationLink final : public Link {
     if (!visit_) return;
     visited().held = relay().size();
     visited().moved += messages;
+    visit_->has_recent_acks |= messages != 0 && !is_outbound();
     if (messages != 0) visited().pause_ms = kShortestVisitPause_ms;
     std::optional<std::uint64_t> last;
     while (!visit_->offsets.empty() && visit_->offsets.front().first <= relay().acked_tag())
@@ -383,10 +385,19 @@ class MigrationLink final : public Link {
     if (visit.stage == Stage::closing) return;
     visit.give_back_at = relay().refusal().empty() ? kNever : std::min(visit.give_back_at, now() + kGiveBackAfter_ms);
     if (visit.give_back_at <= now() && !relay().has_unconfirmed()) give_back();
-    if (visit.stage == Stage::ending && relay().empty() && !source().has_calls()) return close_visit();
+    if (visit.stage == Stage::ending && relay().empty() && !source().has_calls()) return finish_visit();
     if (visit.stage != Stage::moving) return;
     if (visit.count_at != kNever && (visit.count_at <= now() || visit.received >= visit.expected)) count();
     if (visit.uses_get && !visit.is_getting && relay().size() < migration_.prefetch) get();
+  }
+
+  // If a queue of RabbitMQ is on another node than the channel, the end of the channel can overtake the last acks, and
+  // their messages would move twice. AMQP has no reply to an ack, so a request to the queue gives them time to arrive.
+  void finish_visit() {
+    if (!std::exchange(visit_->has_recent_acks, false)) return close_visit();
+    source().call(
+        kDataChannel, amqp::QueueDeclare{.queue = visit_->name, .passive = true}, [](const Received&) {},
+        [](const amqp::ChannelClose&) {});
   }
 
   // The end of the channel returns what the source has still assigned to the consumer.

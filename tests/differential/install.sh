@@ -1,9 +1,9 @@
 #!/bin/bash
-# Installs RabbitMQ 3.13.7 and its Erlang from conda-forge into a cache directory outside the tree. Debian 12 has only
-# RabbitMQ 3.10. Does nothing if it is there.
+# tests/differential/install.sh [VERSION]: installs RabbitMQ (3.13.7) and its Erlang from conda-forge into a cache directory
+# outside the tree. Debian 12 has only RabbitMQ 3.10. Does nothing if it is there.
 set -eu
 CACHE=${WARREN_TEST_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/warren-tests}
-VERSION=3.13.7
+VERSION=${1:-3.13.7}
 PREFIX=$CACHE/rabbitmq-$VERSION
 
 [ ! -e "$PREFIX/installed" ] || exit 0

@@ -21,7 +21,7 @@ SCENARIO_JOBS = 4
 CONFORMANCE_JOBS = 6
 # If CI is set, pytest explains a failed comparison with a complete diff, which takes minutes for long lists of messages.
 PYTEST = f"env -u CI {sys.executable} -m pytest -p tests.runner.outcomes -q -rN"
-SHOVELS_REFERENCE = "tests/scenarios/shovels/test_reference_rabbitmq.py"  # needs RabbitMQ 3.13, which only --all installs
+SHOVELS_REFERENCE = "tests/scenarios/shovels/test_reference_rabbitmq.py"  # needs RabbitMQ 3.13 and 4, which only --all installs
 CLANG_TIDY = f"{sys.executable} -m tests.tidy.clang_tidy"
 UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster", "manage", "shard", "server")]
 THREADED_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "shard", "server")]  # the others test state machines
@@ -115,7 +115,7 @@ def remaining():
     tsan = f"tools/build tsan warren warrenctl {' '.join(THREADED_PROGRAMS)}"
     return [
         Step("install-spin", "tools/install spin gcc", "install"),
-        Step("install-rabbitmq", "tests/differential/install.sh", "install"),
+        Step("install-rabbitmq", "tests/differential/install.sh && tests/differential/install.sh 4.2.5", "install"),
         build("build-mutants", "mutants", f"{SIMULATORS} tests/broker-tests tests/cluster-tests tests/shard-tests"),
         Step("build-simulators-asan", f"tools/build asan {SIMULATORS}", "build", ("build-asan",), 3600),
         Step("build-tsan", tsan, "build", ("install-clang",), 3600),

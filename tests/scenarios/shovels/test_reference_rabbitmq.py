@@ -1,5 +1,7 @@
 """The scenarios with Debian's RabbitMQ, repeated with the release whose behaviour Warren has."""
 
+import pytest
+
 from tests.support.federation import FederatingRabbitMQ, link_with
 from tests.support.migration.pilot import run_pilot
 from tests.support.migration.steps import OldNode, migrate
@@ -26,14 +28,40 @@ class HashingReference(Reference, RabbitMQ):
     plugins = (*RabbitMQ.plugins, "rabbitmq_consistent_hash_exchange", "rabbitmq_sharding")
 
 
+class ClusterMember(FederatingRabbitMQ):
+    """One of three nodes on this host, which share the port mapper of the first one and spread their queues."""
+
+    def __init__(self, cluster, release, number, first=None):
+        self.programs = (CACHE / f"rabbitmq-{release}/bin",)
+        self.installer = f"tests/differential/install.sh {release}"
+        self.number, self.first = number, first or self
+        locator = "queue_master_locator = min-masters" if release < "4" else "queue_leader_locator = balanced"
+        settings = f"collect_statistics_interval = 1000\n{locator}\n"
+        settings += "cluster_formation.peer_discovery_backend = classic_config\n"
+        settings += "".join(f"cluster_formation.classic_config.nodes.{n} = old{n}@localhost\n" for n in {1, number})
+        super().__init__(cluster, f"old{number}", settings)
+
+    def choose_ports(self):
+        super().choose_ports()
+        self.cookie.write_text("THECOOKIEOFTHEOLDCLUSTER")
+        self.cookie.chmod(0o600)
+        self.environment["RABBITMQ_NODENAME"] = f"old{self.number}@localhost"
+        self.environment["ERL_EPMD_PORT"] = self.first.environment["ERL_EPMD_PORT"]
+
+
 def test_three_nodes_are_migrated(cluster):
     """The commands in docs/migration.md move a cluster of three, although a node of each side is killed."""
     migrate(cluster, ReferenceNode, ("old1", "old2", "old3"))
 
 
-def test_a_pilot_leaves_the_applications_of_rabbitmq_alone(cluster):
-    """One queue and then its vhost move and come back, while applications with retry queues keep working."""
-    run_pilot(cluster, FederatingReference(cluster, "old", "collect_statistics_interval = 1000\n").await_serving())
+@pytest.mark.parametrize("release", ["3.13.7", "4.2.5"])
+def test_a_pilot_leaves_the_applications_of_rabbitmq_alone(cluster, release):
+    """One queue and then its vhost move from three nodes and come back, while applications with retries keep working."""
+    first = ClusterMember(cluster, release, 1).await_serving()
+    for member in [ClusterMember(cluster, release, number, first) for number in (2, 3)]:
+        member.await_serving()
+    wait_for(lambda: [node["running"] for node in request(first.http_port, "nodes")[1]] == [True] * 3, what="a cluster")
+    run_pilot(cluster, first)
 
 
 def chosen_queues(broker):

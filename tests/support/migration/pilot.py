@@ -52,6 +52,10 @@ def prepare(old):
         ],
     }
     assert request(old.http_port, "definitions", method="POST", body=definitions)[0] == 204
+    wait_for(
+        lambda: set(request(old.http_port, "vhosts/pilot")[1]["cluster_state"].values()) == {"running"},
+        what="every node has started the vhost",
+    )
     assert request(old.http_port, "users/guest", method="DELETE")[0] == 204
     for number in range(9):
         declare(old, f"orders{number}", [b"old"])
@@ -84,6 +88,9 @@ def run_pilot(cluster, old):
         application.expect_retry()
     neighbour.channel.connection.close()
     new.ctl("migrate", "--from", url, *options, "--finish", output="vhost 'pilot' is finished")
+
+    depths = {row["name"]: row["messages"] for row in new.rows("list_queues", "-p", "pilot", "name", "messages")}
+    assert [depths[f"orders{number}"] for number in range(1, 8)] == [1] * 7, "every message has moved once"
 
     declare(new, "parts", [b"new"] * 8, **{"x-partitions": 4, "x-queue-type": "classic"})
     new.ctl("convert_queue", "-p", "pilot", "orders1", "quorum")
