@@ -25,6 +25,8 @@ pcre2 = dependency('libpcre2-8')
 isal = dependency('libisal')
 nghttp2 = dependency('libnghttp2')
 zlib = dependency('zlib')
+libzip = dependency('libzip')
+libyaml = dependency('yaml-0.1')
 threads = dependency('threads')
 boost = dependency('boost', version: '>=1.81')
 # These two are linked statically where that is possible, which shortens the start.

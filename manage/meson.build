@@ -99,6 +99,8 @@ manage_sources = files(
   'queues/queue_operations.cpp',
   'queues/queue_rows.cpp',
   'queues/queue_rules.cpp',
+  'registry/archive_steps.cpp',
+  'registry/config_archive.cpp',
   'registry/registry_export.cpp',
   'registry/registry_import.cpp',
   'registry/registry_metrics.cpp',
@@ -132,8 +134,8 @@ manage_sources = files(
   'topology/topology_metrics.cpp',
   'topology/topology_operations.cpp',
 )
-manage_lib = static_library('manage', manage_sources, override_options: lightly_optimised, cpp_pch: '../broker/catalog/pch/broker.hpp', dependencies: [cluster_dep, shovel_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep])
-manage_dep = declare_dependency(link_with: manage_lib, dependencies: [cluster_dep, shovel_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep])
+manage_lib = static_library('manage', manage_sources, override_options: lightly_optimised, cpp_pch: '../broker/catalog/pch/broker.hpp', dependencies: [cluster_dep, shovel_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep, libzip, libyaml])
+manage_dep = declare_dependency(link_with: manage_lib, dependencies: [cluster_dep, shovel_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep, libzip, libyaml])
 
 # Only the build and the tests need the generated texts.
 manage_reference_dep = declare_dependency(dependencies: manage_dep, link_with: static_library('manage-reference',

@@ -116,9 +116,9 @@ server_control_sources = files(
   'signals.cpp',
 )
 server_registry_sources = files(
+  'registry/admin_tasks.cpp',
   'registry/grpc_connection.cpp',
   'registry/nacos_handler.cpp',
-  'registry/namespace_changes.cpp',
   'registry/probe.cpp',
   'registry/registry_server.cpp',
 )

@@ -80,9 +80,9 @@ class Server {
   const TlsServer* tls_of(const manage::Listener& listener) const;
   void open_metrics();
   void make_registry();
-  // See ChangeNamespace.
-  void change_namespace(registry::nacos::NamespaceChange change, std::string user,
-                        std::function<void(std::optional<registry::nacos::HttpReply>)> done);
+  // See RunAdminTask.
+  void run_admin_task(registry::nacos::AdminTask task, std::string user,
+                      std::function<void(registry::nacos::HttpReply)> done);
 
   // the cluster secret: server_secrets.cpp
   void open_secret_file();

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "server/log.hpp"
-#include "server/registry/namespace_changes.hpp"
+#include "server/registry/admin_tasks.hpp"
 #include "server/server.hpp"
 
 namespace warren::server {
@@ -59,18 +59,17 @@ void Server::open_metrics() {
     log(fault_line(LastingFault::listener_failed, std::move(error)));
 }
 
-void Server::change_namespace(registry::nacos::NamespaceChange change, std::string user,
-                              std::function<void(std::optional<registry::nacos::HttpReply>)> done) {
-  asio::post(threads_.front()->context(), [this, change = std::move(change), user = std::move(user), done] {
+void Server::run_admin_task(registry::nacos::AdminTask task, std::string user,
+                            std::function<void(registry::nacos::HttpReply)> done) {
+  asio::post(threads_.front()->context(), [this, task = std::move(task), user = std::move(user), done] {
     std::random_device device;
-    const auto request = namespace_operation(change, user, admin_->catalog(), admin_->node_registry().store(),
-                                             std::uint64_t{device()} << 32 | device());
+    const auto request = operation_for(task, user, admin_->catalog(), admin_->node_registry().store(),
+                                       std::uint64_t{device()} << 32 | device());
     if (!request) return done(request.error());
-    gateway_->on_request(*request, fmt::format("user '{}'", user), [done](const manage::AdminResult& result) {
-      if (result) return done(std::nullopt);
-      done(registry::nacos::HttpReply{result.error().code == manage::kDataError ? 400u : 503u,
-                                      {result.error().message}});
-    });
+    gateway_->on_request(*request, fmt::format("user '{}'", user),
+                         [done, operation = request->operation](const manage::AdminResult& result) {
+                           done(nacos_reply_to(operation, result));
+                         });
   });
 }
 
@@ -90,7 +89,7 @@ void Server::make_registry() {
   };
   registry_ = std::make_unique<RegistryServer>(settings_.registry_listeners,
                                                settings_.name.substr(settings_.name.find('@') + 1), submit, check_login,
-                                               std::bind_front(&Server::change_namespace, this));
+                                               std::bind_front(&Server::run_admin_task, this));
   peer_driver_->set_registry([this](std::vector<registry::Output> outputs) { registry_->deliver(std::move(outputs)); });
 }
 

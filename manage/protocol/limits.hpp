@@ -6,7 +6,7 @@
 
 namespace warren::manage::limits {
 
-// One request, except import_definitions and set_config.
+// One request, except those that carry a file.
 inline constexpr std::size_t kRequestBytesMax = 1 << 20;
 // A request with definitions: those of 100,000 queues with bindings take about 30 MB. While it is read, the node needs
 // several times as much memory, so only the owner of the control socket may send it.

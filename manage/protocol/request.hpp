@@ -30,7 +30,7 @@ using AdminResult = Result<JsonValue, AdminError>;
 
 inline bool is_long(const AdminResult& result) { return is_long_json(result ? *result : result.error().details); }
 
-// The most bytes that a request may have whose line begins like this. The lines of import_definitions and set_config
+// The most bytes that a request may have whose line begins like this. The lines of operations that carry a file
 // may be longer than others.
 std::size_t request_bytes_max(std::string_view line);
 

@@ -36,6 +36,8 @@ JsonMap instance_definition(std::string_view kind, const registry::Name& service
   return definition;
 }
 
+}  // namespace
+
 JsonMap config_definition(const registry::Value& value) {
   JsonMap definition = registry_definition("config", value.name);
   definition["type"] = value.type;
@@ -43,8 +45,6 @@ JsonMap config_definition(const registry::Value& value) {
   definition["content"] = value.content;
   return definition;
 }
-
-}  // namespace
 
 bool RegistryExport::write_some(const registry::RegistryStore& store, const Write& write) {
   work_.refill(limits::kStepUnits);

@@ -11,6 +11,9 @@
 
 namespace warren::manage {
 
+// The element of the list for a value, without its vhost.
+JsonMap config_definition(const registry::Value& value);
+
 // Continues behind the last name that it has visited, so the store may change between steps.
 class RegistryExport {
  public:

@@ -11,6 +11,7 @@
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/limits.hpp"
+#include "manage/registry/archive_steps.hpp"
 #include "manage/registry/registry_rows.hpp"
 #include "registry/node/registry.hpp"
 
@@ -368,6 +369,23 @@ const Operation kRegistryOperations[] = {
      .run = with_registry<rollback_config>,
      .required_tag = RequiredTag::management,
      .routes = {{"POST", "/api/registry/configs/{vhost}/{group}/{name}/history/{entry}/rollback"}}},
+    // In a request, `archive` is the content of the file in Base64.
+    {.name = "import_configs",
+     .meaning = "Sets the configuration values in a zip that Nacos or export_configs has written",
+     .arguments = {{"archive"}},
+     .options = {{"if_exists", 0, "action",
+                  "for a value that exists with another text: abort, skip or overwrite (abort)"}},
+     .takes_vhost = true,
+     .adds = Adds::definitions,
+     .run = with_registry<import_config_archive>,
+     .routes = {{"POST", "/api/registry/archive/{vhost}"}}},
+    {.name = "export_configs",
+     .meaning = "Writes configuration values to a zip that Nacos can import; without a file, to standard output",
+     .arguments = {{"file", Presence::optional}},
+     .options = {kOnlyGroup, {"name", 0, "name", "only these names; '*' matches any text"}},
+     .takes_vhost = true,
+     .run = with_registry<export_config_archive>,
+     .routes = {{"GET", "/api/registry/archive/{vhost}"}}},
 };
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <cctype>
 
 #include "base/text/url.hpp"
+#include "registry/nacos/newer_routes.hpp"
 
 namespace warren::registry::nacos {
 namespace {
@@ -16,14 +17,10 @@ constexpr std::size_t kPolledValuesMax = 10'000;
 // A page of values with their content ends after this size.
 constexpr std::size_t kPageBytesMax = 8 << 20;
 
-HttpReply json_reply(const JsonValue& value) { return {200, {to_json(value)}, "application/json;charset=UTF-8"}; }
 HttpReply reply_ok(const Answer&) { return {200, {"ok"}}; }
 HttpReply reply_true(const Answer&) { return json_reply(true); }
 
 // ---- instances ----
-
-// The codes in the reply to a beat.
-constexpr int kKnown = 10200, kUnknown = 20404;
 
 Name read_service(Form& form) {
   return service_name(form.text("namespaceId"), form.text("groupName"), form.required("serviceName"));
@@ -79,7 +76,7 @@ HttpCall list_instances(Form& form) {
   const ListFormat format{true, std::string(form.text("clusters")), form.flag("healthyOnly", false)};
   if (format.clusters.size() > kClustersBytesMax) form.fail("Param 'clusters' is too long.");
   return {GetInstances{read_service(form)}, [format](const Answer& answer) {
-            return HttpReply{200, service_info(*std::get<ListPtr>(answer), format), "application/json;charset=UTF-8"};
+            return HttpReply{200, service_info(*std::get<ListPtr>(answer), format), kJsonType};
           }};
 }
 
@@ -93,17 +90,15 @@ HttpCall beat(Form& form) {
   } else {
     call.instance.address = read_address(form);
   }
-  return {
-      std::move(call), [](const Answer& answer) {
-        const auto [is_known, interval_ms] = std::get<BeatAnswer>(answer);
-        return json_reply(JsonMap{
-            {"clientBeatInterval", interval_ms}, {"code", is_known ? kKnown : kUnknown}, {"lightBeatEnabled", true}});
-      }};
+  return {std::move(call), [](const Answer& answer) {
+            const auto [is_known, interval_ms] = std::get<BeatAnswer>(answer);
+            return json_reply(JsonMap{{"clientBeatInterval", interval_ms},
+                                      {"code", is_known ? kBeatKnown : kBeatUnknown},
+                                      {"lightBeatEnabled", true}});
+          }};
 }
 
 // ---- services ----
-
-PageRange read_page(Form& form) { return page_range(form.integer("pageNo", 1), form.integer("pageSize", 100)); }
 
 HttpCall list_services(Form& form) {
   if (has_selector(form.text("selector"))) form.fail("Selectors are not supported.");
@@ -175,14 +170,6 @@ JsonMap history_json(const HistoryEntry& entry) {
   return fields;
 }
 
-HttpReply page_reply(std::size_t total, const PageRange& range, JsonList items) {
-  const std::size_t size = std::max<std::size_t>(1, range.size);
-  return json_reply(JsonMap{{"totalCount", total},
-                            {"pageNumber", range.skipped / size + 1},
-                            {"pagesAvailable", (total + size - 1) / size},
-                            {"pageItems", std::move(items)}});
-}
-
 HttpCall search_values(Form& form) {
   const PageRange range = read_page(form);
   refuse(form, {"appName", "config_tags"});
@@ -203,7 +190,25 @@ HttpCall search_values(Form& form) {
           }};
 }
 
+HttpCall call_of(AdminTask task) { return {.call = IssueToken{}, .reply = reply_true, .admin_task = std::move(task)}; }
+
+HttpCall export_values(Form& form) {
+  refuse(form, {"appName", "ids"});
+  Name pattern = make_name(form.text("tenant"), {}, form.text("dataId"));
+  pattern.group = form.text("group");
+  return call_of(ArchiveExport{std::move(pattern)});
+}
+
+HttpCall import_values(Form& form) {
+  std::string if_exists(form.text("policy").empty() ? "abort" : form.text("policy"));
+  for (char& letter : if_exists) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+  const std::string_view name_space = form.text(form.text("namespace").empty() ? "tenant" : "namespace");
+  return call_of(
+      ArchiveImport{make_name(name_space, {}, {}).vhost, std::string(form.required("file")), std::move(if_exists)});
+}
+
 HttpCall get_value(Form& form) {
+  if (form.flag("export", false) || form.flag("exportV2", false)) return export_values(form);
   if (!form.text("search").empty()) return search_values(form);
   refuse(form, {"show", "beta"});
   return {GetValue{read_value_name(form)}, [](const Answer& answer) {
@@ -214,6 +219,7 @@ HttpCall get_value(Form& form) {
 }
 
 HttpCall set_value(Form& form) {
+  if (form.flag("import", false)) return import_values(form);
   refuse(form, {"tag", "betaIps", "grayName", "encryptedDataKey"});
   Value value = make_value(read_value_name(form), std::string(form.required("content")), form.text("type"));
   value.application = form.text("appName");
@@ -304,7 +310,7 @@ HttpCall change_namespace(Form& form, NamespaceChange::Kind kind, std::string_vi
   if (!name.empty()) change.description = form.required(name);
   if (const std::string_view more = form.text("namespaceDesc"); !more.empty())
     change.description.append(kDescriptionSeparator).append(more);
-  return {.call = IssueToken{}, .reply = reply_true, .namespace_change = std::move(change)};
+  return call_of(std::move(change));
 }
 
 HttpReply namespaces_reply(const Answer& answer) {
@@ -393,14 +399,31 @@ Result<const HttpRoute*, HttpReply> find_route(std::string_view method, std::str
   while (path.starts_with("//")) path.remove_prefix(1);
   if (path.ends_with('/')) path.remove_suffix(1);
   bool has_path = false;
-  for (const HttpRoute& route : kRoutes) {
-    const bool is_check_by_head = method == "HEAD" && route.read == nullptr;
-    if (route.path == path && (route.method == method || is_check_by_head)) return &route;
-    has_path |= route.path == path;
-  }
+  for (const std::span<const HttpRoute> routes : {std::span<const HttpRoute>(kRoutes), newer_routes()})
+    for (const HttpRoute& route : routes) {
+      const bool is_check_by_head = method == "HEAD" && route.read == nullptr;
+      if (route.path == path && (route.method == method || is_check_by_head)) return &route;
+      has_path |= route.path == path;
+    }
   if (has_path) return HttpReply{405, {"The route does not have this method."}};
-  if (path.starts_with("/v2/") || path.starts_with("/v3/")) return HttpReply{501, {"Only the API v1 is supported."}};
+  if (path.starts_with("/v2/") || path.starts_with("/v3/")) return HttpReply{501, {"This route is not supported."}};
   return HttpReply{404, {"This route is not supported."}};
+}
+
+bool has_envelope(const HttpRoute& route) {
+  return std::ranges::any_of(newer_routes(), [&route](const HttpRoute& one) { return &one == &route; });
+}
+
+HttpReply json_reply(const JsonValue& value) { return {200, {to_json(value)}, kJsonType}; }
+
+PageRange read_page(Form& form) { return page_range(form.integer("pageNo", 1), form.integer("pageSize", 100)); }
+
+HttpReply page_reply(std::size_t total, const PageRange& range, JsonList items) {
+  const std::size_t size = std::max<std::size_t>(1, range.size);
+  return json_reply(JsonMap{{"totalCount", total},
+                            {"pageNumber", range.skipped / size + 1},
+                            {"pagesAvailable", (total + size - 1) / size},
+                            {"pageItems", std::move(items)}});
 }
 
 HttpReply error_reply(const Error& error) {

@@ -1,4 +1,4 @@
-// The routes of Nacos's HTTP API v1 as calls of the registry, and their responses.
+// The routes of Nacos's HTTP API as calls of the registry, and their responses.
 #pragma once
 
 #include <functional>
@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "registry/nacos/documents.hpp"
@@ -18,9 +19,12 @@ struct HttpReply {
   Text body = {};
   std::string_view content_type = "text/plain;charset=UTF-8";
   std::vector<std::pair<std::string_view, std::string>> headers = {};
+  int code = 0;  // for in_envelope(); zero: it follows from the status
 };
+inline constexpr std::string_view kJsonType = "application/json;charset=UTF-8";
+inline constexpr std::string_view kZipType = "application/zip";
 
-// A namespace is a vhost, which only an administrator may change.
+// A namespace is a vhost.
 struct NamespaceChange {
   enum class Kind : std::uint8_t { create, update, remove };
 
@@ -29,14 +33,29 @@ struct NamespaceChange {
   std::string description;  // the name for people, and after ": " a longer text
 };
 
+// The values of a namespace arrive or leave as a zip.
+struct ArchiveImport {
+  std::string vhost;
+  std::string zip;
+  std::string if_exists;  // abort, skip or overwrite
+};
+struct ArchiveExport {
+  Name pattern;  // as in SearchValues, with wildcards
+};
+
+// Work that only an administrator may ask for, and that an operation of the broker does instead of the registry.
+using AdminTask = std::variant<NamespaceChange, ArchiveImport, ArchiveExport>;
+
 struct HttpCall {
   Call call = CheckLogin{};
   std::function<HttpReply(const Answer&)> reply = nullptr;
   // For a long poll without stale values: how long it waits for a change, and its reply to one.
   Instant hold_ms = 0;
   std::function<HttpReply(const Name& value)> reply_to_change = nullptr;
-  // The driver makes this change before it replies, for the user of the answer, which is a Token.
-  std::optional<NamespaceChange> namespace_change = {};
+  // The driver does this for the user of the answer, which is a Token. The task gives the reply.
+  std::optional<AdminTask> admin_task = {};
+  // Changes a reply of either kind if it is JSON, which no error is; null: it stays as it is.
+  void (*reshape)(HttpReply& reply) = nullptr;
 };
 
 struct HttpRoute {
@@ -52,6 +71,18 @@ inline constexpr std::string_view kParameterHeaders[] = {"accessToken", "casMd5"
                                                          "Long-Pulling-Timeout-No-Hangup"};
 
 Result<const HttpRoute*, HttpReply> find_route(std::string_view method, std::string_view path);
+// Whether the route belongs to the API v2 or v3, so that its replies must pass through in_envelope().
+bool has_envelope(const HttpRoute& route);
 HttpReply error_reply(const Error& error);
+
+// ---- shared by the routes of all versions ----
+
+// The codes in the reply to a beat.
+inline constexpr int kBeatKnown = 10200, kBeatUnknown = 20404;
+
+PageRange read_page(Form& form);
+HttpReply json_reply(const JsonValue& value);
+// `total`: the number of items on all pages.
+HttpReply page_reply(std::size_t total, const PageRange& range, JsonList items);
 
 }  // namespace warren::registry::nacos

@@ -5,6 +5,8 @@
 #include <iterator>
 #include <utility>
 
+#include "manage/http/multipart.hpp"
+#include "registry/nacos/newer_routes.hpp"
 #include "server/http/request_checks.hpp"
 
 namespace warren::server {
@@ -37,6 +39,13 @@ nacos::HttpReply login_refusal(HttpAuth login) {
   if (login == HttpAuth::not_local) return {403, {"this user can only log in via localhost"}};
   if (login == HttpAuth::busy) return {503, {"too many passwords wait for their check; try again"}};
   return {403, {"user not found! The name or the password is wrong"}};
+}
+
+// For a body of the type multipart/form-data, in which a zip arrives.
+void add_parts(std::string_view content_type, std::string_view body, nacos::Form& form) {
+  Result<manage::FormFields, std::string> parts = manage::read_form(content_type, body);
+  if (!parts) return form.fail(parts.error());
+  for (auto& [name, content] : *parts) form.add(name, std::move(content));
 }
 
 ResponseHeader header_of(const nacos::HttpReply& reply) {
@@ -87,7 +96,10 @@ void NacosHandler::on_body_growth(std::size_t bytes) {
 }
 
 void NacosHandler::on_body(std::string body) {
-  form_.parse(body);
+  if (const std::string_view type = connection_.request()[http::field::content_type]; manage::is_form(type))
+    add_parts(type, body, form_);
+  else
+    form_.parse(body);
   call_ = route_->read(form_);
   if (form_.error()) return reply(nacos::error_reply(*form_.error()));
   if (!share_.resize(share_.size() + nacos::record_bytes(call_.call))) return reply(too_many_long_requests());
@@ -138,22 +150,21 @@ void NacosHandler::on(registry::Response response) {
   if (!response.outcome) return reply(nacos::error_reply(response.outcome.error()));
   share_.on_login();
   if (!call_.reply) return connection_.read_body();
-  if (call_.namespace_change) return change_namespace(std::get<registry::Token>(*response.outcome));
+  if (call_.admin_task) return run_admin_task(std::get<registry::Token>(*response.outcome));
   nacos::HttpReply answer = call_.reply(*response.outcome);
   if (call_.hold_ms != 0 && answer.body.size() == 0 && context_.shared.is_serving) return hold();
   reply(std::move(answer));
 }
 
-void NacosHandler::change_namespace(const registry::Token& caller) {
-  if (!caller.is_administrator) return reply({403, {"only an administrator may change namespaces"}});
+void NacosHandler::run_admin_task(const registry::Token& caller) {
+  if (!caller.is_administrator) return reply({403, {"only an administrator may change namespaces, import or export"}});
   const std::weak_ptr<NacosHandler> weak = std::static_pointer_cast<NacosHandler>(shared_from_this());
-  const auto on_done = [weak, executor = connection_.executor()](std::optional<nacos::HttpReply> refusal) {
-    asio::post(executor, [weak, refusal = std::move(refusal)] {
-      if (const auto self = weak.lock(); self && !self->connection_.is_closed())
-        self->reply(refusal ? *refusal : self->call_.reply({}));
+  const auto on_done = [weak, executor = connection_.executor()](nacos::HttpReply result) {
+    asio::post(executor, [weak, result = std::move(result)]() mutable {
+      if (const auto self = weak.lock(); self && !self->connection_.is_closed()) self->reply(std::move(result));
     });
   };
-  context_.change_namespace(*call_.namespace_change, caller.user, on_done);
+  context_.run_admin_task(*std::move(call_.admin_task), caller.user, on_done);
 }
 
 // ---- long polls ----
@@ -178,6 +189,9 @@ void NacosHandler::end() {
 
 void NacosHandler::reply(nacos::HttpReply reply) {
   if (call_.reply_to_change) context_.submit(registry::ClientGone{id_});  // ends the listeners
+  if (call_.reshape != nullptr && reply.content_type == nacos::kJsonType) call_.reshape(reply);
+  if (route_ != nullptr && nacos::has_envelope(*route_)) reply = nacos::in_envelope(std::move(reply));
+  route_ = nullptr;
   is_held_ = false;
   call_ = {};
   form_ = {};

@@ -42,7 +42,7 @@ class NacosHandler final : public RegistryClient, public HttpHandler {
   void log_in(bool was_delayed);
   void on_login(const RegistryLogin& login);
   void submit(registry::Credentials credentials);
-  void change_namespace(const registry::Token& caller);
+  void run_admin_task(const registry::Token& caller);
   // Lets a long poll wait for a change of its values.
   void hold();
   void reply(registry::nacos::HttpReply reply);
@@ -52,7 +52,7 @@ class NacosHandler final : public RegistryClient, public HttpHandler {
   RegistryContext& context_;
   HttpConnection connection_;
   registry::nacos::InputShare share_;
-  const registry::nacos::HttpRoute* route_ = nullptr;
+  const registry::nacos::HttpRoute* route_ = nullptr;  // of the present request
   registry::nacos::Form form_;
   registry::nacos::HttpCall call_;     // without a reply: only the check before the body
   std::shared_ptr<const bool> login_;  // set while a password is checked

@@ -22,17 +22,16 @@ struct RegistryLogin {
 // Callable from any thread; calls the handler once, on any thread.
 using CheckRegistryLogin = std::function<void(HttpCaller, std::function<void(RegistryLogin)>)>;
 
-// Makes the change for an administrator. Callable from any thread; calls the handler once, on any thread, with the
-// reply unless the change was made.
-using ChangeNamespace = std::function<void(registry::nacos::NamespaceChange, std::string user,
-                                           std::function<void(std::optional<registry::nacos::HttpReply>)>)>;
+// Does the task for an administrator. Callable from any thread; calls the handler once, on any thread.
+using RunAdminTask =
+    std::function<void(registry::nacos::AdminTask, std::string user, std::function<void(registry::nacos::HttpReply)>)>;
 
 // All of it lives on the thread of the RegistryServer.
 struct RegistryContext {
   HttpListenerSettings http;
   std::string node_host;  // in the name of this node
   CheckRegistryLogin check_login;
-  ChangeNamespace change_namespace = nullptr;
+  RunAdminTask run_admin_task = nullptr;
   std::function<void(registry::Input)> submit = nullptr;
   std::function<void(registry::ClientGone)> on_closed = nullptr;
   // A connection holds this many more, or fewer, bytes of output.

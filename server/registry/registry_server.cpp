@@ -33,10 +33,10 @@ constexpr std::size_t kHeldOutputBytesMax = 64 << 20;
 }  // namespace
 
 RegistryServer::RegistryServer(const RegistryListenerSettings& settings, std::string node_host, Submit submit,
-                               CheckRegistryLogin check_login, ChangeNamespace change_namespace)
+                               CheckRegistryLogin check_login, RunAdminTask run_admin_task)
     : connections_max_(settings.connections_max),
       submit_(std::move(submit)),
-      shared_{settings.http, std::move(node_host), std::move(check_login), std::move(change_namespace)},
+      shared_{settings.http, std::move(node_host), std::move(check_login), std::move(run_admin_task)},
       descriptors_(raise_descriptor_limit()) {
   shared_.submit = [this](registry::Input input) { this->submit(std::move(input)); };
   shared_.on_closed = [this](registry::ClientGone gone) { on_closed(gone); };

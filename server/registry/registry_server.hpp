@@ -31,7 +31,7 @@ class RegistryServer {
   using Submit = std::function<void(std::vector<registry::Input>)>;
 
   RegistryServer(const RegistryListenerSettings& settings, std::string node_host, Submit submit,
-                 CheckRegistryLogin check_login, ChangeNamespace change_namespace);
+                 CheckRegistryLogin check_login, RunAdminTask run_admin_task);
   ~RegistryServer();
 
   // Opens the ports. Returns a message for the operator if that fails; empty: they are open. Must come first.

@@ -134,6 +134,8 @@ PLAIN_EXAMPLES = [
     *(Case(f"GET registry/services{rest}") for rest in ("", "/v", "/v/g", "/v/g/s/instances")),
     *(Case(f"PUT registry/{path}", {}) for path in ("configs/v/g/n", "services/v/g/s/instances/c/10.0.0.1/80")),
     Case("DELETE registry/configs/v/g/n"),
+    Case("GET registry/archive/v"),
+    Case("POST registry/archive/v", {"archive": ""}),
     Case("POST registry/configs/v/g/n/history/1/rollback", {}),
     *(Case(f"{method} web-login") for method in ("GET", "POST", "DELETE")),
     *(Case(f"GET {path}") for path in ("known-keys", "rights/v/q", "queues/v/q/unacked", f"nodes/{NODE}/log")),

@@ -50,6 +50,7 @@ PURE_LIBRARIES["broker/definitions/slots"] = "boost/crc.hpp"
 PURE_LIBRARIES["persist/crc32c"] = "isa-l/"
 PURE_LIBRARIES |= {"registry/model": "openssl/", "broker/session/checks/login_token": "openssl/"}
 PURE_LIBRARIES |= {"registry/nacos/payload": "protozero/", "registry/nacos/grpc_streams": "nghttp2/"}
+PURE_LIBRARIES["manage/registry/config_archive"] = ("zip.h", "yaml.h")
 
 
 def module_of(path):

@@ -85,6 +85,8 @@ int CommandRun::run() {
   if (is("check_definitions")) return check_definitions();
   if (is("migrate")) return run_migrate(invocation_, client_, environment_);
   if (is("set_config")) return set_config();
+  if (is("import_configs")) return import_configs();
+  if (is("export_configs")) return export_configs();
   if (is("backup")) return backup();
   if (const std::optional<int> code = run_diagnostics()) return *code;
   return request_and_print();

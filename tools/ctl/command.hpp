@@ -47,6 +47,8 @@ class CommandRun {
   int import_definitions();
   int check_definitions();
   int set_config();
+  int import_configs();
+  int export_configs();
   int backup();
   int await_end(std::int64_t process);
   // Runs the commands of command_diagnostics.cpp; nullopt: it is none of them.

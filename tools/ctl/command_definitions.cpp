@@ -1,6 +1,7 @@
 // Commands that read or write files: definitions, configuration values and backups.
 #include <fmt/core.h>
 
+#include "base/base64.hpp"
 #include "base/text/utf8.hpp"
 #include "tools/ctl/command.hpp"
 
@@ -61,6 +62,44 @@ int CommandRun::set_config() {
   if (!is_utf8(text_of(arguments, "content")))
     return print_error(manage::AdminError{"the content must be UTF-8", manage::kDataError, "bad_argument", {}});
   return request_and_print(std::move(arguments));
+}
+
+int CommandRun::import_configs() {
+  JsonMap arguments = invocation_.arguments;
+  const std::string file(text_of(arguments, "archive"));
+  const std::optional<std::string> zip = environment_.read_file(file);
+  if (!zip) return print_error(fmt::format("Error:\nfile '{}' cannot be read", file), manage::kDataError);
+  arguments["archive"] = encode_base64(*zip);
+  show_waiting(fmt::format("Importing the configs in {}", file));
+  auto answer = client_.send_request({"import_configs", std::move(arguments)}, timeout_ms());
+  if (!answer) return print_error(answer.error());
+  if (!*answer) return print_error(answer->error());
+  const JsonMap& summary = (*answer)->as_object();
+  for (const JsonValue& other : list_of(summary, "other_files"))
+    environment_.err(fmt::format("Warning: {} is left out, because its path is not GROUP/NAME\n", to_json(other)));
+  print_progress(fmt::format("Configs imported: {}, skipped: {}", integer_of(summary, "imported").value_or(0),
+                             list_of(summary, "skipped").size()));
+  return manage::kOk;
+}
+
+int CommandRun::export_configs() {
+  JsonMap arguments = invocation_.arguments;
+  const std::string file(text_of(arguments, "file"));
+  arguments.erase("file");
+  auto answer = client_.send_request({"export_configs", std::move(arguments)}, timeout_ms());
+  if (!answer) return print_error(answer.error());
+  if (!*answer) return print_error(answer->error());
+  const JsonMap& result = (*answer)->as_object();
+  const std::optional<std::string> zip = decode_base64(text_of(result, "archive"));
+  if (!zip || zip->empty()) return print_error("Error:\nthe node sent no archive", manage::kUnavailable);
+  if (file.empty() || file == "-") {
+    environment_.out(*zip);
+    return manage::kOk;
+  }
+  if (!environment_.write_file(file, *zip))
+    return print_error(fmt::format("Error:\nfile '{}' cannot be written", file), manage::kDataError);
+  print_progress(fmt::format("Configs exported: {}", integer_of(result, "values").value_or(0)));
+  return manage::kOk;
 }
 
 // The node resolves the path. On this host it may still see other folders than the tool, as a service or container.

@@ -5,16 +5,36 @@ import { address } from "../lib/address.js";
 import { ApiError, get, getOr, path, send } from "../lib/api.js";
 import { diff, diffView } from "../lib/diff.js";
 import { bytes, text, time } from "../lib/format.js";
-import { deleteButton, form, input, required, vhostSelect } from "../lib/forms.js";
-import { inVhost, rightsOn } from "../lib/state.js";
+import { deleteButton, form, input, required, select, vhostSelect } from "../lib/forms.js";
+import { hasTag, inVhost, rightsOn } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
 import { badge, facts, folded, link, name, section } from "../lib/widgets.js";
 
 // No text has this checksum, so a save that expects it can only create a value.
 const ABSENT_MD5 = "0".repeat(32);
 
+/** @param {Fields} fields */
+async function exportArchive(fields) {
+  const { archive } = await get(path("registry", "archive", fields.vhost));
+  const zip = Uint8Array.from(atob(archive), (letter) => letter.charCodeAt(0));
+  const href = URL.createObjectURL(new Blob([zip], { type: "application/zip" }));
+  Object.assign(document.createElement("a"), { href, download: "configs.zip" }).click();
+  URL.revokeObjectURL(href);
+}
+
+/** @param {File | undefined} file @param {Fields} fields */
+async function importArchive(file, fields) {
+  if (!file) throw new Error("Choose a file first.");
+  const archive = btoa(Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte)).join(""));
+  const done = await send("POST", path("registry", "archive", fields.vhost), { archive, if_exists: fields.if_exists });
+  return `Configs imported: ${done.imported}, skipped: ${done.skipped.length}. Other files left out: ${done.other_files.length}.`;
+}
+
 /** @returns {Page} */
 export function configsPage() {
+  /** @type {File | undefined} */ let file;
+  /** @param {{target: HTMLInputElement}} event */
+  const onchange = (event) => (file = event.target.files?.[0]);
   /** @type {RemoteTable<ConfigRow>} */
   const configs = new RemoteTable([
     { title: "Name", sort: "name", cell: (one) => link("configs", one.vhost, one.group, one.name) },
@@ -32,6 +52,9 @@ export function configsPage() {
       m(".card", configs.view()),
       folded("Add a config, or find a deleted one", form({ "Open editor": open },
         vhostSelect(), input("Group", "group", { required: true, defaultValue: "DEFAULT_GROUP" }), required("Name (data ID)", "name"))),
+      hasTag("administrator") && folded("Import or export a zip of Nacos", form({ Import: (fields) => importArchive(file, fields), Export: exportArchive },
+        vhostSelect(), select("If a config exists", "if_exists", ["abort", "skip", "overwrite"]),
+        m("label.wide", "File", m("input[name=file]", { type: "file", accept: ".zip", onchange })))),
     ],
   };
 }

@@ -49,7 +49,7 @@ TEST_CASE("invalid requests of Nacos clients get a precise status") {
         "400 Param 'tag' is not supported.");
   CHECK(reply_to(rig, "GET", "/nacos/v1/cs/configs?dataId=a&group=G") == "404 config data not exist");
   CHECK(reply_to(rig, "PATCH", "/nacos/v1/cs/configs") == "405");
-  CHECK(reply_to(rig, "GET", "/nacos/v2/cs/config") == "501");
+  CHECK(reply_to(rig, "GET", "/nacos/v2/core/cluster/node/list") == "501");
 }
 
 }  // namespace warren::registry::nacos

@@ -214,7 +214,7 @@ def test_only_health_routes_are_open(cluster):
     client = Http(node, None)
     assert client.call("GET", "/v1/ns/operator/metrics").json["status"] == "UP"
     assert [client.call("GET", path).text for path in (READINESS, LIVENESS)] == ["OK", "OK"]
-    for path, status in (("/v1/cs/ops/derby", 404), ("/v2/cs/config", 501), ("/v3/client/ns/instance", 501)):
+    for path, status in (("/v1/cs/ops/derby", 404), ("/v2/core/cluster/node/list", 501), ("/v3/admin/ai/mcp", 501)):
         Http(node).call("GET", path, status)
     filled(node)
     for path in (

@@ -1,5 +1,7 @@
 """The pages of the registry in a real browser."""
 
+import zipfile
+
 from selenium.webdriver.common.keys import Keys
 
 from tests.support.registry.operated import listed_weights, register, with_registry
@@ -55,5 +57,12 @@ def test_an_operator_drains_an_instance_and_edits_a_value(cluster):
     browser.click("Save")
     browser.see("Config saved.")
     assert node.rows("list_configs", "name", "type")[1] == {"name": "new", "type": "yaml"}
+
+    with zipfile.ZipFile(cluster.folder / "nacos.zip", "w") as archive:
+        archive.writestr("DEFAULT_GROUP/imported", "größe")
+    browser.open("Configs")
+    browser.submit("Import", file=str(cluster.folder / "nacos.zip"))
+    browser.see("Configs imported: 1")
+    assert node.ctl("get_config", "imported") == "größe"
     assert browser.script("return document.images.length") == 0, "injected elements"
     browser.check_console()

@@ -194,6 +194,8 @@ set_config greeting 'Good morning'
 clear_config greeting
 config_history greeting
 rollback_config greeting 42
+import_configs nacos_config_export.zip --if-exists overwrite
+export_configs configs.zip
 )"},
     {"checks", "Health checks", R"(
 ping --timeout 5

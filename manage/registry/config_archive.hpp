@@ -1,0 +1,35 @@
+// The zip in which Nacos exports and imports configuration values.
+//
+// Each value is a file "GROUP/NAME". The file ".metadata.yml" lists their types and applications. Nacos 1 writes
+// ".meta.yml" instead, which has only the applications.
+#pragma once
+
+#include <cstddef>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+#include "registry/model.hpp"
+
+namespace warren::manage {
+
+// Both count the unpacked files.
+inline constexpr std::size_t kArchiveFilesMax = 20'000;
+inline constexpr std::size_t kArchiveBytesMax = 32 << 20;
+
+struct ConfigArchive {
+  std::vector<registry::Value> values = {};   // without vhosts and checksums; their texts are UTF-8
+  std::vector<std::string> other_files = {};  // the names of files that are no values
+};
+
+// The errors of both are texts for people. Both may take a second.
+Result<ConfigArchive, std::string> read_config_archive(std::string_view zip);
+struct PackedArchive {
+  std::string zip;
+};
+// Fails if read_config_archive() would refuse the result.
+Result<PackedArchive, std::string> write_config_archive(std::span<const registry::ValuePtr> values);
+
+}  // namespace warren::manage
