@@ -62,6 +62,8 @@ void Server::open_metrics() {
 void Server::run_admin_task(registry::nacos::AdminTask task, std::string user,
                             std::function<void(registry::nacos::HttpReply)> done) {
   asio::post(threads_.front()->context(), [this, task = std::move(task), user = std::move(user), done] {
+    if (user == settings_.registry.anonymous_user && !is_open_to_anonymous(task, user, admin_->catalog()))
+      return done({403, {"the anonymous user needs all permissions in the vhost for this"}});
     std::random_device device;
     const auto request = operation_for(task, user, admin_->catalog(), admin_->node_registry().store(),
                                        std::uint64_t{device()} << 32 | device());

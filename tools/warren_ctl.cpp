@@ -50,6 +50,8 @@ std::optional<std::string> read_password() {
 }
 
 std::optional<std::string> read_file(const std::string& path) {
+  // A folder can be opened, and only reading it fails.
+  if (struct stat about{}; ::stat(path.c_str(), &about) == 0 && S_ISDIR(about.st_mode)) return std::nullopt;
   std::ifstream file;
   if (path != "-") file.open(path, std::ios::binary);
   std::istream& source = path == "-" ? std::cin : file;

@@ -164,6 +164,11 @@ void set_priorities(const Value& value, QueueSettings& settings) {
   settings.max_priority = static_cast<std::uint8_t>(std::max<std::int64_t>(*amqp::as_integer(value), 1));
 }
 
+// 0 means none, as in the node's setting.
+void set_quorum_priorities(const Value& value, QueueSettings& settings) {
+  if (*amqp::as_integer(value) != 0) set_priorities(value, settings);
+}
+
 void read_overflow(std::string_view word, QueueSettings& settings) {
   settings.overflow = word == "reject-publish"       ? Overflow::reject_publish
                       : word == "reject-publish-dlx" ? Overflow::reject_publish_dlx
@@ -329,8 +334,8 @@ constexpr ArgumentSpec kRows[] = {
      .is_compared = false},
     {.name = kQuorumPriorityArgument,
      .check = check_priority_levels,
-     .apply = set_priorities,
-     .help = {"integer", "The highest priority of messages in a quorum queue, up to 255."},
+     .apply = set_quorum_priorities,
+     .help = {"integer", "The highest priority of messages in a quorum queue, up to 255; 0 for none."},
      .accepted_by = kQuorum,
      .is_compared = false},
 };

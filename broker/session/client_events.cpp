@@ -99,7 +99,10 @@ void emit_consumer_created(const SessionState& session, const Channel& channel, 
   headers.set("exclusive", consumer.exclusive);
   headers.set("ack_required", !consumer.no_ack);
   headers.set("prefetch_count", std::int32_t{consumer.prefetch});
-  headers.set("arguments", consumer.arguments);
+  // The event goes to another vhost, whose clients may accept only the smallest frames.
+  constexpr std::size_t kArgumentsBytesMax = 2048;
+  headers.set("arguments",
+              amqp::encoded_size(consumer.arguments) <= kArgumentsBytesMax ? consumer.arguments : amqp::Table());
   add_event("consumer.created", std::move(headers), session, context);
 }
 

@@ -73,7 +73,7 @@ bool must_retry_after(MethodContext& ctx, const MovesMissed& change) {
   return false;
 }
 bool must_retry_after(MethodContext& ctx, const PartitionsUpdated&) {
-  for (const auto& [tag, id] : ctx.channel.consumer_tags) follow_partitions(ctx, id);
+  follow_all_partitions(ctx);
   return false;
 }
 

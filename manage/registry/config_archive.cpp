@@ -152,6 +152,9 @@ class ValueListReader {
 };
 
 Result<ValueList, std::string> read_value_list(std::string_view text) {
+  // The library compares each of these directives with all earlier ones. Nacos writes none.
+  if (text.find("%TAG ") != text.npos || text.find("%TAG\t") != text.npos)
+    return fmt::format("{} must not have %TAG", kListFile);
   yaml_parser_t parser;
   if (yaml_parser_initialize(&parser) == 0) return std::string("there is no memory for the archive");
   const std::unique_ptr<yaml_parser_t, decltype(&yaml_parser_delete)> cleanup(&parser, yaml_parser_delete);
@@ -227,6 +230,8 @@ Result<ConfigArchive, std::string> read_config_archive(std::string_view zip) {
     if (!is_utf8(content)) return fmt::format("'{}' in the archive is not UTF-8", path);
     const std::size_t slash = path.find('/');
     registry::Value value{.name = {{}, path.substr(0, slash), path.substr(slash + 1)}, .content = std::move(content)};
+    if (value.name.name == kListFile || value.name.name == kOldListFile)
+      return fmt::format("'{}' must be at the top of the archive: zip the contents of its folder", path);
     const auto listed = list->find(path);
     ListedValue record = listed != list->end() ? listed->second : guess_record(value.name, old_list);
     value.type = std::move(record.type);
@@ -243,6 +248,9 @@ Result<PackedArchive, std::string> write_config_archive(std::span<const registry
   std::vector<std::pair<std::string, std::string_view>> files;
   std::size_t bytes = 0;
   for (const registry::ValuePtr& value : values) {
+    // Unpacking such a path would write outside of the folder.
+    if (value->name.group == ".." || value->name.name == "..")
+      return std::string("a config whose group or name is '..' cannot be a file; use export_definitions");
     list += fmt::format("- dataId: {}\n  group: {}\n  type: {}\n  appName: {}\n", as_yaml(value->name.name),
                         as_yaml(value->name.group), as_yaml(value->type), as_yaml(value->application));
     files.emplace_back(value->name.group + '/' + value->name.name, value->content);

@@ -3,7 +3,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <type_traits>
 
+#include "base/fair_share.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/checks.hpp"
 
@@ -11,6 +13,19 @@ namespace warren::manage {
 namespace {
 
 using registry::ServiceKind;
+using registry::VhostUsage;
+
+// `record`: null: there is none.
+template <class Record>
+VhostUsage usage_of(const Record* record) {
+  if (record == nullptr) return {};
+  const std::uint64_t bytes = registry::size_of(*record);
+  constexpr bool kIsValue = std::is_same_v<Record, registry::Value>;
+  return {.bytes = bytes,
+          .value_bytes = kIsValue ? bytes : 0,
+          .values = kIsValue,
+          .instances = std::is_same_v<Record, registry::Registration>};
+}
 
 void fail_on(ObjectReader& object, const registry::MaybeError& error) {
   if (error) object.fail(error->text);
@@ -79,9 +94,9 @@ void RegistryImport::read_config(ObjectReader& object, registry::Name name) {
   if (former && former->content == value.content && former->type == value.type &&
       former->application == value.application)
     return;
-  added_values_ += former ? 0 : 1;
-  const std::uint64_t bytes = registry::size_of(value);
-  add(object, registry::SetValue{std::move(value)}, bytes, former ? registry::size_of(*former) : 0);
+  const std::string vhost = value.name.vhost;
+  const VhostUsage usage = usage_of(&value);
+  add(object, registry::SetValue{std::move(value)}, vhost, usage, usage_of(former.get()));
 }
 
 void RegistryImport::read_service(ObjectReader& object, registry::Name name) {
@@ -98,8 +113,7 @@ void RegistryImport::read_service(ObjectReader& object, registry::Name name) {
   if (former != nullptr && (settings.kind == ServiceKind::any || settings.kind == former->kind) &&
       former->protect_threshold == settings.protect_threshold && former->metadata == settings.metadata)
     return;
-  const std::uint64_t bytes = registry::size_of(settings);
-  add(object, registry::SetService{std::move(settings)}, bytes, former != nullptr ? registry::size_of(*former) : 0);
+  add(object, registry::SetService{settings}, settings.service.vhost, usage_of(&settings), usage_of(former));
 }
 
 void RegistryImport::read_instance(ObjectReader& object, registry::Name name) {
@@ -111,9 +125,7 @@ void RegistryImport::read_instance(ObjectReader& object, registry::Name name) {
   // The probes know better than the file.
   if (former != nullptr && target_->settings().has_probes) instance.is_unhealthy = former->instances[0].is_unhealthy;
   if (former != nullptr && former->instances == added.instances) return;
-  added_instances_ += former != nullptr ? 0 : 1;
-  const std::uint64_t bytes = registry::size_of(added);
-  add(object, registry::Register{std::move(added)}, bytes, former != nullptr ? registry::size_of(*former) : 0);
+  add(object, registry::Register{added}, added.service.vhost, usage_of(&added), usage_of(former));
 }
 
 void RegistryImport::read_override(ObjectReader& object, registry::Name name) {
@@ -131,8 +143,7 @@ void RegistryImport::read_override(ObjectReader& object, registry::Name name) {
     fail_on(object, registry::check(values.instance));
     if (former->instance == values.instance) return;
   }
-  const std::uint64_t bytes = registry::size_of(values);
-  add(object, registry::SetOverride{std::move(values)}, bytes, replaces ? registry::size_of(*former) : 0);
+  add(object, registry::SetOverride{values}, values.service.vhost, usage_of(&values), usage_of(former));
 }
 
 void RegistryImport::check_unique(ObjectReader& object, const registry::Name& name, const registry::Address& address) {
@@ -147,19 +158,33 @@ void RegistryImport::check_kind(ObjectReader& object, const registry::Name& name
                             kind == ServiceKind::persistent ? "ephemeral" : "persistent"));
 }
 
-void RegistryImport::add(ObjectReader& object, registry::Call call, std::uint64_t bytes, std::uint64_t former_bytes) {
+void RegistryImport::add(ObjectReader& object, registry::Call call, const std::string& vhost, const VhostUsage& added,
+                         const VhostUsage& former) {
   calls_.push_back(std::move(call));
   if (target_ == nullptr) return;
-  added_bytes_ += bytes;
-  freed_bytes_ += former_bytes;
-  const auto check_limit = [&](std::string_view setting, bool grows, std::uint64_t total, std::uint64_t limit) {
-    if (grows && total > limit) fail_on(object, registry::limit_error(setting, limit));
+  if (!total_)
+    total_ = {store().bytes(), store().values().bytes(), store().values().all().size(),
+              store().services().instance_count()};
+  VhostUsage& own = usage_by_vhost_.try_emplace(vhost, store().usage_of({vhost, {}, {}})).first->second;
+  // The file may add vhosts.
+  const bool is_shared =
+      catalog_.vhost_count() > 1 || catalog_.find_vhost(vhost) == nullptr || usage_by_vhost_.size() > 1;
+  const auto count = [&](std::uint64_t VhostUsage::*field, std::string_view setting, std::uint64_t limit,
+                         std::uint64_t shown) {
+    std::uint64_t& total = *total_.*field;
+    total += added.*field - former.*field;
+    own.*field += added.*field - former.*field;
+    if (added.*field <= former.*field) return;
+    if (total > limit)
+      fail_on(object, registry::limit_error(setting, shown));
+    else if (is_shared && exceeds_fair_share(own.*field, total, limit))
+      fail_on(object, registry::share_error(setting, shown));
   };
   const registry::Limits& most = target_->settings().limits;
-  check_limit("registry.values_max", added_values_ != 0, store().values().all().size() + added_values_, most.values);
-  check_limit("registry.instances_max", added_instances_ != 0, store().services().instance_count() + added_instances_,
-              most.instances);
-  check_limit("registry.size_max", bytes > former_bytes, store().bytes() + added_bytes_, most.bytes + freed_bytes_);
+  count(&VhostUsage::values, "registry.values_max", most.values, most.values);
+  count(&VhostUsage::instances, "registry.instances_max", most.instances, most.instances);
+  count(&VhostUsage::bytes, "registry.size_max", most.bytes, most.bytes);
+  count(&VhostUsage::value_bytes, registry::kValuesPart, registry::value_bytes_max(most), most.bytes);
 }
 
 const registry::Service* RegistryImport::find_service(const registry::Name& name) const {

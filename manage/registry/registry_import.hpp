@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -35,8 +36,9 @@ class RegistryImport {
   void read_override(ObjectReader& object, registry::Name name);
   void check_unique(ObjectReader& object, const registry::Name& name, const registry::Address& address = {});
   void check_kind(ObjectReader& object, const registry::Name& name, registry::ServiceKind kind);
-  // `former_bytes`: of the record that the call replaces.
-  void add(ObjectReader& object, registry::Call call, std::uint64_t bytes, std::uint64_t former_bytes);
+  // `added`: the record of the call, in this vhost. `former`: the one that it replaces.
+  void add(ObjectReader& object, registry::Call call, const std::string& vhost, const registry::VhostUsage& added,
+           const registry::VhostUsage& former);
   const registry::RegistryStore& store() const { return target_ != nullptr ? target_->store() : empty_store_; }
   // Null: the store does not have it.
   const registry::Service* find_service(const registry::Name& name) const;
@@ -46,10 +48,9 @@ class RegistryImport {
   const registry::RegistryStore empty_store_;
   std::set<std::tuple<std::string, registry::Name, registry::Address>> seen_;  // with their kinds
   std::map<registry::Name, registry::ServiceKind> kinds_;                      // that the file gives to services
-  std::uint64_t added_values_ = 0;
-  std::uint64_t added_instances_ = 0;
-  std::uint64_t added_bytes_ = 0;
-  std::uint64_t freed_bytes_ = 0;
+  // After the calls so far. Both are read from the store when they are first needed.
+  std::optional<registry::VhostUsage> total_;
+  std::map<std::string, registry::VhostUsage> usage_by_vhost_;
   std::deque<registry::Call> calls_;
 };
 

@@ -101,13 +101,22 @@ RequestStep set_migration(const JsonMap& arguments, const AdminContext& context)
   return propose(std::move(command));
 }
 
+JsonMap migration_row(const std::string& vhost, const broker::ParameterDefinition& migration) {
+  const Result<JsonValue, std::string> value = read_json(migration.value);
+  const JsonMap keys = value && value->is_object() ? value->get_object() : JsonMap();
+  return {{"vhost", vhost},
+          {"name", migration.name},
+          {"vhost_only", flag_of(keys, "vhost-only")},
+          {"queues", text_of(keys, "queues")}};
+}
+
 RequestStep list_migrations(const JsonMap&, const AdminContext& context) {
   JsonList rows;
   context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     const broker::Parameters& all = context.catalog.parameters(vhost.id);
     for (auto at = all.lower_bound({std::string(shovel::kMigrationComponent), {}});
          at != all.end() && at->second.component == shovel::kMigrationComponent; ++at)
-      if (at->second.value != "{}") rows.emplace_back(JsonMap{{"vhost", vhost.name}, {"name", at->second.name}});
+      if (at->second.value != "{}") rows.emplace_back(migration_row(vhost.name, at->second));
   });
   return AdminResult(JsonValue(std::move(rows)));
 }
@@ -267,7 +276,7 @@ const Operation kLinkOperations[] = {
      .meaning = "Lists the virtual hosts that have a running migration, also those without queues",
      .shape = ResultShape::rows,
      .banner = "Listing migrations ...",
-     .columns = {"vhost", "name"},
+     .columns = {"vhost", "name", "vhost_only", "queues"},
      .run = list_migrations},
     {.name = "set_migration",
      .meaning = "A step of migrate: starts or ends the moving of messages in one virtual host",

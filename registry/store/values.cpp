@@ -27,8 +27,7 @@ MaybeError Values::apply(SetValue command, RecordWriter& writer) {
   if (MaybeError error = writer.check_room(added.name, size_of(added), former ? size_of(*former) : 0)) return error;
   // Otherwise values could keep services from registering.
   const std::uint64_t bytes = value_bytes_ + size_of(added) - (former ? size_of(*former) : 0);
-  constexpr std::string_view kValuesPart = "values may take three quarters of it, and registry.size_max";
-  const std::uint64_t bytes_max = writer.limits.bytes / 4 * 3;
+  const std::uint64_t bytes_max = value_bytes_max(writer.limits);
   if (bytes > value_bytes_ && bytes > bytes_max) return limit_error(kValuesPart, writer.limits.bytes);
   if (bytes > value_bytes_ && writer.has_several_vhosts &&
       exceeds_fair_share(own.value_bytes + bytes - value_bytes_, bytes, bytes_max))

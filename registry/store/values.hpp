@@ -11,6 +11,10 @@
 
 namespace warren::registry {
 
+// The part of the registry that values may take, and its description in errors.
+inline std::uint64_t value_bytes_max(const Limits& limits) { return limits.bytes / 4 * 3; }
+inline constexpr std::string_view kValuesPart = "values may take three quarters of it, and registry.size_max";
+
 class Values {
  public:
   // An error changes nothing.
@@ -30,6 +34,8 @@ class Values {
   // Null: the value has no history.
   const std::map<RecordId, HistoryPtr>* history_of(const Name& name) const;
   std::uint64_t history_bytes() const { return history_bytes_; }
+  // Of all values, without their history.
+  std::uint64_t bytes() const { return value_bytes_; }
 
  private:
   struct VhostHistory {

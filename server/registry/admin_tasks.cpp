@@ -57,7 +57,21 @@ HttpReply import_reply(const JsonMap& summary, const JsonList& conflicts) {
       JsonMap{{"code", 200}, {"message", conflicts.empty() ? "imported" : "aborted"}, {"data", std::move(data)}});
 }
 
+std::string_view guarded_vhost(const registry::nacos::AdminTask& task) {
+  if (const auto* in = std::get_if<registry::nacos::ArchiveImport>(&task)) return in->vhost;
+  if (const auto* out = std::get_if<registry::nacos::ArchiveExport>(&task)) return out->pattern.vhost;
+  const auto& change = std::get<NamespaceChange>(task);
+  return change.kind == NamespaceChange::Kind::create ? std::string_view("/") : change.vhost;
+}
+
 }  // namespace
+
+bool is_open_to_anonymous(const registry::nacos::AdminTask& task, const std::string& user,
+                          const broker::Catalog& catalog) {
+  const broker::VhostDefinition* vhost = catalog.find_vhost(guarded_vhost(task));
+  const broker::PermissionDefinition* granted = vhost == nullptr ? nullptr : catalog.find_permission(vhost->id, user);
+  return granted != nullptr && granted->configure == ".*" && granted->write == ".*" && granted->read == ".*";
+}
 
 Result<manage::OperationRequest, HttpReply> operation_for(const registry::nacos::AdminTask& task,
                                                           const std::string& user, const broker::Catalog& catalog,

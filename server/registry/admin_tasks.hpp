@@ -12,6 +12,11 @@
 
 namespace warren::server {
 
+// Anybody can act as the anonymous user, so its tag alone is not enough. Returns whether it has all permissions in the
+// vhost of the task, or in "/" if the task creates one.
+bool is_open_to_anonymous(const registry::nacos::AdminTask& task, const std::string& user,
+                          const broker::Catalog& catalog);
+
 // Returns the operation that does the task, or the reply if there is none. `user`: an administrator, who gets all
 // permissions in a new vhost. `random`: for the name of a vhost, if the task has none.
 Result<manage::OperationRequest, registry::nacos::HttpReply> operation_for(const registry::nacos::AdminTask& task,

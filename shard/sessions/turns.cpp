@@ -16,6 +16,8 @@ constexpr std::uint64_t kConsumerUnits = 1000;
 constexpr std::uint64_t kColdUnits = 50;
 // Decoding and encoding the properties of a dead letter.
 constexpr std::uint64_t kDeadLetterUnits = 200;
+// A shorter surplus is copied, so that the shard keeps its buffer.
+constexpr std::size_t kCopiedCommandsMax = 4096;
 
 }  // namespace
 
@@ -56,8 +58,15 @@ bool Turns::take_surplus(SessionId session, std::vector<broker::AddressedCommand
   request(session);
   held = commands_.find(session);
   if (!has_older) ++sessions_with_commands_;
-  for (std::size_t i = end; i < commands.size(); ++i) held->push_back(std::move(commands[i]));
-  commands.erase(commands.begin() + static_cast<std::ptrdiff_t>(end), commands.end());
+  const auto split = commands.begin() + static_cast<std::ptrdiff_t>(end);
+  if (commands.size() - end > std::max(end, kCopiedCommandsMax)) {
+    std::vector<broker::AddressedCommand> kept(std::make_move_iterator(commands.begin()),
+                                               std::make_move_iterator(split));
+    held->push_back({std::exchange(commands, std::move(kept)), end});
+  } else {
+    held->push_back({{std::make_move_iterator(split), std::make_move_iterator(commands.end())}, 0});
+    commands.erase(split, commands.end());
+  }
   return true;
 }
 
@@ -67,8 +76,10 @@ bool Turns::release(SessionId session, std::vector<broker::AddressedCommand>& co
   WorkBudget work;
   work.refill(step_units_);
   while (!held->empty() && !work.spent()) {
-    work.spend(kColdUnits + cost_of(held->front().command));
-    commands.push_back(held->pop_front());
+    Surplus& oldest = held->front();
+    commands.push_back(std::move(oldest.commands[oldest.next++]));
+    work.spend(kColdUnits + cost_of(commands.back().command));
+    if (oldest.next == oldest.commands.size()) (void)held->pop_front();
   }
   if (!held->empty()) return true;
   --sessions_with_commands_;

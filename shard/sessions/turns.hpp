@@ -41,7 +41,12 @@ class Turns {
   void send_last(broker::AddressedCommand command, std::vector<broker::AddressedCommand>& commands);
 
  private:
-  using Commands = Ring<broker::AddressedCommand>;
+  // The surplus of one step. That of a large fanout keeps its buffer, because a copy would take a step of its own.
+  struct Surplus {
+    std::vector<broker::AddressedCommand> commands;
+    std::size_t next = 0;  // below the size; earlier commands have left
+  };
+  using Commands = Ring<Surplus>;
 
   // Returns the end of the commands from `first` on that one step can process, at least one.
   std::size_t end_of_step(const std::vector<broker::AddressedCommand>& commands, std::size_t first) const;

@@ -168,6 +168,7 @@ Result<MigrationDefinition, std::string> read_migration(const JsonValue& value, 
   migration.may_impersonate = keys.flag("may-impersonate");
   migration.queue_pattern = keys.name("queues").value_or("");
   if (const auto pattern = Regex::compile(migration.queue_pattern); !pattern) keys.fail("queues: " + pattern.error());
+  (void)keys.flag("vhost-only");  // only warrenctl reads it
   migration.has_one_connection = keys.flag("one-connection");
   migration.is_finishing = keys.flag("is-finishing");
   return unless_invalid(keys, std::move(migration));

@@ -88,9 +88,9 @@ class MigrationLink final : public Link {
     Stage stage = Stage::counting;
     bool is_getting = false;
     bool has_recent_acks = false;  // see finish_visit()
-    std::uint64_t received = 0;  // since the last count
-    std::uint64_t expected = 0;  // deliveries until the next one
-    Instant count_at = kNever;   // kNever: a reply is awaited
+    std::uint64_t received = 0;    // since the last count
+    std::uint64_t expected = 0;    // deliveries until the next one
+    Instant count_at = kNever;     // kNever: a reply is awaited
     Instant give_back_at = kNever;
     std::string error = {};
     Ring<std::pair<std::uint64_t, std::uint64_t>> offsets = {};  // of unacked deliveries of a stream, after their tags

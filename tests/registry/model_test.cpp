@@ -30,7 +30,7 @@ TEST_CASE("names of services and values follow the rules of Nacos") {
 TEST_CASE("an instance needs a weight in its range, short metadata and consistent times of beats") {
   CHECK_FALSE(check(instance_at(1)));
   for (const double weight : {-1.0, 10'001.0, std::nan("")}) CHECK(check(Instance{at_port(1), Real::of(weight)}));
-  CHECK(check(Instance{.address = at_port(1), .metadata = {{"k", std::string(1024, 'v')}}}));
+  CHECK(check(Instance{.address = at_port(1), .metadata = {{"k", std::string(kMetadataBytesMax, 'v')}}}));
   CHECK(beat_times({{"preserved.ip.delete.timeout", "6000"}})->removal_ms == 6000);
   CHECK_FALSE(beat_times({{"preserved.ip.delete.timeout", "4000"}}));
   CHECK_FALSE(beat_times({{"preserved.heart.beat.interval", "1s"}}));

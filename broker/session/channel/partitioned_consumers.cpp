@@ -123,6 +123,17 @@ void count_subscriptions(SessionState& session, PartitionedConsumer& consumer) {
   consumer.counted = {nullptr, [total = session.partition_subscriptions, own](void*) { *total -= own; }};
 }
 
+// Whether the connection stays within its limit if the consumer subscribes to the partitions that it lacks.
+bool has_room_to_follow(MethodContext& ctx, ConsumerId id) {
+  const ChannelConsumer& first = *ctx.channel.consumers.find(id);
+  const QueueDefinition* queue = ctx.step.catalog.queue(first.queue.id);
+  const std::shared_ptr<std::size_t>& total = ctx.session.partition_subscriptions;
+  if (queue == nullptr || !total || ctx.channel.pending_consumer() == id) return true;
+  const std::size_t wanted = queue->partitioning->partitions.size();
+  const std::size_t present = first.first ? consumer_of(ctx, first).subscriptions.size() : 0;
+  return wanted <= present || *total + wanted - present <= limits::kPartitionSubscriptionsMax;
+}
+
 // Subscribes to the partitions that the consumer lacks, also to retired ones, which may still have messages.
 void add_subscriptions(MethodContext& ctx, PartitionedConsumer& consumer, const Partitioning& state) {
   FlatMap<ConsumerId, ChannelConsumer>& all = ctx.channel.consumers;
@@ -185,6 +196,16 @@ void follow_partitions(MethodContext& ctx, ConsumerId id) {
   }
   if (PartitionedConsumer& consumer = consumer_of(ctx, first); !consumer.is_cancelled)
     add_subscriptions(ctx, consumer, *queue->partitioning);
+}
+
+void follow_all_partitions(MethodContext& ctx) {
+  std::vector<ConsumerId> refused;
+  for (const auto& [tag, id] : ctx.channel.consumer_tags)
+    if (has_room_to_follow(ctx, id))
+      follow_partitions(ctx, id);
+    else
+      refused.push_back(id);
+  for (const ConsumerId id : refused) cancel_consumer(ctx, id);
 }
 
 const ChannelConsumer* next_to_cancel(MethodContext& ctx, ConsumerId first) {

@@ -17,6 +17,8 @@ namespace warren::broker::session {
 void subscribe_to_partitions(MethodContext& ctx, ChannelConsumer consumer, const QueueDefinition& first);
 // Subscribes the consumer to the partitions that its queue has got since. Does nothing for an ordinary queue.
 void follow_partitions(MethodContext& ctx, ConsumerId id);
+// Does that for all consumers of the channel. Cancels those that would exceed limits::kPartitionSubscriptionsMax.
+void follow_all_partitions(MethodContext& ctx);
 
 // Returns the subscription for basic.cancel to cancel next; null: none is left, and the consumer is removed.
 const ChannelConsumer* next_to_cancel(MethodContext& ctx, ConsumerId first);

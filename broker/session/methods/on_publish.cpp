@@ -1,6 +1,7 @@
 // basic.publish, from the complete content to the queues (docs/conformance.md, 8.4).
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -245,6 +246,9 @@ void enqueue(MethodContext& ctx, MessageRef message, std::span<const QueueRef> q
   // With many queues, hardly any is in the CPU cache.
   constexpr std::size_t kFewQueues = 64;
   ctx.step.work.spend(queues.size() * (queues.size() <= kFewQueues ? 5 : 20));
+  // Growing step by step would move the commands several times.
+  if (auto& commands = ctx.step.queue_commands; queues.size() > std::max(kFewQueues, commands.capacity())) [[unlikely]]
+    commands.reserve(commands.size() + queues.size());
   for (std::size_t left = queues.size(); const QueueRef& queue : queues) {
     // The last queue takes the caller's reference: with one queue, the reference count does not change.
     MessageRef own = --left == 0 ? std::move(message) : message;

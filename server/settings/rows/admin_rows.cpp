@@ -48,7 +48,41 @@ bool set_policy_key(std::string_view key, V value, S settings) {
   return !value.text.empty();
 }
 
+bool set_policy_number(std::string_view key, std::uint64_t number, V value, S settings) {
+  amqp::Table& definition = default_policy(value, settings).policy.definition;
+  definition.set(key, static_cast<std::int64_t>(number));
+  definition.sort_and_dedupe();
+  return number <= INT64_MAX;
+}
+
+bool set_policy_bytes(std::string_view key, V value, S settings) {
+  std::uint64_t bytes = 0;
+  return parse_bytes(value.text, bytes) && set_policy_number(key, bytes, value, settings);
+}
+
+// Milliseconds, or a sum such as 1h30m.
+bool set_policy_duration(std::string_view key, V value, S settings) {
+  constexpr std::pair<std::string_view, std::uint64_t> kUnits[] = {
+      {"", 1}, {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}, {"w", 604'800'000}};
+  constexpr std::string_view kDigits = "0123456789";
+  constexpr std::uint64_t kNumberMax = 10'000'000'000;
+  std::uint64_t total_ms = 0;
+  for (std::string_view rest = value.text; !rest.empty();) {
+    const std::string_view digits = rest.substr(0, rest.find_first_not_of(kDigits));
+    rest.remove_prefix(digits.size());
+    const std::string_view name = rest.substr(0, rest.find_first_of(kDigits));
+    rest.remove_prefix(name.size());
+    const auto* unit = std::ranges::find(kUnits, name, &std::pair<std::string_view, std::uint64_t>::first);
+    std::uint64_t number = 0;
+    if (unit == std::end(kUnits) || !parse_number<std::uint64_t>(digits, 0, kNumberMax, number)) return false;
+    if ((total_ms += number * unit->second) > INT64_MAX) return false;
+  }
+  return !value.text.empty() && set_policy_number(key, total_ms, value, settings);
+}
+
 constexpr std::string_view kNumber = "integer";
+constexpr std::string_view kPolicyBytes = "bytes, such as 1GB";
+constexpr std::string_view kPolicyDuration = "milliseconds, or a time such as 1h";
 
 constexpr SettingRow kAdminRows[] = {
     {"credential_validator.validation_backend",
@@ -76,14 +110,17 @@ constexpr SettingRow kAdminRows[] = {
      "its key max-length; likewise max_length_bytes, message_ttl, expires, delivery_limit, classic_queues.ha_mode, ...",
      [](V v, S s) { return set_policy_key("max-length", v, s); }},
     {"default_policies.operator.NAME.max_length_bytes",
-     kNumber,
+     kPolicyBytes,
      {},
-     [](V v, S s) { return set_policy_key("max-length-bytes", v, s); }},
+     [](V v, S s) { return set_policy_bytes("max-length-bytes", v, s); }},
     {"default_policies.operator.NAME.message_ttl",
-     kNumber,
+     kPolicyDuration,
      {},
-     [](V v, S s) { return set_policy_key("message-ttl", v, s); }},
-    {"default_policies.operator.NAME.expires", kNumber, {}, [](V v, S s) { return set_policy_key("expires", v, s); }},
+     [](V v, S s) { return set_policy_duration("message-ttl", v, s); }},
+    {"default_policies.operator.NAME.expires",
+     kPolicyDuration,
+     {},
+     [](V v, S s) { return set_policy_duration("expires", v, s); }},
     {"default_policies.operator.NAME.delivery_limit",
      kNumber,
      {},
@@ -93,9 +130,9 @@ constexpr SettingRow kAdminRows[] = {
      {},
      [](V v, S s) { return set_policy_key("max-in-memory-length", v, s); }},
     {"default_policies.operator.NAME.max_in_memory_bytes",
-     kNumber,
+     kPolicyBytes,
      {},
-     [](V v, S s) { return set_policy_key("max-in-memory-bytes", v, s); }},
+     [](V v, S s) { return set_policy_bytes("max-in-memory-bytes", v, s); }},
     {"default_policies.operator.NAME.target_group_size",
      kNumber,
      {},

@@ -15,6 +15,8 @@ NOT_RUN = {
     "needs a stopped broker or a lost cluster": "change_cluster_node_type force_boot restore",
     "needs a quorum queue or a stream": "add_member delete_member convert_queue list_members quorum_status peek "
     "reclaim_quorum_memory add_replica delete_replica restart_stream stream_status",
+    "needs an archive": "import_configs export_configs",
+    "would keep the vhost from its deletion": "enable_vhost_protection_from_deletion",
     "needs a second node": "decommission",
     "needs another broker": "migrate set_migration restart_federation_link",
     "does not end": "log_tail_stream wait",

@@ -57,6 +57,7 @@ struct Requirement {
 };
 constexpr Requirement kRequirements[] = {
     {"", "/api/operations", RequiredTag::administrator},
+    {"", "/api/registry/archive", RequiredTag::administrator},
     {"GET", "/api/cluster-name", RequiredTag::management},
     {"", "/api/cluster-name", RequiredTag::administrator},
     {"", "/api/cluster", RequiredTag::monitoring},

@@ -10,13 +10,13 @@ TEST_CASE("a token holds on every node with the same key, until its time or its 
   Rig rig(Settings{.token_keys = {"key"}});
   const Credentials credentials{Access(rig.settings).issue("app", rig.view).text};
   Access access(rig.settings);
-  CHECK(*access.authenticate(credentials, rig.view) == "app");
+  CHECK(*access.authenticate({.credentials = credentials}, rig.view) == "app");
   const Settings other{.token_keys = {"other"}};
-  CHECK_FALSE(Access(other).authenticate(credentials, rig.view).ok());
+  CHECK_FALSE(Access(other).authenticate({.credentials = credentials}, rig.view).ok());
   SUBCASE("time") { rig.view.now.wall_s += Access::kTokenLifetime_s; }
   SUBCASE("password") { rig.change(broker::SetPassword{"app", std::string(36, 'h')}); }
   SUBCASE("user") { rig.change(broker::DeleteUser{"app"}); }
-  CHECK_FALSE(access.authenticate(credentials, rig.view).ok());
+  CHECK_FALSE(access.authenticate({.credentials = credentials}, rig.view).ok());
 }
 
 TEST_CASE("the first key signs a token, which holds until that key is removed") {
@@ -25,10 +25,10 @@ TEST_CASE("the first key signs a token, which holds until that key is removed") 
   const Credentials before{access.issue("app", rig.view).text};
   access.set_keys({"new", "old"});
   const Credentials after{access.issue("app", rig.view).text};
-  CHECK(access.authenticate(before, rig.view).ok());
+  CHECK(access.authenticate({.credentials = before}, rig.view).ok());
   access.set_keys({"new"});
-  CHECK_FALSE(access.authenticate(before, rig.view).ok());
-  CHECK(access.authenticate(after, rig.view).ok());
+  CHECK_FALSE(access.authenticate({.credentials = before}, rig.view).ok());
+  CHECK(access.authenticate({.credentials = after}, rig.view).ok());
 }
 
 TEST_CASE("a token with any changed character is refused") {
@@ -38,16 +38,25 @@ TEST_CASE("a token with any changed character is refused") {
   for (std::size_t i = 0; i < token.size(); ++i) {
     std::string forged = token;
     forged[i] ^= 1;
-    CHECK_FALSE(access.authenticate({forged}, rig.view).ok());
+    CHECK_FALSE(access.authenticate({.credentials = {forged}}, rig.view).ok());
   }
+}
+
+TEST_CASE("the token of a user who may only log in locally counts only on the node's host") {
+  Rig rig;
+  rig.settings.loopback_users = {"app"};
+  Access access(rig.settings);
+  const Credentials token{access.issue("app", rig.view).text};
+  CHECK(access.authenticate({.credentials = token, .address = "127.0.0.1"}, rig.view).ok());
+  CHECK_FALSE(access.authenticate({.credentials = token, .address = "10.0.0.1"}, rig.view).ok());
 }
 
 TEST_CASE("a client without a login is the anonymous user, if there is one") {
   Rig rig;
-  CHECK_FALSE(Access(rig.settings).authenticate({}, rig.view).ok());
+  CHECK_FALSE(Access(rig.settings).authenticate({.credentials = {}}, rig.view).ok());
   rig.settings.anonymous_user = "app";
-  CHECK(*Access(rig.settings).authenticate({}, rig.view) == "app");
-  CHECK_FALSE(Access(rig.settings).authenticate({"x"}, rig.view).ok());
+  CHECK(*Access(rig.settings).authenticate({.credentials = {}}, rig.view) == "app");
+  CHECK_FALSE(Access(rig.settings).authenticate({.credentials = {"x"}}, rig.view).ok());
 }
 
 TEST_CASE("permissions match the kind, group and name in the vhost of the namespace") {

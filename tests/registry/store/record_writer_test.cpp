@@ -15,9 +15,12 @@ TEST_CASE("the writer numbers new records, and keeps the id of a changed one") {
 }
 
 TEST_CASE("a full store accepts only changes that do not grow it") {
-  const RecordWriter writer{{}, {.bytes = 100}, 120, {}};
-  CHECK(writer.check_room(11, 10));
-  CHECK_FALSE(writer.check_room(10, 10));
+  RecordWriter writer;
+  writer.limits.bytes = 100;
+  const Name name{"/", "G", "v"};
+  writer.add_usage(name, {.bytes = 120});
+  CHECK(writer.check_room(name, 11, 10));
+  CHECK_FALSE(writer.check_room(name, 10, 10));
 }
 
 }  // namespace warren::registry::testing

@@ -20,6 +20,9 @@ def test_new_vhosts_get_the_default_limits_and_policies(cluster):
         "default_limits.vhosts.small.max_queues = 2",
         "default_policies.operator.short.vhost_pattern = ^t",
         "default_policies.operator.short.max_length = 7",
+        "default_policies.operator.long.vhost_pattern = ^never$",
+        "default_policies.operator.long.message_ttl = 1h30m",
+        "default_policies.operator.long.max_length_bytes = 1GB",
     )
     for name in "t1", "other":
         node.ctl("add_vhost", name)
@@ -115,6 +118,17 @@ def test_a_connection_has_a_limit_of_consumers_times_partitions(cluster):
     second.expect_refusal("basic.consume", 406, queue="q")
     first.close()
     connection.channel(3).consume("q")
+
+
+def test_more_partitions_cancel_the_consumers_beyond_that_limit(cluster):
+    """A queue that grows does not take a connection beyond its limit."""
+    node = configured(cluster)
+    channel = node.connect().channel()
+    channel.call("queue.declare", queue="q", durable=True, arguments={"x-partitions": 2})
+    for _ in range(129):
+        channel.consume("q")
+    node.ctl("set_partitions", "q", "256")
+    channel.expect("basic.cancel")
 
 
 def test_a_cookie_ends_with_its_logout(cluster):

@@ -73,6 +73,24 @@ def test_an_export_can_be_imported(cluster):
     assert exported.namelist() == zipfile.ZipFile(file).namelist() == ["null/a:b.c", ".metadata.yml"]
 
 
+def test_the_anonymous_user_needs_all_permissions(cluster):
+    """Its tag administrator does not open a vhost in which it has no rights."""
+    node = single(cluster, anonymous_user="guest")
+    node.ctl("add_vhost", "closed")
+    stranger = Http(node, None)
+    stranger.call("GET", CONFIGS, 403, export=True, tenant="closed")
+    stranger.call("DELETE", "/v1/console/namespaces", 403, namespaceId="closed")
+    assert stranger.call("POST", "/v1/console/namespaces", customNamespaceId="a", namespaceName="A").json is True
+
+
+def test_an_import_beyond_the_share_of_its_vhost_changes_nothing(cluster):
+    """The reserve for other vhosts is checked before the first value is set."""
+    node = single(cluster, values_max=10)
+    add_vhost(node, "other")
+    assert upload(Http(node), zip_of({f"G/{number}": "text" for number in range(9)}))[0] == 400
+    assert configs(node) == []
+
+
 def with_flipped_bit(archive):
     return archive[:35] + bytes([archive[35] ^ 1]) + archive[36:]
 
@@ -86,6 +104,8 @@ INVALID = {
     "not in the archive": lambda: zip_of({"G/a": "text", ".metadata.yml": LIST}),
     "must be a list": lambda: zip_of({"G/a": "text", ".metadata.yml": "[" * 1_000_000}),
     "not YAML": lambda: zip_of({"G/a": "text", ".metadata.yml": "a: 'b"}),
+    "%TAG": lambda: zip_of({"G/a": "text", ".metadata.yml": "%TAG !a! b\n---\n"}),
+    "at the top": lambda: zip_of({"folder/G/a": "text", "folder/.metadata.yml": LIST}),
     "has no values": lambda: zip_of({"a": "text"}),
 }
 

@@ -6,7 +6,7 @@ namespace warren::server {
 namespace {
 
 struct LinkSocketFixture : LinkSocket::Owner {
-  LinkSocketFixture() { socket->connect({.host = "127.0.0.1", .port = acceptor.local_endpoint().port()}); }
+  LinkSocketFixture() { socket->connect({.host = "127.0.0.1", .port = acceptor.local_endpoint().port()}, "/"); }
   void on_bytes(shovel::SocketId, std::string_view) override {}
   void on_written(shovel::SocketId, ByteBuffer buffer) override {
     events += buffer.view();

@@ -180,12 +180,14 @@ class Migration {
                   {"node", client_.name()},
                   {"is-warren", survey_.is_warren()},
                   {"may-impersonate", may_impersonate},
+                  {"vhost-only", !scope_.vhost.empty()},
                   {"queues", scope_.queue_pattern},
                   {"is-finishing", false}};
     for (const std::string& vhost : plan.vhosts) {
       value["one-connection"] = plan.limited_vhosts.contains(vhost);
       if (kept.contains(vhost))
-        amend_migration(vhost, {{"queues", scope_.queue_pattern}, {"is-finishing", false}});
+        amend_migration(
+            vhost, {{"vhost-only", !scope_.vhost.empty()}, {"queues", scope_.queue_pattern}, {"is-finishing", false}});
       else
         set_migration(vhost, name_, value);
     }
@@ -374,12 +376,28 @@ class Migration {
     if (is_outbound_) say("RabbitMQ has confirmed all moved messages, but its counts can be some seconds old.");
   }
 
+  // Whether the options name more than a pilot that runs. Its end would then drain the queues of other applications.
+  bool widens_pilot() {
+    const JsonValue running = brokers_.ask_warren("list_migrations", {});
+    return running.is_array() && std::ranges::any_of(running.get_array(), [this](const JsonValue& value) {
+             const JsonMap& row = fields_of(value);
+             const std::string_view pattern = text_of(row, "queues");
+             return text_of(row, "name") == name_ && scope_.has_vhost(text_of(row, "vhost")) &&
+                    ((flag_of(row, "vhost_only") && scope_.vhost.empty()) ||
+                     (!pattern.empty() && pattern != scope_.queue_pattern));
+           });
+  }
+
   int finish() {
     Usage source = source_usage();
     JsonList rows = rows_of(source);
     if (rows.empty() && !source.is_stream.empty())
       brokers_.fail(fmt::format("no migration {} this broker runs", direction()));
     const MigrationPlan plan = make_plan(/*is_resumed=*/true);
+    if (widens_pilot())
+      brokers_.fail(
+          "only a part is being migrated. To finish a pilot, repeat its --vhost and --queues; to move more, "
+          "run this command without --finish first");
     copy_definitions(plan, /*with_links=*/false);
     start_vhosts(plan, rows);
     for (const std::string& vhost : plan.vhosts)

@@ -84,9 +84,11 @@ MigrationPlan plan_migration(Survey survey, JsonMap present, const MigrationRequ
   MigrationPlan plan;
   if (request.is_outbound) remove_link_objects(present);
   keep_queues_of_scope(request.scope, survey);
+  const bool lacks_queues = !request.is_outbound && !request.scope.queue_pattern.empty() && survey.queues.empty();
   // A queue may have been converted since it came to Warren. Before that, another type is more likely a mistake.
   plan.findings = conflicts_of(survey, present, request.is_outbound || request.is_resumed);
   plan.has_conflicts = !plan.findings.empty();
+  if (lacks_queues) plan.findings.push_back({"No queue matches --queues", "Only definitions will be copied."});
   plan_connections(survey, request.is_outbound ? present : survey.definitions, request.scope, plan);
   if (request.is_outbound)
     plan_export(survey, present, request.scope, plan);

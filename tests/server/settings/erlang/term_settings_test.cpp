@@ -74,15 +74,18 @@ TEST_CASE("terms set the first user, TLS, definitions and the HTTP listeners") {
 
 TEST_CASE("every other term causes a notice with its place and name") {
   const Settings settings = configured(
-      "[{rabbit, [{hipe_compile, true}, {unheard_of, [1]},\n{ssl_options, [{ciphers, [{rsa, aes, sha}]}]}, 7]},\n"
+      "[{rabbit, [{hipe_compile, true}, {unheard_of, [1]},\n7]},\n"
       "{rabbitmq_mqtt, [{default_pass, <<\"secret\">>}]}, \"more.config\"].");
-  CHECK(settings.notices ==
-        Texts{"file:1: rabbit.hipe_compile has no effect: Warren does not run on Erlang",
-              "file:1: rabbit.unheard_of has no effect: Warren has no such setting",
-              "file:2: rabbit.ssl_options.ciphers has no effect: Warren does not know this form of its value",
-              "file:2: an item of rabbit has no effect: expected {name, value}",
-              "file:3: rabbitmq_mqtt.default_pass has no effect: Warren does not have this plugin",
-              "file:3: a term has no effect: expected {application, [parameters]}"});
+  CHECK(settings.notices == Texts{"file:1: rabbit.hipe_compile has no effect: Warren does not run on Erlang",
+                                  "file:1: rabbit.unheard_of has no effect: Warren has no such setting",
+                                  "file:2: an item of rabbit has no effect: expected {name, value}",
+                                  "file:3: rabbitmq_mqtt.default_pass has no effect: Warren does not have this plugin",
+                                  "file:3: a term has no effect: expected {application, [parameters]}"});
+}
+
+TEST_CASE("a term that restricts something, and that cannot be applied, is an error") {
+  CHECK(config_error(of_rabbit("{ssl_options, [{ciphers, [{rsa, aes, sha}]}]}")) ==
+        "file:1: rabbit.ssl_options.ciphers cannot be applied: Warren does not know this form of its value");
 }
 
 TEST_CASE("a value that a line may not have is an error in a term too") {
