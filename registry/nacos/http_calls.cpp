@@ -410,7 +410,7 @@ Result<const HttpRoute*, HttpReply> find_route(std::string_view method, std::str
   return HttpReply{404, {"This route is not supported."}};
 }
 
-bool has_envelope(const HttpRoute& route) {
+bool is_newer_route(const HttpRoute& route) {
   return std::ranges::any_of(newer_routes(), [&route](const HttpRoute& one) { return &one == &route; });
 }
 

@@ -19,7 +19,7 @@ struct HttpReply {
   Text body = {};
   std::string_view content_type = "text/plain;charset=UTF-8";
   std::vector<std::pair<std::string_view, std::string>> headers = {};
-  int code = 0;  // for in_envelope(); zero: it follows from the status
+  int code = 0;  // for wrap_result(); zero: it follows from the status
 };
 inline constexpr std::string_view kJsonType = "application/json;charset=UTF-8";
 inline constexpr std::string_view kZipType = "application/zip";
@@ -71,8 +71,8 @@ inline constexpr std::string_view kParameterHeaders[] = {"accessToken", "casMd5"
                                                          "Long-Pulling-Timeout-No-Hangup"};
 
 Result<const HttpRoute*, HttpReply> find_route(std::string_view method, std::string_view path);
-// Whether the route belongs to the API v2 or v3, so that its replies must pass through in_envelope().
-bool has_envelope(const HttpRoute& route);
+// Whether the route belongs to the API v2 or v3, so that its replies must pass through wrap_result().
+bool is_newer_route(const HttpRoute& route);
 HttpReply error_reply(const Error& error);
 
 // ---- shared by the routes of all versions ----

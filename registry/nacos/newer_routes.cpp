@@ -255,7 +255,7 @@ std::pair<int, std::string_view> code_and_message(const HttpReply& reply) {
 
 std::span<const HttpRoute> newer_routes() { return kNewerRoutes; }
 
-HttpReply in_envelope(HttpReply reply) {
+HttpReply wrap_result(HttpReply reply) {
   if (reply.content_type == kZipType) return reply;
   Text& body = reply.body;
   if (reply.content_type != kJsonType) body = {to_json(JsonValue(body.head + std::string(body.middle()) + body.tail))};

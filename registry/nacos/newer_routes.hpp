@@ -14,6 +14,6 @@ std::span<const HttpRoute> newer_routes();
 
 // Returns {"code": ..., "message": ..., "data": ...} with the body as the data, for a result and for an error alike. A
 // zip stays as it is.
-HttpReply in_envelope(HttpReply reply);
+HttpReply wrap_result(HttpReply reply);
 
 }  // namespace warren::registry::nacos

@@ -34,7 +34,7 @@ class Values {
   // Null: the value has no history.
   const std::map<RecordId, HistoryPtr>* history_of(const Name& name) const;
   std::uint64_t history_bytes() const { return history_bytes_; }
-  // Of all values, without their history.
+  // The size of all values, without their history.
   std::uint64_t bytes() const { return value_bytes_; }
 
  private:

@@ -184,7 +184,7 @@ void NodeAdmin::continue_reading(std::shared_ptr<manage::ImportReader> reader, R
 
 void NodeAdmin::continue_import(const std::shared_ptr<Import>& import) {
   // Replies to commands that need no sync come at once, and this thread would do nothing else until the last one.
-  constexpr std::size_t kCallsPerTurnMax = 256;
+  constexpr std::size_t kCallsPerTurnMax = 64;
   if (import->calls_in_turn++ == 0)
     boost::asio::post(threads_.front()->context(), [this, import] {
       import->calls_in_turn = 0;

@@ -12,7 +12,7 @@
 
 namespace warren::server {
 
-// Anybody can act as the anonymous user, so its tag alone is not enough. Returns whether it has all permissions in the
+// Any client can be the anonymous user, so its tag alone is not enough. Returns whether it has all permissions in the
 // vhost of the task, or in "/" if the task creates one.
 bool is_open_to_anonymous(const registry::nacos::AdminTask& task, const std::string& user,
                           const broker::Catalog& catalog);

@@ -190,7 +190,7 @@ void NacosHandler::end() {
 void NacosHandler::reply(nacos::HttpReply reply) {
   if (call_.reply_to_change) context_.submit(registry::ClientGone{id_});  // ends the listeners
   if (call_.reshape != nullptr && reply.content_type == nacos::kJsonType) call_.reshape(reply);
-  if (route_ != nullptr && nacos::has_envelope(*route_)) reply = nacos::in_envelope(std::move(reply));
+  if (route_ != nullptr && nacos::is_newer_route(*route_)) reply = nacos::wrap_result(std::move(reply));
   route_ = nullptr;
   is_held_ = false;
   call_ = {};

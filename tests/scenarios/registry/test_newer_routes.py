@@ -7,7 +7,7 @@ from tests.support.registry.nodes import single
 
 
 def data_of(client):
-    """Returns a function that calls a route, and returns the data of its envelope."""
+    """Returns a function that calls a route, and returns the data of its result."""
 
     def call(method, path, **parameters):
         reply = client.call(method, path, **parameters).json
@@ -46,7 +46,7 @@ def test_a_beat_of_v3_says_whether_its_instance_is_known(cluster):
 
 
 def test_values_and_namespaces(cluster):
-    """Both versions see the same value in a namespace, and errors have an envelope too."""
+    """Both versions see the same value in a namespace, and errors have a code too."""
     client = Http(single(cluster))
     call, old = data_of(client), {"namespaceId": "dev", "dataId": "v", "group": "G"}
     new = {"namespaceId": "dev", "dataId": "v", "groupName": "G"}

@@ -1,8 +1,12 @@
 """What scripts and compose files do around a Nacos application, and what keeps namespaces apart."""
 
+import os
+import socket
+
 from tests.support.registry.http_client import CONFIGS, NAMESPACES, Http
 from tests.support.registry.nodes import add_user, add_vhost, single
 from tests.support.registry.payloads import GROUP
+from tests.support.waiting import wait_for
 
 
 def test_health_checks_need_no_login(cluster):
@@ -46,6 +50,23 @@ def test_one_vhost_cannot_fill_the_registry(cluster):
         greedy.publish(f"v{number}", "text")
     greedy.publish("more", "text", status=400)
     Http(node, namespace="other").publish("v", "text")
+
+
+def test_slow_names_of_one_vhost_do_not_delay_the_probes_of_another(cluster):
+    """An instance becomes healthy while the lookups of many names of another vhost hang."""
+    # The resolver reads this file before it asks a name server for a name without dots, and so waits for ever.
+    os.mkfifo(aliases := cluster.folder / "aliases")
+    cluster.environment["HOSTALIASES"] = str(aliases)
+    node = single(cluster, probes="true")
+    add_vhost(node, "other")
+    threads = len(list(node.thread_states()))
+    for number in range(80):
+        Http(node, namespace="other").register("slow", 1, ip=f"gone{number}", ephemeral=False)
+    wait_for(lambda: len(list(node.thread_states())) >= threads + 4, what="several lookups hang")
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        client = Http(node)
+        client.register("db", server.getsockname()[1], ip="localhost", ephemeral=False, healthy=False)
+        wait_for(lambda: client.query("db")["hosts"][0]["healthy"], what="the instance is healthy")
 
 
 def test_a_web_page_is_not_the_anonymous_user(cluster):

@@ -2,8 +2,11 @@
 
 import json
 import signal
+import ssl
 import urllib.request
 
+from tests.support.certificates import Authority
+from tests.support.federation import tls_settings
 from tests.support.migration.pilot import run_pilot
 from tests.support.operated import operated, request
 from tests.support.ports import free_port
@@ -231,6 +234,31 @@ def test_only_administrators_use_the_keys_of_the_node(cluster):
     assert "amqps://localhost:1" in report and "hush" not in report
     node.ctl("set_user_tags", "guest", "policymaker")
     wait_for(lambda: "only an administrator" in node.ctl("shovel_status"), what="the link of a former administrator stops")
+
+
+def test_links_and_https_inherit_their_tls_options(cluster):
+    """A URI without options trusts the authority of amqp_client.ssl_options, and HTTPS has the certificate of AMQP."""
+    authority, amqps, https = Authority(cluster), free_port(), free_port()
+    settings = f"management.ssl.port = {https}\namqp_client.ssl_options.cacertfile = {authority.certificate}\n"
+    (node,) = operated(cluster, ("a",), tls_settings(authority, amqps) + settings)
+    shovel(node, "s", src_queue="in", dest_uri=f"amqps://guest:guest@localhost:{amqps}", dest_queue="out")
+    await_state(node, "s", "running")
+    trust = ssl.create_default_context(cafile=authority.certificate)
+    with urllib.request.urlopen(f"https://localhost:{https}/", context=trust) as page:
+        assert page.status == 200
+
+
+def test_one_vhost_cannot_take_all_sockets_of_links(cluster):
+    """A vhost with more shovels than the node has room for leaves room for those of another vhost."""
+    node = cluster.node("a")
+    node.prefix = ("prlimit", "--nofile=256")  # a quarter is for links, and a shovel needs two
+    node.start().ctl("add_vhost", "small")
+    for number in range(33):
+        shovel(node, f"s{number}", src_queue="in", dest_queue="out")
+    await_state(node, "s32", "terminated", "links of this vhost")
+    value = keys(src_uri="amqp:///small", src_queue="in", dest_uri="amqp:///small", dest_queue="out")
+    node.ctl("set_parameter", "-p", "small", "shovel", "other", json.dumps(value))
+    await_state(node, "other", "running")
 
 
 def test_a_source_queue_is_deleted_without_the_node_of_its_shovel(cluster):
