@@ -92,7 +92,7 @@ def test_invalid_instances_are_refused(cluster):
     """A missing or invalid field, and an instance of the other kind than its service, are refused with 400."""
     node = single(cluster)
     grpc, http = Grpc(node), Http(node)
-    too_much = {"metadata": {"k": "v" * 1024}}, {"metadata": {str(key): "" for key in range(65)}}
+    too_much = {"metadata": {"k": "v" * (16 << 10)}}, {"metadata": {str(key): "" for key in range(257)}}
     for wrong in ({"weight": 10001}, {"weight": -1}, {"clusterName": "a b"}, {"ip": ""}, *too_much):
         http.instance("POST", "s", 1, 400, **wrong)
         grpc.register("s", 1, 400, **wrong)

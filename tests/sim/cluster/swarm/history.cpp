@@ -30,7 +30,7 @@ void add_rule(std::string_view key, const amqp::Value& value, QueueType type, Ru
   if (key == "max-length-bytes") rules.least_limit_bytes = std::min(rules.least_limit_bytes, number);
   rules.has_ttl |= key == "message-ttl" && is_reached;
   rules.has_length_limit |= key.starts_with("max-length") && is_reached;
-  rules.has_delivery_limit |= key == "delivery-limit" && is_reached && type == QueueType::quorum;
+  rules.has_delivery_limit |= key.ends_with("delivery-limit") && is_reached && type == QueueType::quorum;
   rules.has_at_most_once |= key == "dead-letter-strategy" && is_word(&value, "at-most-once");
   rules.promotes_any_mirror |= key.starts_with("ha-promote") && is_word(&value, "always");
 }
