@@ -153,6 +153,8 @@ void World::resume_streams(Member& a, Member& b) {
 
 // The peer learns of the reset at the next agreement.
 void World::reset_connection(Member& member, NodeId with) {
+  // A node has no stream with itself. The loop could still find its id: a member that has never started has the id 1.
+  if (with == member.identity.self) return;
   for (const auto& other : members_) {
     if (other->identity.self != with || other->index == member.index) continue;
     if (mix_ == Mix::membership && !knows(member, *other)) continue;
