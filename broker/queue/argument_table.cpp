@@ -331,13 +331,13 @@ constexpr ArgumentSpec kRows[] = {
      .apply = applied_with_policy,
      .help = {"integer", "The delivery limit while neither an argument nor a policy sets one."},
      .accepted_by = kQuorum,
-     .is_compared = false},
+     .may_be_omitted = true},
     {.name = kQuorumPriorityArgument,
      .check = check_priority_levels,
      .apply = set_quorum_priorities,
      .help = {"integer", "The highest priority of messages in a quorum queue, up to 255; 0 for none."},
      .accepted_by = kQuorum,
-     .is_compared = false},
+     .may_be_omitted = true},
 };
 
 // stream/stream_type.cpp has their rows.

@@ -37,7 +37,7 @@ struct ArgumentSpec {
   ArgumentHelp help;
   QueueTypeSet accepted_by = 0;
   QueueTypeSet ignored_by = 0;  // treat it like an unknown argument; all remaining types refuse it
-  bool is_compared = true;      // at a redeclaration; not so if the node adds it, because clients cannot know of that
+  bool may_be_omitted = false;  // in a redeclaration: the node can add it, and clients cannot know of that
 };
 
 inline constexpr std::string_view kQueueTypeArgument = "x-queue-type";

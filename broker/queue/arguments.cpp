@@ -203,7 +203,7 @@ std::optional<ClientError> check_equivalence(const QueueDefinition& existing, co
     return error;
   if (auto error = compare_flags("auto_delete", where, wanted.auto_delete, existing.auto_delete)) return error;
   for (const ArgumentSpec& row : queue_type_info(existing.type).arguments) {
-    if (!row.is_compared) continue;
+    if (row.may_be_omitted && wanted.arguments.find(row.name) == nullptr) continue;
     if (existing.group->is_converted && std::ranges::count(kTuningArguments, row.name) != 0) continue;
     if (auto error = row.name == kQueueTypeArgument
                          ? compare_types(where, wanted, existing)

@@ -175,7 +175,7 @@ def test_clients_cause_events(cluster):
 
 
 def test_settings_give_quorum_queues_the_defaults_of_rabbitmq_4(cluster):
-    """A queue has priorities and a delivery limit, keeps both over a restart, and a policy replaces the limit."""
+    """A queue has priorities and a delivery limit, keeps both over a restart, and a policy replaces the limit. A declaration cannot."""
     node = configured(cluster, "quorum_queue.default_delivery_limit = 1", "quorum_queue.max_priority = 9")
     declaration = {"queue": "q", "durable": True, "arguments": {"x-queue-type": "quorum"}}
     channel = node.connect().channel()
@@ -193,3 +193,6 @@ def test_settings_give_quorum_queues_the_defaults_of_rabbitmq_4(cluster):
     assert channel.drain("q") == [b"5", b"0"]
     node.ctl("set_policy", "p", "^q$", '{"delivery-limit": 7}')
     assert node.rows("list_queues", "delivery_limit") == [{"delivery_limit": 7}]
+    other = {"x-queue-type": "quorum", "x-quorum-max-priority": 3}
+    channel.send("queue.declare", queue="q", durable=True, arguments=other)
+    assert "inequivalent arg 'x-quorum-max-priority'" in channel.expect("channel.close").reply_text
