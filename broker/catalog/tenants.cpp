@@ -103,18 +103,7 @@ VhostRecord& Tenants::insert(VhostDefinition definition) {
   return placed;
 }
 
-void Tenants::insert(UserDefinition definition) {
-  const auto placed = users_.emplace(definition.name, std::move(definition)).first;
-  set_limits(placed->second, placed->second.limits);
-}
-
-void Tenants::set_limits(UserDefinition& user, const UserLimits& limits) {
-  user.limits = limits;
-  if (limits == UserLimits{})
-    limited_users_.erase(user.name);
-  else
-    limited_users_.insert(user.name);
-}
+void Tenants::insert(UserDefinition definition) { users_.emplace(definition.name, std::move(definition)); }
 
 void Tenants::clear_permissions(VhostRecord& vhost, std::vector<Change>& changes) {
   for (const auto& [user, permission] : vhost.permissions)
@@ -168,7 +157,6 @@ Tenants::ApplyResult Tenants::put_user(UserDefinition wanted) {
 Tenants::ApplyResult Tenants::execute(const DeleteUser& command) {
   CatalogChanges applied;
   if (users_.erase(command.name) == 0) return applied;
-  limited_users_.erase(command.name);
   for (auto& [name, vhost] : vhosts_) {
     if (vhost->permissions.erase(command.name) != 0)
       applied.changes.push_back(PermissionCleared{vhost->definition.id, command.name});
@@ -273,7 +261,7 @@ Tenants::ApplyResult Tenants::execute(const SetUserLimits& command) {
   const auto found = users_.find(command.user);
   if (found == users_.end()) return unknown_user(command.user);
   if (found->second.limits == command.limits) return applied;
-  set_limits(found->second, command.limits);
+  found->second.limits = command.limits;
   applied.changes.push_back(UserLimitsChanged{command.user});
   return applied;
 }

@@ -4,7 +4,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -51,8 +50,6 @@ class Tenants {
   const Parameters& parameters(VhostId vhost) const;
   bool empty() const { return vhosts_.empty() && users_.empty(); }
   std::size_t vhost_count() const { return vhosts_.size(); }
-  // The names of the users with a limit.
-  const std::set<std::string>& limited_users() const { return limited_users_; }
   // Whether VhostMetadata::tracing is set for any vhost.
   bool has_traced_vhost() const { return traced_vhosts_ != 0; }
   // By name.
@@ -94,15 +91,13 @@ class Tenants {
 
  private:
   ApplyResult put_user(UserDefinition wanted);
-  void set_limits(UserDefinition& user, const UserLimits& limits);
   // An empty name means the global parameters. Null: unknown vhost.
   Parameters* parameters_of(std::string_view vhost);
 
   std::map<std::string, std::unique_ptr<VhostRecord>, std::less<>> vhosts_;
   std::map<std::string, UserDefinition, std::less<>> users_;
   HashIndex<VhostRecord*> vhosts_by_id_;
-  std::set<std::string> limited_users_;  // users with a limit
-  std::uint32_t traced_vhosts_ = 0;      // number of vhosts with tracing
+  std::uint32_t traced_vhosts_ = 0;  // number of vhosts with tracing
   Parameters global_parameters_;
 };
 

@@ -50,12 +50,13 @@ class ConnectionCounts {
   void change_channels(std::string_view user, std::size_t before, std::size_t now);
   void set_remote(const ClientTotals& counts);
 
-  // The shard's own.
-  Total local_vhost(VhostId vhost) const { return of(local_.vhosts, vhost); }
+  // The shard's own. The maps have only the vhosts and users that have clients here.
+  const std::map<VhostId, Total>& local_vhosts() const { return local_.vhosts; }
+  const std::map<std::string, Total, std::less<>>& local_users() const { return local_.users; }
   Total local_user(std::string_view user) const { return of(local_.users, user); }
   Total local_node() const { return local_.node; }
   // On all nodes; node(): on all shards of this node.
-  Total vhost(VhostId vhost) const { return sum(local_vhost(vhost), of(remote_.vhosts, vhost)); }
+  Total vhost(VhostId vhost) const { return sum(of(local_.vhosts, vhost), of(remote_.vhosts, vhost)); }
   Total user(std::string_view user) const { return sum(local_user(user), of(remote_.users, user)); }
   Total node() const { return sum(local_.node, remote_.node); }
   // Returns whether the shard's own counts have changed since the last call.

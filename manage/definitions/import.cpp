@@ -72,7 +72,7 @@ class ImportReader::Reader {
   }
 
   bool step() {
-    constexpr std::uint64_t kDefinitionUnits = 200;
+    constexpr std::uint64_t kDefinitionUnits = 1000;  // a vhost with its predeclared exchanges, which costs the most
     WorkBudget work;
     for (work.refill(limits::kStepUnits); !work.spent(); work.spend(kDefinitionUnits))
       if (!read_next()) return false;

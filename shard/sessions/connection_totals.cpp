@@ -14,10 +14,14 @@ std::optional<ConnectionTotals::ClientTotals> ConnectionTotals::count(const brok
       cluster::add_counts(counts, {{vhost, local.connections, std::string(user), local.channels}});
   };
   if (has_node_limit_) add({}, {}, connections.local_node());
-  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    if (vhost.limits.connections) add(vhost.id, {}, connections.local_vhost(vhost.id));
-  });
-  for (const std::string& user : catalog.tenants().limited_users()) add({}, user, connections.local_user(user));
+  // This runs after every change of the catalog, so it must not visit the tenants that have no clients here.
+  for (const auto& [id, local] : connections.local_vhosts())
+    if (const broker::VhostDefinition* vhost = catalog.vhost(id); vhost != nullptr && vhost->limits.connections)
+      add(id, {}, local);
+  for (const auto& [name, local] : connections.local_users())
+    if (const broker::UserDefinition* user = catalog.find_user(name);
+        user != nullptr && user->limits != broker::UserLimits{})
+      add({}, name, local);
   if (std::exchange(shards_[self_], counts) == counts) return std::nullopt;
   return counts;
 }
