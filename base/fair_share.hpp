@@ -1,4 +1,4 @@
-// The rule by which vhosts share a pool that has one limit for all of them (docs/security.md).
+// The rule by which vhosts share a pool that has one limit for all of them (docs/guides/security.md).
 #pragma once
 
 #include <algorithm>

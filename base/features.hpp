@@ -1,4 +1,4 @@
-// Feature levels: what all members of a cluster must understand before any of them uses it (docs/upgrading.md).
+// Feature levels: what all members of a cluster must understand before any of them uses it (docs/guides/upgrading.md).
 //
 // Every node announces the level of its version in the catalog. The catalog commits the lowest level of all members,
 // running or not. The committed level never falls, and a node whose own level is lower does not run.
@@ -33,7 +33,7 @@ inline constexpr Feature kFeatures[] = {
 inline std::string outdated_node_text(std::string_view node, FeatureLevel own, FeatureLevel committed) {
   return std::string(node) + " has feature level " + std::to_string(own) + ", but the cluster has committed level " +
          std::to_string(committed) +
-         "; install a version with that level on it; a downgrade is no longer possible (docs/upgrading.md)";
+         "; install a version with that level on it; a downgrade is no longer possible (docs/guides/upgrading.md)";
 }
 
 }  // namespace warren

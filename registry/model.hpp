@@ -1,4 +1,4 @@
-// The objects of the registry (docs/registry.md). They are also its records on disk and in snapshots.
+// The objects of the registry (docs/guides/registry.md). They are also its records on disk and in snapshots.
 #pragma once
 
 #include <bit>

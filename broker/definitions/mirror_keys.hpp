@@ -1,4 +1,4 @@
-// Policy keys for mirrored queues (docs/mirroring.md).
+// Policy keys for mirrored queues (docs/guides/mirroring.md).
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// The hash slot of a key, exactly as in Redis Cluster, and the key of a message (docs/partitioned-queues.md).
+// The hash slot of a key, exactly as in Redis Cluster, and the key of a message (docs/guides/partitioned-queues.md).
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Finds the queues for a message by exchange and routing key (docs/conformance.md, 8.2).
+// Finds the queues for a message by exchange and routing key (docs/reference/conformance.md, 8.2).
 #pragma once
 
 #include <cstddef>

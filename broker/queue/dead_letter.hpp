@@ -1,4 +1,4 @@
-// Builds dead letters and detects cycles (docs/conformance.md, 8.6).
+// Builds dead letters and detects cycles (docs/reference/conformance.md, 8.6).
 #pragma once
 
 #include <optional>

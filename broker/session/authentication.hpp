@@ -1,4 +1,4 @@
-// Authentication of clients (docs/conformance.md, 8.1).
+// Authentication of clients (docs/reference/conformance.md, 8.1).
 #pragma once
 
 #include <optional>

@@ -1,4 +1,5 @@
-// Events about logins, connections, channels and consumers, for the exchange amq.rabbitmq.event (docs/events.md).
+// Events about logins, connections, channels and consumers, for the exchange amq.rabbitmq.event
+// (docs/reference/events.md).
 #pragma once
 
 #include <string_view>

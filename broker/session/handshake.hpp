@@ -1,4 +1,5 @@
-// The connection handshake (docs/conformance.md, 8.1): authenticates the client and negotiates the connection's limits.
+// The connection handshake (docs/reference/conformance.md, 8.1): authenticates the client and negotiates the
+// connection's limits.
 #pragma once
 
 #include <cstdint>

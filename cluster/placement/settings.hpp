@@ -1,5 +1,5 @@
-// The work that the planner does without being asked, and its times (docs/growing.md). The settings of the leader
-// count.
+// The work that the planner does without being asked, and its times (docs/guides/growing.md). The settings of the
+// leader count.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Permissions of the users of the HTTP API (docs/security.md).
+// Permissions of the users of the HTTP API (docs/guides/security.md).
 #pragma once
 
 #include <optional>

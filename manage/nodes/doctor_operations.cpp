@@ -1,4 +1,4 @@
-// Operations that diagnose a cluster (docs/doctor.md).
+// Operations that diagnose a cluster (docs/guides/doctor.md).
 #include <memory>
 #include <utility>
 

@@ -85,7 +85,7 @@ void examine_secrets(const ProcessStatus& process, const SecretStatus& secrets, 
   if (!secrets.second.empty())
     problems.add("secret_change_unfinished", Severity::warning, [&] {
       return Problem{fmt::format("Node {} accepts two cluster secrets, so the old one is still valid.", node),
-                     {{"Finish the change (docs/security.md). The listing shows how far each node is.",
+                     {{"Finish the change (docs/guides/security.md). The listing shows how far each node is.",
                        {ctl_command({"list_cluster_secrets"})}}}};
     });
   if (!secrets.is_file_changed && secrets.file_error.empty()) return;

@@ -1,4 +1,4 @@
-// Operations on partitioned queues (docs/partitioned-queues.md).
+// Operations on partitioned queues (docs/guides/partitioned-queues.md).
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 

@@ -1,5 +1,5 @@
-// Operations that move queues between nodes (docs/growing.md). They only record a request in the catalog, and the
-// leader carries it out (cluster/placement). So they return at once, and warrenctl waits by asking for
+// Operations that move queues between nodes (docs/guides/growing.md). They only record a request in the catalog, and
+// the leader carries it out (cluster/placement). So they return at once, and warrenctl waits by asking for
 // placement_status.
 #include <fmt/format.h>
 

@@ -42,7 +42,7 @@ Requests use Basic authentication, by default on port 15672. Names in a path are
 - During an alarm, routes that publish have status 503, and during a memory alarm also imports.
 - The header `x-unanswered-nodes` names the nodes whose rows are missing from a response.
 - An error has a status of 400 or above, and the body `{"error": ..., "reason": ...}`.
-- Requests and answers are those of RabbitMQ 3.13, except for the [listed differences](../differences.md).
+- Requests and answers are those of RabbitMQ 3.13, except for the [listed differences](differences.md).
 )";
 
 // ---- Markdown ----

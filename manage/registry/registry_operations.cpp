@@ -1,4 +1,4 @@
-// Operations on the services and configuration values of the registry (docs/registry.md).
+// Operations on the services and configuration values of the registry (docs/guides/registry.md).
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Problems of the registry (docs/registry.md).
+// Problems of the registry (docs/guides/registry.md).
 #include <fmt/format.h>
 
 #include <algorithm>

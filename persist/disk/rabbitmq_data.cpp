@@ -32,7 +32,7 @@ IoResult refuse_rabbitmq_data(const std::string& folder) {
   return IoError{IoErrorKind::failed,
                  found +
                      " has data of RabbitMQ, which Warren neither reads nor changes. Give Warren an empty folder or "
-                     "volume, and move the definitions and messages as docs/migration.md describes"};
+                     "volume, and move the definitions and messages as docs/guides/migration.md describes"};
 }
 
 }  // namespace warren::persist

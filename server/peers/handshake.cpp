@@ -42,7 +42,7 @@ PeerHandshake::Step PeerHandshake::on_preamble(std::string_view preamble) {
   if (version == cluster::kPeerProtocolVersion) return {};
   return failed_step(
       fmt::format("cluster protocol versions differ: this node has {}, the peer {}; such versions cannot "
-                  "be in one cluster (docs/upgrading.md)",
+                  "be in one cluster (docs/guides/upgrading.md)",
                   cluster::kPeerProtocolVersion, version));
 }
 

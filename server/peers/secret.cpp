@@ -148,7 +148,7 @@ Result<bool, std::string> SecretFile::reload() {
   if (std::ranges::find_first_of(*secrets, in_use_) == secrets->end())
     return fmt::format(
         "the cluster secret file {} has no secret that the node uses now: add the new one as a second line first "
-        "(docs/security.md), or restart the node",
+        "(docs/guides/security.md), or restart the node",
         path_);
   const bool differs = *secrets != in_use_;
   in_use_ = *std::move(secrets);

@@ -1,4 +1,4 @@
-// The secret that the nodes of a cluster share, and its file (docs/security.md).
+// The secret that the nodes of a cluster share, and its file (docs/guides/security.md).
 #pragma once
 
 #include <cstddef>

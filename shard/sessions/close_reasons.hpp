@@ -1,4 +1,4 @@
-// The texts of connection.close when a node closes its clients (docs/conformance.md, 8.1).
+// The texts of connection.close when a node closes its clients (docs/reference/conformance.md, 8.1).
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
-// The runtime parameters that define shovels, federation upstreams and migrations (docs/shovels.md,
-// docs/federation.md).
+// The runtime parameters that define shovels, federation upstreams and migrations (docs/guides/shovels.md,
+// docs/guides/federation.md).
 #pragma once
 
 #include <cstdint>

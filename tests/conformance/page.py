@@ -1,4 +1,4 @@
-"""Writes docs/conformance.md from the docstrings and the `checklist` markers of the tests.
+"""Writes docs/reference/conformance.md from the docstrings and the `checklist` markers of the tests.
 
 It reads the sources instead of importing them, so the page does not depend on the clients that are installed.
 """
@@ -10,7 +10,7 @@ import sys
 
 from tests.support.paths import ROOT
 
-PAGE = ROOT / "docs/conformance.md"
+PAGE = ROOT / "docs/reference/conformance.md"
 TESTS = ROOT / "tests"
 AMQP_SECTIONS = {
     "Handshake and framing": range(1, 89),
@@ -118,7 +118,7 @@ def main():
     elif PAGE.read_text() != page_of(promises):
         failures.append(f"it is out of date; run {parser.prog}")
     for failure in failures:
-        print(f"FAIL docs/conformance.md: {failure}")
+        print(f"FAIL docs/reference/conformance.md: {failure}")
     return 1 if failures else 0
 
 

@@ -17,7 +17,7 @@ from tests.support.operated import operated
 from tests.support.paths import CACHE, ROOT
 from tests.support.rabbitmq import RabbitMQ
 
-DELIBERATE = ROOT / "docs/differences.md"
+DELIBERATE = ROOT / "docs/reference/differences.md"
 REFERENCE_PAGE = ROOT / "docs/reference/http-api.md"
 # The socket of the fixture stays in its handshake.
 SETTINGS = "handshake_timeout = 3600000\n"
@@ -92,7 +92,7 @@ NAMES = [*(case.name for case in CASES), *commands.QUESTIONS]
 @dataclasses.dataclass
 class Comparison:
     differences: dict  # by the name of each selected request: those that no row of `deliberate` explains
-    deliberate: list  # the rows of docs/differences.md, which know their unused patterns
+    deliberate: list  # the rows of docs/reference/differences.md, which know their unused patterns
     routes: list  # of the running Warren
     paths_of_rabbitmq: list
 

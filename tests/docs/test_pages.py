@@ -15,10 +15,12 @@ UNSHARE = ["unshare", "--map-root-user", "--net", "--uts", "--mount", "--pid", "
 PAGE_WITHIN = 300  # seconds
 # Pages that describe the past may name files that no longer exist.
 HISTORY = ("CHANGELOG.md",)
+# The folders of docs whose pages are for users.
+PARTS = ("", "tutorials/", "guides/", "reference/")
 
 
 def guides():
-    return [*sorted(ROOT.glob("*.md")), *sorted(ROOT.glob("docs/*.md"))]
+    return [*sorted(ROOT.glob("*.md")), *sorted(page for part in PARTS for page in ROOT.glob(f"docs/{part}*.md"))]
 
 
 def all_pages():

@@ -1,4 +1,4 @@
-"""Runs tools/test --all and the soak, which takes two hours, and writes their results into docs/reliability.md."""
+"""Runs tools/test --all and the soak, which takes two hours, and writes their results into docs/reference/reliability.md."""
 
 import argparse
 import dataclasses
@@ -12,7 +12,7 @@ from tests.runner.schedule import COUNTS, EXIT_CODE, Result
 from tests.runner.steps import PYTEST
 from tests.support.paths import ROOT
 
-PAGE = ROOT / "docs/reliability.md"
+PAGE = ROOT / "docs/reference/reliability.md"
 ROW = re.compile(r"^(\|[^|\n]*\|[^|\n]*\| (`[^|\n]*) \|)[^|\n]*\|$", re.MULTILINE)  # promise, conditions, tests, result
 TEST = re.compile(r"`([\w-]+)(?:: ([^`]+))?`")  # a step, and the beginning of some of its files or tests
 SECTION = r"(<!-- Generated: {0} -->\n).*?(<!-- End of {0} -->)"

@@ -1,4 +1,4 @@
-"""Tests that docs/reliability.md cannot show a success that the logs do not have, and that its tests exist."""
+"""Tests that docs/reference/reliability.md cannot show a success that the logs do not have, and that its tests exist."""
 
 from tests.runner import steps
 from tests.runner.reliability import PAGE, ROOT, ROW, TEST, soak_text, verdict

@@ -9,7 +9,7 @@ CONFLICT = re.compile(r"^(<{7}|>{7}) .*$", re.MULTILINE)
 # Event keys in the code and in the documentation.
 EVENT_SOURCES, EVENT_LIST = (
     ("shard/events/", "cluster/controller/status/", "registry/store/services", "registry/store/values", "broker/session/client_events"),
-    "docs/events.md",
+    "docs/reference/events.md",
 )
 EVENT_KEY = re.compile(r'"([a-z]+(?:\.[a-z]+)+)"')
 EVENT_LISTED = re.compile(r"^\| (`[^|]*)\|", re.MULTILINE)

@@ -1,5 +1,5 @@
-// Turns the policy of a classic queue (`ha-mode`, docs/mirroring.md) into a choice of nodes. These are pure functions:
-// every node applies the same catalog command, and must reach the same result (docs/internals/failover.md).
+// Turns the policy of a classic queue (`ha-mode`, docs/guides/mirroring.md) into a choice of nodes. These are pure
+// functions: every node applies the same catalog command, and must reach the same result (docs/internals/failover.md).
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Reads the mirror settings of an effective policy (docs/mirroring.md).
+// Reads the mirror settings of an effective policy (docs/guides/mirroring.md).
 #pragma once
 
 #include "broker/catalog/assignment/assignment.hpp"

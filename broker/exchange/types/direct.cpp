@@ -1,4 +1,5 @@
-// direct: a binding matches when its key is one of the message's keys, byte for byte (docs/conformance.md, 8.2).
+// direct: a binding matches when its key is one of the message's keys, byte for byte
+// (docs/reference/conformance.md, 8.2).
 #include "broker/exchange/types.hpp"
 
 #include <string>

@@ -1,4 +1,4 @@
-// topic: binding keys are patterns over words (docs/conformance.md, 8.2).
+// topic: binding keys are patterns over words (docs/reference/conformance.md, 8.2).
 #include "broker/exchange/types.hpp"
 
 #include <fmt/format.h>

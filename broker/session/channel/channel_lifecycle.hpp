@@ -1,4 +1,4 @@
-// Opens and closes the channels of a session (docs/conformance.md, 8.1).
+// Opens and closes the channels of a session (docs/reference/conformance.md, 8.1).
 #pragma once
 
 #include <optional>

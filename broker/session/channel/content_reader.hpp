@@ -1,4 +1,4 @@
-// Receives the publishes of a channel: method, content header and body (docs/conformance.md, 8.1).
+// Receives the publishes of a channel: method, content header and body (docs/reference/conformance.md, 8.1).
 #pragma once
 
 #include <cstdint>

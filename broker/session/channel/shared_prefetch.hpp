@@ -1,5 +1,5 @@
 // The prefetch limit of basic.qos with the global flag, which all consumers of a channel share fairly
-// (docs/conformance.md, 8.5).
+// (docs/reference/conformance.md, 8.5).
 #pragma once
 
 #include <cstdint>

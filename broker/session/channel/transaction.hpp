@@ -1,4 +1,4 @@
-// Publishes, acks and rejects of a channel that wait for tx.commit (docs/conformance.md, 8.4).
+// Publishes, acks and rejects of a channel that wait for tx.commit (docs/reference/conformance.md, 8.4).
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// The unacked deliveries of one channel, by delivery tag (docs/conformance.md, 8.5).
+// The unacked deliveries of one channel, by delivery tag (docs/reference/conformance.md, 8.5).
 #pragma once
 
 #include <algorithm>

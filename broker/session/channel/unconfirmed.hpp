@@ -1,4 +1,4 @@
-// The unconfirmed publishes of one channel, by sequence number (docs/conformance.md, 8.4).
+// The unconfirmed publishes of one channel, by sequence number (docs/reference/conformance.md, 8.4).
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Limits on the connections and channels of nodes, vhosts and users (docs/conformance.md, 8.1).
+// Limits on the connections and channels of nodes, vhosts and users (docs/reference/conformance.md, 8.1).
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// The time limit for acks (docs/conformance.md, 8.5).
+// The time limit for acks (docs/reference/conformance.md, 8.5).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The permissions of a session's user in its vhost (docs/conformance.md, 8.7).
+// The permissions of a session's user in its vhost (docs/reference/conformance.md, 8.7).
 #pragma once
 
 #include <array>

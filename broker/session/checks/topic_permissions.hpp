@@ -1,4 +1,4 @@
-// The permissions of a session's user for the routing keys of topic exchanges (docs/conformance.md, 8.7).
+// The permissions of a session's user for the routing keys of topic exchanges (docs/reference/conformance.md, 8.7).
 #pragma once
 
 #include <optional>

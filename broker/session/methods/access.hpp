@@ -1,4 +1,4 @@
-// Checks before a method uses an exchange or a queue: permissions (docs/conformance.md, 8.7), existence and
+// Checks before a method uses an exchange or a queue: permissions (docs/reference/conformance.md, 8.7), existence and
 // availability.
 #pragma once
 

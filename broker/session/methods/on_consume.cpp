@@ -1,4 +1,4 @@
-// basic.qos, consume, cancel and get (docs/conformance.md, 8.5).
+// basic.qos, consume, cancel and get (docs/reference/conformance.md, 8.5).
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Methods of the class queue (docs/conformance.md, 8.3).
+// Methods of the class queue (docs/reference/conformance.md, 8.3).
 #include <string>
 #include <utility>
 

@@ -1,4 +1,4 @@
-// Methods of the class tx (docs/conformance.md, 8.4).
+// Methods of the class tx (docs/reference/conformance.md, 8.4).
 #include <utility>
 
 #include "broker/session/methods/handlers.hpp"

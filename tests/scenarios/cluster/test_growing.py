@@ -1,4 +1,4 @@
-"""A cluster grows, loses a node and shrinks, and the planner moves its queues (docs/growing.md)."""
+"""A cluster grows, loses a node and shrinks, and the planner moves its queues (docs/guides/growing.md)."""
 
 import json
 

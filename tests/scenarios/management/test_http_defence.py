@@ -1,4 +1,4 @@
-"""What one user, or a stranger, cannot do to others through the HTTP API (docs/security.md)."""
+"""What one user, or a stranger, cannot do to others through the HTTP API (docs/guides/security.md)."""
 
 import base64
 import contextlib

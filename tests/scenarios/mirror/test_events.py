@@ -1,4 +1,4 @@
-"""Events about nodes, queue owners and refused definitions (docs/events.md)."""
+"""Events about nodes, queue owners and refused definitions (docs/reference/events.md)."""
 
 from tests.support.cluster import NO_DISC
 from tests.support.events import Listener

@@ -1,4 +1,4 @@
-"""Changes of policies and members while a queue is in use (docs/mirroring.md)."""
+"""Changes of policies and members while a queue is in use (docs/guides/mirroring.md)."""
 
 import time
 

@@ -50,7 +50,7 @@ class ClusterMember(FederatingRabbitMQ):
 
 
 def test_three_nodes_are_migrated(cluster):
-    """The commands in docs/migration.md move a cluster of three, although a node of each side is killed."""
+    """The commands in docs/guides/migration.md move a cluster of three, although a node of each side is killed."""
     migrate(cluster, ReferenceNode, ("old1", "old2", "old3"))
 
 

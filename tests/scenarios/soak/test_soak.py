@@ -134,7 +134,7 @@ def test_use_levels_off(soak, node, measure, record_property):
 
 
 def test_no_message_is_lost_in_total(soak, record_property):
-    """Its result is the summary in docs/reliability.md."""
+    """Its result is the summary in docs/reference/reliability.md."""
     histories = [flow.history for flow in soak.flows.values()]
     with contextlib.suppress(AssertionError):  # the summary counts what has not arrived
         wait_for(lambda: not any(history.lost() for history in histories), within=flows.BACKLOG_PERIOD_S)

@@ -30,7 +30,7 @@ def present_cluster(cluster):
 
 
 def replace(node, version, queue):
-    """The steps of docs/upgrading.md."""
+    """The steps of docs/guides/upgrading.md."""
     node.ctl("await_online_synchronized_mirror")
     node.version = version
     node.restart().cluster.await_running(*node.cluster.nodes)

@@ -27,7 +27,7 @@ Generated from the table in `server/settings/rows`; do not edit. To regenerate:
 
 `warren --config FILE` reads lines of the form `name = value`, as in `rabbitmq.conf`, and then `conf.d/*.conf` beside the
 file. Options override both. `warren --check-config FILE` reports every line that is invalid or has no effect.
-[The guide](../configuration.md) describes variables, `include` and Erlang terms.
+[The guide](../guides/configuration.md) describes variables, `include` and Erlang terms.
 In a name, a part in capitals stands for any one part, and `*` for any number of parts. Defaults are in brackets.
 
 ## Options

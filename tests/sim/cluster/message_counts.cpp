@@ -1,4 +1,4 @@
-// Counts the messages between nodes at rest, per declaration and per failover (docs/scaling.md).
+// Counts the messages between nodes at rest, per declaration and per failover (docs/guides/scaling.md).
 #include <algorithm>
 
 #include "tests/sim/cluster/world.hpp"

@@ -1,4 +1,4 @@
-"""Moves a running RabbitMQ to Warren with the commands of docs/migration.md."""
+"""Moves a running RabbitMQ to Warren with the commands of docs/guides/migration.md."""
 
 import contextlib
 import json
@@ -107,7 +107,7 @@ def kill(process):
 def commands():
     """Returns the command lines of the section."""
     section = re.search(
-        r"# Moving from RabbitMQ\n.*?```sh\n(.*?)```", (ROOT / "docs/migration.md").read_text(), re.DOTALL
+        r"# Moving from RabbitMQ\n.*?```sh\n(.*?)```", (ROOT / "docs/guides/migration.md").read_text(), re.DOTALL
     )
     return [line for line in section[1].splitlines() if not line.startswith("#")]
 

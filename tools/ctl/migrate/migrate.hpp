@@ -1,4 +1,5 @@
-// warrenctl migrate (docs/migration.md). The tool copies the definitions and watches; the nodes move the messages.
+// warrenctl migrate (docs/guides/migration.md). The tool copies the definitions and watches; the nodes move the
+// messages.
 #pragma once
 
 #include "tools/ctl/invocation.hpp"
