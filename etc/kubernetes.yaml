@@ -55,7 +55,7 @@ spec:
         - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: warren}}}
       containers:
         - name: warren
-          image: warren:0.3.0
+          image: warren:0.4.0
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: RABBITMQ_NODENAME, value: "rabbit@$(POD).warren-nodes"}
