@@ -80,14 +80,14 @@ class TestWords:
             code = Source(
                 "shard/events/event_publisher.cpp", f'#include "a/b.hpp"\nreturn one("{published}", "name");\n'
             )
-            text = Source("docs/events.md", f"# Events\n\n`some.text`\n\n| keys | headers |\n| --- | --- |\n{listed}\n")
+            text = Source("docs/reference/events.md", f"# Events\n\n`some.text`\n\n| keys | headers |\n| --- | --- |\n{listed}\n")
             return [(violation.path, violation.text) for violation in words.check_tree([code, text])]
 
         assert found("queue.made", "| `queue.made` | `name`, `a.b` |") == []
         assert found("queue.made", "") == [
-            ("shard/events/event_publisher.cpp", "'queue.made' is not in docs/events.md")
+            ("shard/events/event_publisher.cpp", "'queue.made' is not in docs/reference/events.md")
         ]
-        other = [("docs/events.md", "nothing publishes 'queue.lost'")]
+        other = [("docs/reference/events.md", "nothing publishes 'queue.lost'")]
         assert found("queue.made", "| `queue.made`, `queue.lost` | `name` |") == other
 
 
