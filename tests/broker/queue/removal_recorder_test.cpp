@@ -29,14 +29,11 @@ struct RecorderFixture : session::testing::SessionFixture {
 
 }  // namespace
 
-TEST_CASE("the README's table of lost messages has a row for each reason of a removal, and no other one") {
+TEST_CASE("the page about lost messages has a row for each reason of a removal, and no other one") {
   std::vector<std::string> rows;
-  std::ifstream readme(WARREN_SOURCE_DIR "/README.md");
-  bool is_in_section = false;
-  for (std::string line; std::getline(readme, line);) {
-    if (line.starts_with("## ")) is_in_section = line == "## When a message can be lost";
-    if (is_in_section && line.starts_with("| `")) rows.push_back(line.substr(3, line.find('`', 3) - 3));
-  }
+  std::ifstream page(WARREN_SOURCE_DIR "/docs/reference/message-loss.md");
+  for (std::string line; std::getline(page, line);)
+    if (line.starts_with("| `")) rows.push_back(line.substr(3, line.find('`', 3) - 3));
   REQUIRE(rows.size() == kRemovalReasons);
   for (std::size_t i = 0; i < kRemovalReasons; ++i) CHECK(rows[i] == name_of(static_cast<RemovalReason>(i)));
 }

@@ -1,0 +1,100 @@
+# The site that tools/docs builds. tests/docs/test_site.py checks it.
+site_name: Warren
+site_description: A clustered message broker for the clients and tools of RabbitMQ
+site_dir: build/site
+hooks: [tools/site_hooks.py]
+
+theme:
+  name: material
+  font: false  # the site loads nothing from other hosts
+  features: [navigation.tabs, navigation.sections, navigation.top, search.highlight]
+  palette:
+    - {media: "(prefers-color-scheme: light)", scheme: default, primary: teal, accent: teal}
+    - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: teal, accent: teal}
+
+markdown_extensions:
+  - tables
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc: {permalink: true, toc_depth: 3}
+
+# An entry that ends with a slash stands for all pages of that folder.
+nav:
+  - Home: README.md
+  - Tutorials:
+      - tutorials/first-messages.md
+      - tutorials/worker-with-retries.md
+      - tutorials/three-nodes.md
+      - tutorials/replace-a-node.md
+      - tutorials/restore-a-backup.md
+  - Guides:
+      - Writing applications:
+          - guides/routing.md
+          - guides/confirms-and-acks.md
+          - guides/retries.md
+          - guides/ttl-and-priorities.md
+          - guides/policies.md
+          - guides/reconnecting.md
+          - guides/examples.md
+      - Queues and other features:
+          - guides/queue-types.md
+          - guides/quorum-queues.md
+          - guides/mirroring.md
+          - guides/streams.md
+          - guides/partitioned-queues.md
+          - guides/delayed-messages.md
+          - guides/shovels.md
+          - guides/federation.md
+          - guides/registry.md
+      - Setting up:
+          - guides/installing.md
+          - guides/kubernetes.md
+          - guides/configuration.md
+          - guides/clustering.md
+          - guides/security.md
+          - guides/sizing.md
+          - guides/migration.md
+          - guides/production.md
+      - Operating:
+          - guides/troubleshooting.md
+          - guides/doctor.md
+          - guides/alerts.md
+          - guides/command-line.md
+          - guides/web.md
+          - guides/messages.md
+          - guides/growing.md
+          - guides/scaling.md
+          - guides/backups.md
+          - guides/upgrading.md
+  - Reference:
+      - reference/glossary.md
+      - reference/settings.md
+      - reference/commands.md
+      - reference/http-api.md
+      - reference/metrics.md
+      - reference/events.md
+      - reference/differences.md
+      - reference/conformance.md
+      - reference/message-loss.md
+      - reference/reliability.md
+      - known-issues.md
+      - figures.md
+      - repository/CHANGELOG.md
+  - Internals:
+      - internals/README.md
+      - repository/ARCHITECTURE.md
+      - internals/failover.md
+      - internals/election.md
+      - internals/slot-hand-over.md
+      - internals/placement.md
+      - internals/lanes.md
+      - internals/two-node-split.md
+      - internals/recovery.md
+      - internals/compatibility.md
+      - repository/CONTRIBUTING.md
+      - style.md
+      - Decisions:
+          - One node: decisions/
+          - Clusters: decisions/cluster/
+          - Tools of operators: decisions/operating/
+          - Building: decisions/building/

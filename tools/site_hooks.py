@@ -1,0 +1,82 @@
+"""Hooks for MkDocs, with which the same files are readable in the repository and on the site (mkdocs.yml).
+
+Pages link to files outside docs/, such as ARCHITECTURE.md or an example. The site has each of these as a page below
+repository/, so that no link leads nowhere.
+"""
+
+import os
+import pathlib
+import re
+
+from mkdocs.structure.files import File
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+DOCS = ROOT / "docs"
+# Matches code blocks too, so that the links in them are passed over.
+LINK = re.compile(r"^ *```.*?^ *```$|\]\((?![a-z]+:)(?P<path>[^)#\s]+)", re.MULTILINE | re.DOTALL)
+
+
+def target_of(page, path):
+    """Returns the file to which a link leads. A folder stands for its README."""
+    target = pathlib.Path(os.path.normpath(page.parent / path))
+    return target / "README.md" if target.is_dir() else target
+
+
+def site_path(file):
+    """Returns the path by which MkDocs knows a file of the repository."""
+    if file.is_relative_to(DOCS):
+        return str(file.relative_to(DOCS))
+    return f"repository/{file.relative_to(ROOT)}" + ("" if file.suffix == ".md" else ".md")
+
+
+def linked_files(page):
+    if page.suffix != ".md":
+        return []
+    targets = [target_of(page, link["path"]) for link in LINK.finditer(page.read_text()) if link["path"]]
+    return [target for target in targets if target.is_file()]
+
+
+def github_anchor(title, _separator):
+    return re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-")
+
+
+def expand_folders(entry):
+    """Replaces each entry of the navigation that ends with a slash by the pages of that folder."""
+    if isinstance(entry, list):
+        return [expand_folders(one) for one in entry]
+    if isinstance(entry, dict):
+        return {title: expand_folders(one) for title, one in entry.items()}
+    if not entry.endswith("/"):
+        return entry
+    pages = sorted((DOCS / entry).glob("*.md"), key=lambda page: (page.name != "README.md", page.name))
+    return [site_path(page) for page in pages]
+
+
+def on_config(config):
+    config["mdx_configs"].setdefault("toc", {})["slugify"] = github_anchor
+    config["nav"] = expand_folders(config["nav"])
+
+
+def on_files(files, config):
+    unvisited = list(DOCS.rglob("*.md"))
+    while unvisited:
+        for target in linked_files(unvisited.pop()):
+            if files.get_file_from_path(site_path(target)) is None:
+                page = File(site_path(target), config["docs_dir"], config["site_dir"], config["use_directory_urls"])
+                page.abs_src_path = str(target)
+                files.append(page)
+                unvisited.append(target)
+    return files
+
+
+def on_page_markdown(markdown, page, **_):
+    source = pathlib.Path(page.file.abs_src_path)
+    if source.suffix != ".md":
+        return f"# {source.relative_to(ROOT)}\n\n````{source.suffix[1:] or 'text'}\n{source.read_text()}````\n"
+
+    def on_site(link):
+        if not link["path"]:
+            return link[0]
+        return "](" + os.path.relpath(site_path(target_of(source, link["path"])), os.path.dirname(site_path(source)))
+
+    return LINK.sub(on_site, markdown)
