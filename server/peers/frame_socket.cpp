@@ -124,6 +124,7 @@ bool FrameSocket::read_some(std::size_t& total_bytes) {
   input_.truncate(before + bytes);
   if (error && error != asio::error::would_block) on_error(error);
   total_bytes += bytes;
+  has_received_ |= bytes != 0;
   return !error && process_input() && bytes == wanted;
 }
 

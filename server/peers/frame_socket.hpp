@@ -52,6 +52,8 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   // DiskCalls::run_meanwhile().
   void send_now(FrameBytes bytes);
   std::size_t unsent_bytes() const { return unsent_bytes_; }
+  // Returns whether any byte has arrived since the last call.
+  bool take_has_received() { return std::exchange(has_received_, false); }
   // Closes at once, or after the output is written and the peer has had a moment to read it. The handler is not called
   // any more.
   void close();
@@ -98,6 +100,7 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   ByteBuffer input_;
   std::size_t consumed_ = 0;  // bytes of input_
   bool has_preamble_ = false;
+  bool has_received_ = false;
   std::deque<FrameBytes> output_;
   std::size_t front_bytes_sent_ = 0;  // bytes of output_.front()
   std::size_t unsent_bytes_ = 0;

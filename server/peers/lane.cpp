@@ -48,6 +48,7 @@ void Lane::open(const AgreedStream& stream) {
           .make_stream_state = [this] { return stream_state(); },
           .on_established = [this](const StreamState& remote) { return on_connected(remote); },
           .on_frame = [this](PeerFrame kind, std::string_view payload) { on_frame(kind, payload); },
+          .expects_input = [this] { return !buffer_.unacked_frames().empty(); },
           .on_read_end = [this] { pass_on_batches(); },
           .allows_long_turn = handler_.allows_long_turn});
   connection_->start();

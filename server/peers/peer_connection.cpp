@@ -19,6 +19,7 @@ constexpr milliseconds kBackoffMin{5};
 constexpr milliseconds kBackoffMax{500};
 constexpr milliseconds kConnectTimeout{3000};
 constexpr milliseconds kStreamStateTimeout{5000};
+constexpr milliseconds kSilenceInterval{5000};
 
 }  // namespace
 
@@ -29,7 +30,8 @@ PeerConnection::PeerConnection(PeerContext& context, const PeerAddress& address,
       lane_(lane),
       handler_(std::move(handler)),
       timer_(context.io),
-      backoff_(kBackoffMin) {}
+      backoff_(kBackoffMin),
+      silence_interval_(kSilenceInterval) {}
 
 std::size_t PeerConnection::payload_bytes_max() const {
   return lane_ ? cluster::kBatchBytesMax : cluster::kControlBytesMax;
@@ -100,13 +102,25 @@ void PeerConnection::on_stream_state(std::string_view payload) {
   if (remote.cluster != sent_state_.cluster) return on_refused("it belongs to another cluster");
   if (remote.node != address_.node)
     return on_refused(fmt::format("it has node id {}, not {}", remote.node.value, address_.node.value));
-  timer_.cancel();
   is_established_ = true;
+  was_silent_ = false;
+  start_timer(silence_interval_, &PeerConnection::check_silence);
   backoff_ = kBackoffMin;
   last_error_.clear();
   refusal_ = {};
   if (!lane_) context_.events.log(fmt::format("peer: connected to node {}", address_.name));
   if (!handler_.on_established(remote)) on_error("inconsistent stream state");
+}
+
+// One silent interval is not enough: this process may have been frozen, and the input may be waiting in its socket.
+void PeerConnection::check_silence() {
+  if (!is_established_) return;
+  const bool is_silent = !socket_->take_has_received() && (!handler_.expects_input || handler_.expects_input());
+  if (!std::exchange(was_silent_, is_silent) || !is_silent)
+    return start_timer(silence_interval_, &PeerConnection::check_silence);
+  // A long batch on a slow network gets no acknowledgement for a while either. The next attempt has more time for it.
+  if (lane_) silence_interval_ *= 2;
+  on_error("the connection is open, but nothing arrives");
 }
 
 void PeerConnection::on_closed(const std::string& why) {

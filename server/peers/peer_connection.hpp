@@ -16,6 +16,9 @@
 namespace warren::server {
 
 // The node with the smaller name connects, the other one waits. A newer connection replaces an older one.
+//
+// Either side closes a connection that stays silent although it expects input. TCP does not notice a proxy that
+// acknowledges everything and forwards nothing.
 class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
  public:
   struct ConnectionHandler {
@@ -23,6 +26,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
     // Both sides have sent their stream state. False: close the connection.
     std::function<bool(const cluster::StreamState& remote)> on_established;
     std::function<void(cluster::PeerFrame, std::string_view)> on_frame;
+    // Whether the peer owes this node a frame. Null: always, because it sends heartbeats.
+    std::function<bool()> expects_input = {};
     // The peer's host has closed an established connection.
     std::function<void()> on_closed_by_peer = {};
     // See FrameSocket::FrameHandler.
@@ -59,6 +64,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   void on_stream_state_timeout() { on_error("no stream state received in time"); }
   void on_frame(cluster::PeerFrame kind, std::string_view payload);
   void on_stream_state(std::string_view payload);
+  void check_silence();
   void on_closed(const std::string& why);
   void on_refused(const std::string& why);
   void on_error(const std::string& why);
@@ -73,8 +79,10 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   cluster::StreamState sent_state_;
   bool is_established_ = false;
   bool closed_ = false;
-  boost::asio::steady_timer timer_;  // until the next attempt, or for the peer's stream state
+  boost::asio::steady_timer timer_;  // until the next attempt, for the peer's stream state, or for check_silence()
   std::chrono::milliseconds backoff_;
+  std::chrono::milliseconds silence_interval_;
+  bool was_silent_ = false;  // at the last check of this connection
   Refusal refusal_;
   std::string last_error_;  // that was logged; empty after a success
 };

@@ -1,4 +1,4 @@
-"""Nodes that reach each other through TCP proxies, which close and refuse connections while all processes run."""
+"""Nodes that reach each other through TCP proxies, which close, refuse and stall connections while all processes run."""
 
 import contextlib
 import select
@@ -6,8 +6,10 @@ import socket
 import threading
 import time
 
+from tests.support.backlogs import depth
 from tests.support.clients import confirming
 from tests.support.cluster import Node
+from tests.support.waiting import wait_for
 
 PROXY_HOST = "127.0.0.2"
 DOWN_AFTER = 2.0  # seconds; far longer than an outage of these scenarios, also on a busy machine
@@ -19,6 +21,9 @@ class Proxy:
 
     def __init__(self, port):
         self.port = port
+        self.partners = {}  # each socket, and the one to which its bytes go
+        self.stalled = set()  # sockets whose bytes are dropped
+        self.stalls_at = None  # the first connection that carries these bytes is stalled
         self.start()
 
     def start(self):
@@ -33,7 +38,7 @@ class Proxy:
         self.thread.join()
 
     def serve(self, listener):
-        partners = {}
+        partners = self.partners = {}
         while not self.is_stopping:
             for ready in select.select([listener, *partners], [], [], 0.01)[0]:
                 if ready is listener:
@@ -53,12 +58,14 @@ class Proxy:
         else:
             partners.update({front: back, back: front})
 
-    @staticmethod
-    def forward(source, target):
+    def forward(self, source, target):
         """Returns whether the connection is still open."""
         with contextlib.suppress(OSError):
             data = source.recv(1 << 16)
-            target.sendall(data)
+            if self.stalls_at and self.stalls_at in data:
+                self.stalled, self.stalls_at = {source, target}, None
+            if source not in self.stalled:
+                target.sendall(data)
             return bool(data)
         return False
 
@@ -118,3 +125,22 @@ def test_restarting_proxy_does_not_split_two_nodes(cluster):
     restart_proxies(a, b)
     a.declare(queue="afterwards", durable=True)
     assert [node.short for node in (a, b) if "forced recovery" in node.log()] == [], "the nodes that continued alone"
+
+
+def test_stalled_connections_are_replaced(cluster):
+    """A node returns by itself if its proxy keeps its connections open, but forwards nothing."""
+    a, b, c = behind_proxies(cluster, "abc")
+    c.proxy.stalled = set(c.proxy.partners.copy())
+    cluster.await_running(a, b)
+    wait_for(lambda: a.running() == "abc", 60, "c returns")
+
+
+def test_stalled_lane_is_replaced(cluster):
+    """A message arrives although the proxy stalls the one connection that carries it."""
+    a, _, c = behind_proxies(cluster, "abc")
+    c.declare(queue="q", durable=True)
+    c.proxy.stalls_at = b"this body stalls its lane"
+    channel = a.channel()
+    channel.publish("q", c.proxy.stalls_at)
+    wait_for(lambda: c.proxy.stalled, what="the lane is stalled")
+    wait_for(lambda: depth(c, "q") == 1, 60, "the message arrives")
