@@ -8,7 +8,7 @@ from tests.tidy import modules, prose, shape, words
 from tests.tidy.source import Violation, read_tree
 
 HERE = pathlib.Path(__file__).resolve().parent
-FOLDERS = modules.FOLDERS + ["docs", "etc", "tests"]
+FOLDERS = modules.FOLDERS + ["docs", "etc", "examples", "tests"]
 
 
 def violations(sources):
