@@ -8,7 +8,7 @@ PART = re.compile(
     r"^ *<!-- (?P<mark>[a-z ]+?)(?:: *(?P<text>.*?))?\s*-->$|^(?P<indent> *)```(?P<language>\w*)\n(?P<code>.*?)^(?P=indent)```$",
     re.MULTILINE | re.DOTALL,
 )
-MARKS = ("not run", "keeps running", "eventually", "on hosts")
+MARKS = ("not run", "keeps running", "eventually", "on hosts", "file")
 NOT_COMMANDS = ("text", "yaml", "json", "mermaid", "cpp")
 
 

@@ -34,6 +34,7 @@ def make_machine(folder):
         (folder / name).mkdir(parents=True)
     os.chdir(folder / "clone")
     os.symlink(ROOT / "etc", "etc")
+    os.symlink(ROOT / "examples", "examples")
     os.symlink(BUILD, "build/release")
     for tool in (ROOT / "tools").iterdir():
         os.symlink("/bin/true" if tool.name in ("install", "build") else tool, f"tools/{tool.name}")
@@ -121,6 +122,8 @@ class Reader:
     def follow(self, block):
         if "keeps running" in block.marks:
             self.start_in_other_terminal(block.code, block.marks["keeps running"].split())
+        elif "file" in block.marks:
+            self.terminal.run(f"cp '{self.terminal.file(block.code)}' {shlex.quote(block.marks['file'])}")
         elif block.language in ("sh", "setup"):
             for commands in self.per_host(block, block.code):
                 self.terminal.run(commands)
