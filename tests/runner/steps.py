@@ -80,6 +80,7 @@ def continuous():
     return [
         Step(clients, "tools/install e2fsprogs && tests/clients/install.sh", "install"),
         Step(operators, "tests/scenarios/operators/install.sh", "install"),
+        Step("install-helm", "tests/scenarios/helm/install.sh", "install"),
         Step("install-registry", "tests/scenarios/registry/install.sh", "install"),
         Step("install-web", "tools/install lmdb-utils && tests/scenarios/web/install.sh", "install"),
         Step("install-clang-tidy", "tests/tidy/install.sh", "install"),
@@ -90,6 +91,7 @@ def continuous():
         scenarios("partitions", clients, operators),
         scenarios("registry", "install-registry"),
         scenarios("operators", operators),
+        scenarios("helm", "install-helm"),
         scenarios("shovels", operators, options=f"--ignore {SHOVELS_REFERENCE}"),
         scenarios("management", clients, operators),
         conformance("conformance-1-shard", "--shards 1"),

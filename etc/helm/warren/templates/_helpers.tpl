@@ -1,0 +1,74 @@
+{{- define "warren.selector" -}}
+app.kubernetes.io/name: warren
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "warren.labels" -}}
+{{ include "warren.selector" . }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{- define "warren.authSecret" -}}
+{{ .Values.auth.secretName | default .Release.Name }}
+{{- end }}
+
+{{- define "warren.amqpPort" -}}
+{{ ternary 5671 5672 .Values.tls.clients }}
+{{- end }}
+
+{{- define "warren.httpPort" -}}
+{{ ternary 15671 15672 .Values.tls.http }}
+{{- end }}
+
+{{/* The name of the Secret with the certificate; empty if nothing uses TLS. */}}
+{{- define "warren.tlsSecret" -}}
+{{- with .Values.tls }}
+{{- if or .clients .http .betweenNodes }}
+{{- required "tls.secretName must name a Secret with tls.crt and tls.key, because TLS is turned on" .secretName }}
+{{- else if .secretName }}
+{{- fail "tls.secretName has no effect: also set tls.clients, tls.http or tls.betweenNodes" }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The label `job` of the metrics. It keeps the alerts of several releases apart. */}}
+{{- define "warren.job" -}}
+{{ .Release.Namespace }}/{{ .Release.Name }}
+{{- end }}
+
+{{/*
+The file rabbitmq.conf. A change of it restarts all pods. The size hint is at most 3, which is enough for the copies of a
+queue, so that a cluster of three or more nodes grows and shrinks without a restart.
+*/}}
+{{- define "warren.settings" -}}
+cluster_formation.peer_discovery_backend = k8s
+cluster_formation.target_cluster_size_hint = {{ min .Values.replicas 3 }}
+distribution.listener.port_range.min = 25672
+default_queue_type = {{ .Values.defaultQueueType }}
+prometheus.tcp.port = 15692
+{{- if .Values.tls.clients }}
+listeners.tcp = none
+listeners.ssl.default = 5671
+ssl_options.certfile = /etc/rabbitmq-tls/tls.crt
+ssl_options.keyfile = /etc/rabbitmq-tls/tls.key
+{{- end }}
+{{- if .Values.tls.http }}
+management.tcp.listener = none
+management.ssl.port = 15671
+management.ssl.certfile = /etc/rabbitmq-tls/tls.crt
+management.ssl.keyfile = /etc/rabbitmq-tls/tls.key
+{{- else }}
+management.tcp.port = 15672
+{{- end }}
+{{- if .Values.tls.betweenNodes }}
+cluster.ssl_options.cacertfile = /etc/rabbitmq-tls/ca.crt
+cluster.ssl_options.certfile = /etc/rabbitmq-tls/tls.crt
+cluster.ssl_options.keyfile = /etc/rabbitmq-tls/tls.key
+{{- end }}
+{{- if .Values.definitions.secretName }}
+load_definitions = /etc/rabbitmq-definitions/definitions.json
+{{- end }}
+{{- if .Values.zones.fromPodLabel }}
+zone = $(POD_ZONE)
+{{- end }}
+{{- end }}
