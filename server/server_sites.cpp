@@ -45,7 +45,7 @@ void Server::open_metrics() {
   std::vector<ScrapedShard> shards;
   for (const std::unique_ptr<ShardThread>& thread : threads_) shards.push_back({thread->context(), thread->shard()});
   metrics_ = std::make_unique<MetricsScraper>(
-      std::move(shards), [this] { return process_status(); }, settings_.session.cluster_name);
+      std::move(shards), [this] { return admin_->process_status(); }, settings_.session.cluster_name);
   HttpSite site = metrics_site(
       settings_.prometheus, settings_.metrics,
       [this](manage::ScrapeRequest request, SamplesHandler done) {

@@ -82,6 +82,8 @@ class NodeAdmin {
   bool app_running() const { return view().is_app_running(); }
   manage::NodeCondition condition() const;
   manage::ClusterStatus cluster_status() const;
+  // Without the counts of damage.
+  manage::ProcessStatus process_status() const;
 
   // Effects of shards that answer requests. Findings may come from any shard.
   void on_replies(std::vector<cluster::AdminReply>& replies);
@@ -131,9 +133,7 @@ class NodeAdmin {
   }
   void on(manage::GetClusterStatus&, Requester& from) { from.answer(cluster_status()); }
   void on(manage::GetProcessStatus&, Requester& from) { collect_status(std::move(from.answer)); }
-  // Without the counts of damage.
-  manage::ProcessStatus process_status() const;
-  // With them, unless a shard does not answer soon. Calls `done` later.
+  // process_status() with the counts of damage, unless a shard does not answer soon. Calls `done` later.
   void collect_status(std::function<void(manage::ProcessStatus)> done);
 
   const shard::Shard& shard() const;

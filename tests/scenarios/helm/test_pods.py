@@ -133,6 +133,11 @@ def test_steps_of_the_guide_scale_down_without_loss(cluster):
     for pod in removed:
         wait_for(lambda pod=pod: not pod.is_ready(), what="a decommissioned pod gets no clients")
         assert pod.passes("livenessProbe")
+    removed[0].kill()
+    removed[0].launch()
+    wait_for(lambda: removed[0].passes("startupProbe"), what="a decommissioned pod that is restarted responds")
+    assert not removed[0].is_ready()
+    for pod in removed:
         pod.delete()
 
     assert kept[0].queues(columns=("name", "messages")) == before == [(name, 1) for name, _ in before]
