@@ -139,4 +139,5 @@ manage_dep = declare_dependency(link_with: manage_lib, dependencies: [cluster_de
 
 # Only the build and the tests need the generated texts.
 manage_reference_dep = declare_dependency(dependencies: manage_dep, link_with: static_library('manage-reference',
-  'reference/reference.cpp', dependencies: manage_dep, override_options: ['optimization=0']))
+  'reference/openapi.cpp', 'reference/openapi_requests.cpp', 'reference/openapi_responses.cpp', 'reference/reference.cpp',
+  dependencies: manage_dep, override_options: ['optimization=0']))

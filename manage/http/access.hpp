@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/catalog/catalog.hpp"
+#include "manage/core/admin_rules.hpp"
 #include "manage/http/api_request.hpp"
 
 namespace warren::manage {

@@ -8,6 +8,7 @@
 #include "manage/core/operation_table.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/routes.hpp"
+#include "manage/reference/openapi.hpp"
 
 namespace warren::manage {
 namespace {
@@ -43,6 +44,7 @@ Requests use Basic authentication, by default on port 15672. Names in a path are
 - The header `x-unanswered-nodes` names the nodes whose rows are missing from a response.
 - An error has a status of 400 or above, and the body `{"error": ..., "reason": ...}`.
 - Requests and answers are those of RabbitMQ 3.13, except for the [listed differences](differences.md).
+- [openapi.json](openapi.json) describes the same routes in the format OpenAPI 3.1, for tools that generate clients.
 )";
 
 // ---- Markdown ----
@@ -155,7 +157,9 @@ std::vector<ReferencePage> reference_pages() {
     if (operation.is_command) commands += command_section(operation);
     if (!std::empty(operation.routes)) api += api_section(operation);
   }
-  return {{"docs/reference/commands.md", commands}, {"docs/reference/http-api.md", api}};
+  return {{"docs/reference/commands.md", commands},
+          {"docs/reference/http-api.md", api},
+          {"docs/reference/openapi.json", openapi_text()}};
 }
 
 std::string command_table_source() {

@@ -12,7 +12,7 @@ struct ReferencePage {
   std::string text;
 };
 
-// The references of the commands and of the HTTP API, in Markdown.
+// The references of the commands and of the HTTP API, in Markdown, and the OpenAPI file.
 std::vector<ReferencePage> reference_pages();
 
 // C++ that defines ctl::node_commands(): the rows of the commands, without handlers and routes.

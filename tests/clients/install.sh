@@ -11,6 +11,10 @@ need() { local package=$1; shift; "$@" >/dev/null 2>&1 || missing+=("$package");
 
 for module in pika amqp kombu celery; do need "python3-$module" /usr/bin/python3 -c "import $module"; done
 need python3-prometheus-client /usr/bin/python3 -c "import prometheus_client"
+need python3-yaml /usr/bin/python3 -c "import yaml"
+need python3-jsonschema /usr/bin/python3 -c "import jsonschema"
+need python3-pip /usr/bin/python3 -c "import pip"
+need openssl command -v openssl
 need amqp-tools command -v amqp-publish
 need librabbitmq-dev test -e /usr/include/amqp.h -o -e /usr/include/rabbitmq-c/amqp.h
 need gcc command -v cc
@@ -45,4 +49,11 @@ if [ ! -e "$CACHE/promtool" ]; then
   (cd "$folder" && apt-get -qq download prometheus && dpkg-deb -x ./*.deb .)
   cp "$folder/usr/bin/promtool" "$CACHE/promtool"
   rm -rf "$folder"
+fi
+# Debian 12 has no validator for OpenAPI. The folder is complete when it has a copy of the list that it was made from.
+if ! cmp -s openapi_requirements.txt "$CACHE/openapi-validator/requirements.txt"; then
+  rm -rf "$CACHE/openapi-validator"
+  PIP_ROOT_USER_ACTION=ignore /usr/bin/python3 -m pip install -q --disable-pip-version-check --no-deps --no-compile \
+    --target "$CACHE/openapi-validator" -r openapi_requirements.txt
+  cp openapi_requirements.txt "$CACHE/openapi-validator/requirements.txt"
 fi

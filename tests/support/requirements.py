@@ -13,6 +13,7 @@ OPTIONAL_MODULES = {
     "amqp": "python3-amqp",
     "celery": "python3-celery",
     "h2": "python3-h2",
+    "jsonschema": "python3-jsonschema",
     "kombu": "python3-kombu",
     "pika": "python3-pika",
     "prometheus_client": "python3-prometheus-client",

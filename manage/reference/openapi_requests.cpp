@@ -1,0 +1,176 @@
+// Describes from where arguments_of() and the listings take the values of a request.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "manage/core/arguments.hpp"
+#include "manage/reference/openapi_parts.hpp"
+
+namespace warren::manage {
+namespace {
+
+// A parameter that manage/http reads itself, so that no row declares it.
+struct SharedParameter {
+  std::string_view name;
+  std::string_view type;
+  std::string_view meaning;
+  std::string_view place = "query";
+};
+
+constexpr SharedParameter kSharedParameters[] = {
+    {"columns", "string", "only these fields, separated by commas; a.b is the field b within a"},
+    {"sort", "string", "the field by which the list is sorted"},
+    {"sort_reverse", "boolean", "reverses the order"},
+    {"page", "integer", "the number of a page, from 1; the response is then a page instead of a list"},
+    {"page_size", "integer", "objects on a page, at most 500 (100)"},
+    {"name", "string", "with page: only objects whose name contains this text, in upper or lower case"},
+    {"use_regex", "boolean", "name is a regular expression"},
+    {"disable_stats", "boolean", "leaves out the statistics of queues"},
+    {"enable_queue_totals", "boolean", "with disable_stats: keeps the numbers of messages"},
+    {"download", "string", "the name under which a browser saves the response"},
+    {"lengths_age", "integer", "with lengths_incr: adds samples of queue lengths for this many seconds"},
+    {"lengths_incr", "integer", "seconds between these samples"},
+    {"msg_rates_age", "integer", "with msg_rates_incr: adds samples of message counters for this many seconds"},
+    {"msg_rates_incr", "integer", "seconds between these samples"},
+    {"data_rates_age", "integer", "with data_rates_incr: adds samples of byte counters for this many seconds"},
+    {"data_rates_incr", "integer", "seconds between these samples"},
+    {"node_stats_age", "integer", "with node_stats_incr: adds samples of a node's resources for this many seconds"},
+    {"node_stats_incr", "integer", "seconds between these samples"},
+    {"x-vhost", "string", "only the objects of this virtual host", "header"},
+    {"x-reason", "string", "the reason that is sent to the clients", "header"},
+};
+
+// The kinds of counters in the objects of an operation; see manage/http/rates.hpp.
+struct SampledKind {
+  std::string_view operation;
+  std::string_view kind;
+};
+
+constexpr SampledKind kSampledKinds[] = {
+    {"get_channel", "msg_rates"},    {"get_connection", "data_rates"}, {"get_overview", "lengths"},
+    {"get_overview", "msg_rates"},   {"list_channels", "msg_rates"},   {"list_connections", "data_rates"},
+    {"list_exchanges", "msg_rates"}, {"list_nodes", "node_stats"},     {"list_queues", "lengths"},
+    {"list_queues", "msg_rates"},    {"list_vhosts", "lengths"},       {"list_vhosts", "msg_rates"},
+    {"list_vhosts", "data_rates"}};
+
+std::vector<std::string> shared_parameter_names(const Route& route) {
+  const Operation& operation = *route.operation;
+  const BodyForm form = body_form(route);
+  const bool is_list = form == BodyForm::list || form == BodyForm::paged_list;
+  std::vector<std::string> names;
+  if (is_list || form == BodyForm::object) names.emplace_back("columns");
+  if (is_list) names.insert(names.end(), {"sort", "sort_reverse"});
+  if (form == BodyForm::paged_list) names.insert(names.end(), {"page", "page_size", "name", "use_regex"});
+  if (is_list && operation.name == "list_queues") names.insert(names.end(), {"disable_stats", "enable_queue_totals"});
+  if (operation.name == "export_definitions") names.emplace_back("download");
+  for (const SampledKind& sampled : kSampledKinds)
+    if (sampled.operation == operation.name)
+      names.insert(names.end(), {fmt::format("{}_age", sampled.kind), fmt::format("{}_incr", sampled.kind)});
+  const bool has_vhosts = std::ranges::count(operation.columns, "vhost", &ColumnSpec::field) != 0;
+  if (is_list && has_vhosts && route.path.find("{vhost}") == std::string_view::npos) names.emplace_back("x-vhost");
+  if (std::ranges::count(operation.arguments, "reason", &Argument::name) != 0) names.emplace_back("x-reason");
+  return names;
+}
+
+// The parameters of the operation that path and route leave to the client.
+std::vector<Parameter> open_parameters(const Route& route) {
+  if (route.list != nullptr || route.runs_on_node) return {};
+  const QueryParameters preset = parse_query(route.preset);
+  std::vector<Parameter> open = parameters_of(*route.operation);
+  std::erase_if(open, [&](const Parameter& parameter) {
+    const auto has_it = [segment = fmt::format("{{{}}}", parameter.name)](const Route& one) {
+      return one.path.find(segment) != std::string_view::npos;
+    };
+    // An optional one in the path of another route, such as the destination of a binding, is the purpose of that route.
+    const bool is_in_path =
+        parameter.is_required ? has_it(route) : std::ranges::any_of(route.operation->routes, has_it);
+    const bool is_set_by_server =
+        parameter.name == "reason" || parameter.name == "columns" || parameter.name == "global";
+    return is_in_path || is_set_by_server || preset.contains(parameter.name) || parameter.name == route.body_argument;
+  });
+  return open;
+}
+
+// Only booleans can stand in the query. They are described there if the route usually has no body of arguments.
+bool belongs_in_query(const Route& route, const Parameter& parameter) {
+  const bool lacks_body = route.method == "GET" || route.method == "DELETE" || !route.body_argument.empty();
+  return parameter.type == ValueType::boolean && lacks_body && !route.is_strict;
+}
+
+std::string dashed_name(const Parameter& parameter) {
+  std::string name(parameter.api_name.empty() ? parameter.name : parameter.api_name);
+  std::ranges::replace(name, '_', '-');
+  return name;
+}
+
+JsonMap type_schema(ValueType type) {
+  switch (type) {
+    case ValueType::text: return {{"type", "string"}};
+    case ValueType::boolean: return {{"type", "boolean"}};
+    case ValueType::integer: return {{"type", "integer"}, {"format", "int64"}};
+    case ValueType::list: return {{"type", "array"}, {"items", type_schema(ValueType::text)}};
+    case ValueType::object: return {{"type", "object"}};
+    case ValueType::json:
+    case ValueType::any: break;
+  }
+  return {};
+}
+
+JsonMap parameter_schema(const Route& route, const Parameter& parameter) {
+  JsonMap schema = type_schema(parameter.type);
+  const auto& options = route.operation->options;
+  const QueryParameters defaults = parse_query(route.defaults);
+  // The meaning of an option names the default of the command, which is not that of such a route.
+  if (const auto given = defaults.find(parameter.name); given != defaults.end())
+    schema["default"] = *read_json(given->second);
+  else if (const auto option = std::ranges::find(options, parameter.name, &Option::name); option != options.end())
+    schema["description"] = option->meaning;
+  return schema;
+}
+
+JsonMap body_with_schema(JsonMap schema, bool is_required) {
+  return {{"required", is_required},
+          {"content", JsonMap{{"application/json", JsonMap{{"schema", std::move(schema)}}}}}};
+}
+
+}  // namespace
+
+JsonList openapi_parameters(const Route& route) {
+  JsonList described;
+  for (const Parameter& parameter : open_parameters(route))
+    if (belongs_in_query(route, parameter))
+      described.push_back(
+          JsonMap{{"name", dashed_name(parameter)}, {"in", "query"}, {"schema", parameter_schema(route, parameter)}});
+  for (const std::string& name : shared_parameter_names(route)) described.push_back(component_link("parameters", name));
+  return described;
+}
+
+JsonMap openapi_request_body(const Route& route) {
+  if (route.method == "GET") return {};
+  if (!route.body_argument.empty())
+    return body_with_schema({{"type", "object"}, {"description", fmt::format("the {}", route.body_argument)}}, true);
+  JsonMap properties;
+  JsonList required;
+  for (const Parameter& parameter : open_parameters(route)) {
+    if (belongs_in_query(route, parameter)) continue;
+    const std::string name = parameter.api_name.empty() ? std::string(parameter.name) : dashed_name(parameter);
+    properties[name] = parameter_schema(route, parameter);
+    if (parameter.is_required) required.emplace_back(name);
+  }
+  if (properties.empty()) return {};
+  JsonMap schema{{"type", "object"}, {"properties", std::move(properties)}};
+  if (!required.empty()) schema["required"] = required;
+  if (route.is_strict) schema["additionalProperties"] = false;
+  return body_with_schema(std::move(schema), !required.empty());
+}
+
+JsonMap openapi_shared_parameters() {
+  JsonMap shared;
+  for (const SharedParameter& one : kSharedParameters)
+    shared[one.name] = JsonMap{
+        {"name", one.name}, {"in", one.place}, {"description", one.meaning}, {"schema", JsonMap{{"type", one.type}}}};
+  return shared;
+}
+
+}  // namespace warren::manage
