@@ -80,7 +80,6 @@ def continuous():
     return [
         Step(clients, "tools/install e2fsprogs && tests/clients/install.sh", "install"),
         Step(operators, "tests/scenarios/operators/install.sh", "install"),
-        Step("install-helm", "tests/scenarios/helm/install.sh", "install"),
         Step("install-registry", "tests/scenarios/registry/install.sh", "install"),
         Step("install-examples", "tests/examples/install.sh", "install"),
         Step("install-web", "tools/install lmdb-utils && tests/scenarios/web/install.sh", "install"),
@@ -93,7 +92,6 @@ def continuous():
         scenarios("partitions", clients, operators),
         scenarios("registry", "install-registry"),
         scenarios("operators", operators),
-        scenarios("helm", "install-helm"),
         scenarios("shovels", operators, options=f"--ignore {SHOVELS_REFERENCE}"),
         scenarios("management", clients, operators),
         conformance("conformance-1-shard", "--shards 1"),
@@ -123,6 +121,8 @@ def remaining():
     return [
         Step("install-spin", "tools/install spin gcc", "install"),
         Step("install-rabbitmq", "tests/differential/install.sh && tests/differential/install.sh 4.2.5", "install"),
+        # Debian has no Helm. It comes from conda-forge, like RabbitMQ, and --ci needs nothing from there.
+        Step("install-helm", "tests/scenarios/helm/install.sh", "install"),
         build("build-mutants", "mutants", f"{SIMULATORS} tests/broker-tests tests/cluster-tests tests/shard-tests"),
         Step("build-simulators-asan", f"tools/build asan {SIMULATORS}", "build", ("build-asan",), 3600),
         Step("build-tsan", tsan, "build", ("install-clang",), 3600),
@@ -138,6 +138,7 @@ def remaining():
         # The sanitizer never frees its own memory, so a memory alarm would not end. Two steps with TSan's nodes starve each other.
         conformance("conformance-tsan", "--shards 3 -m 'not frees_memory'", "build-tsan", "lanes-tsan", environment="WARREN_BUILD=build/tsan "),
         live("lanes-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/cluster/test_lanes.py", "build-tsan"),
+        scenarios("helm", "install-helm"),
         live("differential", f"{PYTEST} tests/differential/test_differences.py", "install-rabbitmq"),
         live("shovels-reference", f"{PYTEST} -n 3 {SHOVELS_REFERENCE}", "install-rabbitmq"),
         live("package", "tests/package/debian_package.sh", "build-package"),

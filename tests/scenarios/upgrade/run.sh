@@ -1,19 +1,32 @@
 #!/bin/bash
-# Builds an artificial next version: the last commit with one more feature level. Then runs the scenarios of upgrades to it.
-# The arguments are --build-only, or options of pytest.
+# Builds two versions, and runs the scenarios of upgrades from one to the other. The arguments are --build-only, or options of pytest.
+#   the baseline   the latest release, which is the commit that has written the newest archive in baselines/
+#   the next one   the last commit, with one more feature level, so that there is always a new feature to wait for
 source "$(dirname "$0")/../../../tools/lib.sh"
 cd "$ROOT"
-commit=$(git rev-parse --verify HEAD) || die "the next version is made from the last commit, and there is none"
-tree=build/next/$commit
-if [ ! -e "$tree/meson.build" ]; then
-  rm -rf build/next
-  mkdir -p "$tree" && git archive "$commit" | tar -x -C "$tree"
-  sed -i "1s/version: '[0-9.]*/&-next/" "$tree/meson.build"
+
+# unpack COMMIT TREE: returns false if the tree is there already.
+unpack() {
+  [ ! -e "$2/meson.build" ] || return 1
+  rm -rf "$(dirname "$2")"
+  mkdir -p "$2" && git archive "$1" | tar -x -C "$2"
+}
+
+last=$(git rev-parse --verify HEAD) || die "the next version is made from the last commit, and there is none"
+[ "$(git rev-parse --is-shallow-repository)" = false ] || die "the baseline is in the history; run git fetch --unshallow"
+released=$(git log -1 --format=%H -- tests/scenarios/upgrade/baselines)
+baseline=build/baseline/$released
+next=build/next/$last
+unpack "$released" "$baseline" || true
+if unpack "$last" "$next"; then
+  sed -i "1s/version: '[0-9.]*/&-next/" "$next/meson.build"
   sed -i -e 's/\(FeatureLevel kFeatureLevel = [0-9]*\);/\1 + 1;/' \
     -e '/^inline constexpr Feature kFeatures/a {"next_level", kFeatureLevel, "exists only in the test of upgrades"},' \
-    "$tree/base/features.hpp"
+    "$next/base/features.hpp"
 fi
-"$tree/tools/install"
-"$tree/tools/build" debug warren
+for tree in "$baseline" "$next"; do
+  "$tree/tools/install"
+  "$tree/tools/build" debug warren
+done
 [ "${1:-}" != --build-only ] || exit 0
-WARREN_NEXT=$tree/build/debug exec "$PYTHON" -m pytest tests/scenarios/upgrade "$@"
+WARREN_BASELINE=$baseline/build/debug WARREN_NEXT=$next/build/debug exec "$PYTHON" -m pytest tests/scenarios/upgrade/test_upgrades.py "$@"

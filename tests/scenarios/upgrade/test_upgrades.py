@@ -1,4 +1,4 @@
-"""Clusters of this version and an artificial next one (run.sh)."""
+"""Clusters of the latest release and of the next version, which is the last commit (run.sh)."""
 
 import os
 import pathlib
@@ -13,17 +13,20 @@ from tests.support.paths import BUILD
 from tests.support.speed import check_speed
 from tests.support.waiting import wait_for
 
-THIS, NEXT = None, pathlib.Path(os.environ.get("WARREN_NEXT", "")).resolve()
+BASELINE = pathlib.Path(os.environ.get("WARREN_BASELINE", "")).resolve()
+NEXT = pathlib.Path(os.environ.get("WARREN_NEXT", "")).resolve()
 
 pytestmark = pytest.mark.skipif(
     "WARREN_NEXT" not in os.environ, reason="needs the next version; run tests/scenarios/upgrade/run.sh"
 )
 
 
-def present_cluster(cluster):
+def baseline_cluster(cluster):
     config = cluster.folder / "paged.conf"
     config.write_text(PAGED)
     first, *others = [cluster.node(name, "--config", str(config)) for name in "abc"]
+    for node in first, *others:
+        node.version = BASELINE
     return cluster.await_running(
         first.start(), *(node.start("--join", f"localhost:{first.cluster_port}") for node in others)
     )
@@ -40,7 +43,7 @@ def replace(node, version, queue):
 def test_upgrade_and_downgrade_under_load_lose_nothing(cluster):
     """Two of three nodes are upgraded and downgraded, then all are upgraded; nothing is lost, and no publisher waits
     for a second."""
-    a, b, c = members = declared(present_cluster(cluster))
+    a, b, c = members = declared(baseline_cluster(cluster))
     a.declare(queue="paged", durable=True)
     backlog(a, "paged", 5000, 200)
     history = History()
@@ -51,7 +54,7 @@ def test_upgrade_and_downgrade_under_load_lose_nothing(cluster):
         worker.start()
     # The way back is open until all members have the new version.
     for step, (version, node) in enumerate(
-        [(NEXT, a), (NEXT, b), (THIS, a), (THIS, b), (NEXT, c), (NEXT, a), (NEXT, b)]
+        [(NEXT, a), (NEXT, b), (BASELINE, a), (BASELINE, b), (NEXT, c), (NEXT, a), (NEXT, b)]
     ):
         count = len(history.confirmed)
         wait_for(lambda count=count: len(history.confirmed) > count + 1500, what="messages flow")
@@ -79,7 +82,7 @@ def test_upgrade_and_downgrade_under_load_lose_nothing(cluster):
 
 def test_features_wait_for_all_members(cluster):
     """A new feature is unavailable until all members have it, and then no member can be downgraded."""
-    a, b, c = with_messages(present_cluster(cluster))
+    a, b, c = with_messages(baseline_cluster(cluster))
     for node in (a, b):
         replace(node, NEXT, "kept")
     refusal = f"the feature 'next_level' needs the support of all members; upgrade or remove {c.name}"
@@ -87,7 +90,7 @@ def test_features_wait_for_all_members(cluster):
     replace(c, NEXT, "kept")
     wait_for(lambda: c.ctl_code("enable_feature_flag", "next_level") == 0, what="the feature is active")
     c.stop()
-    c.version = THIS
+    c.version = BASELINE
     c.launch()
     wait_for(lambda: not c.alive(), what="the older version ends")
     assert "a downgrade is no longer possible" in c.log()
@@ -97,6 +100,6 @@ def test_features_wait_for_all_members(cluster):
 
 def test_unfinished_upgrade_is_reported(cluster):
     """doctor reports mixed versions until all nodes are upgraded."""
-    a, b, c = with_messages(present_cluster(cluster))
+    a, b, c = with_messages(baseline_cluster(cluster))
     replace(a, NEXT, "kept")
     repair(a, "mixed_versions", by_hand=lambda: [replace(node, NEXT, "kept") for node in (b, c)])
