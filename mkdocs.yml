@@ -3,6 +3,7 @@ site_name: Warren
 site_description: A clustered message broker for the clients and tools of RabbitMQ
 site_dir: build/site
 hooks: [tools/site_hooks.py]
+extra_css: [site.css]
 
 theme:
   name: material
