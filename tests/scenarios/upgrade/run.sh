@@ -12,21 +12,31 @@ unpack() {
   mkdir -p "$2" && git archive "$1" | tar -x -C "$2"
 }
 
+build() {
+  "$1/tools/install"
+  "$1/tools/build" debug warren
+}
+
 last=$(git rev-parse --verify HEAD) || die "the next version is made from the last commit, and there is none"
 [ "$(git rev-parse --is-shallow-repository)" = false ] || die "the baseline is in the history; run git fetch --unshallow"
 released=$(git log -1 --format=%H -- tests/scenarios/upgrade/baselines)
-baseline=build/baseline/$released
+
+# Until the product changes after a release, the usual build is the baseline.
+baseline=build/release
+if ! git diff --quiet "$released" -- . ':!docs' ':!examples' ':!tests' ':!*.md'; then
+  unpack "$released" "build/baseline/$released" || true
+  build "build/baseline/$released"
+  baseline=build/baseline/$released/build/debug
+fi
+
 next=build/next/$last
-unpack "$released" "$baseline" || true
 if unpack "$last" "$next"; then
   sed -i "1s/version: '[0-9.]*/&-next/" "$next/meson.build"
   sed -i -e 's/\(FeatureLevel kFeatureLevel = [0-9]*\);/\1 + 1;/' \
     -e '/^inline constexpr Feature kFeatures/a {"next_level", kFeatureLevel, "exists only in the test of upgrades"},' \
     "$next/base/features.hpp"
 fi
-for tree in "$baseline" "$next"; do
-  "$tree/tools/install"
-  "$tree/tools/build" debug warren
-done
+build "$next"
+
 [ "${1:-}" != --build-only ] || exit 0
-WARREN_BASELINE=$baseline/build/debug WARREN_NEXT=$next/build/debug exec "$PYTHON" -m pytest tests/scenarios/upgrade/test_upgrades.py "$@"
+WARREN_BASELINE=$baseline WARREN_NEXT=$next/build/debug exec "$PYTHON" -m pytest tests/scenarios/upgrade/test_upgrades.py "$@"
