@@ -1,4 +1,4 @@
-// Operations for the web interface: its login, and what its forms may offer.
+// Operations for the web interface: its login, the state of the nodes, and what its forms may offer.
 #include <utility>
 
 #include "broker/session/checks/permissions.hpp"
@@ -6,12 +6,24 @@
 #include "manage/definitions/known_keys.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
+#include "manage/nodes/cluster_report.hpp"
 
 namespace warren::manage {
 namespace {
 
 // The empty expression, and "^$" with which operators write it, allow no name.
 bool allows_some_name(std::string_view pattern) { return !pattern.empty() && pattern != "^$"; }
+
+// Every page shows these, so they must need no query. The last alarms of a node that is down have no effect.
+JsonList node_states(const ClusterStatus& status) {
+  JsonList nodes;
+  for (const MemberStatus& member : status.members)
+    nodes.emplace_back(
+        JsonMap{{"name", member.name},
+                {"state", member_state(member)},
+                {"alarms", member.is_reachable ? JsonList(member.alarms.begin(), member.alarms.end()) : JsonList()}});
+  return nodes;
+}
 
 RequestStep get_login(const JsonMap&, const AdminContext& context) {
   const broker::UserDefinition* user = context.catalog.find_user(context.user);
@@ -30,6 +42,8 @@ RequestStep get_login(const JsonMap&, const AdminContext& context) {
                                        {"cluster_name", status.cluster_name},
                                        {"node", context.node},
                                        {"version", WARREN_VERSION},
+                                       {"nodes", node_states(status)},
+                                       {"has_majority", status.no_majority.empty()},
                                        {"has_registry", has_registry(context)}}));
 }
 
@@ -47,6 +61,23 @@ HttpResponse respond_cookie(const ApiRequest& request, const AdminResult& result
   HttpResponse response = respond_value(request, result);
   response.login_token = request.login_token;
   return response;
+}
+
+RequestStep change_own_password(const JsonMap& arguments, const AdminContext& context) {
+  if (context.user.empty()) return refuse("the request has no user", kUsage, "no_user");
+  JsonMap of_user = arguments;
+  of_user["username"] = context.user;
+  return first_step(*find_operation("change_password"), std::move(of_user), context);
+}
+
+// A cookie is not enough, because a browser may have been left open. Without one, the login has checked the present
+// password, with its limits for wrong guesses.
+RequestStep require_present_password(const ApiRequest& request, const AdminContext& context) {
+  if (request.login_end_s != 0)
+    return refuse("the request must have the present password, not a login cookie", kUnavailable, "not_authorised");
+  Result<JsonMap, AdminError> arguments = arguments_of(request);
+  if (!arguments) return AdminResult(std::move(arguments.error()));
+  return first_step(*request.route->operation, *std::move(arguments), context);
 }
 
 RequestStep get_rights(const JsonMap& arguments, const AdminContext& context) {
@@ -73,12 +104,19 @@ const Operation kWebOperations[] = {
      .routes = {{.method = "POST", .path = "/api/web-login", .respond = respond_cookie, .issues_token = true},
                 {.method = "DELETE", .path = "/api/web-login", .respond = respond_cookie, .list = log_out}}},
     {.name = "get_login",
-     .meaning = "Shows the user of the request, and the cluster, node and version that answer it",
+     .meaning = "Shows the user of the request, the node that answers it, and the states and alarms of all nodes",
      .is_command = false,
      .app = AppState::any,
      .run = get_login,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/web-login"}}},
+    {.name = "change_own_password",
+     .meaning = "Changes the password of the user of the request, which must have the present one and not a cookie",
+     .arguments = {{"password"}},
+     .is_command = false,
+     .run = change_own_password,
+     .required_tag = RequiredTag::management,
+     .routes = {{.method = "PUT", .path = "/api/web-login/password", .list = require_present_password}}},
     {.name = "get_rights",
      .meaning = "Shows whether the user of the request may configure, write and read a queue or exchange of this name",
      .arguments = {{"name"}},

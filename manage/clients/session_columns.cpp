@@ -250,6 +250,12 @@ const broker::Shares* shares_of(const ConsumerListing& listing) {
 
 bool is_standby(const ConsumerListing& listing) { return listing.consumer.first && shares_of(listing)->is_standby(); }
 
+// Null unless the consumer reads a stream, and the stream has named its start.
+JsonValue consumer_next_offset(const ConsumerListing& listing) {
+  const auto& cursor = listing.consumer.stream;
+  return cursor != nullptr && cursor->next_offset ? JsonValue(*cursor->next_offset) : JsonValue();
+}
+
 constexpr Column<ConsumerListing> kConsumerColumns[] = {
     {{"queue_name", "queue.name"},
      [](const ConsumerListing& listing) {
@@ -273,6 +279,7 @@ constexpr Column<ConsumerListing> kConsumerColumns[] = {
        return broker::session::ack_limit_ms(listing.consumer.queue.id, listing.catalog, listing.consumer_timeout_ms);
      }},
     {"arguments", [](const ConsumerListing& listing) { return value_of(listing.consumer.arguments); }},
+    {unless_null("next_offset"), consumer_next_offset},
     {{"vhost", "queue.vhost"}, vhost<ConsumerListing>},
     {{"channel_name", "channel_details.name"}, channel_name<ConsumerListing>},
     {{"channel_number", "channel_details.number"},

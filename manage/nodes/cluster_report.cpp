@@ -16,7 +16,10 @@ void count_members(const broker::Catalog& catalog, const broker::QueueDefinition
   NodeQueues& owner = all[queue.owner];
   owner.durable += queue.in_sync.empty();
   ++(is_quorum_critical(catalog, queue, queue.owner) ? owner.paused : owner.failing_over);
-  for (const NodeId node : queue.mirrors) all[node].needed_members += is_quorum_critical(catalog, queue, node);
+  for (const NodeId node : queue.mirrors) {
+    ++all[node].members;
+    all[node].needed_members += is_quorum_critical(catalog, queue, node);
+  }
 }
 
 void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
@@ -84,13 +87,13 @@ StopEffects effects_of_stop(const MemberStatus& member, const NodeQueues& held, 
   return effects;
 }
 
+}  // namespace
+
 std::string_view member_state(const MemberStatus& member) {
   if (!member.is_reachable) return "down";
   if (!member.running) return "not serving";
   return member.draining ? "maintenance" : "running";
 }
-
-}  // namespace
 
 std::map<NodeId, NodeQueues> count_node_queues(const broker::Catalog& catalog) {
   std::map<NodeId, NodeQueues> all;

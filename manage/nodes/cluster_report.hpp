@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <string_view>
 
 #include "broker/catalog/catalog.hpp"
 #include "manage/protocol/status.hpp"
@@ -20,6 +21,7 @@ struct NodeQueues {
   std::size_t durable = 0;  // of all of these, unless another member is in sync
   std::size_t mirrors = 0;
   std::size_t mirrors_in_sync = 0;
+  std::size_t members = 0;         // mirrors of queues with members, which keep their seats while the node is down
   std::size_t only_mirrors = 0;    // no other mirror of their queues is in sync
   std::size_t needed_members = 0;  // mirrors without which their queues have no majority
 
@@ -28,6 +30,9 @@ struct NodeQueues {
 
 // Has an entry for each member, and for former members that still own queues. Visits every queue.
 std::map<NodeId, NodeQueues> count_node_queues(const broker::Catalog& catalog);
+
+// "running", "maintenance", "not serving" or "down", as the responding node sees it.
+std::string_view member_state(const MemberStatus& member);
 
 // Returns "node", "leader", "nodes", "timeline" and "message". `timeline`: maps of "time" and "text".
 JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& catalog, JsonList timeline);

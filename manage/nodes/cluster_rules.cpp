@@ -181,6 +181,8 @@ class ClusterRules {
     const NodeQueues& held = held_by(member);
     Problem problem{fmt::format("Node {} is down or unreachable.", member.name), {start_node(member)}};
     if (held.queues() != 0) problem.text += fmt::format(" Unavailable queues: {}.", held.queues());
+    if (held.members != 0)
+      problem.text += fmt::format(" Quorum queues and streams that lack a copy: {}.", held.members);
     if (!can_remove || member.running) return problem;
     problem.remedies.push_back(
         {"If it will never return, remove it.",

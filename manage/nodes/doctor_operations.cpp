@@ -9,6 +9,7 @@
 #include "manage/http/routes.hpp"
 #include "manage/nodes/cluster_report.hpp"
 #include "manage/placement/preview.hpp"
+#include "manage/replication/member_rules.hpp"
 #include "manage/replication/member_state.hpp"
 
 namespace warren::manage {
@@ -45,17 +46,22 @@ RequestStep examine_placement(const std::shared_ptr<ProblemList>& problems, cons
 RequestStep examine_definitions(const Rows& rows, const JsonMap&, const AdminContext& context) {
   const auto problems = std::make_shared<ProblemList>();
   problems->add_rows(rows);
+  const auto outages = std::make_shared<MemberOutages>();
   CatalogScan scan;
   if (context.app_running) scan.exchanges = exchanges_in(context.catalog, {});
   if (context.app_running) scan.queues = queues_with_members(context.catalog);
-  scan.on_queue = [problems, target_group_size = context.cluster_status().target_group_size](
+  scan.on_queue = [problems, outages, target_group_size = context.cluster_status().target_group_size](
                       CatalogScan&, const broker::QueueDefinition& queue, const AdminContext& now) {
+    outages->examine(now.catalog, queue);
     find_member_problems(now.catalog, queue, target_group_size, *problems);
   };
   scan.on_exchange = [problems](CatalogScan&, const broker::Exchange& exchange, const AdminContext& now) {
     find_exchange_problems(now.catalog, exchange, *problems);
   };
-  scan.finish = [problems](Rows&, const AdminContext& now) { return examine_placement(problems, now); };
+  scan.finish = [problems, outages](Rows&, const AdminContext& now) {
+    outages->report(*problems);
+    return examine_placement(problems, now);
+  };
   return run_scan(std::move(scan), context);
 }
 

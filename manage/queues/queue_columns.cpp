@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "amqp/properties.hpp"
+#include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/consumers/consumers.hpp"
 #include "broker/queue/queue_types.hpp"
@@ -19,6 +20,7 @@
 #include "manage/core/erlang_cells.hpp"
 #include "manage/partitioned/partition_rows.hpp"
 #include "manage/replication/member_rows.hpp"
+#include "manage/replication/member_state.hpp"
 #include "manage/topology/policy_rows.hpp"
 
 namespace warren::manage {
@@ -138,6 +140,36 @@ JsonValue node_names(const QueueListing& listing) {
   JsonList names;
   for (const NodeId node : listing.definition.*nodes) names.emplace_back(node_name(listing.catalog, node));
   return names;
+}
+
+// A mirror leaves its queue when its node goes down, so only the policy knows how many there should be.
+std::size_t copies_by_policy(const QueueListing& listing) {
+  using Mode = broker::MirrorSpec::Mode;
+  const broker::MirrorSpec spec =
+      broker::mirror_spec(listing.catalog, listing.catalog.policy_of(listing.definition.ref.id).get());
+  std::size_t nodes = 0;
+  listing.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    const bool keeps_copies = node.kind != broker::NodeKind::witness && !node.decommissioning;
+    nodes += keeps_copies && (spec.mode != Mode::nodes || contains(spec.nodes, node.id));
+  });
+  return std::max<std::size_t>(spec.mode == Mode::exactly ? std::min(spec.count, nodes) : nodes, 1);
+}
+
+// Null if the queue is not replicated.
+JsonValue copies_wanted(const QueueListing& listing) {
+  const broker::QueueDefinition& queue = listing.definition;
+  if (queue.has_members()) return planned_members(queue) + queue.group->vacant_seats;
+  return is_mirrored_classic(listing) ? JsonValue(copies_by_policy(listing)) : JsonValue();
+}
+
+// Wanted copies that do not exist, are not in sync, or are on a node that is down. Null if the queue is not replicated.
+JsonValue copies_missing(const QueueListing& listing) {
+  const JsonValue wanted = copies_wanted(listing);
+  if (wanted.is_null()) return {};
+  const broker::QueueDefinition& queue = listing.definition;
+  const auto is_online = [&](NodeId node) { return listing.catalog.node_reachable(node); };
+  const std::int64_t present = std::ranges::count_if(queue.in_sync, is_online) + (is_online(queue.owner) ? 1 : 0);
+  return std::max<std::int64_t>(wanted.to_number<std::int64_t>() - present, 0);
 }
 
 // The connection of an exclusive queue, with the same opaque pid as in list_connections.
@@ -351,6 +383,14 @@ constexpr QueueColumn kQueueColumns[] = {
     {.spec = unless_null("synchronised_slave_nodes"),
      .value = node_names<&broker::QueueDefinition::in_sync>,
      .source = CellSource::catalog},
+    {.spec = unless_null("copies_wanted"),
+     .value = copies_wanted,
+     .source = CellSource::catalog,
+     .merge = PartitionMerge::maximum},
+    {.spec = unless_null("copies_missing"),
+     .value = copies_missing,
+     .source = CellSource::catalog,
+     .merge = PartitionMerge::maximum},
     {.spec = "vhost",
      .value = [](const QueueListing& listing) { return vhost_name(listing.catalog, listing.definition.vhost); },
      .source = CellSource::catalog},

@@ -1,5 +1,9 @@
-// Problems of the members of one queue. The catalog shows them, so they are found while the owner is down too.
+// Problems of the members of queues. The catalog shows them, so they are found while an owner is down too.
+#include "manage/replication/member_rules.hpp"
+
 #include <fmt/format.h>
+
+#include <algorithm>
 
 #include "cluster/placement/layout.hpp"
 #include "manage/core/columns.hpp"
@@ -9,45 +13,28 @@
 namespace warren::manage {
 namespace {
 
+// The nodes with a copy that cannot confirm a message, in the order of their names.
+struct AbsentCopies {
+  std::vector<std::string_view> down;
+  std::vector<std::string_view> behind;  // online, and not in sync
+};
+
+AbsentCopies absent_copies(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  AbsentCopies absent;
+  for (const NodeId node : nodes_with_copy(queue))
+    if (!catalog.node_reachable(node))
+      absent.down.push_back(node_name(catalog, node));
+    else if (node != queue.owner && !contains(queue.in_sync, node))
+      absent.behind.push_back(node_name(catalog, node));
+  std::ranges::sort(absent.down);
+  std::ranges::sort(absent.behind);
+  return absent;
+}
+
 class MemberRules {
  public:
   MemberRules(const broker::Catalog& catalog, const broker::QueueDefinition& queue, ProblemList& problems)
-      : catalog_(catalog), queue_(queue), problems_(problems) {
-    for (const NodeId node : nodes_with_copy(queue))
-      if (!catalog.node_reachable(node))
-        down_.push_back(node_name(catalog, node));
-      else if (node != queue.owner && !contains(queue.in_sync, node))
-        behind_.push_back(node_name(catalog, node));
-  }
-
-  void examine_availability() {
-    if (broker::are_members_suspended(catalog_))
-      return add("members_suspended", Severity::critical, [&] {
-        return Problem{"does not serve: the cluster has continued without a majority of its nodes.",
-                       {{"Start the missing nodes, or repair the network."}}};
-      });
-    // With all nodes up, only vacant seats can be missing.
-    if (!down_.empty() && !broker::has_majority(catalog_, queue_))
-      return add("queue_without_majority", Severity::critical, [&] {
-        return Problem{fmt::format("neither confirms nor delivers without {}.", fmt::join(down_, ", ")),
-                       {{"Start these nodes, or repair the network."}}};
-      });
-    if (!down_.empty())
-      add("member_down", Severity::warning, [&] {
-        const bool has_spare = serving_members(catalog_, queue_) > broker::majority_of(queue_);
-        Problem problem{fmt::format("lacks its copy on {}{}.", fmt::join(down_, ", "),
-                                    has_spare ? "" : ", and tolerates no further failure"),
-                        {{"Start the node. By default, a member that is down for 15 minutes is replaced."}}};
-        if (const broker::NodeDefinition* spare = spare_node())
-          problem.remedies.push_back({"Or replace it.", {command(true, spare->name), command(false, down_.front())}});
-        return problem;
-      });
-    if (!behind_.empty())
-      add("member_catching_up", Severity::notice, [&] {
-        return Problem{fmt::format("has a copy on {} that is not in sync yet.", fmt::join(behind_, ", ")),
-                       {{"Wait, and stop no other member. If it lasts, check that node's disk, alarms and links."}}};
-      });
-  }
+      : catalog_(catalog), queue_(queue), problems_(problems) {}
 
   void examine_seats() {
     if (queue_.group->vacant_seats == 0) return;
@@ -68,9 +55,10 @@ class MemberRules {
         return Problem{fmt::format("has only {} of its {} members.", size, wanted),
                        {{"The cluster adds members by itself within seconds, unless a node has an alarm, an upgrade is "
                          "unfinished, or the reconciliation is off. This adds one at once.",
-                         {command(true, spare_node()->name)}}}};
+                         {add_command(spare_node()->name)}}}};
       });
-    if (!down_.empty() || !queue_.group->leaving.empty() || (size > 1 && size % 2 != 0)) return;
+    if (!queue_.group->leaving.empty() || (size > 1 && size % 2 != 0)) return;
+    if (!absent_copies(catalog_, queue_).down.empty()) return;
     const broker::NodeDefinition* spare = spare_node();
     if (size == 1 && (spare == nullptr || catalog_.node_count() < broker::kDefaultGroupSize)) return;
     add(size <= 2 ? "no_failure_tolerated" : "even_members", Severity::notice, [&] {
@@ -79,7 +67,7 @@ class MemberRules {
                     : fmt::format("has {} members, which tolerate no more failures than {}.", size, size - 1),
           {spare == nullptr
                ? Remedy{"Add a node to the cluster, and then to the members."}
-               : Remedy{"Add a member; three tolerate one failure, five tolerate two.", {command(true, spare->name)}}}};
+               : Remedy{"Add a member; three tolerate one failure, five tolerate two.", {add_command(spare->name)}}}};
     });
   }
 
@@ -99,15 +87,13 @@ class MemberRules {
     return spare;
   }
 
-  std::string command(bool adds, std::string_view node) const {
+  std::string add_command(std::string_view node) const {
     const std::string_view vhost = vhost_name(catalog_, queue_.vhost);
     if (queue_.type == broker::QueueType::delayed)
-      return ctl_command({adds ? "grow" : "shrink", "--vhost-pattern", exact_pattern(vhost), "--queue-pattern",
-                          exact_pattern(queue_.name)},
-                         {node}) +
-             (adds ? " all" : "");
-    const std::string name =
-        fmt::format("{}_{}", adds ? "add" : "delete", queue_.type == broker::QueueType::stream ? "replica" : "member");
+      return ctl_command(
+          {"grow", "--vhost-pattern", exact_pattern(vhost), "--queue-pattern", exact_pattern(queue_.name)},
+          {node, "all"});
+    const std::string_view name = queue_.type == broker::QueueType::stream ? "add_replica" : "add_member";
     if (!queue_.is_partition()) return ctl_command({name, "-p", vhost}, {queue_.name, node});
     return ctl_command({name, "-p", vhost, "--partition", std::to_string(queue_.partitioning->number)},
                        {queue_.name, node});
@@ -116,17 +102,68 @@ class MemberRules {
   const broker::Catalog& catalog_;
   const broker::QueueDefinition& queue_;
   ProblemList& problems_;
-  std::vector<std::string_view> down_;    // nodes with a copy
-  std::vector<std::string_view> behind_;  // online, and not in sync
 };
 
 }  // namespace
+
+void MemberOutages::examine(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  if (!queue.has_members()) return;
+  const auto count = [&](Kind kind, const std::vector<std::string_view>& nodes) {
+    Affected& affected = by_cause_[{kind, fmt::format("{}", fmt::join(nodes, ", "))}];
+    if (affected.queues == 0) {
+      affected.first_subject = subject_of(catalog, queue);
+      affected.first_vhost = vhost_name(catalog, queue.vhost);
+    }
+    ++affected.queues;
+  };
+  const AbsentCopies absent = absent_copies(catalog, queue);
+  if (broker::are_members_suspended(catalog))
+    count(Kind::suspended, {});
+  else if (!absent.down.empty() && !broker::has_majority(catalog, queue))  // otherwise only vacant seats are missing
+    count(Kind::without_majority, absent.down);
+  else if (!absent.behind.empty())
+    count(Kind::catching_up, absent.behind);
+}
+
+Problem MemberOutages::describe(Kind kind, const std::string& nodes, const Affected& affected) {
+  const bool is_one = affected.queues == 1;
+  const std::string subject = is_one ? affected.first_subject : fmt::format("{} queues", affected.queues);
+  Problem problem{{}, {}, is_one ? affected.first_vhost : ""};
+  switch (kind) {
+    case Kind::suspended:
+      problem.text =
+          fmt::format("{} cannot serve: the cluster has continued without a majority of its nodes.", subject);
+      problem.remedies = {{"Start the missing nodes, or repair the network."}};
+      break;
+    case Kind::without_majority:
+      problem.text = fmt::format("{} can neither confirm nor deliver without {}.", subject, nodes);
+      problem.remedies = {{"Start these nodes, or repair the network."}};
+      break;
+    case Kind::catching_up:
+      problem.text =
+          fmt::format("{} {} a copy on {} that is not in sync yet.", subject, is_one ? "has" : "have", nodes);
+      problem.remedies = {{"Wait, and stop no other member. If it lasts, check that node's disk, alarms and links."}};
+      break;
+  }
+  return problem;
+}
+
+void MemberOutages::report(ProblemList& problems) const {
+  for (const auto& entry : by_cause_) {
+    const Kind kind = entry.first.first;
+    const auto problem = [&] { return describe(kind, entry.first.second, entry.second); };
+    switch (kind) {
+      case Kind::suspended: problems.add("members_suspended", Severity::critical, problem); break;
+      case Kind::without_majority: problems.add("queue_without_majority", Severity::critical, problem); break;
+      case Kind::catching_up: problems.add("member_catching_up", Severity::notice, problem); break;
+    }
+  }
+}
 
 void find_member_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                           std::size_t target_group_size, ProblemList& problems) {
   if (!queue.has_members()) return;
   MemberRules rules(catalog, queue, problems);
-  rules.examine_availability();
   rules.examine_seats();
   rules.examine_size(target_group_size);
 }

@@ -6,8 +6,9 @@ import { ApiError, logIn, send } from "./lib/api.js";
 import { text } from "./lib/format.js";
 import { form, input } from "./lib/forms.js";
 import { hasTag, loadLogin, reasonOf, refresh, refreshIfWatched, showLoginForm, state } from "./lib/state.js";
+import { troubleView } from "./lib/trouble.js";
 import { name } from "./lib/widgets.js";
-import { channelsPage, connectionPage, connectionsPage, consumersPage } from "./pages/clients.js";
+import { channelPage, channelsPage, connectionPage, connectionsPage, consumersPage } from "./pages/clients.js";
 import { clusterPage } from "./pages/cluster.js";
 import { configPage, configsPage } from "./pages/configs.js";
 import { definitionsPage } from "./pages/definitions.js";
@@ -15,18 +16,23 @@ import { exchangePage, exchangesPage } from "./pages/exchanges.js";
 import { linksPage } from "./pages/links.js";
 import { nodePage, nodesPage } from "./pages/nodes.js";
 import { overviewPage } from "./pages/overview.js";
+import { accountPage } from "./pages/passwords.js";
 import { policiesPage } from "./pages/policies.js";
 import { queuePage, queuesPage } from "./pages/queues.js";
 import { servicePage, servicesPage } from "./pages/services.js";
-import { userPage, usersPage, vhostsPage } from "./pages/users.js";
+import { userPage, usersPage } from "./pages/users.js";
+import { vhostPage, vhostsPage } from "./pages/vhosts.js";
 
-/** @type {{path: string, label: string, key: string, list(): Page, one?(...names: string[]): Page, tag?: string, needsRegistry?: boolean}[]} */
+/**
+ * A section without a label is not in the menu.
+ * @type {{path: string, label: string, key: string, list(): Page, one?(...names: string[]): Page, tag?: string, needsRegistry?: boolean}[]}
+ */
 const SECTIONS = [
   { path: "", label: "Overview", key: "o", list: overviewPage },
   { path: "queues", label: "Queues", key: "q", list: queuesPage, one: queuePage },
   { path: "exchanges", label: "Exchanges", key: "e", list: exchangesPage, one: exchangePage },
   { path: "connections", label: "Connections", key: "c", list: connectionsPage, one: connectionPage },
-  { path: "channels", label: "Channels", key: "h", list: channelsPage },
+  { path: "channels", label: "Channels", key: "h", list: channelsPage, one: channelPage },
   { path: "consumers", label: "Consumers", key: "s", list: consumersPage },
   { path: "services", label: "Services", key: "r", list: servicesPage, one: servicePage, needsRegistry: true },
   { path: "configs", label: "Configs", key: "f", list: configsPage, one: configPage, needsRegistry: true },
@@ -35,8 +41,9 @@ const SECTIONS = [
   { path: "shovels", label: "Shovels", key: "w", list: linksPage, tag: "monitoring" },
   { path: "policies", label: "Policies", key: "p", list: policiesPage, tag: "policymaker" },
   { path: "users", label: "Users", key: "u", list: usersPage, one: userPage, tag: "administrator" },
-  { path: "vhosts", label: "Virtual hosts", key: "v", list: vhostsPage, tag: "administrator" },
+  { path: "vhosts", label: "Virtual hosts", key: "v", list: vhostsPage, one: vhostPage, tag: "administrator" },
   { path: "definitions", label: "Definitions", key: "d", list: definitionsPage, tag: "administrator" },
+  { path: "account", label: "", key: "a", list: accountPage },
 ];
 const THEME = "warren.theme";
 
@@ -121,7 +128,7 @@ function sidebar() {
     .map((value) => m("option", { value, selected: value === state.vhost }, text(value || "All vhosts")));
   return m("header",
     m(".brand", "Warren"),
-    m("nav", permitted().map((section) =>
+    m("nav", permitted().filter((section) => section.label).map((section) =>
       m("a", { href: address(section.path), "aria-current": section === current ? "page" : "false" }, section.label, m("kbd[aria-hidden=true]", `g ${section.key}`)))),
     m(".settings",
       m("select[aria-label=Virtual host]", { onchange }, options),
@@ -140,6 +147,7 @@ function identityView() {
   const fact = (/** @type {string} */ label, /** @type {unknown} */ value) => m("span", m("span.muted", `${label} `), name(value));
   return m(".identity", { style: { borderColor: `hsl(${hue} 60% 50%)` } },
     m("strong", fact("Cluster", cluster)), fact("Node", node), fact("Version", version), fact("User", user),
+    m("a", { href: address("account") }, "Account"),
     m("button", { class: state.isPaused ? "warning" : "", onclick }, state.isPaused ? "Resume refreshing" : "Pause refreshing"));
 }
 
@@ -151,8 +159,8 @@ function pageView(page) {
   return m("main[tabindex=-1]", { key: visits, oncreate, "aria-busy": `${!state.isLoaded}` },
     identityView(),
     m("h1", name(page.title)),
-    m("[role=alert]", error && m("p.banner", text(error), state.error && state.isLoaded && " The data below may be outdated."),
-      state.unanswered && m("p.banner", `This page is incomplete: no answer from ${text(state.unanswered)}.`)),
+    m(".banners[role=alert]", error && m("p.banner", text(error), state.error && state.isLoaded && " The data below may be outdated."),
+      state.login && troubleView(state.login, state.unanswered, current.path === "cluster")),
     state.isLoaded && page.view());
 }
 

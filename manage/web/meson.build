@@ -14,6 +14,7 @@ web_files = files(
   'lib/keys.js',
   'lib/state.js',
   'lib/table.js',
+  'lib/trouble.js',
   'lib/widgets.js',
   'pages/clients.js',
   'pages/cluster.js',
@@ -29,6 +30,7 @@ web_files = files(
   'pages/nodes.js',
   'pages/overview.js',
   'pages/partitions.js',
+  'pages/passwords.js',
   'pages/payload.js',
   'pages/placement.js',
   'pages/policies.js',
@@ -36,7 +38,9 @@ web_files = files(
   'pages/routing.js',
   'pages/selection.js',
   'pages/services.js',
+  'pages/traits.js',
   'pages/users.js',
+  'pages/vhosts.js',
 )
 
 web = get_option('web')

@@ -34,9 +34,12 @@ declare class Chart {
 interface Page { title: string; load(): Promise<unknown>; view(): View }
 /**
  * `title`: empty for a column of controls, whose `heading` may be one, too. `sort`: the field by which it is sorted.
- * `optional`: hidden on narrow screens. `hidden`: until the user chooses it.
+ * `optional`: hidden on narrow screens. `hidden`: until the user chooses it. `descending`: its first order; the default for numbers.
  */
-interface Column<Row> { title: string; cell(row: Row): View; heading?(): View; sort?: string; numeric?: boolean; optional?: boolean; hidden?: boolean }
+interface Column<Row> {
+  title: string; cell(row: Row): View; heading?(): View; sort?: string;
+  numeric?: boolean; descending?: boolean; optional?: boolean; hidden?: boolean;
+}
 interface Series { label: string; current: number; points: { x: number; y: number }[] }
 /** Without a total it shows only that the work goes on. */
 interface Progress { text: string; done?: number; total?: number }
@@ -64,7 +67,7 @@ interface Queue extends Declared, Depth {
   node: string; state: string; consumers?: number; memory?: number; effective_policy_definition?: Table;
   slave_nodes?: string[]; synchronised_slave_nodes?: string[]; consumer_details?: Consumer[]; partitions?: number;
   type: string; members?: string[]; online?: string[]; first_offset?: number; committed_offset?: number;
-  message_bytes?: number; consumer_capacity?: number;
+  message_bytes?: number; consumer_capacity?: number; copies_wanted?: number; copies_missing?: number;
 }
 interface Unacked { age_ms: number; delivery_tag: number; consumer_tag: string; channel_name: string; connection_name: string; user: string }
 interface QueueMember { node: string; role: string; membership: string; state: string; partition?: number }
@@ -85,9 +88,11 @@ interface Connection extends Named, Counters<"recv_oct" | "send_oct"> {
 interface Channel extends Named {
   user: string; confirm: boolean; transactional: boolean; prefetch_count: number; consumer_count: number;
   messages_unacknowledged: number; message_stats?: MessageStats; connection_details: { name: string };
+  node: string; state: string; global_prefetch_count: number; messages_unconfirmed: number; messages_uncommitted: number;
+  acks_uncommitted: number; consumer_details?: Consumer[];
 }
 interface Consumer {
-  queue: Named; consumer_tag: string; ack_required: boolean; prefetch_count: number; active: boolean;
+  queue: Named; consumer_tag: string; ack_required: boolean; prefetch_count: number; active: boolean; next_offset?: number;
   channel_details: { name: string; connection_name: string };
 }
 interface Overview {
@@ -98,9 +103,16 @@ interface BrokerNode extends Counters<"mem_used" | "disk_free"> {
   disk_free_alarm: boolean; fd_used: number; fd_total: number; uptime: number; processors: number; db_dir: string; being_drained: boolean;
   disk_failure_alarm: boolean; health?: string; sync_latency_us?: number | null; damage?: Record<string, number> | null;
 }
+interface Listener { node: string; protocol: string; ip_address: string; port: number }
+interface NodeState { name: string; state: string; alarms: string[] }
+interface Vhost extends Depth {
+  name: string; description: string; tags: string[]; default_queue_type: string; tracing: boolean; protected_from_deletion?: boolean;
+  message_stats?: MessageStats;
+}
 interface User { name: string; tags: string[] }
 interface Login extends User {
   permissions: { vhost: string; configure: boolean; read: boolean }[]; cluster_name: string; node: string; version: string; has_registry: boolean;
+  nodes?: NodeState[]; has_majority?: boolean; // a node of an older version has neither
 }
 interface Rights { configure: boolean; write: boolean; read: boolean }
 interface KnownKey { name: string; meaning: string; value: "integer" | "text" | "boolean" | "json"; choices: string[]; types: string[] }
@@ -118,10 +130,8 @@ interface Config extends ConfigRow { content: string }
 interface HistoryEntry { entry: number; edit: "created" | "changed" | "removed"; time: string; user: string; address: string }
 interface Job { id: number; state: string; total: number; scanned: number; message: string }
 interface Remedy { text: string; commands: string[]; loss: string; node: string }
-interface Diagnosis {
-  problems: { rule: string; severity: string; text: string; remedies: Remedy[] }[];
-  omitted: Record<string, number>;
-}
+interface Problem { rule: string; severity: string; text: string; remedies: Remedy[] }
+interface Diagnosis { problems: Problem[]; omitted: Record<string, number> }
 interface Member {
   name: string; type: string; state: string; version: string; reaches: string[]; queues: number; mirrors: number;
   mirrors_in_sync: number; if_stopped?: { safe: boolean; effects: string[] };

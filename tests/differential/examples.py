@@ -138,6 +138,8 @@ PLAIN_EXAMPLES = [
     Case("POST registry/archive/v", {"archive": ""}),
     Case("POST registry/configs/v/g/n/history/1/rollback", {}),
     *(Case(f"{method} web-login") for method in ("GET", "POST", "DELETE")),
+    # Without a password in the body, so that the fixture keeps its logins.
+    *(Case(f"PUT {path}/password") for path in ("web-login", "users/u")),
     *(Case(f"GET {path}") for path in ("known-keys", "rights/v/q", "queues/v/q/unacked", f"nodes/{NODE}/log")),
     Case("POST queues/v/q/transfer", {"node": NODE}),
     # A drained node would close the connection of the fixture.

@@ -1,7 +1,7 @@
 // Runs the actions of the user, and shows their progress and results.
 import m from "mithril";
 import { text } from "./format.js";
-import { reasonOf, refresh } from "./state.js";
+import { reasonOf, refresh, refreshAfter, SOON_MS } from "./state.js";
 
 const QUIET_MS = 500; // a shorter action shows no progress
 const NOTICE_MS = 5000;
@@ -40,6 +40,8 @@ export async function act(label, action) {
   if (result && !result.isError) setTimeout(hide, NOTICE_MS);
   m.redraw();
   refresh();
+  // Some effects follow the response, such as a new member that catches up.
+  refreshAfter(SOON_MS);
 }
 
 /**

@@ -61,13 +61,19 @@ export function get(target, query = {}) {
 }
 
 /**
+ * Logs in with a password for this request, and not with the cookie. Throws an ApiError.
+ * @param {string} user @param {string} password @param {string} method @param {string} target @param {object} body
+ */
+export function sendAs(user, password, method, target, body) {
+  const credentials = btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)));
+  return request(method, target, stringify(body), { authorization: `Basic ${credentials}` });
+}
+
+/**
  * Sets the cookie. Throws an ApiError.
  * @param {string} user @param {string} password
  */
-export function logIn(user, password) {
-  const credentials = btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)));
-  return request("POST", "web-login", "{}", { authorization: `Basic ${credentials}` });
-}
+export const logIn = (user, password) => sendAs(user, password, "POST", "web-login", {});
 
 /**
  * Returns the fallback if the object does not exist.

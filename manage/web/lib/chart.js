@@ -1,6 +1,7 @@
 // Charts of the samples in the API. Chart.js is loaded with the first one.
 import m from "mithril";
 import { remember, setting } from "./address.js";
+import { get } from "./api.js";
 import { count, time } from "./format.js";
 import { refresh } from "./state.js";
 import { section, swatch } from "./widgets.js";
@@ -12,6 +13,7 @@ const RANGES = [
   { label: "Hour", age: 3600, step: 60 },
   { label: "Day", age: 86400, step: 1800 },
 ];
+const LENGTHS = ["messages", "messages_ready", "messages_unacknowledged"];
 const COLOURS = ["#14a38b", "#4f8df0", "#e0912f", "#d2588f", "#8e6fd8", "#7d8b92"];
 
 /** The time range of a page's charts. */
@@ -37,6 +39,18 @@ export class Range {
       return m("button", { "aria-pressed": `${range === this.current}`, onclick }, range.label);
     }));
   }
+}
+
+/**
+ * Gets a queue, a vhost or the overview with the samples for messageCharts(). Beside samples the API has the lengths of the last one, which
+ * is up to five seconds old, so the present lengths need a request of their own.
+ * @param {string} target @param {Range} range
+ */
+export async function getWithSamples(target, range) {
+  const columns = LENGTHS.flatMap((length) => [length, `queue_totals.${length}`]).join(",");
+  const [sampled, present] = await Promise.all([get(target, range.query("lengths", "msg_rates")), get(target, { columns })]);
+  for (const length of LENGTHS) (sampled.queue_totals ?? sampled)[length] = (present.queue_totals ?? present)[length];
+  return sampled;
 }
 
 /** @param {string} label @param {Details | undefined} details @param {number | undefined} current @returns {Series} */

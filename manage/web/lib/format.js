@@ -43,6 +43,16 @@ export function duration(ms) {
 }
 
 /**
+ * A time that somebody has chosen, in the largest unit that keeps it exact.
+ * @param {number} ms
+ */
+export function span(ms) {
+  const units = Object.entries({ d: 86400000, h: 3600000, min: 60000, s: 1000 });
+  const [unit, size] = units.find(([, one]) => ms >= one && ms % one === 0) ?? ["ms", 1];
+  return `${count(ms / size)} ${unit}`;
+}
+
+/**
  * Local time as 2026-01-31 09:05:00.
  * @param {number} ms since 1970
  */

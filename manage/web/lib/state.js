@@ -3,6 +3,7 @@ import m from "mithril";
 import { ApiError, get, path, unanswered } from "./api.js";
 
 const REFRESH_MS = 5000;
+export const SOON_MS = 1000;
 
 export const state = {
   /**
@@ -59,6 +60,7 @@ export const showLoginForm = (error) => void Object.assign(state, { login: null,
 
 let timer = 0;
 let delayMs = REFRESH_MS;
+let renewedMs = 0;
 /** @type {Page | null} */ let loading = null;
 
 /**
@@ -67,6 +69,15 @@ let delayMs = REFRESH_MS;
  */
 export function refreshAfter(afterMs) {
   delayMs = Math.min(delayMs, afterMs);
+}
+
+/**
+ * Runs work that ends the login and begins a new one. A load that fails in between does not lead to the login form.
+ * @param {() => Promise<void>} work
+ */
+export async function renewLogin(work) {
+  renewedMs = Infinity;
+  await work().finally(() => (renewedMs = performance.now()));
 }
 
 export const refreshIfWatched = () => void (document.hidden || state.isPaused || refresh());
@@ -80,14 +91,20 @@ export async function refresh() {
   loading = page;
   delayMs = REFRESH_MS;
   unanswered.clear();
+  const beganMs = performance.now();
   // Behind a load balancer another node may answer, and rights change. If the node fails, the page has the better error.
   const [, error] = await Promise.all([loadLogin().catch(() => {}), page.load().then(() => null, (thrown) => thrown)]);
   if (page !== state.page) return;
   loading = null;
+  const hasLostLogin = error instanceof ApiError && error.needsLogin;
+  if (hasLostLogin && beganMs <= renewedMs) {
+    timer = setTimeout(refresh, SOON_MS);
+    return;
+  }
   state.error = error ? reasonOf(error) : "";
   state.unanswered = [...unanswered].join(", ");
   if (!error) state.isLoaded = true;
-  if (error instanceof ApiError && error.needsLogin) showLoginForm("Your login has ended.");
+  if (hasLostLogin) showLoginForm("Your login has ended.");
   timer = setTimeout(delayMs === 0 ? refresh : refreshIfWatched, delayMs);
   m.redraw();
 }

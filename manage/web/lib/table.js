@@ -83,10 +83,10 @@ class TableSettings {
   rowsView(columns, rows) {
     // A column that the user has chosen is shown on a narrow screen, too.
     const shown = columns.filter((column) => this.isShown(column)).map((column) => ({ ...column, optional: column.optional && !this.chosen[column.title] }));
-    return table(shown, rows, ({ title, sort, numeric }) => {
+    return table(shown, rows, ({ title, sort, numeric, descending = numeric }) => {
       if (!sort) return title;
       const isSorted = this.values.sort === sort;
-      const onclick = () => this.change({ sort, reverse: (isSorted ? !this.values.reverse : numeric) ? "true" : "" });
+      const onclick = () => this.change({ sort, reverse: (isSorted ? !this.values.reverse : descending) ? "true" : "" });
       return m("button.plain", { onclick }, title, isSorted && (this.values.reverse ? " ↓" : " ↑"));
     });
   }

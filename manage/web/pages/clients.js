@@ -7,7 +7,7 @@ import { bytes, count, text, time } from "../lib/format.js";
 import { deleteButton } from "../lib/forms.js";
 import { hasTag, inVhost, state } from "../lib/state.js";
 import { LocalTable } from "../lib/table.js";
-import { badge, facts, link, name, pairs, section, stateBadge } from "../lib/widgets.js";
+import { badge, facts, link, name, pairs, section, stateBadge, tiles } from "../lib/widgets.js";
 
 const NAME_FIELDS = "name,client_properties.connection_name,client_properties.product";
 const LIST_FIELDS = `${NAME_FIELDS},vhost,user,node,state,ssl,channels,recv_oct_details,send_oct_details`;
@@ -20,9 +20,6 @@ const ofVhost = (list) => (state.vhost ? path("vhosts", state.vhost, list) : lis
 
 /** @template {{application: string}} Row @param {Row[]} rows */
 const byApplication = (rows) => rows.sort((one, other) => one.application.localeCompare(other.application));
-
-/** @param {string} connection @param {string} label */
-export const connectionLink = (connection, label) => m("a", { href: address("connections", connection) }, name(label));
 
 /** @param {Connection[]} connections @param {"recv_oct_details" | "send_oct_details"} counter */
 const traffic = (connections, counter) => `${bytes(connections.reduce((sum, one) => sum + (one[counter]?.rate ?? 0), 0))}/s`;
@@ -50,10 +47,13 @@ const CONNECTION_COLUMNS = [
   { title: "Channels", sort: "channels", numeric: true, optional: true, cell: (connection) => count(connection.channels) },
 ];
 
+/** @param {Channel} channel */
+const modeOf = (channel) => (channel.confirm ? badge("confirm") : channel.transactional && badge("transactional"));
+
 /** @type {Column<Channel>[]} */
 const CHANNEL_COLUMNS = [
-  { title: "Channel", cell: (channel) => connectionLink(channel.connection_details.name, channel.name) },
-  { title: "Mode", optional: true, cell: (channel) => [channel.confirm && badge("confirm"), channel.transactional && badge("transactional")] },
+  { title: "Channel", cell: (channel) => link("channels", channel.name) },
+  { title: "Mode", optional: true, cell: modeOf },
   { title: "Consumers", sort: "consumer_count", numeric: true, optional: true, cell: (channel) => count(channel.consumer_count) },
   { title: "Prefetch", sort: "prefetch_count", numeric: true, optional: true, cell: (channel) => count(channel.prefetch_count) },
   { title: "Unacked", sort: "messages_unacknowledged", numeric: true, cell: (channel) => count(channel.messages_unacknowledged) },
@@ -62,13 +62,36 @@ const CHANNEL_COLUMNS = [
 ];
 
 /** @type {Column<Consumer>[]} */
-export const CONSUMER_COLUMNS = [
+const CONSUMER_COLUMNS = [
   { title: "Queue", sort: "queue.name", cell: ({ queue }) => link("queues", queue.vhost, queue.name) },
   { title: "Tag", sort: "consumer_tag", optional: true, cell: (consumer) => name(consumer.consumer_tag) },
-  { title: "Channel", cell: ({ channel_details: channel }) => connectionLink(channel.connection_name, channel.name) },
+  { title: "Channel", cell: ({ channel_details: channel }) => link("channels", channel.name) },
   { title: "Mode", optional: true, cell: (consumer) => [badge(consumer.ack_required ? "ack" : "no ack"), !consumer.active && badge("waiting")] },
   { title: "Prefetch", sort: "prefetch_count", numeric: true, optional: true, cell: (consumer) => consumer.prefetch_count || "no limit" },
 ];
+
+/** @type {Column<Consumer>} */
+const OFFSET_COLUMN = { title: "Next offset", sort: "next_offset", numeric: true, cell: (consumer) => count(consumer.next_offset) };
+
+/**
+ * Has the offset if one of the consumers reads a stream.
+ * @param {Consumer[]} consumers @param {string} [omitted] the title of a column that is the same in all rows
+ */
+const consumerColumns = (consumers, omitted) =>
+  [...CONSUMER_COLUMNS.filter((column) => column.title !== omitted), ...(consumers.some((one) => "next_offset" in one) ? [OFFSET_COLUMN] : [])];
+
+/**
+ * The lag of a stream's consumer is the number of messages that it has not been sent yet.
+ * @param {Queue} queue @param {LocalTable} list
+ */
+export function queueConsumersView({ type, consumer_details: consumers = [], committed_offset: last, first_offset: first = 0 }, list) {
+  // The node reads the stream before its consumers, so one may seem to be ahead.
+  const lagOf = (/** @type {number | undefined} */ next) => (next === undefined || last === undefined ? undefined : Math.max(0, last + 1 - Math.max(next, first)));
+  /** @type {Column<Consumer & {lag?: number}>[]} */
+  const columns = consumerColumns(consumers, "Queue").map((column) => (column.title === "Tag" ? { ...column, optional: false } : column));
+  if (type === "stream") columns.push({ title: "Lag", sort: "lag", numeric: true, cell: (consumer) => count(consumer.lag) });
+  return section("Consumers", list.view(columns, consumers.map((consumer) => ({ ...consumer, lag: lagOf(consumer.next_offset) }))));
+}
 
 /** @returns {Page} */
 export function connectionsPage() {
@@ -123,15 +146,61 @@ export function connectionPage(connectionName) {
   };
 }
 
+/** @param {Channel} channel */
+const channelTiles = (channel) => tiles({
+  Consumers: count(channel.consumer_count),
+  Unacked: count(channel.messages_unacknowledged),
+  Prefetch: channel.prefetch_count || "no limit",
+  ...(channel.confirm ? { Unconfirmed: count(channel.messages_unconfirmed) } : {}),
+  ...(channel.transactional ? { "Uncommitted messages": count(channel.messages_uncommitted), "Uncommitted acks": count(channel.acks_uncommitted) } : {}),
+});
+
+/** @param {MessageStats | undefined} stats */
+const channelCharts = (stats) => m(".columns.charts",
+  chart("Published per second", [
+    rates("Publish", stats?.publish_details), rates("Confirm", stats?.confirm_details),
+    rates("Unroutable, returned", stats?.return_unroutable_details), rates("Unroutable, dropped", stats?.drop_unroutable_details),
+  ]),
+  chart("Consumed per second", [rates("Deliver", stats?.deliver_get_details), rates("Ack", stats?.ack_details), rates("Redeliver", stats?.redeliver_details)]));
+
+/** @param {string} channelName @returns {Page} */
+export function channelPage(channelName) {
+  const range = new Range(3600);
+  const consumerTable = new LocalTable("consumers");
+  /** @type {Channel} */ let channel;
+  /** @type {Connection} */ let connection;
+  return {
+    title: `Channel ${channelName}`,
+    async load() {
+      channel = await get(path("channels", channelName), range.query("msg_rates"));
+      connection ??= await get(path("connections", channel.connection_details.name), { columns: NAME_FIELDS });
+    },
+    view: () => [
+      channelTiles(channel),
+      section("Details", facts({
+        Application: name(applicationOf(connection)),
+        Connection: link("connections", channel.connection_details.name),
+        State: [stateBadge(channel.state), modeOf(channel)],
+        User: name(channel.user),
+        "Virtual host": name(channel.vhost),
+        Node: name(channel.node),
+        "Shared prefetch": channel.global_prefetch_count || "no limit",
+      })),
+      range.view(),
+      channelCharts(channel.message_stats),
+      section("Consumers", consumerTable.view(consumerColumns(channel.consumer_details ?? [], "Channel"), channel.consumer_details ?? [])),
+    ],
+  };
+}
+
 /**
  * A list of objects that belong to connections.
  * @template Row
- * @param {string} title @param {() => string} target @param {Column<Row>[]} columns @param {(row: Row) => string} connectionOf
+ * @param {string} title @param {() => string} target @param {(rows: Row[]) => Column<Row>[]} columnsFor @param {(row: Row) => string} connectionOf
  * @returns {Page}
  */
-function listByApplication(title, target, columns, connectionOf) {
+function listByApplication(title, target, columnsFor, connectionOf) {
   const list = new LocalTable("");
-  /** @type {Column<Row & {application: string}>[]} */ const all = [APPLICATION, ...columns];
   /** @type {(Row & {application: string})[]} */ let named;
   return {
     title,
@@ -141,14 +210,17 @@ function listByApplication(title, target, columns, connectionOf) {
       const names = new Map(connections.map((connection) => [connection.name, applicationOf(connection)]));
       named = byApplication(rows.map((row) => ({ ...row, application: names.get(connectionOf(row)) ?? "" })));
     },
-    view: () => m(".card", list.view(all, named)),
+    view() {
+      /** @type {Column<Row & {application: string}>[]} */ const columns = [APPLICATION, ...columnsFor(named)];
+      return m(".card", list.view(columns, named));
+    },
   };
 }
 
 export function channelsPage() {
-  return listByApplication("Channels", () => ofVhost("channels"), CHANNEL_COLUMNS, (channel) => channel.connection_details.name);
+  return listByApplication("Channels", () => ofVhost("channels"), () => CHANNEL_COLUMNS, (channel) => channel.connection_details.name);
 }
 
 export function consumersPage() {
-  return listByApplication("Consumers", () => inVhost("consumers"), CONSUMER_COLUMNS, (consumer) => consumer.channel_details.connection_name);
+  return listByApplication("Consumers", () => inVhost("consumers"), consumerColumns, (consumer) => consumer.channel_details.connection_name);
 }

@@ -1,5 +1,6 @@
 // Export and import of definitions files. The page passes them on as they are.
 import m from "mithril";
+import { asking } from "../lib/actions.js";
 import { get, request } from "../lib/api.js";
 import { count, text } from "../lib/format.js";
 import { form } from "../lib/forms.js";
@@ -47,13 +48,14 @@ export function definitionsPage() {
   /** @param {{target: HTMLInputElement}} event */
   const onchange = (event) => (file = event.target.files?.[0]);
   const scope = () => (state.vhost ? `the virtual host '${text(state.vhost)}'` : "the cluster");
+  const question = () => `Import ${file?.name} into ${scope()}? Its policies apply at once, and may drop messages or copies of queues.`;
   return {
     title: "Definitions",
     load: async () => {},
     view: () => [
       section("Export", form({ Export: exportFile },
         m("p.wide", `Saves the definitions of ${scope()}, without messages.`, !state.vhost && " The file contains password hashes."))),
-      section("Import", form({ Import: (_, report) => importFile(file, report) },
+      section("Import", form({ Import: (_, report) => asking(question(), () => importFile(file, report))(report) },
         m("p.wide", `Adds a file of Warren or RabbitMQ to ${scope()}. It replaces users, permissions and policies of the same names.`),
         m("label.wide", "File", m("input[name=file]", { type: "file", accept: ".json", required: true, onchange })))),
     ],

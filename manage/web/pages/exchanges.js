@@ -2,6 +2,7 @@
 import m from "mithril";
 import { address } from "../lib/address.js";
 import { get, path, send } from "../lib/api.js";
+import { chart, Range, rates } from "../lib/chart.js";
 import { rate } from "../lib/format.js";
 import { checkbox, deleteButton, form, input, required, select, vhostSelect } from "../lib/forms.js";
 import { KeyEditor, loadKnownKeys } from "../lib/keys.js";
@@ -58,6 +59,7 @@ export function exchangesPage() {
 export function exchangePage(vhost, source) {
   const target = () => path("exchanges", vhost, source);
   const isDefault = source === "amq.default";
+  const range = new Range(3600);
   const bindingTable = new LocalTable("bindings");
   const delayed = new DelayedMessages(vhost, source);
   const isDelayed = () => exchange.type === "x-delayed-message";
@@ -72,7 +74,7 @@ export function exchangePage(vhost, source) {
   return {
     title: `Exchange ${source}`,
     async load() {
-      [exchange, rights] = await Promise.all([get(target()), rightsOn(vhost, source)]);
+      [exchange, rights] = await Promise.all([get(target(), range.query("msg_rates")), rightsOn(vhost, source)]);
       if (isDelayed()) await delayed.load();
       if (!isDefault) bindings = (await Promise.all(["destination", "source"].map((end) => get(`${target()}/bindings/${end}`)))).flat();
     },
@@ -87,6 +89,8 @@ export function exchangePage(vhost, source) {
           route.omitted > 0 && `${route.omitted} bindings are not shown.`),
         diagram(vhost, route?.bindings ?? bindings),
         bindingTable.view(bindingColumns(vhost, (one) => (one.source === source ? rights.read : rights.write)), route?.bindings ?? bindings)),
+      range.view(),
+      chart("Messages per second", [rates("In", exchange.message_stats?.publish_in_details), rates("Out", exchange.message_stats?.publish_out_details)]),
       section("Details", facts({ "Virtual host": name(vhost), Features: features(exchange), Arguments: pairs(exchange.arguments) })),
       !isDefault && rights.read && bindForm(vhost, { source }),
       rights.write && !exchange.internal && publishForm(vhost, source),

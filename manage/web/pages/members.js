@@ -76,6 +76,8 @@ export function convertForm(queue) {
   if (!hasTag("administrator") || queue.type === "stream" || !queue.durable || queue.exclusive || queue.auto_delete) return null;
   const type = queue.type === "quorum" ? "classic" : "quorum";
   async function convert() {
+    const question = `Convert '${queue.name}' to a classic queue? Its other nodes drop their copies, unless a policy with ha-mode keeps them.`;
+    if (type === "classic" && !confirm(text(question))) return;
     await send("POST", path("queues", queue.vhost, queue.name, "convert"), { type });
     return `The queue is a ${type} queue now.`;
   }

@@ -5,7 +5,7 @@ import { get, path, send } from "../lib/api.js";
 import { chart, levels, Range } from "../lib/chart.js";
 import { bytes, count, duration } from "../lib/format.js";
 import { hasTag } from "../lib/state.js";
-import { table } from "../lib/table.js";
+import { LocalTable, table } from "../lib/table.js";
 import { badge, facts, link, name, section, stateBadge } from "../lib/widgets.js";
 import { NodeLog } from "./log.js";
 
@@ -40,10 +40,34 @@ export function nodesTable(nodes) {
   ], [...nodes].sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true })));
 }
 
+/** @returns {Promise<Listener[]>} */
+const loadListeners = async () => (await get("overview", { columns: "listeners" })).listeners;
+
+/** @type {Column<Listener>[]} */
+const LISTENER_COLUMNS = [
+  { title: "Node", sort: "node", cell: (listener) => link("nodes", listener.node) },
+  { title: "Protocol", sort: "protocol", cell: (listener) => name(listener.protocol) },
+  { title: "Address", cell: (listener) => name(listener.ip_address) },
+  { title: "Port", sort: "port", numeric: true, cell: (listener) => listener.port },
+];
+
+/**
+ * The last known listeners of a node that is down accept no connections.
+ * @param {LocalTable} list @param {Column<Listener>[]} columns @param {Listener[]} listeners @param {BrokerNode[]} nodes to show
+ */
+const listenersView = (list, columns, listeners, nodes) =>
+  section("Listeners", list.view(columns, listeners.filter((one) => nodes.some((node) => node.running && node.name === one.node))));
+
 /** @returns {Page} */
 export function nodesPage() {
+  const listenerTable = new LocalTable("listeners");
   /** @type {BrokerNode[]} */ let nodes;
-  return { title: "Nodes", load: async () => (nodes = await get("nodes")), view: () => m(".card", nodesTable(nodes)) };
+  /** @type {Listener[]} */ let listeners;
+  return {
+    title: "Nodes",
+    load: async () => ([nodes, listeners] = await Promise.all([get("nodes"), loadListeners()])),
+    view: () => [m(".card", nodesTable(nodes)), listenersView(listenerTable, LISTENER_COLUMNS, listeners, nodes)],
+  };
 }
 
 /** @param {BrokerNode} node */
@@ -64,16 +88,21 @@ function healthFacts({ health, sync_latency_us: latency, damage }) {
 export function nodePage(nodeName) {
   const range = new Range();
   const log = hasTag("administrator") ? new NodeLog(nodeName) : null;
+  const listenerTable = new LocalTable("listener");
   /** @type {BrokerNode} */ let node;
+  /** @type {Listener[]} */ let listeners;
   return {
     title: `Node ${nodeName}`,
-    load: async () => ([node] = await Promise.all([get(path("nodes", nodeName), range.query("node_stats")), log?.load()])),
+    async load() {
+      [node, listeners] = await Promise.all([get(path("nodes", nodeName), range.query("node_stats")), loadListeners(), log?.load()]);
+    },
     view: () => [
       m(".card", nodesTable([node]), node.running && maintenanceButton(nodeName, node.being_drained)),
       range.view(),
       m(".columns",
         chart("Memory", [levels("Resident", node.mem_used_details, node.mem_used)], bytes),
         chart("Disk", [levels("Free", node.disk_free_details, node.disk_free)], bytes)),
+      node.running && listenersView(listenerTable, LISTENER_COLUMNS.slice(1), listeners, [node]),
       node.running && section("Health", healthFacts(node)),
       section("Details", facts({ Shards: count(node.processors), "Data directory": name(node.db_dir) })),
       log?.view(),

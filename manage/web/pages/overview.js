@@ -2,7 +2,7 @@
 import m from "mithril";
 import { address } from "../lib/address.js";
 import { get } from "../lib/api.js";
-import { chart, messageCharts, Range, rates } from "../lib/chart.js";
+import { chart, getWithSamples, messageCharts, Range, rates } from "../lib/chart.js";
 import { count, rate } from "../lib/format.js";
 import { hasTag } from "../lib/state.js";
 import { section, tiles } from "../lib/widgets.js";
@@ -39,7 +39,7 @@ export function overviewPage() {
     async load() {
       const monitors = hasTag("monitoring");
       [overview, diagnosis, nodes] = await Promise.all([
-        get("overview", range.query("lengths", "msg_rates")), monitors && get("doctor"), monitors && get("nodes"),
+        getWithSamples("overview", range), monitors && get("doctor"), monitors && get("nodes"),
       ]);
     },
     view: () => [

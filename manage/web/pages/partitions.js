@@ -1,10 +1,15 @@
-// The partitions of a queue: a map of its slots, and a table.
+// The partitions of a queue: a map of its slots, a table, and the form that changes their number.
 import m from "mithril";
-import { count } from "../lib/format.js";
+import { path, send } from "../lib/api.js";
+import { count, text } from "../lib/format.js";
+import { form, input } from "../lib/forms.js";
+import { hasTag } from "../lib/state.js";
 import { table } from "../lib/table.js";
-import { badge, name, section, swatch } from "../lib/widgets.js";
+import { badge, folded, name, section, swatch } from "../lib/widgets.js";
+import { hasLengthLimit, hasSingleConsumer } from "./traits.js";
 
 const SLOTS = 16384;
+const PARTITIONS_MAX = 256;
 
 /** @param {Partition} one */
 const colour = (one) => `hsl(${(one.partition * 137) % 360} 45% 52%)`;
@@ -47,3 +52,25 @@ function slotMap(partitions) {
 
 /** @param {Partition[]} partitions */
 export const partitionsView = (partitions) => section("Partitions", slotMap(partitions), table(COLUMNS, partitions));
+
+/**
+ * Requires: the user may configure the queue.
+ * @param {Queue} queue
+ */
+export function partitionsForm(queue) {
+  const cannotHaveAny = queue.type === "stream" || queue.exclusive || queue.auto_delete || "x-expires" in queue.arguments || hasSingleConsumer(queue);
+  if (!hasTag("policymaker") || cannotHaveAny) return null;
+  /** @param {Fields} fields */
+  async function setPartitions(fields) {
+    const warnings = [
+      !queue.partitions && "The queue stays partitioned, and only messages with the same key keep their order.",
+      hasLengthLimit(queue) && "Each partition gets an equal share of the length limit, so the queue may drop or reject messages sooner.",
+    ].filter(Boolean);
+    if (warnings.length > 0 && !confirm(text(`Give '${queue.name}' ${fields.count} partitions?\n${warnings.join("\n")}`))) return;
+    await send("PUT", path("queues", queue.vhost, queue.name, "partitions"), { count: Number(fields.count) });
+    return "The number of partitions is set.";
+  }
+  return folded(queue.partitions ? "Change the number of partitions" : "Partition the queue", form({ "Set partitions": setPartitions },
+    m("p.wide", "Partitions spread a queue over cores and nodes. The queue keeps its messages and consumers, and each key keeps its order."),
+    input("Partitions", "count", { type: "number", min: 1, max: PARTITIONS_MAX, required: true, placeholder: `now ${queue.partitions ?? 1}` })));
+}

@@ -2,7 +2,7 @@
 import m from "mithril";
 import { button } from "../lib/actions.js";
 import { get, path, send } from "../lib/api.js";
-import { count } from "../lib/format.js";
+import { count, text } from "../lib/format.js";
 import { deleteButton, fieldsOf, form, input, required, select, vhostSelect } from "../lib/forms.js";
 import { stringify } from "../lib/json.js";
 import { KeyEditor, loadKnownKeys } from "../lib/keys.js";
@@ -19,6 +19,9 @@ const QUEUE_TYPES = ["classic", "quorum", "stream"];
 const TARGETS = {
   all: [...QUEUE_TYPES, "exchange"], queues: QUEUE_TYPES, exchanges: ["exchange"], classic_queues: ["classic"], quorum_queues: ["quorum"], streams: ["stream"],
 };
+
+// These remove messages or queues.
+const LIMIT_KEYS = ["message-ttl", "expires", "max-length", "max-length-bytes", "max-age", "delivery-limit"];
 
 /** @typedef {Policy & {kind: string}} ListedPolicy */
 
@@ -37,21 +40,57 @@ function findMatches(fields) {
 
 /**
  * Of several policies, the highest priority wins, and then the first name.
- * @param {Queue | Exchange} object @param {Fields} draft @param {ListedPolicy[]} policies
+ * @param {Fields} draft @param {Policy} other
  */
+function winsOver(draft, other) {
+  const lead = Number(draft.priority) - other.priority;
+  return lead > 0 || (lead === 0 && draft.name < other.name);
+}
+
+/** @param {Queue | Exchange} object @param {Fields} draft @param {ListedPolicy[]} policies */
 function effectOn(object, draft, policies) {
   if (QUEUE_TYPES.includes(object.type) && !TARGETS[draft["apply-to"]].includes(object.type)) return badge(`none on a ${object.type} queue`);
   const presentName = draft.kind === "policies" ? object.policy : object.operator_policy;
   const present = policies.find((one) => one.kind === draft.kind && one.vhost === object.vhost && one.name === presentName);
   if (!present) return badge("gets this policy", "good");
   if (present.name === draft.name) return badge("has this policy", "good");
-  const lead = Number(draft.priority) - present.priority;
-  const wins = lead > 0 || (lead === 0 && draft.name < present.name);
-  return wins ? badge(`loses the settings of ${present.name}`, "warning") : badge(`keeps ${present.name}`);
+  return winsOver(draft, present) ? badge(`loses the settings of ${present.name}`, "warning") : badge(`keeps ${present.name}`);
 }
 
-/** @param {Fields} fields @param {Table} definition */
-async function setPolicy(fields, definition) {
+/** @param {Table} before @param {Table} after definitions of policies */
+function mayDropMirrors(before, after) {
+  if (!before["ha-mode"] || after["ha-mode"] === "all") return false;
+  if (before["ha-mode"] !== after["ha-mode"]) return true;
+  const [was, is] = [before["ha-params"], after["ha-params"]];
+  return before["ha-mode"] === "exactly" ? Number(is) < Number(was) : stringify(is) !== stringify(was);
+}
+
+/**
+ * What existing queues may lose if the draft is saved, as sentences.
+ * @param {Fields} draft @param {Table} definition @param {ListedPolicy[]} policies
+ */
+async function lossesOf(draft, definition, policies) {
+  const rivals = policies.filter((one) => one.kind === draft.kind && one.vhost === draft.vhost);
+  const former = rivals.find((one) => one.name === draft.name);
+  const hasSameQueues = former?.pattern === draft.pattern && former["apply-to"] === draft["apply-to"] && former.priority === Number(draft.priority);
+  const page = (await findMatches(draft)).find(({ list }) => list === "queues")?.page;
+  const [shown, matching] = [page?.items ?? [], page?.filtered_count ?? 0];
+  // Beyond the first page of matches, a queue may have any policy.
+  const mayBeInUse = (/** @type {Policy} */ one) => matching > shown.length || shown.some((queue) => [queue.policy, queue.operator_policy].includes(one.name));
+  const unmirrored = rivals.filter((one) => (one === former
+    ? mayDropMirrors(one.definition, hasSameQueues ? definition : {})
+    : winsOver(draft, one) && mayBeInUse(one) && mayDropMirrors(one.definition, definition)));
+  const limits = LIMIT_KEYS.filter((key) => key in definition && !(hasSameQueues && definition[key] === former?.definition[key]));
+  return [
+    ...(matching > 0 && limits.length > 0 ? [`Queues that match (${count(matching)}) may drop messages because of ${limits.join(", ")}.`] : []),
+    ...unmirrored.map((one) => `Queues that have the policy '${one.name}' may lose mirrors.`),
+  ];
+}
+
+/** @param {Fields} fields @param {Table} definition @param {ListedPolicy[]} policies */
+async function setPolicy(fields, definition, policies) {
+  const losses = await lossesOf(fields, definition, policies);
+  if (losses.length > 0 && !confirm(text(`Set the policy '${fields.name}'?\n${losses.join("\n")}`))) return;
   const policy = { pattern: fields.pattern, "apply-to": fields["apply-to"], priority: Number(fields.priority), definition };
   await send("PUT", path(fields.kind, fields.vhost, fields.name), policy);
   return "Policy set.";
@@ -83,7 +122,8 @@ const columns = (onEdit) => [
     title: "",
     cell: (policy) => (policy.kind === "policies" || hasTag("administrator")) && m(".buttons",
       button("Edit", () => onEdit(policy)),
-      deleteButton("Delete", `Delete policy '${policy.name}'?`, () => path(policy.kind, policy.vhost, policy.name))),
+      deleteButton("Delete", `Delete policy '${policy.name}'?${policy.definition["ha-mode"] ? " Its queues may lose their mirrors." : ""}`,
+        () => path(policy.kind, policy.vhost, policy.name))),
   },
 ];
 
@@ -99,7 +139,7 @@ export function policiesPage() {
   const save = async (fields) => {
     const definition = keys.confirmed();
     matches = [];
-    if (definition) return setPolicy(fields, definition);
+    if (definition) return setPolicy(fields, definition, policies);
   };
   return {
     title: "Policies",

@@ -2,19 +2,20 @@
 import m from "mithril";
 import { address, withSettings } from "../lib/address.js";
 import { get, path, send } from "../lib/api.js";
-import { messageCharts, Range } from "../lib/chart.js";
+import { getWithSamples, messageCharts, Range } from "../lib/chart.js";
 import { bytes, count, duration, percent, rate } from "../lib/format.js";
 import { checkbox, deleteButton, form, required, select, vhostSelect } from "../lib/forms.js";
 import { KeyEditor, loadKnownKeys } from "../lib/keys.js";
 import { hasTag, inVhost, reasonOf, vhostsWith } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
-import { facts, features, folded, link, name, pairs, section, stateBadge, tiles } from "../lib/widgets.js";
-import { connectionLink, CONSUMER_COLUMNS } from "./clients.js";
+import { badge, facts, folded, link, name, pairs, section, stateBadge, tiles } from "../lib/widgets.js";
+import { queueConsumersView } from "./clients.js";
 import { convertForm, membersView, mirrorActions, mirrorsOf } from "./members.js";
 import { MessageTools, publishForm } from "./messages.js";
-import { partitionsView } from "./partitions.js";
+import { partitionsForm, partitionsView } from "./partitions.js";
 import { bindForm, bindingColumns } from "./routing.js";
 import { QueueSelection } from "./selection.js";
+import { copiesOf, queueFeatures } from "./traits.js";
 
 /** @type {Column<Queue>[]} */
 const COLUMNS = [
@@ -22,7 +23,8 @@ const COLUMNS = [
   { title: "Vhost", sort: "vhost", optional: true, cell: (queue) => name(queue.vhost) },
   { title: "Node", sort: "node", optional: true, cell: (queue) => name(queue.node) },
   { title: "Type", sort: "type", optional: true, cell: (queue) => name(queue.type) },
-  { title: "Features", optional: true, cell: features },
+  { title: "Features", optional: true, cell: queueFeatures },
+  { title: "Copies", sort: "copies_missing", descending: true, cell: copiesOf },
   { title: "Mirrors", hidden: true, cell: mirrorsOf },
   { title: "State", sort: "state", cell: (queue) => stateBadge(queue.state) },
   { title: "Ready", sort: "messages_ready", numeric: true, cell: (queue) => count(queue.messages_ready) },
@@ -40,7 +42,7 @@ const UNACKED_COLUMNS = [
   { title: "Age", sort: "age_ms", numeric: true, cell: (one) => duration(one.age_ms) },
   { title: "Delivery tag", numeric: true, optional: true, cell: (one) => count(one.delivery_tag) },
   { title: "Consumer", sort: "consumer_tag", cell: (one) => name(one.consumer_tag || "basic.get") },
-  { title: "Channel", sort: "channel_name", cell: (one) => connectionLink(one.connection_name, one.channel_name) },
+  { title: "Channel", sort: "channel_name", cell: (one) => link("channels", one.channel_name) },
   { title: "User", sort: "user", optional: true, cell: (one) => name(one.user) },
 ];
 
@@ -101,8 +103,6 @@ function unackedView(queue, unacked, table) {
 function detailsView(queue, nodes) {
   return section("Details", facts({
     "Virtual host": name(queue.vhost),
-    Type: name(queue.type),
-    State: [stateBadge(queue.state), features(queue)],
     ...(queue.partitions ? { Partitions: count(queue.partitions) } : { Owner: name(queue.node), Mirrors: mirrorsOf(queue) }),
     ...(queue.type === "stream" ? { "First offset": count(queue.first_offset), "Last offset": count(queue.committed_offset) } : {}),
     Arguments: pairs(queue.arguments),
@@ -128,7 +128,7 @@ export function queuePage(vhost, queueName) {
     async load() {
       // The job comes first: when it has ended, the counts must be final.
       await messages.load();
-      [queue, bindings] = await Promise.all([get(target(), range.query("lengths", "msg_rates")), get(`${target()}/bindings`)]);
+      [queue, bindings] = await Promise.all([getWithSamples(target(), range), get(`${target()}/bindings`)]);
       // A stream does not count its unacked messages.
       unacked = queue.messages_unacknowledged || (queue.type === "stream" && queue.consumers) ? await get(`${target()}/unacked`).catch(reasonOf) : [];
       partitions = queue.partitions ? await get(`${target()}/partitions`) : [];
@@ -136,6 +136,7 @@ export function queuePage(vhost, queueName) {
       if (nodes.length === 0 && hasTag("administrator")) nodes = await get("nodes", { columns: "name" });
     },
     view: () => [
+      m("p.summary", stateBadge(queue.state), badge(queue.type), copiesOf(queue, true), queueFeatures(queue)),
       tilesView(queue),
       partitions.length > 0 && partitionsView(partitions),
       messages.view(queue.type === "stream"),
@@ -143,11 +144,12 @@ export function queuePage(vhost, queueName) {
       messageCharts(queue, queue.message_stats),
       detailsView(queue, nodes.map((node) => node.name)),
       members.length > 0 && membersView(queue, members, memberTable, nodes.map((node) => node.name)),
-      section("Consumers", consumerTable.view(CONSUMER_COLUMNS, queue.consumer_details ?? [])),
+      queueConsumersView(queue, consumerTable),
       unackedView(queue, unacked, unackedTable),
       section("Bindings", bindingTable.view(bindingColumns(vhost, () => messages.rights.write), bindings)),
       messages.rights.write && bindForm(vhost, { type: "queue", destination: queueName }),
       messages.mayPublish && publishForm(vhost, "amq.default", queueName),
+      messages.rights.configure && partitionsForm(queue),
       convertForm(queue),
       m(".buttons",
         messages.rights.read && queue.type !== "stream" &&

@@ -1,12 +1,13 @@
-// Users, their permissions, and virtual hosts.
+// Users with their permissions and limits.
 import m from "mithril";
 import { address } from "../lib/address.js";
 import { get, getOr, path, send } from "../lib/api.js";
 import { count } from "../lib/format.js";
 import { checkbox, deleteButton, form, input, required, select, vhostSelect } from "../lib/forms.js";
 import { state } from "../lib/state.js";
-import { LocalTable, RemoteTable, table } from "../lib/table.js";
+import { LocalTable, table } from "../lib/table.js";
 import { badge, facts, folded, link, name, section } from "../lib/widgets.js";
+import { passwordView } from "./passwords.js";
 
 const LIMITS = ["max-connections", "max-channels"];
 const TAGS = ["management", "policymaker", "monitoring", "administrator", "impersonator"];
@@ -19,9 +20,9 @@ const USER_COLUMNS = [
 ];
 
 /** @type {Column<Permission>[]} */
-const PERMISSION_COLUMNS = [
+export const PERMISSION_COLUMNS = [
   { title: "User", sort: "user", cell: (permission) => link("users", permission.user) },
-  { title: "Vhost", sort: "vhost", cell: (permission) => name(permission.vhost) },
+  { title: "Vhost", sort: "vhost", cell: (permission) => link("vhosts", permission.vhost) },
   { title: "Configure", cell: (permission) => m("code", name(permission.configure)) },
   { title: "Write", cell: (permission) => m("code", name(permission.write)) },
   { title: "Read", cell: (permission) => m("code", name(permission.read)) },
@@ -29,13 +30,15 @@ const PERMISSION_COLUMNS = [
 ];
 
 /** @param {Fields} fields */
-async function setPermission({ vhost, user, ...patterns }) {
+export async function setPermission({ vhost, user, ...patterns }) {
   await send("PUT", path("permissions", vhost, user), patterns);
   return "Permission set.";
 }
 
 /** @param {string[]} rights */
 const patternInputs = (...rights) => rights.map((right) => input(right, right.toLowerCase(), { defaultValue: ".*" }));
+
+export const rightsInputs = () => patternInputs("Configure", "Write", "Read");
 
 /** @returns {Page} */
 export function usersPage() {
@@ -66,7 +69,7 @@ export function usersPage() {
       section("Permissions", permissionTable.view(PERMISSION_COLUMNS, permissions.filter((one) => !state.vhost || one.vhost === state.vhost))),
       folded("Set a permission", form({ "Set permission": setPermission },
         select("User", "user", users.map((user) => user.name)), vhostSelect(),
-        patternInputs("Configure", "Write", "Read"))),
+        rightsInputs())),
     ],
   };
 }
@@ -90,17 +93,20 @@ function topicPermissionsView(user, permissions) {
     form({ "Set topic permission": set }, vhostSelect(), required("Exchange", "exchange"), patternInputs("Write", "Read")));
 }
 
-/** @param {string} user @param {Record<string, number>} limits */
-function limitsView(user, limits) {
+/**
+ * @param {"user-limits" | "vhost-limits"} kind @param {string} owner the user or vhost
+ * @param {string[]} offered the names of its limits @param {Record<string, number>} limits those that are set
+ */
+export function limitsView(kind, owner, offered, limits) {
   /** @param {Fields} fields */
-  const set = ({ limit, value }) => send("PUT", path("user-limits", user, limit), { value: Number(value) }).then(() => "Limit set.");
+  const set = ({ limit, value }) => send("PUT", path(kind, owner, limit), { value: Number(value) }).then(() => "Limit set.");
   return section("Limits",
     table([
       { title: "Limit", cell: ([limit]) => limit },
       { title: "Value", numeric: true, cell: ([, value]) => count(value) },
-      { title: "", numeric: true, cell: ([limit]) => deleteButton("Remove", `Remove the limit ${limit} of '${user}'?`, () => path("user-limits", user, limit)) },
+      { title: "", numeric: true, cell: ([limit]) => deleteButton("Remove", `Remove the limit ${limit} of '${owner}'?`, () => path(kind, owner, limit)) },
     ], Object.entries(limits)),
-    form({ "Set limit": set }, select("Limit", "limit", LIMITS), input("Value", "value", { type: "number", min: 0, required: true })));
+    form({ "Set limit": set }, select("Limit", "limit", offered), input("Value", "value", { type: "number", min: 0, required: true })));
 }
 
 /** @param {string} userName @returns {Page} */
@@ -121,34 +127,11 @@ export function userPage(userName) {
     view: () => [
       m(".card", facts({ Tags: user.tags.length > 0 && user.tags.map((tag) => badge(tag)) })),
       section("Permissions", permissionTable.view(PERMISSION_COLUMNS.slice(1), permissions),
-        form({ "Set permission": (fields) => setPermission({ ...fields, user: userName }) }, vhostSelect(), patternInputs("Configure", "Write", "Read"))),
+        form({ "Set permission": (fields) => setPermission({ ...fields, user: userName }) }, vhostSelect(), rightsInputs())),
       topicPermissionsView(userName, topicPermissions),
-      limitsView(userName, limits[0]?.value ?? {}),
+      limitsView("user-limits", userName, LIMITS, limits[0]?.value ?? {}),
+      passwordView(userName),
       m(".buttons", deleteButton("Delete user", `Delete user '${userName}'?`, target, address("users"))),
-    ],
-  };
-}
-
-/** @returns {Page} */
-export function vhostsPage() {
-  /** @type {RemoteTable<Depth & {name: string, description: string}>} */
-  const vhosts = new RemoteTable([
-    { title: "Name", sort: "name", cell: (vhost) => name(vhost.name) },
-    { title: "Description", optional: true, cell: (vhost) => name(vhost.description) },
-    { title: "Messages", sort: "messages", numeric: true, cell: (vhost) => count(vhost.messages) },
-    { title: "", numeric: true, cell: (vhost) => deleteButton("Delete", `Delete '${vhost.name}' with all queues and messages?`, () => path("vhosts", vhost.name)) },
-  ]);
-  /** @param {Fields} fields */
-  async function addVhost(fields) {
-    await send("PUT", path("vhosts", fields.name), { description: fields.description });
-    return "Virtual host added.";
-  }
-  return {
-    title: "Virtual hosts",
-    load: () => vhosts.load("vhosts"),
-    view: () => [
-      folded("Add a new virtual host", form({ "Add virtual host": addVhost }, required("Name", "name"), input("Description", "description"))),
-      m(".card", vhosts.view()),
     ],
   };
 }

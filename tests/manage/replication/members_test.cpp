@@ -1,6 +1,7 @@
 #include "manage/core/rules.hpp"
 #include "manage/nodes/cluster_report.hpp"
 #include "manage/replication/member_rows.hpp"
+#include "manage/replication/member_rules.hpp"
 #include "manage/replication/member_state.hpp"
 #include "tests/manage/core/ask.hpp"
 
@@ -41,6 +42,9 @@ struct MemberFixture : AdminFixture {
 
   std::string rules_for(const broker::QueueDefinition& examined) const {
     ProblemList problems;
+    MemberOutages outages;
+    outages.examine(catalog, examined);
+    outages.report(problems);
     find_member_problems(catalog, examined, 0, problems);
     const JsonMap report = problems.report([](std::string_view) { return true; });
     std::string rules;
@@ -82,11 +86,27 @@ TEST_CASE("a queue is in the minority when too few of its members are reachable"
   const QueueListing listing{fixture.catalog, fixture.declare_quorum("q", 3), nullptr};
   fixture.catalog.set_unreachable({NodeId(2)});
   CHECK_FALSE(is_in_minority(listing));
-  CHECK(fixture.rules_for(listing.definition) == "member_down");
+  CHECK(fixture.rules_for(listing.definition).empty());
+  CHECK(cells_text(queue_row(query_for(QueryKind::queues, {"copies_wanted", "copies_missing"}), listing)) ==
+        R"({"copies_wanted":3,"copies_missing":1})");
   fixture.catalog.set_unreachable({NodeId(2), NodeId(3)});
   CHECK(cells_text(queue_row(query_for(QueryKind::queues, {"state", "members", "online"}), listing)) ==
         R"({"state":"minority","members":["a@h","b@h","c@h"],"online":["a@h"]})");
   CHECK(fixture.rules_for(listing.definition) == "queue_without_majority");
+}
+
+TEST_CASE("queues that wait for the same nodes are one problem") {
+  MemberFixture fixture;
+  for (const char* name : {"q1", "q2", "q3"}) fixture.declare_quorum(name, 3);
+  fixture.catalog.set_unreachable({NodeId(2), NodeId(3)});
+  MemberOutages outages;
+  for (const char* name : {"q1", "q2", "q3"}) outages.examine(fixture.catalog, fixture.queue(name));
+  ProblemList problems;
+  outages.report(problems);
+  const JsonMap report = problems.report([](std::string_view) { return true; });
+  REQUIRE(list_of(report, "problems").size() == 1);
+  CHECK(text_of(list_of(report, "problems").front().as_object(), "text") ==
+        "3 queues can neither confirm nor deliver without b@h, c@h.");
 }
 
 TEST_CASE("grow changes more queues than one batch has, and only those that lack the node") {

@@ -267,5 +267,24 @@ def test_quorum_queue_gets_its_missing_members(cluster):
     lost = a.rows("list_members", "q")[-1]["node"]
     next(node for node in members if node.name == lost).kill()
     wait_for(lambda: len(a.running()) == 3, what="the node is down")
-    follow(a, "member_down", 1)
-    assert [row["state"] for row in a.rows("list_members", "q")] == ["in sync"] * 3
+    follow(a, "node_down", 1)
+    wait_for(lambda: [row["state"] for row in a.rows("list_members", "q")] == ["in sync"] * 3, 30, "a new member")
+
+
+def test_a_dead_node_is_one_problem(cluster):
+    """Queues that only lack a copy are counted in the problem of the node, and those that stop in one more."""
+    a, b, c = healthy(cluster, *THREE)
+    for number in range(12):
+        a.declare(queue=f"q{number}", durable=True, arguments={"x-queue-type": "quorum"})
+    wait_for(lambda: problems(a) == [], what="all members are in sync")
+
+    def texts():
+        return [problem["text"] for problem in problems(a)]
+
+    c.kill()
+    lacking = f"Node {c.name} is down or unreachable. Quorum queues and streams that lack a copy: 12."
+    wait_for(lambda: len(a.running()) == 2 and texts() == [lacking], what="one problem")
+    b.kill()
+    stopped = f"12 queues can neither confirm nor deliver without {b.name}, {c.name}."
+    wait_for(lambda: stopped in texts(), 30, "one problem for all queues")
+    assert len(find(a, "queue_without_majority")) == 1

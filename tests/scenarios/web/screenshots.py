@@ -1,7 +1,7 @@
 """Writes the pictures of the web interface in docs/screenshots. It takes a minute, until the charts have data.
 
-With a folder as its argument, it writes every page there instead: for a desktop and a phone, light and dark. It fails
-if a chart is empty, or if axe-core has a serious finding.
+With a folder as its argument, it writes every page there instead: for a desktop and a phone, light and dark, and some
+again with a dead node and an alarm. It fails if a chart is empty, or if axe-core has a serious finding.
 """
 
 import itertools
@@ -31,6 +31,25 @@ def visit_briefly(node):
     channel.connection.close()
 
 
+def add_other_queues(node):
+    """Quorum queues, a partitioned queue and a stream with a slow reader, so that all badges appear."""
+    quorum = {"x-queue-type": "quorum"}
+    queues = {
+        "invoices": quorum | {"x-single-active-consumer": True},
+        "payments": quorum | {"x-partitions": 3},
+        "payments.retry": quorum | {"x-message-ttl": 30_000, "x-dead-letter-exchange": "shop"},
+        "thumbnails": {"x-max-priority": 5, "x-max-length": 10_000},
+        "clicks": {"x-queue-type": "stream", "x-max-age": "7D"},
+    }
+    for queue, arguments in queues.items():
+        node.declare(queue=queue, durable=True, arguments=arguments)
+    for _ in range(40):
+        Api(node).publish("clicks")
+    channel = node.connect(properties={"connection_name": "indexer"}).channel()
+    channel.call("basic.qos", prefetch_count=10)
+    channel.consume("clicks", consumer_tag="search-index", arguments={"x-stream-offset": "first"})
+
+
 def save_for_guide(a, c):
     browser = Browser(a).log_in()
 
@@ -51,6 +70,8 @@ def save_for_guide(a, c):
     browser.click("Draw it in the cluster")
     save("drawing", "Forwards to the owner")
     c.kill()
+    browser.open("Queues")
+    save("queues", "is down", "2 of 3", "0 of 1")
     browser.click("Theme")
     browser.open("Cluster")
     save("cluster", "failed over", "This destroys")
@@ -75,13 +96,14 @@ def save_pages(browser, folder, addresses, before=lambda: None):
             assert browser.serious_findings() == [], f"the faults of {name}, {size}, {theme}"
             assert browser.broken_words() == [], f"the faults of {name}, {size}, {theme}"
             browser.await_charts()
-            assert browser.script(CHARTS_HAVE_DATA), f"a chart of {name} is empty"
+            may_be_idle = name in ("stream", "channel", "exchange") or name.startswith("damaged")
+            assert may_be_idle or browser.script(CHARTS_HAVE_DATA), f"a chart of {name} is empty"
             browser.resize(width, browser.script("return document.documentElement.scrollHeight"))
             browser.driver.save_screenshot(str(folder / f"{name}-{size}-{theme}.png"))
             browser.click("Theme")
 
 
-def save_all(cluster, folder, a):
+def save_all(cluster, folder, a, c):
     api = Api(a)
     busy = next(queue["name"] for queue in api.get("queues") if queue["name"].startswith("orders.events"))
     api.put(
@@ -89,6 +111,7 @@ def save_all(cluster, folder, a):
         {"value": {"src-uri": "amqp://", "src-queue": "old", "dest-uri": "amqp://", "dest-queue": "audit"}},
     )
     connection = max(api.get("connections"), key=lambda one: one["recv_oct"])["name"]
+    channel = max(api.get("channels"), key=lambda one: one.get("message_stats", {}).get("publish", 0))["name"]
     addresses = {name: name for name in (page.lower().replace("virtual hosts", "vhosts") for page in PAGES)}
     addresses |= {
         "queue": f"queues/%2F/{busy}",
@@ -99,9 +122,19 @@ def save_all(cluster, folder, a):
         "connection": f"connections/{urllib.parse.quote(connection)}",
         "node": f"nodes/{a.name}",
         "user": "users/guest",
+        "channel": f"channels/{urllib.parse.quote(channel)}",
+        "stream": "queues/%2F/clicks",
+        "vhost": "vhosts/%2F",
+        "account": "account",
     }
     addresses["cluster"] += "?in=%2F&queue=orders.billing"
-    save_pages(Browser(a).log_in(), folder, addresses, lambda: (visit_briefly(a), api.publish("orders.dead")))
+    browser = Browser(a).log_in()
+    save_pages(browser, folder, addresses, lambda: (visit_briefly(a), api.publish("orders.dead")))
+    c.kill()
+    a.ctl("set_vm_memory_high_watermark", "absolute", "1MB")
+    browser.see("is down", "Memory alarm")
+    damaged = ("overview", "queues", "stream", "cluster", "nodes")
+    save_pages(browser, folder, {f"damaged-{name}": addresses[name] for name in damaged})
     node = with_registry(cluster).node
     register(node, 80, ephemeral="false")
     node.ctl("set_config", "app", "timeout: 5")
@@ -117,11 +150,12 @@ def save_all(cluster, folder, a):
 def main(folder=None):
     with Cluster() as cluster:
         a, _, c = shop(cluster)
+        add_other_queues(a)
         wait_for(lambda: visit_briefly(a) or Api(a).get("overview")["message_stats"]["publish"] > 25_000, 120)
         if folder is None:
             return save_for_guide(a, c)
         pathlib.Path(folder).mkdir(parents=True, exist_ok=True)
-        return save_all(cluster, pathlib.Path(folder), a)
+        return save_all(cluster, pathlib.Path(folder), a, c)
 
 
 if __name__ == "__main__":

@@ -15,20 +15,9 @@ LONG = 2**63 - 1
 NOTHING = {"configure": "^$", "write": "^$", "read": "^$"}
 
 
-def texts(browser, selector):
-    return browser.script("return [...document.querySelectorAll(arguments[0])].map((one) => one.textContent)", selector)
-
-
-def await_texts(browser, selector, wanted):
-    try:
-        wait_for(lambda: texts(browser, selector) == wanted)
-    except AssertionError:
-        assert texts(browser, selector) == wanted, selector
-
-
 def await_links(browser, **wanted):
     for kind, number in wanted.items():
-        wait_for(lambda: len(texts(browser, f".cluster .{kind}")) == number, what=f"{number} lines of the kind {kind}")
+        wait_for(lambda: len(browser.texts(f".cluster .{kind}")) == number, what=f"{number} lines of the kind {kind}")
 
 
 def test_an_operator_moves_queues_and_drains_a_node(cluster):
@@ -48,14 +37,14 @@ def test_an_operator_moves_queues_and_drains_a_node(cluster):
     browser.see("The queue is transferred")
     await_mirrors(a, "b", "a")
     browser.click("Draw it in the cluster")
-    await_texts(browser, ".node .title", [a.name, b.name, c.name])
-    await_texts(browser, ".node text:last-child", ["mirror", "owner", "forwards"])
+    browser.await_texts(".node .title", [a.name, b.name, c.name])
+    browser.await_texts(".node text:last-child", ["mirror", "owner", "forwards"])
     await_links(browser, healthy=3, replicates=1, forwards=2)
     policy(a, ha_sync_mode="automatic")
     await_mirrors(a, "b", "ac"), await_mirrors(a, "a", "bc", queue="m2"), await_mirrors(a, "a", "bc", queue="m3")
     browser.click("Rebalance", confirm=True)
     browser.see("The queues are being rebalanced")
-    await_texts(browser, ".shares td:nth-child(3)", ["1", "1", "1"])
+    browser.await_texts(".shares td:nth-child(3)", ["1", "1", "1"])
     assert sorted(queue_nodes(a, queue)[0] for queue in ("m", "m2", "m3")) == ["a", "b", "c"]
     browser.open("Nodes", b.name)
     browser.click("Drain", confirm=True)
@@ -64,7 +53,7 @@ def test_an_operator_moves_queues_and_drains_a_node(cluster):
     browser.click("Revive")
     browser.see("serves clients again.")
     b.connect(properties={"connection_name": "after-the-repair"})
-    wait_for(lambda: "after-the-repair" in texts(browser, ".log")[0], what="a new line of the log")
+    wait_for(lambda: "after-the-repair" in browser.texts(".log")[0], what="a new line of the log")
     c.kill()
     browser.open("Cluster")
     await_links(browser, healthy=1, unknown=2)
@@ -103,8 +92,8 @@ def test_a_login_and_the_view_outlast_a_reload(cluster):
     browser.click("Columns")
 
     def check_view():
-        await_texts(browser, "td a", ["q2", "q1"])
-        assert "Bytes" in texts(browser, "th") and "Node" not in texts(browser, "th")
+        browser.await_texts("td a", ["q2", "q1"])
+        assert "Bytes" in browser.texts("th") and "Node" not in browser.texts("th")
 
     check_view()
     browser.driver.refresh()
@@ -129,7 +118,7 @@ def test_a_login_and_the_view_outlast_a_reload(cluster):
     a.ctl("change_password", "guest", "other")
     browser.see("Your login has ended.")
     browser.submit("Log in", username="guest", password="other")
-    await_texts(browser, "td a", ["q4", "q2", "q1"])
+    browser.await_texts("td a", ["q4", "q2", "q1"])
     a.ctl("set_user_tags", "guest")
     browser.click("Log out")
     browser.see("Username")
@@ -142,7 +131,7 @@ def test_a_login_and_the_view_outlast_a_reload(cluster):
 
 
 def offered_keys(browser):
-    return [option.split()[0] for option in texts(browser, ".keys > select option")[1:]]
+    return [option.split()[0] for option in browser.texts(".keys > select option")[1:]]
 
 
 def test_forms_offer_keys_and_work_on_several_objects(cluster):
@@ -167,7 +156,7 @@ def test_forms_offer_keys_and_work_on_several_objects(cluster):
         a.declare(queue=queue, durable=True)
     assert all(api.publish(queue) for queue in ("q1", "q2", "kept"))
     browser.press("/q")
-    await_texts(browser, "td a", ["q1", "q2"])
+    browser.await_texts("td a", ["q1", "q2"])
     browser.find("//input[@aria-label='Select all']").click()
     browser.click("Purge selected", confirm=True)
     browser.see("2 of 2 queues purged.")
@@ -201,7 +190,7 @@ def test_a_form_sends_only_what_the_user_has_entered(cluster):
     browser.submit("Set user", name="ann", password="secret", administrator=True)
     browser.see("User set.")
     assert browser.find("//*[@name='password']").get_property("value") == ""
-    assert texts(browser, "form input:checked") == []
+    assert browser.texts("form input:checked") == []
     browser.open("Queues")
     browser.submit("Add queue", name="q", type="classic", arguments='{"x-queue-type": "quorum"}')
     browser.see("The type and the argument x-queue-type differ.")
@@ -217,16 +206,16 @@ def test_a_form_sends_only_what_the_user_has_entered(cluster):
 
     def delete_vhost(name):
         api.send("DELETE", f"vhosts/{name}", status=204)
-        browser.script("dispatchEvent(new Event('visibilitychange'))")
+        browser.refresh()
 
     browser.fill("Set policy", name="p", vhost="test")
     delete_vhost("test")
-    await_texts(browser, "select:invalid option", ["/", "staging"])
+    browser.await_texts("select:invalid option", ["/", "staging"])
     browser.choose("Virtual host", "staging")
-    await_texts(browser, "[name=vhost] :checked", ["staging"])
+    browser.await_texts("[name=vhost] :checked", ["staging"])
     delete_vhost("staging")
     browser.see("The virtual host 'staging' does not exist")
-    assert texts(browser, "[name=vhost] :checked") == ["staging"]
+    assert browser.texts("[name=vhost] :checked") == ["staging"]
     browser.check_console()
 
 
@@ -239,7 +228,7 @@ def edit_user(api, browser):
     assert api.get("user-limits/ann")[0]["value"] == {"max-channels": 7}
     assert [one["write"] for one in api.get("users/ann/topic-permissions")] == ["^eu"]
     browser.click("Remove", confirm=True)
-    wait_for(lambda: "7" not in texts(browser, "td"), what="the limit is removed")
+    wait_for(lambda: "7" not in browser.texts("td"), what="the limit is removed")
 
 
 def import_once(folder, api, browser):
@@ -249,7 +238,7 @@ def import_once(folder, api, browser):
     browser.open("Definitions")
     browser.script("""const real = fetch, released = new Promise((resolve) => (window.release = resolve)); window.imports = 0;
         fetch = (url, options) => options.method === "POST" ? (++imports, real(url, options).finally(() => released)) : real(url, options)""")
-    browser.submit("Import", file=str(folder / "many.json"))
+    browser.submit("Import", confirm=True, file=str(folder / "many.json"))
     browser.see("Import: 50 queues and 0 exchanges added")
     browser.script("document.forms[1].requestSubmit(); release()")
     browser.see("Definitions imported.")
@@ -283,7 +272,7 @@ def test_messages_and_rates_are_readable(cluster):
     local = browser.script(
         "return new Date(1000 * (arguments[0] + 5.5 * 3600)).toISOString().slice(0, 19).replace('T', ' ')", died_s
     )
-    assert texts(browser, ".message td")[:4] == ["work", "expired", "1", local]
+    assert browser.texts(".message td")[:4] == ["work", "expired", "1", local]
     browser.click("Base64")
     browser.see("/wBIaQ==")
     browser.open("Queues", "work")
@@ -325,9 +314,9 @@ def test_a_user_with_few_rights_sees_only_what_works(cluster):
 
     def buttons(page, link=None):
         browser.open(page, link)
-        return set(texts(browser, "main button:not(.plain, [aria-pressed], .identity *)"))
+        return set(browser.texts("main button:not(.plain, [aria-pressed], .identity *)"))
 
-    assert texts(browser, "nav a > :first-child").count("g l") == 0, "links to the cluster"
+    assert browser.texts("nav a > :first-child").count("g l") == 0, "links to the cluster"
     browser.open("Queues")
     browser.submit("Add queue", name="own.1")
     assert buttons("Queues", "own.1") == {"Browse", "Purge matching", "Bind", "Purge queue", "Delete queue"}
@@ -340,7 +329,7 @@ def test_a_user_with_few_rights_sees_only_what_works(cluster):
     browser.open("Queues")
     for queue in ("own.1", "shared"):
         browser.find(f"//input[@aria-label='Select {queue}']").click()
-    await_texts(browser, "button.danger", ["Purge selected"])
+    browser.await_texts("button.danger", ["Purge selected"])
     browser.click("Purge selected", confirm=True)
     browser.see("2 of 2 queues purged.")
     browser.find("//input[@aria-label='Select shared']").click()
@@ -349,7 +338,7 @@ def test_a_user_with_few_rights_sees_only_what_works(cluster):
     browser.click("Log out")
     browser.submit("Log in", username="mo", password="mo")
     assert [buttons("Queues"), buttons("Queues", "shared"), buttons("Cluster"), buttons("Nodes", b.name)] == [set()] * 4
-    assert texts(browser, ".log") == []
+    assert browser.texts(".log") == []
     browser.check_console()
     for method, path in (
         ("POST", f"nodes/{b.name}/drain"),

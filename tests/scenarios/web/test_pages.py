@@ -75,6 +75,7 @@ def test_an_operator_works_on_a_loaded_cluster(cluster):
         ("Exchanges", "shop"),
         ("Nodes", b.name),
         ("Users", "guest"),
+        ("Virtual hosts", "/"),
     ]:
         browser.open(page, link)
         wait_for(
@@ -148,7 +149,7 @@ def test_an_administrator_sets_up_a_tenant(cluster):
     browser.submit("Set permission", user="ann", vhost="tenant")
     browser.see("Permission set.")
     browser.open("Policies")
-    browser.submit("Set policy", name="short", pattern="^logs", definition='{"max-length": 9}')
+    browser.submit("Set policy", confirm=True, name="short", pattern="^logs", definition='{"max-length": 9}')
     browser.click("Edit")
     browser.see("has this policy")
     browser.submit("Preview", name="stronger", priority="1")
@@ -179,7 +180,7 @@ def test_definitions_are_exported_and_imported(cluster):
     browser.submit("Export")
     wait_for(lambda: saved.exists() and saved.stat().st_size > 0, what="the download")
     api.send("DELETE", "/api/queues/%2F/q", status=204)
-    browser.submit("Import", file=str(saved))
+    browser.submit("Import", confirm=True, file=str(saved))
     browser.see("Definitions imported.")
     assert api.get("queues/%2F/q")["arguments"]["serial"] == arguments["serial"]
     browser.check_console()
@@ -211,7 +212,7 @@ def test_hostile_names_are_harmless(cluster):
     for page in PAGES:
         browser.open(page)
         check()
-    for page, link in (("Connections", "->"), ("Exchanges", "<img"), ("Queues", "<img")):
+    for page, link in (("Connections", "->"), ("Channels", "->"), ("Virtual hosts", "<img"), ("Exchanges", "<img"), ("Queues", "<img")):
         browser.open(page)
         browser.find(f"//td/a[contains(., '{link}')]").click()
         browser.loaded(f"{page[:-1]} ")

@@ -8,6 +8,7 @@ from selenium.common.exceptions import WebDriverException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.expected_conditions import alert_is_present
 from selenium.webdriver.support.select import Select
 
 from tests.support.paths import CACHE
@@ -70,6 +71,15 @@ class Browser:
     def text(self):
         return self.script("return document.body.innerText")
 
+    def texts(self, selector):
+        return self.script("return [...document.querySelectorAll(arguments[0])].map((one) => one.textContent)", selector)
+
+    def await_texts(self, selector, wanted):
+        try:
+            wait_for(lambda: self.texts(selector) == wanted)
+        except AssertionError:
+            assert self.texts(selector) == wanted, selector
+
     def see(self, *texts):
         try:
             wait_for(lambda: all(text in self.text() for text in texts))
@@ -93,7 +103,21 @@ class Browser:
 
         wait_for(clicked, what=f"a click on {label}")
         if confirm:
-            self.driver.switch_to.alert.accept()
+            self.answer(True)
+
+    def answer(self, agrees):
+        """Waits for a question of the page, answers it, and returns its text."""
+        dialog = wait_for(lambda: alert_is_present()(self.driver), what="a question")
+        question = dialog.text
+        if agrees:
+            dialog.accept()
+        else:
+            dialog.dismiss()
+        return question
+
+    def refresh(self):
+        """Lets the page load its data now, and not after five seconds."""
+        self.script("dispatchEvent(new Event('visibilitychange'))")
 
     def loaded(self, title):
         self.find(f"//main[@aria-busy='false']/h1[starts-with(., '{title}')]")

@@ -1,0 +1,49 @@
+// Forms that change a password: that of the user who is logged in, and for administrators that of any user.
+import m from "mithril";
+import { ApiError, logIn, path, send, sendAs } from "../lib/api.js";
+import { form, input } from "../lib/forms.js";
+import { renewLogin, state } from "../lib/state.js";
+import { badge, facts, name, section } from "../lib/widgets.js";
+
+const CONSEQUENCE = "Open connections stay open. Applications that log in as this user need the new password for their next connection.";
+
+/** @param {string} label @param {string} field @param {string} autocomplete */
+const passwordInput = (label, field, autocomplete) => input(label, field, { type: "password", required: true, autocomplete });
+
+/** @param {(fields: Fields) => Promise<unknown>} change @param {View} [present] the field for the present password */
+function passwordSection(change, present) {
+  /** @param {Fields} fields */
+  async function submit(fields) {
+    if (fields.password !== fields.repeated) throw new Error("The two new passwords differ.");
+    await change(fields);
+    return "Password changed.";
+  }
+  return section("Password", m("p.muted", CONSEQUENCE), form({ "Change password": submit }, present,
+    passwordInput("New password", "password", "new-password"), passwordInput("New password again", "repeated", "new-password")));
+}
+
+/**
+ * A new password ends all logins of its user, so this browser logs in again.
+ * @param {string} user
+ */
+const ownPasswordView = (user) => passwordSection(({ present, password }) => renewLogin(async () => {
+  await sendAs(user, present, "PUT", "web-login/password", { password })
+    .catch((error) => Promise.reject(error instanceof ApiError && error.needsLogin ? new Error("The present password is wrong.") : error));
+  await logIn(user, password);
+}), passwordInput("Present password", "present", "current-password"));
+
+/** @param {string} user */
+export const passwordView = (user) =>
+  (user === state.login?.name ? ownPasswordView(user) : passwordSection(({ password }) => send("PUT", path("users", user, "password"), { password })));
+
+/** @returns {Page} */
+export function accountPage() {
+  return {
+    title: "Account",
+    load: async () => {},
+    view: () => state.login && [
+      m(".card", facts({ User: name(state.login.name), Tags: state.login.tags.map((tag) => badge(tag)) })),
+      passwordView(state.login.name),
+    ],
+  };
+}

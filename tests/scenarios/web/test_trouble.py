@@ -1,0 +1,89 @@
+"""What the web interface shows of a damaged cluster, and what it asks before it drops something."""
+
+from tests.support.api import Api
+from tests.support.backlogs import depth
+from tests.support.mirrored import await_mirrors, policy
+from tests.support.operated import operated
+from tests.support.waiting import wait_for
+from tests.support.web.browser import PAGES, Browser
+
+QUORUM = {"x-queue-type": "quorum"}
+
+
+def await_copies(browser, **wanted):
+    """`wanted`: by queue, the text and the tone of its badge."""
+    script = """return Object.fromEntries([...document.querySelectorAll('td .whole')].map((badge) =>
+        [badge.closest('tr').querySelector('a').textContent, [badge.textContent, badge.classList[2] ?? '']]))"""
+
+    def shown():
+        return {queue: tuple(badge) for queue, badge in browser.script(script).items() if queue in wanted}
+
+    try:
+        wait_for(lambda: browser.refresh() or shown() == wanted)
+    except AssertionError:
+        assert shown() == wanted
+
+
+def test_every_page_shows_a_dead_node_and_an_alarm(cluster):
+    """The banner, the copies of each kind of queue and one problem; a user who only manages gets the banner too."""
+    a, b, c = operated(cluster, ("a", "b", "c"))
+    Api(a).user("ann", "management")
+    policy(a, pattern="^m$", ha_sync_mode="automatic")
+    a.declare(queue="m", durable=True)
+    a.declare(queue="here", durable=True)
+    c.declare(queue="there", durable=True)
+    for number in range(4):
+        a.declare(queue=f"q{number}", durable=True, arguments=QUORUM)
+    browser = Browser(a).log_in()
+    browser.open("Queues")
+    await_copies(browser, m=("3 of 3", "good"), q0=("3 of 3", "good"), here=("1 of 1", ""), there=("1 of 1", ""))
+    assert browser.texts(".trouble") == []
+    c.kill()
+    lacking = ("2 of 3", "warning")
+    await_copies(browser, m=lacking, q0=lacking, here=("1 of 1", ""), there=("0 of 1", "critical"))
+    browser.click("Copies")
+    wait_for(lambda: browser.texts("td a")[-2:] == ["there", "here"], what="queues that lack a copy come first")
+    browser.click("What to do")
+    browser.see("Quorum queues and streams that lack a copy: 4.")
+    assert len(browser.texts(".problem")) == 1
+    b.ctl("set_vm_memory_high_watermark", "absolute", "1MB")
+    trouble = [f"Node {c.name} is down. Memory alarm on {b.name}. Publishers are blocked."]
+    wait_for(lambda: browser.refresh() or browser.texts(".trouble strong") == trouble, what="the alarm")
+    for page in (*PAGES, "Account"):
+        browser.open(page)
+        assert browser.texts(".trouble strong") == trouble, page
+    assert browser.serious_findings() == []
+    browser.click("Log out")
+    browser.submit("Log in", username="ann", password="ann")
+    browser.await_texts(".trouble strong", trouble)
+    assert browser.texts(".trouble a") == []
+    b.ctl("set_vm_memory_high_watermark", "0.4")
+    c.start()
+    wait_for(lambda: browser.refresh() or browser.texts(".trouble") == [], what="the banner has gone")
+    browser.check_console()
+
+
+def test_an_action_that_drops_copies_or_messages_asks_first(cluster):
+    """A conversion, a policy that takes mirrors away and one with a limit; a harmless policy is set at once."""
+    a, _, _ = operated(cluster, ("a", "b", "c"))
+    api = Api(a)
+    policy(a, pattern="^m$", ha_sync_mode="automatic")
+    a.declare(queue="m", durable=True)
+    a.declare(queue="q", durable=True, arguments=QUORUM)
+    assert api.publish("m") and api.publish("m")
+    await_mirrors(a, "a", "bc")
+    browser = Browser(a).log_in()
+    browser.open("Queues", "q")
+    browser.submit("Convert to classic")
+    assert "drop their copies" in browser.answer(False)
+    browser.open("Policies")
+    browser.submit("Set policy", name="short", pattern="^m", priority="9", definition='{"max-length": 1}')
+    question = browser.answer(False)
+    assert "may drop messages because of max-length" in question and "may lose mirrors" in question
+    browser.submit("Set policy", name="harmless", pattern="^q", definition='{"dead-letter-exchange": "amq.topic"}')
+    browser.see("Policy set.")
+    assert (api.get("queues/%2F/q")["type"], depth(a, "m"), len(api.get("policies"))) == ("quorum", 2, 2)
+    browser.open("Queues", "q")
+    browser.submit("Convert to classic", confirm=True)
+    browser.see("The queue is a classic queue now.")
+    browser.check_console()
