@@ -162,12 +162,13 @@ JsonValue copies_wanted(const QueueListing& listing) {
   return is_mirrored_classic(listing) ? JsonValue(copies_by_policy(listing)) : JsonValue();
 }
 
-// Wanted copies that do not exist, are not in sync, or are on a node that is down. Null if the queue is not replicated.
+// Wanted copies that do not exist, are not in sync, or are on a node that is down. Null if the queue is not replicated,
+// unless its only copy is missing.
 JsonValue copies_missing(const QueueListing& listing) {
-  const JsonValue wanted = copies_wanted(listing);
-  if (wanted.is_null()) return {};
   const broker::QueueDefinition& queue = listing.definition;
   const auto is_online = [&](NodeId node) { return listing.catalog.node_reachable(node); };
+  const JsonValue wanted = copies_wanted(listing);
+  if (wanted.is_null()) return is_online(queue.owner) ? JsonValue() : JsonValue(1);
   const std::int64_t present = std::ranges::count_if(queue.in_sync, is_online) + (is_online(queue.owner) ? 1 : 0);
   return std::max<std::int64_t>(wanted.to_number<std::int64_t>() - present, 0);
 }

@@ -3,7 +3,7 @@ import m from "mithril";
 import { asking, button } from "../lib/actions.js";
 import { get, path, send } from "../lib/api.js";
 import { chart, levels, Range } from "../lib/chart.js";
-import { bytes, count, duration } from "../lib/format.js";
+import { bytes, count, duration, text } from "../lib/format.js";
 import { hasTag } from "../lib/state.js";
 import { LocalTable, table } from "../lib/table.js";
 import { badge, facts, link, name, section, stateBadge } from "../lib/widgets.js";
@@ -47,7 +47,7 @@ const loadListeners = async () => (await get("overview", { columns: "listeners" 
 const LISTENER_COLUMNS = [
   { title: "Node", sort: "node", cell: (listener) => link("nodes", listener.node) },
   { title: "Protocol", sort: "protocol", cell: (listener) => name(listener.protocol) },
-  { title: "Address", cell: (listener) => name(listener.ip_address) },
+  { title: "Address", cell: (listener) => text(listener.ip_address) },
   { title: "Port", sort: "port", numeric: true, cell: (listener) => listener.port },
 ];
 

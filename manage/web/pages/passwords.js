@@ -10,15 +10,17 @@ const CONSEQUENCE = "Open connections stay open. Applications that log in as thi
 /** @param {string} label @param {string} field @param {string} autocomplete */
 const passwordInput = (label, field, autocomplete) => input(label, field, { type: "password", required: true, autocomplete });
 
-/** @param {(fields: Fields) => Promise<unknown>} change @param {View} [present] the field for the present password */
-function passwordSection(change, present) {
+/** @param {string} user @param {(fields: Fields) => Promise<unknown>} change @param {View} [present] the field for the present password */
+function passwordSection(user, change, present) {
   /** @param {Fields} fields */
   async function submit(fields) {
     if (fields.password !== fields.repeated) throw new Error("The two new passwords differ.");
     await change(fields);
     return "Password changed.";
   }
-  return section("Password", m("p.muted", CONSEQUENCE), form({ "Change password": submit }, present,
+  // Tells a password manager whose password this is.
+  const owner = m("input[hidden][autocomplete=username]", { defaultValue: user });
+  return section("Password", m("p.muted", CONSEQUENCE), form({ "Change password": submit }, owner, present,
     passwordInput("New password", "password", "new-password"), passwordInput("New password again", "repeated", "new-password")));
 }
 
@@ -26,7 +28,7 @@ function passwordSection(change, present) {
  * A new password ends all logins of its user, so this browser logs in again.
  * @param {string} user
  */
-const ownPasswordView = (user) => passwordSection(({ present, password }) => renewLogin(async () => {
+const ownPasswordView = (user) => passwordSection(user, ({ present, password }) => renewLogin(async () => {
   await sendAs(user, present, "PUT", "web-login/password", { password })
     .catch((error) => Promise.reject(error instanceof ApiError && error.needsLogin ? new Error("The present password is wrong.") : error));
   await logIn(user, password);
@@ -34,7 +36,7 @@ const ownPasswordView = (user) => passwordSection(({ present, password }) => ren
 
 /** @param {string} user */
 export const passwordView = (user) =>
-  (user === state.login?.name ? ownPasswordView(user) : passwordSection(({ password }) => send("PUT", path("users", user, "password"), { password })));
+  (user === state.login?.name ? ownPasswordView(user) : passwordSection(user, ({ password }) => send("PUT", path("users", user, "password"), { password })));
 
 /** @returns {Page} */
 export function accountPage() {

@@ -6,7 +6,7 @@ import { getWithSamples, messageCharts, Range } from "../lib/chart.js";
 import { bytes, count, duration, percent, rate } from "../lib/format.js";
 import { checkbox, deleteButton, form, required, select, vhostSelect } from "../lib/forms.js";
 import { KeyEditor, loadKnownKeys } from "../lib/keys.js";
-import { hasTag, inVhost, reasonOf, vhostsWith } from "../lib/state.js";
+import { hasTag, inVhost, reasonOf, state, vhostsWith } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
 import { badge, facts, folded, link, name, pairs, section, stateBadge, tiles } from "../lib/widgets.js";
 import { queueConsumersView } from "./clients.js";
@@ -23,7 +23,7 @@ const COLUMNS = [
   { title: "Vhost", sort: "vhost", optional: true, cell: (queue) => name(queue.vhost) },
   { title: "Node", sort: "node", optional: true, cell: (queue) => name(queue.node) },
   { title: "Type", sort: "type", optional: true, cell: (queue) => name(queue.type) },
-  { title: "Features", optional: true, cell: queueFeatures },
+  { title: "Features", optional: true, cell: (queue) => m(".features", queueFeatures(queue)) },
   { title: "Copies", sort: "copies_missing", descending: true, cell: copiesOf },
   { title: "Mirrors", hidden: true, cell: mirrorsOf },
   { title: "State", sort: "state", cell: (queue) => stateBadge(queue.state) },
@@ -69,7 +69,8 @@ function addForm(keys) {
 /** @returns {Page} */
 export function queuesPage() {
   const selection = new QueueSelection();
-  const queues = new RemoteTable([selection.column(), ...COLUMNS]);
+  const columns = COLUMNS.map((column) => (column.title === "Vhost" ? { ...column, hidden: state.vhosts.length === 1 } : column));
+  const queues = new RemoteTable([selection.column(), ...columns]);
   const keys = new KeyEditor("queue", "Arguments", "arguments");
   return {
     title: "Queues",
@@ -83,8 +84,9 @@ export function queuesPage() {
 
 /** @param {Queue} queue */
 const tilesView = (queue) => tiles({
-  Ready: count(queue.messages_ready),
-  Unacked: count(queue.messages_unacknowledged),
+  ...(queue.type === "stream"
+    ? { Messages: count(queue.messages_ready) }
+    : { Ready: count(queue.messages_ready), Unacked: count(queue.messages_unacknowledged) }),
   Bytes: bytes(queue.message_bytes),
   Consumers: count(queue.consumers),
   "Consumer capacity": percent(queue.consumer_capacity),

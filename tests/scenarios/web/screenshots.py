@@ -96,7 +96,7 @@ def save_pages(browser, folder, addresses, before=lambda: None):
             assert browser.serious_findings() == [], f"the faults of {name}, {size}, {theme}"
             assert browser.broken_words() == [], f"the faults of {name}, {size}, {theme}"
             browser.await_charts()
-            may_be_idle = name in ("stream", "channel", "exchange") or name.startswith("damaged")
+            may_be_idle = name in ("stream", "channel") or name.startswith("damaged")
             assert may_be_idle or browser.script(CHARTS_HAVE_DATA), f"a chart of {name} is empty"
             browser.resize(width, browser.script("return document.documentElement.scrollHeight"))
             browser.driver.save_screenshot(str(folder / f"{name}-{size}-{theme}.png"))
@@ -128,8 +128,15 @@ def save_all(cluster, folder, a, c):
         "account": "account",
     }
     addresses["cluster"] += "?in=%2F&queue=orders.billing"
+
+    def keep_charts_busy():
+        visit_briefly(a)
+        api.publish("orders.dead")
+        message = {"routing_key": "stock.low", "properties": {}, "payload": "x", "payload_encoding": "string"}
+        api.post("exchanges/%2F/shop/publish", message)
+
     browser = Browser(a).log_in()
-    save_pages(browser, folder, addresses, lambda: (visit_briefly(a), api.publish("orders.dead")))
+    save_pages(browser, folder, addresses, keep_charts_busy)
     c.kill()
     a.ctl("set_vm_memory_high_watermark", "absolute", "1MB")
     browser.see("is down", "Memory alarm")

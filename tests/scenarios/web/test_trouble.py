@@ -42,10 +42,13 @@ def test_every_page_shows_a_dead_node_and_an_alarm(cluster):
     lacking = ("2 of 3", "warning")
     await_copies(browser, m=lacking, q0=lacking, here=("1 of 1", ""), there=("0 of 1", "critical"))
     browser.click("Copies")
-    wait_for(lambda: browser.texts("td a")[-2:] == ["there", "here"], what="queues that lack a copy come first")
+    wait_for(lambda: browser.texts("td a")[-1:] == ["here"], what="queues that lack a copy come first")
     browser.click("What to do")
     browser.see("Quorum queues and streams that lack a copy: 4.")
     assert len(browser.texts(".problem")) == 1
+    a.ctl("set_policy", "lost", "^q", '{"dead-letter-exchange": "absent"}')
+    wait_for(lambda: browser.refresh() or "And 3 more like it." in browser.text(), what="equal problems take one line")
+    assert len(browser.texts(".card > .problem")) == 2
     b.ctl("set_vm_memory_high_watermark", "absolute", "1MB")
     trouble = [f"Node {c.name} is down. Memory alarm on {b.name}. Publishers are blocked."]
     wait_for(lambda: browser.refresh() or browser.texts(".trouble strong") == trouble, what="the alarm")
