@@ -42,9 +42,11 @@ Catalog::ApplyResult Catalog::execute(const TransferOwner& command) {
     return precondition_failed("that node is not an in-sync mirror of " + phrase);
   // The former owner of a classic queue stays in sync: the new owner confirms nothing without it.
   QueueAssignment assignment = assignment_of(definition);
+  // It may be down, if its last SetInSync was committed too late for the failover. Only a member stays then.
+  const bool keeps_copy = definition.has_members() || node_running(definition.owner);
   for (std::vector<NodeId>* nodes : {&assignment.mirrors, &assignment.in_sync}) {
     std::erase(*nodes, command.to);
-    nodes->push_back(assignment.owner);
+    if (keeps_copy) nodes->push_back(assignment.owner);
   }
   // A member may lose its election. The former owner is in sync again when it has won, which a conversion relies on.
   if (definition.has_members()) std::erase(assignment.in_sync, assignment.owner);

@@ -112,6 +112,17 @@ TEST_CASE("a transferred queue has a new epoch, and its former owner is an in-sy
   CHECK(mirrored.catalog.routes_version().revision == mirrored.catalog.revision());
 }
 
+TEST_CASE("an owner that is down does not become a mirror when its queue is transferred") {
+  MirroredQueueFixture mirrored({});
+  mirrored.apply(NodeDown{kOwner, mirrored.catalog.node(kOwner)->incarnation});
+  mirrored.apply(SetInSync{kQueue, kEpoch, mirrored.queue().mirrors_version, kFirstMirror, true});
+  REQUIRE(mirrored.queue().owner == kOwner);
+  mirrored.apply(TransferOwner{kQueue, kEpoch, kFirstMirror});
+  CHECK(mirrored.queue().owner == kFirstMirror);
+  CHECK(mirrored.queue().mirrors == Nodes{kSecondMirror});
+  CHECK(mirrored.queue().in_sync.empty());
+}
+
 TEST_CASE("only the current owner can transfer a queue, and only to an in-sync mirror") {
   MirroredQueueFixture mirrored({kFirstMirror});
   CHECK(mirrored.error_of(TransferOwner{QueueId(9), kEpoch, kFirstMirror}) == "the queue no longer exists");
