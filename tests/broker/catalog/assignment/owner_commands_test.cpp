@@ -114,7 +114,7 @@ TEST_CASE("a transferred queue has a new epoch, and its former owner is an in-sy
 
 TEST_CASE("an owner that is down does not become a mirror when its queue is transferred") {
   MirroredQueueFixture mirrored({});
-  mirrored.apply(NodeDown{kOwner, mirrored.catalog.node(kOwner)->incarnation});
+  mirrored.apply(NodeDown{.node = kOwner, .incarnation = 7, .may_return = true});
   mirrored.apply(SetInSync{kQueue, kEpoch, mirrored.queue().mirrors_version, kFirstMirror, true});
   REQUIRE(mirrored.queue().owner == kOwner);
   mirrored.apply(TransferOwner{kQueue, kEpoch, kFirstMirror});
