@@ -110,9 +110,9 @@ def test_a_member_that_stays_down_is_replaced(cluster):
     await_members(a, "abd")
     wait_for(lambda: len(a.rows("list_members", "m")) == 3, what="the member on c is removed")
     c.start()
+    assert members_of(b) == "abd"
     a.kill()
     assert drained(d) == numbered(10)
-    assert "c" not in members_of(b)
 
 
 def test_queues_of_a_definitions_file_get_all_their_members(cluster):
