@@ -1,7 +1,7 @@
 // The reasons for which a message is removed without a consumer's ack, and their counters.
 //
 // A message counts once, when it is gone. One that is dead-lettered is not gone, so it counts only if its dead letter
-// is dropped. Each reason has a row in the README's table "When a message can be lost".
+// is dropped. Each reason has a row in docs/reference/message-loss.md.
 #pragma once
 
 #include <array>
