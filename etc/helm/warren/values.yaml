@@ -52,7 +52,7 @@ definitions:
 zones:
   # Spreads the pods evenly over the zones. A pod waits if only a zone that has more than its share has room.
   spread: false
-  # Tells each node its zone, so that the copies of a queue go to different zones. Needs Kubernetes 1.35.
+  # Sets the zone of each node, so that the copies of a queue go to different zones. Needs Kubernetes 1.35.
   fromPodLabel: false
 
 service:
