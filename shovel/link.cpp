@@ -273,8 +273,11 @@ void Link::consume(amqp::BasicConsume method, std::uint64_t prefetch_max, Then t
   source().call(kDataChannel, method, on_consuming, std::move(on_error));
 }
 
-void Link::cancel() {
-  if (is_consuming() && source().is_open()) source().call(kDataChannel, amqp::BasicCancel{consumer_tag_});
+void Link::cancel(Then then) {
+  const auto on_cancelled = [then](const Received&) {
+    if (then) then();
+  };
+  if (is_consuming() && source().is_open()) source().call(kDataChannel, amqp::BasicCancel{consumer_tag_}, on_cancelled);
   consumer_tag_.clear();
 }
 

@@ -92,7 +92,8 @@ class Link {
   // Requires: !is_consuming(), and the method has a tag.
   void consume(amqp::BasicConsume method, std::uint64_t prefetch_max, Then then = {},
                Client::ErrorHandler on_error = {});
-  void cancel();
+  // `then` is called when the source has confirmed it, unless there was no consumer.
+  void cancel(Then then = {});
   bool is_consuming() const { return !consumer_tag_.empty(); }
 
   // Marks reach the catalog within a second, and when the link stops.

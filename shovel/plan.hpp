@@ -24,6 +24,13 @@ struct LinkKey {
   friend auto operator<=>(const LinkKey&, const LinkKey&) = default;
 };
 
+// A queue that has collected messages for an earlier definition of a shovel, with the binding that it had.
+struct FormerQueue {
+  std::string name;
+  std::string exchange;
+  std::string key;
+};
+
 struct Plan {
   LinkKey key;
   NodeId node = {};           // none: no node can run it
@@ -37,6 +44,9 @@ struct Plan {
   NodeId bound_to = {};
   // The queue at the source that collects an exchange's messages for this link alone; empty: there is none.
   std::string own_queue = {};
+  // The queues that a shovel must empty at its source, oldest first. They may be gone already. The supervisor sets
+  // them, because the catalog has only the present definition.
+  std::vector<FormerQueue> former_queues = {};
 
   // Null: it cannot run.
   const LinkSettings* settings() const {

@@ -20,6 +20,7 @@ constexpr Instant kShortestPassPause_ms = 10;
 // For the messages that links hold. Each may exceed its share by one message and one read.
 constexpr std::size_t kHeldBytesOfNode = 128 << 20;
 constexpr std::size_t kHeldBytesOfLink = 4 << 20;
+constexpr std::size_t kFormerQueuesMax = 16;  // of one shovel
 constexpr std::size_t kRunningCleanupsMax = 8;
 // The pause doubles with each failure, so the attempts last for about three hours.
 constexpr Instant kFirstCleanupPause_ms = 5000;
@@ -153,7 +154,7 @@ void Supervisor::on_plan(Plan plan) {
   Entry& entry = entries_[plan.key];
   if (entry.pass == passes_ + 1) return;  // a set names the upstream twice
   if (entry.pass == 0 || entry.plan.version != plan.version) entry.planned_at = environment_.now.wall_s;
-  if (plan.settings() != nullptr) track_queue(entry, plan);
+  if (plan.settings() != nullptr) track_queues(entry, plan);
   // As for a node that returns: the former one may be cut off, and not know of the change.
   const bool is_taken_from_running_node =
       plan.node == self_ && entry.plan.node != self_ && environment_.catalog.node_running(entry.plan.node);
@@ -174,7 +175,7 @@ void Supervisor::end_pass() {
     Entry& entry = at->second;
     entry.is_removed = entry.pass != passes_;
     if (entry.is_removed) {
-      release_queue(entry);
+      release_queues(entry);
       reconcile(entry);
     }
     at = entry.is_removed && entry.number == 0 ? entries_.erase(at) : std::next(at);
@@ -223,35 +224,61 @@ void Supervisor::reconcile(Entry& entry) {
 
 // A queue that may still be wanted is left to the operator: another URI may lead to the same broker, and the messages
 // of a federated exchange should not be lost by set_cluster_name.
-void Supervisor::track_queue(Entry& entry, const Plan& next) {
+void Supervisor::track_queues(Entry& entry, Plan& next) {
   if (const std::optional<Plan>& former = entry.with_queue) {
-    const bool is_same_name = former->own_queue == next.own_queue;
-    if (is_same_name && former->version == next.version) return;
-    if (!is_same_name && next.key.kind == LinkKind::shovel) {
-      release_queue(entry);
-    } else if (entry.plan.node == self_ && !(is_same_name && share_a_source(*former->settings(), *next.settings()))) {
-      environment_.effects.emplace_back(
-          LogLine(fmt::format("{}: its former queue '{}' stays at {}; delete it unless it is still in use",
-                              subject_of(next.key), former->own_queue, former->settings()->sources.front().shown),
-                  LogLevel::warning, LogCategory::federation));
-    }
+    const bool is_same_queue =
+        former->own_queue == next.own_queue && share_a_source(*former->settings(), *next.settings());
+    if (is_same_queue && former->version == next.version) return track_former_queues(entry, next);
+    if (!is_same_queue && next.key.kind == LinkKind::shovel)
+      entry.with_former_queues.push_back(*former);
+    else if (!is_same_queue)
+      report_abandoned_queue(entry, *former);
   }
   entry.with_queue = next.own_queue.empty() ? std::nullopt : std::optional(next);
+  track_former_queues(entry, next);
+}
+
+// A change of a shovel's exchange or key deletes no message: the next link empties the former queue. It does so itself,
+// and not a cleanup beside it, so that the definition can change back at any time.
+void Supervisor::track_former_queues(Entry& entry, Plan& next) {
+  std::vector<Plan>& formers = entry.with_former_queues;
+  std::erase_if(formers, [&](const Plan& former) {
+    if (share_a_source(*former.settings(), *next.settings())) return former.own_queue == next.own_queue;
+    report_abandoned_queue(entry, former);
+    return true;
+  });
+  if (formers.size() > kFormerQueuesMax) formers.erase(formers.begin());
+  for (const Plan& former : formers) {
+    const ShovelEnd& source = std::get<ShovelDefinition>(former.definition).source;
+    next.former_queues.push_back({former.own_queue, *source.exchange, source.key.value_or("")});
+  }
+}
+
+void Supervisor::report_abandoned_queue(const Entry& entry, const Plan& former) {
+  if (entry.plan.node != self_) return;
+  environment_.effects.emplace_back(
+      LogLine(fmt::format("{}: its former queue '{}' stays at {}; delete it unless it is still in use",
+                          subject_of(former.key), former.own_queue, former.settings()->sources.front().shown),
+              LogLevel::warning, LogCategory::federation));
+}
+
+void Supervisor::release_queues(Entry& entry) {
+  for (Plan& former : std::exchange(entry.with_former_queues, {})) release_queue(entry, std::move(former));
+  if (std::optional<Plan> last = std::exchange(entry.with_queue, std::nullopt)) release_queue(entry, *std::move(last));
 }
 
 // Every node sees the change, and the one that had the link acts on it. That node may be about to fail, so the other
 // ones look later whether a queue in this cluster is still there. A node that does not serve may be applying old
 // entries.
-void Supervisor::release_queue(Entry& entry) {
-  std::optional<Plan> former = std::exchange(entry.with_queue, std::nullopt);
-  if (!former || !conditions_.is_serving) return;
-  if (const auto* upstream = std::get_if<Upstream>(&former->definition); upstream != nullptr && upstream->keeps_queue)
+void Supervisor::release_queue(const Entry& entry, Plan former) {
+  if (!conditions_.is_serving) return;
+  if (const auto* upstream = std::get_if<Upstream>(&former.definition); upstream != nullptr && upstream->keeps_queue)
     return;
-  former->node = entry.plan.node;
-  const bool is_responsible = former->node == self_;
-  if (!is_responsible && !former->settings()->sources.front().is_local()) return;
+  former.node = entry.plan.node;
+  const bool is_responsible = former.node == self_;
+  if (!is_responsible && !former.settings()->sources.front().is_local()) return;
   cleanups_.emplace(environment_.now.instant_ms + (is_responsible ? 0 : kFirstCleanupPause_ms),
-                    Cleanup{*std::move(former)});
+                    Cleanup{std::move(former)});
 }
 
 Instant Supervisor::next_cleanup_at() const {

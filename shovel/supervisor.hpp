@@ -70,6 +70,7 @@ class Supervisor {
     bool is_removed = false;  // only until that link has stopped
     // The last plan that had an own_queue. A definition that cannot run for a while keeps that queue.
     std::optional<Plan> with_queue;
+    std::vector<Plan> with_former_queues;  // earlier values of with_queue, whose queues the link must empty
   };
   // The deletion of a queue that no definition needs any more.
   struct Cleanup {
@@ -94,9 +95,12 @@ class Supervisor {
   // Starts or stops the link of the entry as needed.
   void reconcile(Entry& entry);
   // Requires: the next plan of the entry has settings.
-  void track_queue(Entry& entry, const Plan& next);
-  // The entry's queue is not needed any more.
-  void release_queue(Entry& entry);
+  void track_queues(Entry& entry, Plan& next);
+  void track_former_queues(Entry& entry, Plan& next);
+  void report_abandoned_queue(const Entry& entry, const Plan& former);
+  // The entry's queues are not needed any more.
+  void release_queues(Entry& entry);
+  void release_queue(const Entry& entry, Plan former);
   Instant next_cleanup_at() const;
   void start_cleanups();
   bool must_clean_up(const Plan& former) const;

@@ -27,6 +27,8 @@ struct CopyingExchange : LinkedBrokers {
     a.apply(broker::ClearParameter{"/", std::string(kShovelComponent), "s"});
     pass();
   }
+  // A former queue is deleted only when the source must have noticed the end of earlier connections.
+  void pass_heartbeats() { pass(40'000); }
   std::size_t source_queues() const { return b.shard().queue_count(); }
 };
 
@@ -82,8 +84,70 @@ TEST_CASE_FIXTURE(CopyingExchange, "the queue behind a source exchange is delete
   }
   SUBCASE("the shovel reads a queue instead") {
     start(R"("src-queue":"in")");
+    pass_heartbeats();
     b.call(amqp::QueueDelete{.queue = "in"});
   }
+  CHECK(source_queues() == 0);
+}
+
+TEST_CASE_FIXTURE(CopyingExchange, "a shovel with another key first forwards what has waited for the former ones") {
+  b.is_reachable = false;
+  b.cut();
+  pass(kTurn_ms);
+  b.publish("amq.direct", "k", "1");
+  start(R"("src-exchange":"amq.direct","src-exchange-key":"never bound")");
+  start(R"("src-exchange":"amq.direct","src-exchange-key":"new")");
+  b.publish("amq.direct", "k", "2");
+  b.is_reachable = true;
+  pass(4000);
+  b.publish("amq.direct", "k", "unwanted");
+  b.publish("amq.direct", "new", "3");
+  pass();
+  CHECK(a.take("out") == "123");
+  pass_heartbeats();
+  CHECK(source_queues() == 1);
+}
+
+TEST_CASE_FIXTURE(CopyingExchange, "a former queue stays until the destination has confirmed its messages") {
+  a.call(amqp::QueueDelete{.queue = "out"});
+  a.declare("out", {{{"x-max-length", 1}, {"x-overflow", "reject-publish"}}});
+  a.fill("out", "0");
+  b.publish("amq.direct", "k", "1");
+  start(R"("src-exchange":"amq.direct","src-exchange-key":"new")");
+  pass(40'000);
+  CHECK(source_queues() == 2);
+  SUBCASE("the key changes back") {
+    start(R"("src-exchange":"amq.direct","src-exchange-key":"k")");
+    pass();
+  }
+  SUBCASE("the connection breaks") { b.cut(); }
+  std::string received = a.take("out");
+  pass(5000);
+  received += a.take("out");
+  CHECK(received == "01");
+  pass_heartbeats();
+  CHECK(source_queues() == 1);
+}
+
+TEST_CASE_FIXTURE(CopyingExchange, "a message that returns late to a former queue is forwarded before its deletion") {
+  std::string former;
+  b.shard().catalog().for_each_queue(b.shard().catalog().find_vhost("/")->id,
+                                     [&](const broker::QueueDefinition& queue) { former = queue.name; });
+  start(R"("src-exchange":"amq.direct","src-exchange-key":"new")");
+  b.fill(former, "1");
+  pass_heartbeats();
+  CHECK(a.take("out") == "1");
+  pass_heartbeats();
+  CHECK(source_queues() == 1);
+}
+
+TEST_CASE_FIXTURE(CopyingExchange, "the deletion of a shovel also deletes the former queue that it has not emptied") {
+  b.is_reachable = false;
+  b.cut();
+  start(R"("src-exchange":"amq.direct","src-exchange-key":"new")");
+  remove();
+  b.is_reachable = true;
+  pass(5000);
   CHECK(source_queues() == 0);
 }
 
