@@ -33,6 +33,15 @@ bool is_without_majority(const broker::Catalog& catalog) {
   return 2 * reachable <= catalog.node_count();
 }
 
+// Whether the nodes that this one does not reach may be running, and are enough to change definitions.
+bool may_others_continue(const broker::Catalog& catalog) {
+  std::size_t others = 0;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    others += (node.running || node.may_return) && !catalog.node_reachable(node.id) ? 1 : 0;
+  });
+  return 2 * others >= catalog.node_count();
+}
+
 // Whether a definition is missing without which no dead letter for this target reaches a queue, whatever its keys.
 bool is_undefined(const broker::Catalog& catalog, VhostId vhost, const broker::DeadLetterTarget& target) {
   const broker::Exchange* exchange = catalog.find_exchange(vhost, target.exchange);
@@ -68,12 +77,14 @@ DeadLetterPublisher::Route DeadLetterPublisher::route(const broker::DeadLetter& 
   return found;
 }
 
-// During a partition the other side may have declared the target, so a dead letter is not yet known to be unroutable.
-// A target that only lacks a binding for some keys does not count: their messages would hold up all others.
+// During a partition the other side may have declared the target, or bound it for this key, so a dead letter is not yet
+// known to be unroutable. But many kept messages hold up those with other keys. That must not last for as long as one
+// of two nodes is stopped, so when that node counts as ended, messages are kept only if no key has a route.
 bool DeadLetterPublisher::must_keep(QueueId source, const broker::DeadLetterTarget& target) const {
   if (target.is_mandatory) return true;
   const QueueDefinition* queue = catalog_.queue(source);
-  return queue != nullptr && is_without_majority(catalog_) && is_undefined(catalog_, queue->vhost, target);
+  if (queue == nullptr || !is_without_majority(catalog_)) return false;
+  return may_others_continue(catalog_) || is_undefined(catalog_, queue->vhost, target);
 }
 
 void DeadLetterPublisher::record_undelivered(QueueId source, const Route& route) {

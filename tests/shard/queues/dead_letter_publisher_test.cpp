@@ -257,4 +257,20 @@ TEST_CASE("a node without a majority keeps dead letters for a missing queue, whi
   CHECK(world.sent() == "ack 1-1");
 }
 
+TEST_CASE("a node that is cut off keeps dead letters whose key the other side may have bound, until that has ended") {
+  DeadLetterFixture world;
+  world.apply(broker::Bind{VhostId(1), "amq.direct", broker::DestinationKind::queue, "source", "bound", {}});
+  const auto dead_letter = [&world] {
+    const broker::DeadLetterTarget to{"amq.direct", "other"};
+    world.publisher.publish_at_least_once({message("m"), world.source, 1, {}, {}, false}, &to, world.now, world.rng,
+                                          {world.queue_commands, world.history});
+    return world.sent();
+  };
+  CHECK(dead_letter() == "ack 1-1");
+  world.catalog.set_unreachable({kOther});
+  CHECK(dead_letter() == "keep 1-1");
+  world.apply(broker::NodeDown{kOther, 1});
+  CHECK(dead_letter() == "ack 1-1");
+}
+
 }  // namespace warren::dead_letter_publisher_test
