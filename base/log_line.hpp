@@ -28,7 +28,7 @@ constexpr std::string_view name_of(LogCategory category) {
   return kNames[static_cast<std::size_t>(category)];
 }
 
-// Something that one line reports, and that stays wrong until an operator acts. `doctor` repeats these lines.
+// Something that one line reports, and that an operator must not miss. `doctor` repeats these lines.
 enum class LastingFault : std::uint8_t {
   none,
   data_damaged,

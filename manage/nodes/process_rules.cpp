@@ -22,16 +22,16 @@ struct FaultRule {
 constexpr FaultRule kFaultRules[] = {
     {LastingFault::data_damaged, "data_damaged", Severity::warning,
      "Check the disk. Definitions and replicated queues are repaired from other nodes; publish again what other "
-     "queues of this node lack. A restart of the node ends this report.",
+     "queues of this node lack. This report ends after a day.",
      nullptr},
     {LastingFault::copies_lost, "copies_lost", Severity::warning,
-     "Publish the messages again, or take them from a backup. A restart of the node ends this report.", nullptr},
+     "Publish the messages again, or take them from a backup. This report ends after a day.", nullptr},
     {LastingFault::data_folder_temporary, "data_folder_temporary", Severity::warning,
      "Make a backup with --node-only before the node stops, and restore it to a data folder outside of /tmp and "
      "/var/tmp.",
      nullptr},
     {LastingFault::index_repaired, "index_repaired", Severity::notice,
-     "Check the disk, unless the power has failed. A restart of the node ends this report.", nullptr},
+     "Check the disk, unless the power has failed. This report ends after a day.", nullptr},
     {LastingFault::listener_failed, "listener_failed", Severity::warning, "Remove the cause, and restart the node.",
      "systemctl restart warren"},
     {LastingFault::import_failed, "import_failed", Severity::warning,

@@ -9,9 +9,17 @@ constexpr std::size_t kRememberedBytesMax = 1024;
 
 }  // namespace
 
+bool LogHistory::has_ended(const Group& fault, Instant now) {
+  using enum LastingFault;
+  const LastingFault kind = fault.problem.fault;
+  const bool is_past = kind == data_damaged || kind == copies_lost || kind == index_repaired;
+  return is_past && now - fault.last_ms >= kPastFaultTime_ms;
+}
+
 void LogHistory::add(const LogLine& line, Instant now) {
   if (line.level < LogLevel::warning) return;
   const bool is_lasting = line.fault != LastingFault::none;
+  if (is_lasting) std::erase_if(faults_, [now](const auto& entry) { return has_ended(entry.second, now); });
   Groups& groups = is_lasting ? faults_ : others_;
   std::string text = line.text.substr(0, kRememberedBytesMax);
   std::string key = text;
@@ -36,7 +44,8 @@ void LogHistory::clear(LastingFault fault) {
 
 std::vector<manage::LoggedProblem> LogHistory::problems(Instant now) const {
   std::vector<manage::LoggedProblem> found;
-  for (const auto& entry : faults_) found.push_back(entry.second.problem);
+  for (const auto& entry : faults_)
+    if (!has_ended(entry.second, now)) found.push_back(entry.second.problem);
   for (const auto& entry : others_)
     if (const Group& group = entry.second; group.problem.count >= kRepeatsMin && now - group.last_ms < kQuietTime_ms)
       found.push_back(group.problem);

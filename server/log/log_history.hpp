@@ -20,6 +20,8 @@ class LogHistory {
   // A group is reported when it has this many lines, until none has come for kQuietTime_ms.
   static constexpr std::uint64_t kRepeatsMin = 10;
   static constexpr Instant kQuietTime_ms = 60'000;
+  // Damage and losses are events, which no operator can undo. They are reported for this time after their last line.
+  static constexpr Instant kPastFaultTime_ms = 24 * 3'600'000;
   // Lasting faults and other groups each have this limit.
   static constexpr std::size_t kGroupsMax = 64;
 
@@ -34,6 +36,8 @@ class LogHistory {
     manage::LoggedProblem problem;
     Instant last_ms = 0;
   };
+  static bool has_ended(const Group& fault, Instant now);
+
   using Groups = std::map<std::string, Group>;  // by the text without digits
 
   Groups faults_;

@@ -39,4 +39,13 @@ TEST_CASE("many different warnings displace neither a lasting fault nor a repeat
   CHECK(history.problems(10 * LogHistory::kQuietTime_ms).empty());
 }
 
+TEST_CASE("damage is reported for a day, and a fault that an operator can remove for as long as it lasts") {
+  LogHistory history;
+  history.add(fault_line(LastingFault::data_damaged, "the WAL is damaged"), 0);
+  history.add(fault_line(LastingFault::listener_failed, "port 1 is taken"), 0);
+  CHECK(history.problems(LogHistory::kPastFaultTime_ms - 1).size() == 2);
+  REQUIRE(history.problems(LogHistory::kPastFaultTime_ms).size() == 1);
+  CHECK(history.problems(LogHistory::kPastFaultTime_ms).front().fault == LastingFault::listener_failed);
+}
+
 }  // namespace warren::log_history_test
