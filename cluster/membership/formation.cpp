@@ -73,7 +73,13 @@ void Formation::set_seeds(const std::vector<std::string>& seeds, Instant now) {
 void Formation::on_response(const std::string& seed, const FormationResponse& answer, Instant now) {
   const auto found = peers_.find(seed);
   if (found == peers_.end()) return;
-  if (answer.incarnation == self_.incarnation && answer.incarnation != 0) return on_own_address(seed);
+  if (answer.incarnation == self_.incarnation && answer.incarnation != 0) {
+    // A node that is listed under its own name is not this seed too. They share a host, and the port of the seed is
+    // unknown until it has started, so the request went to the default one.
+    const bool is_other_node = is_node_name(seed) && seeds_.contains(self_.name);
+    return is_other_node ? on_failure(seed, "it has not started, or the list needs its port", now)
+                         : on_own_address(seed);
+  }
   Peer& peer = found->second;
   peer.has_pending_request = false;
   peer.was_queried = true;

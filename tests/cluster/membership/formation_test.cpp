@@ -262,6 +262,16 @@ TEST_CASE("a node that is listed under another name reports the name that it nee
         "the configuration lists this node as warren@h1, but its name is warren@vm: start it with --name warren@h1");
 }
 
+TEST_CASE("a listed node waits for another seed of its host, although that one's default port is its own") {
+  Formation formation({{.name = "b@h", .incarnation = 7}}, 0);
+  formation.set_seeds({"a@h", "b@h"}, 0);
+  CHECK(formation.decide(0).seeds_to_query == std::vector<std::string>{"a@h"});
+  formation.on_response("a@h", {.name = "b@h", .incarnation = 7, .is_forming = true}, 1);
+  const FormationDecision decision = formation.decide(5000);
+  CHECK(decision.action != Action::fail);
+  CHECK(decision.seeds_to_query == std::vector<std::string>{"a@h"});
+}
+
 TEST_CASE("among nodes on one host with the same cluster name, the one that started first bootstraps") {
   const auto node = [](std::string name, std::uint64_t started_at) {
     return FormationResponse{
