@@ -99,6 +99,11 @@ RaftReports RaftDriver::step(raft::Input input, Instant now, StepEffects& effect
   RaftReports reports{std::move(step.proposal_results), std::move(step.events),
                       status.configuration != status_.configuration};
   time_commit(status, now);
+  if (status.has_diverged && !status_.has_diverged)
+    effects.output.log_lines.push_back(
+        {"raft: this node cannot follow the leader, whose log lacks entries that are committed here. Another node has "
+         "probably been put back to an old snapshot of its disk. Save this node's data folder, and replace the node",
+         LogLevel::error, LogCategory::raft});
   status_ = std::move(status);
   deadline_ = step.wake_at;
   wants_snapshot_ |= std::ranges::any_of(

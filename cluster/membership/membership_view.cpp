@@ -139,6 +139,8 @@ std::string MembershipView::no_majority() const {
 std::string MembershipView::waits_for() const {
   if (is_app_running() || !controller_.serves()) return {};
   if (const std::string missing = no_majority(); !missing.empty()) return "a majority of its cluster: " + missing;
+  if (controller_.status().has_diverged)
+    return "an operator: its cluster has lost committed changes that this node has";
   if (controller_.is_paused()) return "all nodes to reach each other again (cluster_partition_handling)";
   if (!controller_.view().has_live_disc_member()) return "a disc node of its cluster";
   if (controller_.status().leader) return "its cluster to admit it";

@@ -1,4 +1,7 @@
 // Follower: appends the leader's entries (paper, 5.3).
+#include <algorithm>
+#include <optional>
+
 #include "base/check.hpp"
 #include "cluster/raft/limits.hpp"
 #include "cluster/raft/raft.hpp"
@@ -8,6 +11,11 @@ namespace warren::raft {
 void Raft::handle(const MessageHeader& header, AppendEntries& append) {
   if (role_ == Role::leader) return;  // a term has only one leader
   accept_leader(header.from);
+  const auto contradicts = [this](const Entry& entry) { return contradicts_committed(entry.id); };
+  if (contradicts_committed(append.prev_log) || std::ranges::any_of(append.entries, contradicts))
+    diverged_in_ = state_.term;
+  // Any response would count this member as a copy of entries that it does not have.
+  if (diverged_in_ == state_.term) return;
   // The entries up to the base are committed, so they match.
   if (append.prev_log.index < log().base().index)
     return send_after_persist(header.from, AppendResponse{true, commit_, {}});
@@ -25,6 +33,15 @@ void Raft::handle(const MessageHeader& header, AppendEntries& append) {
   const Index configured_at = log_.configurations().current_since();
   if (append.commit < configured_at && configured_at <= commit_)
     send_after_persist(header.from, CommittedEntries{{*log().term_at(commit_), commit_}, {}});
+}
+
+// The leader of the present term has every committed entry (paper, 5.4), provided that no disk forgets what it has
+// stored. If one is put back to an old snapshot, a leader without such an entry can be elected.
+bool Raft::contradicts_committed(LogId of_leader) const {
+  if (of_leader.index > commit_) return false;
+  const std::optional<Term> own = log().term_at(of_leader.index);
+  // The terms of compacted entries are not above that of the base.
+  return own ? *own != of_leader.term : of_leader.term > log().base().term;
 }
 
 // Without a majority no leader would send these entries, and the members would keep different states for good. After a

@@ -80,7 +80,8 @@ Status Raft::status() const {
           configuration(),
           static_cast<bool>(transfer_.to),
           0,
-          state_.is_final && outbox_.is_durable()};
+          state_.is_final && outbox_.is_durable(),
+          diverged_in_ != 0 && diverged_in_ == state_.term};
 }
 
 void Raft::on(Receive& input) { receive(input.message); }

@@ -51,6 +51,9 @@ struct Status {
   bool transferring_leadership = false;
   std::int64_t commit_latency_ms = 0;  // of the last entry that the driver has timed
   bool has_stopped = false;            // the state that Stop wrote is durable
+  // The leader's log contradicts entries that are committed here, so this member does not follow it. That cannot
+  // happen unless other members have lost what they had stored.
+  bool has_diverged = false;
 };
 
 HardState founding_state(const Configuration& founders, NodeId self, std::uint64_t boot, LogStorage storage);
@@ -120,6 +123,7 @@ class Raft {
 
   // follower.cpp
   void handle(const MessageHeader& header, AppendEntries& append);
+  bool contradicts_committed(LogId of_leader) const;
   void send_committed(NodeId to, Index known);
   void handle(const MessageHeader& header, CommittedEntries& committed);
   void append_received(std::vector<Entry>& entries);
@@ -168,6 +172,7 @@ class Raft {
   Index commit_ = 0;
   Index applied_ = 0;
   bool required_member_alive_ = false;
+  Term diverged_in_ = 0;  // the last term whose leader has contradicted a committed entry
   IncomingSnapshot incoming_snapshot_;
 
   // Candidate and leader state.

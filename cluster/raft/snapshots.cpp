@@ -46,6 +46,8 @@ void Raft::handle(const MessageHeader& header, SnapshotResponse& response) {
 void Raft::handle(const MessageHeader& header, InstallSnapshot& piece) {
   if (role_ == Role::leader) return;  // a term has only one leader
   accept_leader(header.from);
+  if (contradicts_committed(piece.last)) diverged_in_ = state_.term;
+  if (diverged_in_ == state_.term) return;
   if (log().contains(piece.last)) commit_ = std::max(commit_, piece.last.index);
   if (piece.last.index <= commit_) {
     incoming_snapshot_ = {};

@@ -56,6 +56,31 @@ TEST_CASE("a member whose disk hangs learns the committed entries of a new leade
   CHECK(group.applied(3).size() == 6);
 }
 
+TEST_CASE("a member does not follow a leader that an old snapshot of a disk has elected, and reports that") {
+  testing::RaftGroup group({kDisc, kDisc, kDisc});
+  REQUIRE(group.elect(1));
+  const sim::Disk old_snapshot = group.node(1).disk;
+  group.isolate(2);
+  group.propose(1, EntryType::command, "forgotten");
+  group.run(500);
+  REQUIRE(group.applied(3) == std::vector<std::string>{"forgotten"});
+
+  group.crash(1);
+  group.node(1).disk = old_snapshot;
+  group.isolate(3);
+  group.reconnect(2);
+  group.start(1);
+  group.run(10'000);
+  const int leader = group.status(1).role == Role::leader ? 1 : 2;
+  group.propose(leader, EntryType::command, "new");
+  group.reconnect(3);
+  group.run(3000);
+  CHECK(group.status(3).has_diverged);
+  CHECK(group.applied(3) == std::vector<std::string>{"forgotten"});
+  CHECK(group.applied(2) == std::vector<std::string>{"new"});
+  CHECK_FALSE(group.status(2).has_diverged);
+}
+
 TEST_CASE("a wrong transcript is detected") {
   const std::string_view right = "group disc\nelect 1\n  leads\n";
   CHECK(testing::rerun_transcript(right) == right);
