@@ -37,6 +37,8 @@ struct NodeIdentity {
   // It founded the cluster while seeds did not answer, and they may have one already (decision 35).
   bool is_provisional = false;
   std::string zone = {};  // of this process; see broker::NodeDefinition
+  // A former process has asked the cluster to remove this node, and has ended before it had a new identity.
+  bool may_have_left = false;
 };
 
 struct ControllerSettings {

@@ -160,6 +160,8 @@ void MembershipOperations::end_start_if_drained(const MembershipView& view, Memb
 }
 
 void MembershipOperations::on(const CheckWaiting& input, const MembershipView& view, MembershipEffects& effects) {
+  // The cluster has admitted this process, so the request of the former one has had no effect.
+  if (!has_asked_to_leave_ && view.is_app_running()) set_may_have_left(false, effects);
   end_start_if_drained(view, effects);
   if (!waiting_.is_for_start) return;
   const std::string missing = view.no_majority();
@@ -244,9 +246,16 @@ void MembershipOperations::leave(const MembershipView& view, MembershipEffects& 
   const auto running = std::ranges::find_if(members, is_running);
   change_->is_peer_running = running != members.end();
   change_->peer = change_->is_peer_running ? *running : members.front();
-  may_have_left_ = true;
+  has_asked_to_leave_ = true;
+  set_may_have_left(true, effects);
   call(Step::leaving, fmt::format("{}:{}", change_->peer.host, change_->peer.cluster_port),
        encode(LeaveRequest{self_.name, self_.generation, self_.self.value}), effects);
+}
+
+// The flag is stored before the request leaves. Otherwise a process that ends now would be followed by one that takes
+// the removal for the act of another operator, and ends too.
+void MembershipOperations::set_may_have_left(bool may_have_left, MembershipEffects& effects) {
+  if (std::exchange(may_have_left_, may_have_left) != may_have_left) effects.may_have_left = may_have_left;
 }
 
 // All other members are in other clusters, so none is left that could remove this node or miss it.
@@ -263,7 +272,7 @@ void MembershipOperations::on_left(const RpcResult& result, const MembershipView
     return fail(change_->is_peer_running ? membership_error(node_unreachable, change_->peer.name)
                                          : membership_error(no_running_cluster_nodes),
                 effects);
-  may_have_left_ = response->error.empty();
+  set_may_have_left(response->error.empty(), effects);
   if (!response->error.empty()) return fail(error_with(response->error), effects);
   if (response->is_other_cluster) {
     change_->elsewhere.push_back(change_->peer.id);
@@ -328,14 +337,18 @@ void MembershipOperations::call(Step step, std::string to, std::string request, 
 
 // An operator who has stopped the broker, or wants to move the node, may be about to reset it: keep running.
 void MembershipOperations::on(const RemovedFromCluster& input, const MembershipView& view, MembershipEffects& effects) {
-  if (view.is_up_to_date()) may_have_left_ = false;
+  if (view.is_up_to_date()) set_may_have_left(false, effects);
   if (view.controller().is_decommissioning() && !change_) {
     // The process stays, so that the operator can see the end, and let the node join another cluster.
     effects.is_decommissioned = !std::exchange(is_decommissioned_, true);
     if (view.controller().serves()) effects.set_serving = false;
     return;
   }
-  if (!may_have_left_ && !change_ && view.controller().serves()) effects.removed_by = input.according_to;
+  if (change_) return;
+  if (may_have_left_)
+    effects.has_left = !std::exchange(has_reported_leaving_, true);
+  else if (view.controller().serves())
+    effects.removed_by = input.according_to;
 }
 
 }  // namespace warren::cluster

@@ -56,10 +56,12 @@ struct OperatorProposal {
 
 // Effects, in the order in which the driver carries them out.
 struct MembershipEffects {
+  std::optional<bool> may_have_left;    // store it in the present identity
   std::optional<StoredIdentity> store;  // answered with IdentityStored
   bool restart = false;                 // with the stored identity; operators then reach the new process only
   std::string removed_by = {};          // end the process: the cluster has removed this node, according to that one
   bool is_decommissioned = false;       // log that the cluster has removed this node, as an operator wanted
+  bool has_left = false;                // log that this node is in no cluster, because a change was not finished
   std::optional<bool> set_serving;      // answered with ServingChanged
   bool force_recovery = false;
   std::vector<OperatorProposal> proposals;
@@ -75,7 +77,8 @@ class MembershipOperations {
   static constexpr Instant kStartWithoutMajority_ms = 30'000;
 
   // `generation`: of the cluster that this node founds when it is reset; random.
-  MembershipOperations(NodeIdentity self, std::uint64_t generation) : self_(std::move(self)), generation_(generation) {}
+  MembershipOperations(NodeIdentity self, std::uint64_t generation)
+      : self_(std::move(self)), generation_(generation), may_have_left_(self_.may_have_left) {}
 
   void step(const MembershipInput& input, const MembershipView& view, MembershipEffects& effects);
   // Whether the cluster has removed this node at the end of its decommission. Its broker is stopped then.
@@ -129,6 +132,7 @@ class MembershipOperations {
 
   void on_checked(const RpcResult& result, const MembershipView& view, MembershipEffects& effects);
   void leave(const MembershipView& view, MembershipEffects& effects);
+  void set_may_have_left(bool may_have_left, MembershipEffects& effects);
   void on_deserted(MembershipEffects& effects);
   void on_left(const RpcResult& result, const MembershipView& view, MembershipEffects& effects);
   void join_or_found(MembershipEffects& effects);
@@ -143,7 +147,9 @@ class MembershipOperations {
   std::optional<Change> change_;
   std::uint64_t last_call_ = 0;
   Waiting waiting_;
-  bool may_have_left_ = false;  // this node has asked its cluster to remove it, and was not rejected
+  bool may_have_left_;  // this node has asked its cluster to remove it, and was not rejected; equal to the stored flag
+  bool has_asked_to_leave_ = false;  // this process has
+  bool has_reported_leaving_ = false;
   bool is_decommissioned_ = false;
 };
 

@@ -289,6 +289,10 @@ void NodeAdmin::step(const cluster::MembershipInput& input) {
 }
 
 void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
+  if (effects.may_have_left)
+    if (const Result<Done, std::string> stored = write_may_have_left(settings_.data_dir, *effects.may_have_left);
+        !stored)
+      log({"controller: " + stored.error(), LogLevel::warning});
   if (effects.store) {
     const Result<Done, std::string> stored =
         write_identity(settings_.data_dir, {std::move(effects.store->identity), effects.store->erase_data});
@@ -297,11 +301,16 @@ void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
   if (effects.restart) process_.restart();
   if (!effects.removed_by.empty()) {
     const std::string folder = std::filesystem::absolute(settings_.data_dir).lexically_normal().string();
-    process_.stop_with_error(
-        fmt::format("node {} was removed from its cluster, according to node {}. To join again as a new node, move its "
-                    "data folder {} away and start it; queues that only this node held are in that folder",
-                    identity_.name, effects.removed_by, folder));
+    process_.stop_with_error(fmt::format(
+        "node {} was removed from its cluster, according to node {}. To join again as a new node, move its "
+        "data folder {} away and start it. If it had the only copy of a queue, the messages are in that folder",
+        identity_.name, effects.removed_by, folder));
   }
+  if (effects.has_left)
+    log({fmt::format("controller: node {} has left its cluster, but the command that began this was not finished; run "
+                     "'join_cluster' again, or 'stop_app' and 'reset'",
+                     identity_.name),
+         LogLevel::error});
   if (effects.is_decommissioned)
     log({fmt::format("placement: node {} has been decommissioned, and has stopped its broker. It can be shut down, or "
                      "join a cluster",

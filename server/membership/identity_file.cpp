@@ -8,6 +8,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <random>
 #include <sstream>
 #include <stdexcept>
@@ -37,6 +38,7 @@ std::string identity_text(const StoredIdentity& stored) {
       identity.name, identity.self.value, cluster::node_kind_text(identity.kind), identity.generation,
       identity.cluster_port, identity.bootstraps, identity.serves, stored.erase_data);
   if (identity.is_provisional) text += "provisional 1\n";
+  if (identity.may_have_left) text += "leaving 1\n";
   for (const broker::NodeDefinition& contact : identity.known_nodes)
     text += fmt::format("contact {} {} {} {} {}\n", contact.id.value, contact.name,
                         cluster::node_kind_text(contact.kind), contact.host, contact.cluster_port);
@@ -58,6 +60,7 @@ bool parse_line(const std::string& line, StoredIdentity& stored) {
   if (key == "serves") return static_cast<bool>(words >> identity.serves);
   if (key == "wipe") return static_cast<bool>(words >> stored.erase_data);
   if (key == "provisional") return static_cast<bool>(words >> identity.is_provisional);
+  if (key == "leaving") return static_cast<bool>(words >> identity.may_have_left);
   if (key != "contact") return key.empty();
   broker::NodeDefinition contact;
   if (!(words >> contact.id.value >> contact.name >> text >> contact.host >> contact.cluster_port)) return false;
@@ -138,6 +141,18 @@ void sync_folder(const std::string& path) {
   ::close(folder);
 }
 
+// Lets `change` edit the stored identity, and stores the result if it differs.
+Result<Done, std::string> change_identity(const std::string& data_dir,
+                                          const std::function<void(cluster::NodeIdentity&)>& change) {
+  const std::string path = identity_path(data_dir);
+  const FileCopy copy = read_copy(path);
+  if (copy.text.empty()) return fmt::format("the file {} is corrupt or missing", path);
+  StoredIdentity stored = parse_identity(copy.text, path);
+  change(stored.identity);
+  if (identity_text(stored) == copy.text) return Done{};
+  return write_identity(data_dir, stored);
+}
+
 }  // namespace
 
 std::optional<IdentityOnDisk> read_identity(const std::string& data_dir) {
@@ -164,23 +179,19 @@ Result<Done, std::string> write_identity(const std::string& data_dir, const Stor
 }
 
 Result<Done, std::string> write_disc_identity(const std::string& data_dir) {
-  const std::string path = identity_path(data_dir);
-  const FileCopy copy = read_copy(path);
-  if (copy.text.empty()) return fmt::format("the file {} is corrupt or missing", path);
-  StoredIdentity stored = parse_identity(copy.text, path);
-  stored.identity.kind = broker::NodeKind::disc;
-  return write_identity(data_dir, stored);
+  return change_identity(data_dir, [](cluster::NodeIdentity& identity) { identity.kind = broker::NodeKind::disc; });
 }
 
 Result<Done, std::string> write_first_peers(const std::string& data_dir,
                                             const std::vector<broker::NodeDefinition>& peers) {
-  const std::string path = identity_path(data_dir);
-  const FileCopy copy = read_copy(path);
-  if (copy.text.empty()) return fmt::format("the file {} is corrupt or missing", path);
-  StoredIdentity stored = parse_identity(copy.text, path);
-  if (!std::exchange(stored.identity.bootstraps, false)) return Done{};
-  stored.identity.known_nodes = peers;
-  return write_identity(data_dir, stored);
+  return change_identity(data_dir, [&peers](cluster::NodeIdentity& identity) {
+    if (std::exchange(identity.bootstraps, false)) identity.known_nodes = peers;
+  });
+}
+
+Result<Done, std::string> write_may_have_left(const std::string& data_dir, bool may_have_left) {
+  return change_identity(data_dir,
+                         [may_have_left](cluster::NodeIdentity& identity) { identity.may_have_left = may_have_left; });
 }
 
 void erase_data_files(const std::string& data_dir) {

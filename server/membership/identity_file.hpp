@@ -29,6 +29,8 @@ Result<Done, std::string> write_disc_identity(const std::string& data_dir);
 // then waits for them instead of founding the cluster again. Does nothing for another node.
 Result<Done, std::string> write_first_peers(const std::string& data_dir,
                                             const std::vector<broker::NodeDefinition>& peers);
+// Changes cluster::NodeIdentity::may_have_left of the stored identity.
+Result<Done, std::string> write_may_have_left(const std::string& data_dir, bool may_have_left);
 
 // Deletes the WALs and the store. The identity stays.
 void erase_data_files(const std::string& data_dir);

@@ -322,4 +322,18 @@ TEST_CASE("a node ends when its cluster has removed it, unless it may have asked
   CHECK(fixture.step(RemovedFromCluster{"n2"}).removed_by.empty());
 }
 
+TEST_CASE("the request to leave is stored, and forgotten when the cluster admits the next process") {
+  OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
+  fixture.stop_app();
+  CHECK(fixture.request(cluster::Reset{}).may_have_left == true);
+  NodeIdentity next = fixture.node().identity;
+  next.may_have_left = true;
+  fixture.operations.emplace(next, kFreshGeneration);
+  CHECK_FALSE(fixture.step(CheckWaiting{}).may_have_left.has_value());
+  fixture.node().controller->set_serving(true, fixture.cluster.now);
+  fixture.cluster.advance(500);
+  CHECK(fixture.step(CheckWaiting{}).may_have_left == false);
+  CHECK(fixture.step(RemovedFromCluster{"n2"}).removed_by == "n2");
+}
+
 }  // namespace warren::membership_operations_test

@@ -71,6 +71,22 @@ def test_joining_an_absent_node_fails(cluster):
     a.channel().call("queue.declare", queue="kept", passive=True)
 
 
+def test_join_can_be_repeated_after_a_crash(cluster):
+    """A node that crashes during join_cluster, after it has left its former cluster, starts again and can join."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    (d,) = cluster.standalone("d")
+    # The node d answers, but refuses a new member while its broker is stopped.
+    d.ctl("stop_app")
+    a.ctl("join_cluster", d.name, exit_code=69)
+    assert b.members("disk_nodes") == "bc", "the members of the former cluster"
+    a.kill()
+    a.launch()
+    wait_for(lambda: "has left its cluster" in a.log(), what="the node reports the unfinished command")
+    d.ctl("start_app")
+    a.ctl("join_cluster", d.name)
+    cluster.await_running(a, d)
+
+
 @pytest.mark.checklist("cluster", 5)
 def test_node_cannot_join_itself(cluster):
     """A node cannot join itself."""
