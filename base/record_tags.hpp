@@ -74,6 +74,7 @@ enum class CommandTag : std::uint8_t {
   end_rebalance = 53,
   set_decommissioning = 54,
   end_login = 55,
+  veto_deletion = 56,
 };
 
 // Types of Raft state in the catalog's table: the first byte of a key. Above all definition tags.

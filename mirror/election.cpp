@@ -210,9 +210,13 @@ NodeId Election::choose_mirror(const Candidacy& candidacy, const std::vector<Cop
   // An in-sync mirror lacks only unconfirmed messages. Any other mirror may lack recent confirmed ones that this copy
   // still has, and those must not be given up to get older ones back. If the disk does not say which mirrors were in
   // sync, one of the last epoch is the better guess.
+  const StoredInSync* stored = candidacy.last_in_sync;
+  const bool is_latest = stored != nullptr && stored->is_latest;
+  const bool lists_all =
+      is_latest || (stored != nullptr && stored->mirrors_version >= candidacy.queue.last_synced_version);
   const auto was_in_sync = [&](const Copy& copy) {
     return copy.state.copy.stamp.epoch >= own.state.copy.stamp.epoch &&
-           (candidacy.last_in_sync == nullptr || contains(*candidacy.last_in_sync, copy.node));
+           (!lists_all || contains(stored->nodes, copy.node));
   };
   const Copy* best = nullptr;
   for (const Copy& copy : std::span(copies).subspan(1)) {
@@ -223,7 +227,7 @@ NodeId Election::choose_mirror(const Candidacy& candidacy, const std::vector<Cop
   }
   // A node that is still away may have a later copy than all these. A damaged owner waits long for it, unless a copy
   // here is known to be a full replacement.
-  const bool is_repair_certain = best != nullptr && (has_last_message(*best) || candidacy.last_in_sync != nullptr);
+  const bool is_repair_certain = best != nullptr && (has_last_message(*best) || is_latest);
   const Instant wait_ms = has_damage && !is_repair_certain ? kLongWait_ms : kShortWait_ms;
   if (!has_waited_for(candidacy, absent_nodes(candidacy.catalog, own.node), wait_ms, now)) return {};
   return best == nullptr ? own.node : best->node;

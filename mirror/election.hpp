@@ -29,6 +29,7 @@
 #include "broker/queue/storage/queue_messages.hpp"
 #include "mirror/held_commands.hpp"
 #include "mirror/messages.hpp"
+#include "mirror/stored_in_sync.hpp"
 
 namespace warren::mirror {
 
@@ -60,7 +61,7 @@ struct Candidacy {
   StampResponse own;  // the state of the candidate's copy
   const Absences& absences;
   // For a damaged copy of a classic queue: the in-sync set when the former process ended. Null: the disk does not say.
-  const std::vector<NodeId>* last_in_sync = nullptr;
+  const StoredInSync* last_in_sync = nullptr;
 };
 
 // Requires: the referenced objects outlive the call.

@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
+#include <string>
 #include <utility>
 
 #include "base/limits.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/catalog/delayed_commands.hpp"
 #include "broker/exchange/types/delayed_exchange.hpp"
 
@@ -30,14 +33,6 @@ constexpr std::array<Predeclared, 8> kPredeclared{{{"", "direct"},
                                                    {"amq.match", "headers"},
                                                    {"amq.rabbitmq.trace", "topic", true},
                                                    {kEventExchange, "topic", true, kEventVhost}}};
-
-// Whether the partitions of the queue have exactly these epochs.
-bool has_epochs(const Catalog& catalog, const QueueDefinition& first, const std::vector<Epoch>& epochs) {
-  return std::ranges::equal(first.partitioning->partitions, epochs, [&](QueueId id, Epoch epoch) {
-    const QueueDefinition* partition = catalog.queue(id);
-    return partition != nullptr && partition->ref.epoch == epoch;
-  });
-}
 
 }  // namespace
 
@@ -157,8 +152,14 @@ CheckError Catalog::TopologyCommands::execute(const DeleteQueue& command) {
   QueueRecord* queue = topology_.queue(command.queue);
   if (queue != nullptr && queue->definition.is_hidden())
     return precondition_failed("a partition is deleted only with its queue");
-  if (queue != nullptr && !command.counted_in.empty() && !has_epochs(catalog_, queue->definition, command.counted_in))
-    return precondition_failed("the partitions of the queue have changed while they were counted; try again");
+  const bool has_condition = queue != nullptr && command.agreed_under != 0;
+  if (has_condition && command.agreed_under != agreement_fingerprint(catalog_, queue->definition))
+    return precondition_failed("the queue was used, or its partitions have changed, during its deletion; try again");
+  // The deletion would have several parts, and a veto between two of them would leave the queue without some bindings.
+  if (has_condition &&
+      std::distance(queue->incoming.begin(), queue->incoming.end()) >= static_cast<std::ptrdiff_t>(budget))
+    return precondition_failed("a partitioned queue with " + std::to_string(budget) +
+                               " or more bindings cannot be deleted with if-empty or if-unused");
   if (queue != nullptr) topology_.remove_within_budget(budget, *queue, changes_);
   topology_.delete_unused(changes_);
   return {};

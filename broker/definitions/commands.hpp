@@ -148,9 +148,9 @@ struct DeclareQueue {
 // which has several. It names the identity, so that a later queue of the same name is safe.
 struct DeleteQueue {
   QueueId queue;
-  // For if-unused and if-empty: the epoch in which each partition has reported that the condition holds. The command
-  // fails if one has another epoch by now. Empty: the deletion has no condition.
-  std::vector<Epoch> counted_in = {};
+  // For if-unused and if-empty of a partitioned queue: its agreement_fingerprint() from before the partitions were
+  // asked. The command fails if the queue has another one by now. Zero: the deletion has no condition.
+  std::uint64_t agreed_under = 0;
 };
 
 // Deletes a queue because its owner has decided so (shard/queues/queue_deletions.hpp). No effect if another process
@@ -349,6 +349,14 @@ struct EndHandOver {
   QueueRef decided_in() const { return source; }
 };
 
+// Proposed by a partition that has agreed to the deletion of its queue, and has got a publish or a consumer since. It
+// ends the agreements of all partitions, so a DeleteQueue that relies on them fails if the log has it later.
+struct VetoDeletion {
+  QueueRef partition;
+
+  QueueRef decided_in() const { return partition; }
+};
+
 // Begins to move a queue or partition with its messages; an empty move cancels the one in progress. For the
 // conditions see check_move().
 struct MoveQueue {
@@ -392,7 +400,8 @@ using CommandVariant =
                  ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
                  SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors, SetPartitions,
                  MoveSlots, EndHandOver, MoveQueue, SetMember, ConvertQueue, SetProgress, DeleteOwnedQueue,
-                 ChangeMembers, SetNodeHealth, StartRebalance, EndRebalance, SetDecommissioning, EndLogin>;
+                 ChangeMembers, SetNodeHealth, StartRebalance, EndRebalance, SetDecommissioning, EndLogin,
+                 VetoDeletion>;
 using Command = OutOfLine<CommandVariant>;
 
 }  // namespace warren::broker

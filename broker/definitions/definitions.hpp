@@ -208,6 +208,7 @@ struct Partitioning {
   PartitionNumber policy_count = 0;           // the last value of the policy key that took effect
   std::vector<QueueId> partitions = {};       // by number; the list never gets shorter
   std::shared_ptr<const SlotMap> slots = {};  // names only these
+  std::uint64_t vetoes = 0;                   // the number of VetoDeletion commands that were applied
 };
 
 // The wanted number of members of a queue, and the changes that are in progress (assignment/members.hpp).
@@ -253,7 +254,9 @@ struct QueueDefinition {
   // those that have caught up and follow closely, which makes them good candidates, but proves nothing.
   std::vector<NodeId> in_sync = {};
   std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors, in_sync or group
-  QueueMove move = {};                // `to` and `from` have copies
+  // The last mirrors_version in which a mirror has entered the in-sync set. Only classic queues set it.
+  std::uint64_t last_synced_version = 0;
+  QueueMove move = {};  // `to` and `from` have copies
   Sparse<EpochHistory> history = {};
   Sparse<Partitioning> partitioning = {};
   Sparse<MemberGroup> group = {};

@@ -60,7 +60,9 @@ struct DeletionRequest {
   DeletionCause cause = DeletionCause::request;
   // The DeleteReply or CancelOk for the client that has caused this. The caller sends it when it has the result.
   std::optional<AddressedEvent> reply = {};
-  std::string user = {};  // who has requested it; empty: the broker itself
+  std::string user = {};   // who has requested it; empty: the broker itself
+  bool if_unused = false;  // the conditions of the client, which hold at present
+  bool if_empty = false;
 };
 
 // Whether most members of a queue are online. While they are not, the queue must neither hand out messages nor expire.
@@ -112,7 +114,8 @@ struct QueueEffects {
   // Agrees to a client's request. `ready`: the number of messages for its queue.delete-ok.
   void accept_deletion(QueueRef queue, const Delete& request, std::uint32_t ready) {
     const DeleteReply reply{queue, request.channel, DeleteReply::DeleteStatus::deleted, ready};
-    deletions.push_back({queue, DeletionCause::request, AddressedEvent{request.session, reply}, request.user});
+    deletions.push_back({queue, DeletionCause::request, AddressedEvent{request.session, reply}, request.user,
+                         request.if_unused, request.if_empty});
   }
 
   void count(MessageCounter counter, std::uint64_t number = 1) {

@@ -10,8 +10,8 @@
 
 namespace warren::broker {
 
-// A catalog command for the controller, which answers with ProposalReply unless `from` is none. DeleteOwnedQueue is
-// answered with DeletionResult instead, and its `from` names only a node and a shard.
+// A catalog command for the controller, which answers with ProposalReply unless `from` is none. DeleteOwnedQueue and
+// VetoDeletion are answered with DeletionResult instead, and their `from` names only a node and a shard.
 struct CatalogProposal {
   SessionRef from;
   ChannelRef channel;

@@ -156,7 +156,8 @@ struct Purge {
   ChannelRef channel;
 };
 
-// Asks the owner to delete the queue. The reply is DeleteReply, which comes when the controller has a result.
+// Asks the owner to delete the queue. The reply is DeleteReply, which comes when the controller has a result. A
+// partition only agrees to the deletion, which the session proposes when all have (decision 71).
 struct Delete {
   SessionRef session;
   ChannelRef channel;
@@ -332,6 +333,7 @@ struct DeleteReply {
     not_empty,
     failed,  // the controller has not committed the deletion
     gone,    // the request has not reached the queue: it was deleted before, or its owner is unreachable
+    agreed,  // the queue is a partition, and will keep the conditions true until it has vetoed the deletion
   };
   QueueRef queue;
   ChannelRef channel;

@@ -30,7 +30,8 @@ struct ProposalReply {
   Revision shared_revision = {};  // every shard of the node has applied it
 };
 
-// The result of a DeleteOwnedQueue. It goes to the queue's shard, whose catalog has the change, if there was one.
+// The result of a DeleteOwnedQueue or a VetoDeletion. It goes to the queue's shard, whose catalog has the change, if
+// there was one.
 struct DeletionResult {
   QueueRef queue;
   std::optional<ClientError> error;

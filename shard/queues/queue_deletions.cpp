@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <iterator>
 #include <variant>
 
@@ -20,6 +21,14 @@ bool must_await_deletion(const broker::QueueCommand& command) {
          std::holds_alternative<Get>(command) || std::holds_alternative<Inspect>(command) ||
          std::holds_alternative<Purge>(command) || std::holds_alternative<Delete>(command) ||
          std::holds_alternative<Barrier>(command);
+}
+
+// These commands say something about earlier ones, so they must not overtake a publish or a consumer that is held.
+bool must_follow_held(const broker::QueueCommand& command) {
+  using namespace broker;
+  const auto* cancel = std::get_if<Cancel>(&command);
+  return (cancel != nullptr && !cancel->handle) || std::holds_alternative<PartitionClaim>(command) ||
+         std::holds_alternative<RoutesFlushed>(command);
 }
 
 NodeId sending_node(const broker::QueueCommand& command) {
@@ -67,6 +76,9 @@ std::string automatic_deletion_text(const broker::Catalog& catalog, const broker
 }  // namespace
 
 void QueueDeletions::start(broker::DeletionRequest request, DeletionEffects effects) {
+  const broker::QueueDefinition* first = first_partition(request.queue.id);
+  if (first != nullptr && request.cause == broker::DeletionCause::request)
+    return agree(std::move(request), *first, effects);
   const auto [deletion, is_new] = running_.insert(request.queue.id, Deletion{request.queue, request.cause});
   // The result of a running deletion may be far away if it holds nothing any more. Only a CancelOk can come then.
   if (request.reply) (deletion->is_holding ? deletion->replies : effects.events).push_back(*std::move(request.reply));
@@ -79,13 +91,49 @@ void QueueDeletions::start(broker::DeletionRequest request, DeletionEffects effe
                         self_, std::move(request.user));
 }
 
+const broker::QueueDefinition* QueueDeletions::first_partition(QueueId queue) const {
+  const broker::QueueDefinition* partition = catalog_.queue(queue);
+  return partition != nullptr && partition->is_partition() ? catalog_.queue(partition->partitioning->first) : nullptr;
+}
+
+// Several clients may be deleting the queue, each with its own conditions.
+void QueueDeletions::agree(broker::DeletionRequest request, const broker::QueueDefinition& first,
+                           DeletionEffects effects) {
+  const Agreement fresh{request.queue, first.partitioning->vetoes};
+  Agreement& agreement = *agreements_.insert(request.queue.id, fresh).first;
+  if (agreement.vetoes != fresh.vetoes) agreement = fresh;
+  agreement.if_unused |= request.if_unused;
+  agreement.if_empty |= request.if_empty;
+  std::get<broker::DeleteReply>(request.reply->event).status = broker::DeleteReply::DeleteStatus::agreed;
+  effects.events.push_back(*std::move(request.reply));
+}
+
+bool QueueDeletions::needs_veto(QueueId queue, std::span<const broker::AddressedCommand> commands) {
+  const Agreement* agreement = agreements_.find(queue);
+  if (agreement == nullptr || contains(queue)) return false;
+  const broker::QueueDefinition* first = first_partition(queue);
+  if (first == nullptr || first->partitioning->vetoes != agreement->vetoes) {
+    agreements_.erase(queue);
+    return false;
+  }
+  return std::ranges::any_of(commands, [agreement](const broker::AddressedCommand& one) {
+    return (agreement->if_empty && std::holds_alternative<broker::Enqueue>(one.command)) ||
+           (agreement->if_unused && std::holds_alternative<broker::Consume>(one.command));
+  });
+}
+
+void QueueDeletions::veto(QueueRef queue, DeletionEffects effects) {
+  running_.insert(queue.id, Deletion{queue});
+  effects.proposals.add(broker::VetoDeletion{queue}, self_);
+}
+
 std::span<broker::AddressedCommand> QueueDeletions::admit(QueueId queue, std::span<broker::AddressedCommand> commands,
                                                           DeletionEffects effects) {
   Deletion& deletion = *running_.find(queue);
   std::size_t admitted = 0;
   for (broker::AddressedCommand& addressed : commands) {
     const bool must_wait = must_await_deletion(addressed.command);
-    if (must_wait && deletion.is_holding) {
+    if (must_wait ? deletion.is_holding : !deletion.held.empty() && must_follow_held(addressed.command)) {
       if (const auto* publish = std::get_if<broker::Enqueue>(&addressed.command))
         deletion.held_bytes += broker::delivery_window_bytes(*publish->message);
       deletion.held.push_back(std::move(addressed));
@@ -129,6 +177,7 @@ void QueueDeletions::on_result(const broker::DeletionResult& result, DeletionEff
 }
 
 broker::DeletionCause QueueDeletions::on_deleted(QueueId queue, std::uint64_t messages, DeletionEffects effects) {
+  agreements_.erase(queue);
   Deletion* deletion = running_.find(queue);
   if (deletion == nullptr) return broker::DeletionCause::request;
   stop_holding(*deletion, effects);
@@ -139,6 +188,8 @@ broker::DeletionCause QueueDeletions::on_deleted(QueueId queue, std::uint64_t me
 }
 
 void QueueDeletions::on_epoch(QueueRef queue, DeletionEffects effects) {
+  if (const Agreement* agreement = agreements_.find(queue.id); agreement != nullptr && agreement->queue != queue)
+    agreements_.erase(queue.id);
   Deletion* deletion = running_.find(queue.id);
   if (deletion == nullptr || deletion->queue == queue) return;
   stop_holding(*deletion, effects);

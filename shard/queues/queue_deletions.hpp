@@ -8,6 +8,10 @@
 //              go to the queue, which is serving again
 //   deleted    the catalog has dropped the queue. The client's reply waits until the other nodes have done so too
 //
+// A partition cannot decide alone, so it only *agrees*, and the client's session proposes the deletion. The partition
+// keeps serving until a publish or a consumer would break a condition of the client. Then it proposes a *veto*, and
+// waits for the result as if it were deleting. The order in the controller's log decides between deletion and veto.
+//
 // Nothing waits without a bound. When too many publishes are held, or the controller does not know whether the deletion
 // will be applied, a queue that is deleting answers like one whose owner is unreachable.
 #pragma once
@@ -44,12 +48,17 @@ class QueueDeletions {
   QueueDeletions(const broker::Catalog& catalog, NodeId self, ShardIndex shard)
       : catalog_(catalog), self_{{}, self, shard} {}
 
-  bool empty() const { return running_.empty(); }
-  // Whether the queue is deleting or deleted.
+  bool empty() const { return running_.empty() && agreements_.empty(); }
+  // Whether the queue is deleting or deleted, or waits for its veto.
   bool contains(QueueId queue) const { return running_.contains(queue); }
 
-  // Proposes the deletion, unless one is running. In both cases the request's reply waits for the result.
+  // Proposes the deletion, unless one is running. In both cases the request's reply waits for the result. A partition
+  // agrees instead, and replies at once.
   void start(broker::DeletionRequest request, DeletionEffects effects);
+  // Whether the queue has agreed to a deletion, and one of the commands would break a condition of it.
+  bool needs_veto(QueueId queue, std::span<const broker::AddressedCommand> commands);
+  // Proposes the veto. Requires: needs_veto().
+  void veto(QueueRef queue, DeletionEffects effects);
   // Holds or answers the commands that a queue must not get while it is deleting. Returns the rest. Requires:
   // contains(queue).
   std::span<broker::AddressedCommand> admit(QueueId queue, std::span<broker::AddressedCommand> commands,
@@ -80,11 +89,23 @@ class QueueDeletions {
     bool is_holding = true;                            // otherwise commands are refused
   };
 
+  // The promise of a partition to keep the conditions of a deletion true.
+  struct Agreement {
+    QueueRef queue;
+    std::uint64_t vetoes = 0;  // of the queue when it was given; it has ended if the catalog has another number
+    bool if_unused = false;
+    bool if_empty = false;
+  };
+
+  void agree(broker::DeletionRequest request, const broker::QueueDefinition& first, DeletionEffects effects);
+  // Partition 0 of the queue; null: the queue is gone, or no partition.
+  const broker::QueueDefinition* first_partition(QueueId queue) const;
   static void stop_holding(Deletion& deletion, DeletionEffects effects);
 
   const broker::Catalog& catalog_;
   SessionRef self_;  // this node and shard
   FlatMap<QueueId, Deletion> running_;
+  FlatMap<QueueId, Agreement> agreements_;  // may have ended
   LogLines log_;
 };
 

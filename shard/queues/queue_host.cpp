@@ -271,8 +271,14 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
 
 void QueueHost::run_commands(const OpenQueue& hosted, std::span<broker::AddressedCommand> commands, const Now& now,
                              HostEffects effects) {
-  if (!deletions_.empty() && deletions_.contains(hosted->ref.id)) [[unlikely]]
-    commands = deletions_.admit(hosted->ref.id, commands, effects.of_deletions());
+  if (!deletions_.empty()) [[unlikely]] {
+    if (deletions_.needs_veto(hosted->ref.id, commands)) {
+      transfers_.end(hosted->ref.id, effects.of_transfers());
+      deletions_.veto(hosted->ref, effects.of_deletions());
+    }
+    if (deletions_.contains(hosted->ref.id))
+      commands = deletions_.admit(hosted->ref.id, commands, effects.of_deletions());
+  }
   broker::QueueEffects out = hosted.begin_input();
   if (out.majority != broker::Majority::not_needed)
     commands = admit_publishes(commands, out.majority == broker::Majority::online, effects.session_events);

@@ -111,7 +111,7 @@ class QueueHost {
 
   // Must precede the creation of the recovered queues. `has_stopped_in_order`: the former process of this node has.
   // `last_in_sync`: see RecoveredWal.
-  void start(bool has_stopped_in_order, std::map<QueueId, std::vector<NodeId>> last_in_sync, const Now& now) {
+  void start(bool has_stopped_in_order, std::map<QueueId, mirror::StoredInSync> last_in_sync, const Now& now) {
     last_in_sync_ = std::move(last_in_sync);
     mirrors_.set_stopped_in_order(has_stopped_in_order);
     absences_.start(now.instant_ms);
@@ -389,7 +389,7 @@ class QueueHost {
   std::vector<NodeId> running_nodes_;                       // likewise
   broker::CatalogVersion nodes_version_;
   mirror::Absences absences_;
-  std::map<QueueId, std::vector<NodeId>> last_in_sync_;
+  std::map<QueueId, mirror::StoredInSync> last_in_sync_;
   std::size_t elections_ = 0;  // the queues that have one
   bool is_registered_ = true;
   LogLines log_;

@@ -15,6 +15,7 @@
 #include "base/ring.hpp"
 #include "broker/queue/confirms.hpp"
 #include "broker/queue/effects.hpp"
+#include "mirror/stored_in_sync.hpp"
 #include "shard/storage/storage_settings.hpp"
 #include "shard/storage/store_jobs.hpp"
 
@@ -45,8 +46,8 @@ struct RecoveredWal {
   QueueId damaged_through = {};       // see StoreJob
   bool has_stopped_in_order = false;  // the former process has, and no WAL has changed since
   // The in-sync sets that the former process knew last, of its classic queues whose copies are damaged now. A queue is
-  // missing if the stored catalog may be incomplete, or is of another epoch than the copy.
-  std::map<QueueId, std::vector<NodeId>> last_in_sync;
+  // missing if the stored catalog lacks it, or is of another epoch than the copy.
+  std::map<QueueId, mirror::StoredInSync> last_in_sync;
 };
 
 // The shard's side of its WAL, without any I/O. During a step, queues and the controller write to records(). At its end
@@ -74,7 +75,7 @@ class WalTracker {
   Epoch highest_epoch() const { return highest_epoch_; }
   QueueId damaged_through() const { return damaged_through_; }
   bool has_stopped_in_order() const { return has_stopped_in_order_; }
-  std::map<QueueId, std::vector<NodeId>> take_last_in_sync() { return std::exchange(last_in_sync_, {}); }
+  std::map<QueueId, mirror::StoredInSync> take_last_in_sync() { return std::exchange(last_in_sync_, {}); }
 
   // ---- writing ----
 
@@ -204,7 +205,7 @@ class WalTracker {
   std::uint64_t released_before_ = 0;
   QueueId damaged_through_;
   bool has_stopped_in_order_ = false;
-  std::map<QueueId, std::vector<NodeId>> last_in_sync_;
+  std::map<QueueId, mirror::StoredInSync> last_in_sync_;
   Epoch highest_epoch_;
   std::uint64_t definitions_seq_ = 0;     // numbers the writes with definitions, for recovery
   bool has_definitions_seq_ = true;       // the current write has no definitions, or has its number already

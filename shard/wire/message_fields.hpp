@@ -284,7 +284,7 @@ constexpr WireTag tag_of(const broker::DeleteReply&) { return WireTag::delete_re
 void message_fields(Of<broker::DeleteReply> auto& item, auto& visit) {
   visit.queue(item.queue);
   visit.channel(item.channel);
-  visit.choice(item.status, broker::DeleteReply::DeleteStatus::gone);
+  visit.choice(item.status, broker::DeleteReply::DeleteStatus::agreed);
   visit.number(item.ready);
   visit.text(item.failure);
 }

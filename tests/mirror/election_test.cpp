@@ -63,7 +63,7 @@ struct Candidate : broker::session::testing::SessionFixture {
   broker::QueueDefinition queue;
   StampResponse own = copy_at(10);
   Absences absences;
-  const std::vector<NodeId>* last_in_sync = nullptr;
+  const StoredInSync* last_in_sync = nullptr;
   Election election{now.instant_ms};
   std::vector<OutboundReplication> outbound;
 };
@@ -211,7 +211,7 @@ TEST_CASE_FIXTURE(ClassicCandidate,
 TEST_CASE_FIXTURE(ClassicCandidate,
                   "a damaged classic queue gives way only to a mirror that was in sync or has had its last message") {
   source.publish_all({"a", "b", "c"});
-  std::vector<NodeId> in_sync;
+  StoredInSync in_sync{.nodes = {}, .mirrors_version = 4, .is_latest = true};
   last_in_sync = &in_sync;
   own.copy.trust = Trust::damaged;
   StampResponse mirror = copy_at(9);
@@ -224,9 +224,19 @@ TEST_CASE_FIXTURE(ClassicCandidate,
     CHECK(successor() == kThird);
   }
   SUBCASE("one was in sync, so the last message was not confirmed") {
-    in_sync = {kThird};
+    in_sync.nodes = {kThird};
     CHECK(answer(kThird, mirror) == Outcome::conceded);
     CHECK(successor() == kThird);
+  }
+  SUBCASE("the disk may have lost records, but no mirror has entered the set since the one that it has") {
+    in_sync.is_latest = false;
+    queue.last_synced_version = 3;
+    CHECK(answer(kThird, mirror) == Outcome::won_with_damage);
+  }
+  SUBCASE("the disk has lost the record in which a mirror has entered the set") {
+    in_sync.is_latest = false;
+    queue.last_synced_version = 5;
+    CHECK(answer(kThird, mirror) == Outcome::conceded);
   }
   SUBCASE("the disk does not say which ones were in sync") {
     last_in_sync = nullptr;

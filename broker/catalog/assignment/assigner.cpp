@@ -187,6 +187,9 @@ void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
   const auto leaves = [&](NodeId node) { return !contains(assignment.in_sync, node); };
   if (definition.history->epoch_revision != next_revision() && std::ranges::any_of(definition.in_sync, leaves))
     definition.history.edit().reduced_revision = next_revision();
+  const auto enters = [&](NodeId node) { return !contains(definition.in_sync, node); };
+  if (!definition.has_members() && std::ranges::any_of(assignment.in_sync, enters))
+    definition.last_synced_version = definition.mirrors_version + 1;
   changes_.push_back(MirrorsChanged{definition.ref.id, std::exchange(definition.mirrors, std::move(assignment.mirrors)),
                                     std::exchange(definition.in_sync, std::move(assignment.in_sync)),
                                     definition.syncing});

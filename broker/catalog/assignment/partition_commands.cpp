@@ -151,6 +151,17 @@ CheckError Catalog::PartitionCommands::execute(const EndHandOver& command) {
   return {};
 }
 
+// ---- deletion ----
+
+CheckError Catalog::PartitionCommands::execute(const VetoDeletion& command) {
+  const QueueDefinition* partition = catalog_.queue(command.partition.id);
+  QueueRecord* first = partition == nullptr ? nullptr : topology_.queue(partition->partitioning->first);
+  if (first == nullptr) return {};
+  ++first->definition.partitioning.edit().vetoes;
+  changes_.push_back(PartitionsChanged{first->definition.ref.id});
+  return {};
+}
+
 // ---- owners ----
 
 NodeId Catalog::PartitionCommands::choose_owner(const QueueDefinition& first) const {

@@ -21,6 +21,7 @@ class Catalog::PartitionCommands {
   CheckError execute(const MoveSlots& command);
   // The old partition has finished with slots. Has no effect if the proposal comes from a former process of its owner.
   CheckError execute(const EndHandOver& command);
+  CheckError execute(const VetoDeletion& command);
 
   // Gives a new queue `count` partitions; if that is zero, those of its argument or policy, if any.
   void on_declared(QueueRecord& queue, std::size_t count);

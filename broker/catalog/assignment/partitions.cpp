@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/hash.hpp"
+
 namespace warren::broker {
 namespace {
 
@@ -51,6 +53,16 @@ const QueueDefinition& current_partition(const Catalog& catalog, const QueueDefi
   const QueueDefinition* first = catalog.queue(queue.partitioning->first);
   const std::optional<Slot> slot = first == nullptr ? std::nullopt : message_slot(queue.name, message);
   return slot ? choose_partition(catalog, *first, slot, 0) : queue;
+}
+
+std::uint64_t agreement_fingerprint(const Catalog& catalog, const QueueDefinition& first) {
+  std::uint64_t hash = hash_number(first.partitioning->vetoes + 1);
+  for_each_partition(catalog, first, [&](const QueueDefinition& partition) {
+    const NodeDefinition* owner = catalog.node(partition.owner);
+    hash = hash_number(hash ^ partition.ref.epoch.value);
+    hash = hash_number(hash ^ (owner == nullptr ? 0 : owner->incarnation));
+  });
+  return hash | 1;
 }
 
 void add_partition_settings(const Catalog& catalog, const QueueDefinition& partition, QueueSettings& settings) {

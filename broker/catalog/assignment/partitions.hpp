@@ -34,6 +34,10 @@ const QueueDefinition& choose_partition(const Catalog& catalog, const QueueDefin
 // stays with it.
 const QueueDefinition& current_partition(const Catalog& catalog, const QueueDefinition& queue, const Message& message);
 
+// Returns a hash of all that ends the agreement of a partition to the deletion of its queue: a veto, a new epoch, or a
+// new process of its owner. A further partition changes it too. Never zero. Requires: `first` is partition 0.
+std::uint64_t agreement_fingerprint(const Catalog& catalog, const QueueDefinition& first);
+
 // Adds the role of a partition to its settings.
 void add_partition_settings(const Catalog& catalog, const QueueDefinition& partition, QueueSettings& settings);
 

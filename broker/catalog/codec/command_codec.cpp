@@ -131,7 +131,7 @@ void fields(IsCommand<DeclareQueue> auto& command, auto& visit) { visit.definiti
 
 void fields(IsCommand<DeleteQueue> auto& command, auto& visit) {
   visit.number(1, command.queue.value);
-  visit.numbers(2, command.counted_in, kPartitionsMax);
+  visit.number(2, command.agreed_under);
 }
 
 void fields(IsCommand<DeleteOwnedQueue> auto& command, auto& visit) {
@@ -275,6 +275,11 @@ void fields(IsCommand<EndHandOver> auto& command, auto& visit) {
   visit.numbers(5, command.busy, EndHandOver::kBusyMax);
 }
 
+void fields(IsCommand<VetoDeletion> auto& command, auto& visit) {
+  visit.number(1, command.partition.id.value);
+  visit.number(2, command.partition.epoch.value);
+}
+
 void fields(IsCommand<MoveQueue> auto& command, auto& visit) {
   visit.number(1, command.queue.value);
   visit.number(2, command.move.to.value);
@@ -362,6 +367,7 @@ constexpr CommandTag tag_of(const ClearParameter&) { return CommandTag::clear_pa
 constexpr CommandTag tag_of(const SetPartitions&) { return CommandTag::set_partitions; }
 constexpr CommandTag tag_of(const MoveSlots&) { return CommandTag::move_slots; }
 constexpr CommandTag tag_of(const EndHandOver&) { return CommandTag::end_hand_over; }
+constexpr CommandTag tag_of(const VetoDeletion&) { return CommandTag::veto_deletion; }
 constexpr CommandTag tag_of(const MoveQueue&) { return CommandTag::move_queue; }
 constexpr CommandTag tag_of(const StartRebalance&) { return CommandTag::start_rebalance; }
 constexpr CommandTag tag_of(const EndRebalance&) { return CommandTag::end_rebalance; }

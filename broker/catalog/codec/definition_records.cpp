@@ -159,6 +159,7 @@ template <class Visitor>
 void fields(IsOne<Partitioning> auto& partitioning, Visitor& visit) {
   visit.number(21, partitioning.first.value);
   visit.number(22, partitioning.number);
+  visit.number(23, partitioning.vetoes);
   visit.number(24, partitioning.count);
   visit.number(25, partitioning.policy_count);
   visit.numbers(26, partitioning.partitions, kPartitionsMax);
@@ -206,6 +207,7 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.number(41, queue.move.to.value);
   visit.number(42, queue.move.from.value);
   visit.flag(43, queue.move.takes_over);
+  visit.number(44, queue.last_synced_version);
 }
 
 // Writes the type plus one; zero means none.

@@ -81,15 +81,15 @@ struct PartitionedConsumer {
 
 // A method that asks the partitions of a queue one after the other (methods/partition_walk.hpp).
 struct PartitionWalk {
-  QueueId queue;                       // partition 0
-  std::vector<std::uint32_t> ready;    // of the partitions that have answered; for a purge, the removed messages
-  std::uint32_t consumers = 0;         // the most that one of them has
-  std::size_t asked = 0;               // the partition of the open request
-  QueueId asked_queue = {};            // its id
-  std::uint32_t withheld = 0;          // ready messages of partitions that have given none to basic.get
-  std::vector<Epoch> counted_in = {};  // the epochs of the partitions that have reported their counts
-  Instant began_at = 0;                // no count in `ready` is older
-  bool is_continued = false;           // the counts are left from the basic.get before this one
+  QueueId queue;                     // partition 0
+  std::vector<std::uint32_t> ready;  // of the partitions that have answered; for a purge, the removed messages
+  std::uint32_t consumers = 0;       // the most that one of them has
+  std::size_t asked = 0;             // the partition of the open request
+  QueueId asked_queue = {};          // its id
+  std::uint32_t withheld = 0;        // ready messages of partitions that have given none to basic.get
+  std::uint64_t agreed_under = 0;    // see DeleteQueue; zero: the walk does not ask for agreements
+  Instant began_at = 0;              // no count in `ready` is older
+  bool is_continued = false;         // the counts are left from the basic.get before this one
 };
 
 // Exists from the first use of a partitioned queue on.

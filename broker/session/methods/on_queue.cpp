@@ -48,22 +48,33 @@ ClientError refuse_deletion(const MethodContext& ctx, std::string_view name, std
   return precondition_failed(describe_queue(name, ctx.session.vhost_name) + ' ' + std::string(reason));
 }
 
-// A publish that arrives after its partition was counted is dropped with the queue, as if it had come later.
+// Whether a node is unreachable and not marked as down. That lasts only if the cluster has no majority.
+bool may_lack_majority(const Catalog& catalog) {
+  bool has_silent_node = false;
+  catalog.for_each_node(
+      [&](const NodeDefinition& node) { has_silent_node |= node.running && !catalog.node_reachable(node.id); });
+  return has_silent_node;
+}
+
+// A deletion with conditions needs the agreement of every partition (decision 71). After its agreement, a partition
+// accepts a publish only when a veto is committed. So none is asked unless the deletion is likely to succeed: the
+// counts allow it, and the cluster can commit.
 MethodError delete_partitioned(MethodContext& ctx, const amqp::QueueDelete& method, const QueueDefinition& queue) {
-  if (method.if_unused || method.if_empty)
+  const bool has_condition = method.if_unused || method.if_empty;
+  if (has_condition)
     if (MethodError failure = check_all_owners_up(ctx, queue)) return failure;
-  const std::optional<PartitionTotals> totals = count_partitions(ctx, queue);
-  if (!totals) return {};
-  if (method.if_unused && totals->consumers != 0) return refuse_deletion(ctx, queue.name, "in use");
-  if (method.if_empty && totals->ready != 0) return refuse_deletion(ctx, queue.name, "not empty");
-  ctx.channel.deleted_message_count = totals->ready;
-  DeleteQueue deletion{queue.ref.id};
-  if (method.if_unused || method.if_empty) {
-    deletion.counted_in = ctx.channel.partitions->walk->counted_in;
-    // No partition was reached. Without epochs, the command would have no condition.
-    if (deletion.counted_in.empty()) return owner_down_error(ctx, queue);
+  if (!is_collecting_agreements(ctx.channel, queue)) {
+    const std::optional<PartitionTotals> totals = count_partitions(ctx, queue);
+    if (!totals) return {};
+    if (method.if_unused && totals->consumers != 0) return refuse_deletion(ctx, queue.name, "in use");
+    if (method.if_empty && totals->ready != 0) return refuse_deletion(ctx, queue.name, "not empty");
+    if (has_condition && may_lack_majority(ctx.step.catalog))
+      return refuse_deletion(ctx, queue.name, "cannot be deleted with a condition while a node is unreachable");
+    ctx.channel.deleted_message_count = totals->ready;
   }
-  ctx.propose(std::move(deletion));
+  const Delete request{ctx.session.self, ctx.channel.ref, method.if_unused, method.if_empty};
+  const std::optional<std::uint64_t> agreed_under = has_condition ? collect_agreements(ctx, queue, request) : 0;
+  if (agreed_under) ctx.propose(DeleteQueue{queue.ref.id, *agreed_under});
   return {};
 }
 
@@ -331,6 +342,9 @@ MethodError on_delete_reply(MethodContext& ctx, const DeleteReply& answer) {
     case DeleteReply::DeleteStatus::in_use: return refuse_deletion(ctx, name, "in use");
     case DeleteReply::DeleteStatus::not_empty: return refuse_deletion(ctx, name, "not empty");
     case DeleteReply::DeleteStatus::failed: return precondition_failed(answer.failure);
+    // The queue has become partitioned since the request was sent.
+    case DeleteReply::DeleteStatus::agreed:
+      return refuse_deletion(ctx, name, "has changed during its deletion; try again");
     case DeleteReply::DeleteStatus::gone:
       if (const QueueDefinition* queue = ctx.step.catalog.queue(answer.queue.id)) return owner_down_error(ctx, *queue);
       break;

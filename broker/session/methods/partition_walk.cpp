@@ -6,6 +6,8 @@
 #include <utility>
 #include <variant>
 
+#include "base/check.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/session/checks/route_targets.hpp"
 
 namespace warren::broker::session {
@@ -60,6 +62,25 @@ std::optional<PartitionTotals> purge_partitions(MethodContext& ctx, const QueueD
   return ask_all(ctx, first, Purge{ctx.session.self, ctx.channel.ref});
 }
 
+bool is_collecting_agreements(const Channel& channel, const QueueDefinition& first) {
+  if (channel.partitions == nullptr) return false;
+  const std::optional<PartitionWalk>& walk = channel.partitions->walk;
+  return walk && walk->queue == first.ref.id && walk->agreed_under != 0;
+}
+
+std::optional<std::uint64_t> collect_agreements(MethodContext& ctx, const QueueDefinition& first,
+                                                const Delete& request) {
+  std::optional<PartitionWalk>& walk = ctx.channel.use_partitions().walk;
+  // The fingerprint is older than every agreement, so it differs from the present one once any of them has ended.
+  if (!is_collecting_agreements(ctx.channel, first))
+    walk = PartitionWalk{
+        .queue = first.ref.id, .ready = {}, .agreed_under = agreement_fingerprint(ctx.step.catalog, first)};
+  if (walk->ready.size() == first.partitioning->partitions.size()) return walk->agreed_under;
+  const bool is_asked = ask(ctx, first, walk->ready.size(), request);
+  WARREN_CHECK(is_asked, "every partition has an owner that is up");
+  return std::nullopt;
+}
+
 bool get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack) {
   continue_last_get(ctx, first);
   if (!count_partitions(ctx, first)) return true;
@@ -81,7 +102,9 @@ bool add_to_walk(Channel& channel, QueueEvent& reply) {
   if (const auto* counted = std::get_if<InspectReply>(&reply)) {
     walk.ready.push_back(counted->ready);
     walk.consumers = std::max(walk.consumers, counted->consumers);
-    if (!counted->gone) walk.counted_in.push_back(counted->queue.epoch);
+  } else if (const auto* answer = std::get_if<DeleteReply>(&reply)) {
+    if (answer->status != DeleteReply::DeleteStatus::agreed) return false;
+    walk.ready.push_back(answer->ready);
   } else if (const auto* purged = std::get_if<PurgeReply>(&reply)) {
     walk.ready.push_back(purged->messages);
   } else if (auto* got = std::get_if<GetReply>(&reply)) {

@@ -19,6 +19,12 @@ struct PartitionTotals {
 std::optional<PartitionTotals> count_partitions(MethodContext& ctx, const QueueDefinition& first);
 // `ready`: the removed messages.
 std::optional<PartitionTotals> purge_partitions(MethodContext& ctx, const QueueDefinition& first);
+// Asks each partition to agree to a deletion with conditions. A refusal ends the method. The result is for
+// DeleteQueue::agreed_under. Requires: all owners are up.
+std::optional<std::uint64_t> collect_agreements(MethodContext& ctx, const QueueDefinition& first,
+                                                const Delete& request);
+// Whether collect_agreements() has begun for this queue.
+bool is_collecting_agreements(const Channel& channel, const QueueDefinition& first);
 // Asks the partitions that have messages in turn. Returns false if none delivers one.
 bool get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack);
 
@@ -27,8 +33,8 @@ inline bool is_walking(const Channel& channel) {
   return channel.partitions != nullptr && channel.partitions->walk &&
          channel.partitions->walk->asked_queue == channel.pending_request.queue.id;
 }
-// Returns whether the walk continues after this reply. Otherwise it is a GetReply with a message, whose `remaining` now
-// counts all partitions.
+// Returns whether the walk continues after this reply. Otherwise it is a DeleteReply that does not agree, or a GetReply
+// with a message, whose `remaining` now counts all partitions.
 bool add_to_walk(Channel& channel, QueueEvent& reply);
 
 }  // namespace warren::broker::session

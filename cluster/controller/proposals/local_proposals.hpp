@@ -23,9 +23,13 @@ using AdminRequestId = std::uint64_t;
 // A DeleteOwnedQueue. The queue confirms nothing until it has the final result, so the proposal cannot just be given up
 // once a leader may have it. It is *withdrawn*: a command without effect takes its number. Every node applies only the
 // first entry with that number, so after either one the result is known.
+//
+// A partition waits in the same way for its VetoDeletion. That is never withdrawn: the partition needs it in any case.
 struct PendingDeletion {
+  enum class Kind : std::uint8_t { requested, automatic, veto };
+
   QueueRef queue;
-  bool is_automatic = false;
+  Kind kind = Kind::requested;
   std::optional<broker::ClientError> withdrawn_for = {};  // none: it is not withdrawn
   bool is_reported = false;                               // the queue has got a result that is not final
 };

@@ -66,6 +66,17 @@ bool awaits_declaration(const LocalProposal& own, const std::vector<SessionRef>&
   return clean_up != nullptr && std::ranges::find(unapplied, clean_up->owner) != unapplied.end();
 }
 
+// None: no queue waits for the result of this command.
+std::optional<PendingDeletion> pending_deletion_of(const broker::Command& command) {
+  using Kind = PendingDeletion::Kind;
+  if (const auto* veto = std::get_if<broker::VetoDeletion>(&command))
+    return PendingDeletion{veto->partition, Kind::veto};
+  const auto* deletion = std::get_if<broker::DeleteOwnedQueue>(&command);
+  if (deletion == nullptr) return std::nullopt;
+  const bool is_requested = deletion->cause == broker::DeletionCause::request;
+  return PendingDeletion{deletion->queue, is_requested ? Kind::requested : Kind::automatic};
+}
+
 std::string encode_entry(ProposalSeq seq, std::string user, const broker::Command& command, const ClusterView& view,
                          ProposalSeq lowest_pending) {
   return encode(LogCommand{view.identity.self, view.identity.incarnation, seq, is_transient(command, view.catalog),
@@ -80,7 +91,7 @@ std::optional<ClientError> no_disc_error() {
 
 std::optional<broker::SessionMessage> result_message(const broker::CatalogProposal& proposal,
                                                      std::optional<ClientError> error, bool changed) {
-  if (const auto* deletion = std::get_if<broker::DeleteOwnedQueue>(&proposal.command))
+  if (const std::optional<PendingDeletion> deletion = pending_deletion_of(proposal.command))
     return broker::SessionMessage{proposal.from, broker::DeletionResult{deletion->queue, std::move(error)}};
   if (!proposal.from.id) return std::nullopt;
   return broker::SessionMessage{proposal.from, broker::ProposalReply{proposal.channel, std::move(error), changed}};
@@ -118,8 +129,7 @@ void Proposals::step(broker::CatalogProposal proposal, const ClusterView& view, 
   LocalProposal& own = add(type, std::move(proposal.user), proposal.command, view, now);
   own.session = proposal.from;
   own.channel = proposal.channel;
-  if (deletion != nullptr)
-    own.deletion = PendingDeletion{deletion->queue, deletion->cause != broker::DeletionCause::request};
+  own.deletion = pending_deletion_of(proposal.command);
   if (pending_.size() <= kSentMax) return send(view, now, effects);
   effects.updates_soon = true;
 }
@@ -220,7 +230,7 @@ void Proposals::check_pending_removals(const ClusterView& view, Instant now, Ste
 
 std::optional<ClientError> Proposals::reason_to_fail(const LocalProposal& own, const ClusterView& view, Instant now,
                                                      StepEffects& effects) {
-  const bool is_automatic = own.deletion && own.deletion->is_automatic;
+  const bool is_automatic = own.deletion && own.deletion->kind == PendingDeletion::Kind::automatic;
   // Clean-up without a requester waits for the next quorum.
   const bool is_awaited = own.deletion               ? !own.deletion->is_reported
                           : own.type == kDefinitions ? own.has_requester()
@@ -410,12 +420,14 @@ void Proposals::propose_next_part(ProposalSeq seq, const ClusterView& view, Inst
 
 void Proposals::fail(ProposalSeq seq, ClientError why, const ClusterView& view, StepEffects& effects) {
   LocalProposal& own = *pending_.find(seq);
-  if (!own.deletion || !own.was_sent || own.applied) return complete(seq, std::move(why), effects);
-  if (own.deletion->withdrawn_for) {
-    // The withdrawal cannot be committed either. It stays pending, but the clients of the queue must not wait for it.
+  const bool is_veto = own.deletion && own.deletion->kind == PendingDeletion::Kind::veto;
+  if (!own.deletion || (!own.was_sent && !is_veto) || own.applied) return complete(seq, std::move(why), effects);
+  if (is_veto || own.deletion->withdrawn_for) {
+    // The veto or the withdrawal cannot be committed. It stays pending, but the clients of the queue must not wait for
+    // it.
     own.deletion->is_reported = true;
     effects.output.session_messages.push_back(
-        {own.session, broker::DeletionResult{own.deletion->queue, own.deletion->withdrawn_for, false}});
+        {own.session, broker::DeletionResult{own.deletion->queue, own.deletion->withdrawn_for.value_or(why), false}});
     return;
   }
   own.deletion->withdrawn_for = std::move(why);

@@ -4,6 +4,7 @@ import json
 import urllib.request
 
 from tests.support.api import Api, single
+from tests.support.clients import confirming
 from tests.support.doctor import find
 from tests.support.operated import operated
 from tests.support.partitioned import alone, await_rest, consumer, declare, fill, key_in, lengths, slot, take
@@ -98,3 +99,23 @@ def test_doctor_names_hot_keys_and_skew(cluster):
     a.declare(queue="temporary", auto_delete=True)
     a.ctl("set_policy", "p", "^temporary$", '{"partitions": 2}')
     assert len(find(a, "partition_policy_without_effect")) == 1
+
+
+def test_deletion_if_empty_removes_no_message(cluster):
+    """A deletion with if-empty removes no message of a publish that races with it through another node."""
+    members = operated(cluster)
+    publisher = confirming(members[1].channel())
+    for attempt in range(90):
+        deleter = members[0].channel()
+        queue = deleter.queue(durable=True, arguments={"x-partitions": 6})
+        publisher.call("queue.declare", queue=queue, passive=True)
+        deleter.send("queue.delete", queue=queue, if_empty=True)
+        # These round trips let the publish meet each step of the deletion in some attempt.
+        for _ in range(attempt % 30):
+            publisher.call("basic.qos")
+        publisher.publish_confirmed(queue, b"m", delivery_mode=2)
+        if deleter.next().name == "channel.close":
+            assert publisher.ready(queue) == 1, "the messages of a queue whose deletion was refused"
+    for node in members:
+        with urllib.request.urlopen(f"http://127.0.0.1:{node.metrics_port}/metrics") as response:
+            assert 'rabbitmq_messages_removed_total{reason="queue_deleted"} 0\n' in response.read().decode()

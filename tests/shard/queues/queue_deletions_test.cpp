@@ -80,6 +80,30 @@ broker::Consume consume_from(SessionRef session) {
 
 broker::Cancel cancel_from(SessionRef session) { return {session, kChannel, broker::ConsumerId(1), {}}; }
 
+// Partition 0 of a queue, which has agreed to a deletion.
+struct AgreedPartition : shard::testing::QueueHostFixture {
+  AgreedPartition(bool if_unused, bool if_empty) {
+    run(partition, broker::Delete{kConsumerSession, kChannel, if_unused, if_empty});
+    REQUIRE(std::get<broker::DeleteReply>(session_events.back().event).status ==
+            broker::DeleteReply::DeleteStatus::agreed);
+    REQUIRE(proposals.empty());
+    session_events.clear();
+  }
+
+  void publish() { run(partition, broker::Enqueue{broker::testing::message("m"), kPublisherSession, kChannel, 1}); }
+  // Gives the partition the result of its veto, and then the commands that have waited for it.
+  void answer(broker::DeletionResult result) {
+    host.on_deletion_result(result, effects);
+    for (broker::AddressedCommand& held : std::exchange(requeued_commands, {})) run(held.to, std::move(held.command));
+  }
+  bool has_vetoed() const {
+    return proposals.size() == 1 && std::holds_alternative<broker::VetoDeletion>(proposals[0].command);
+  }
+  std::uint64_t messages() { return host.queue(partition.id).stats().ready; }
+
+  const QueueRef partition = create_queue("q", {{{"x-partitions", 2}}});
+};
+
 }  // namespace
 
 TEST_CASE("a publish behind a deletion is not confirmed, and the client's reply waits for the result") {
@@ -181,6 +205,60 @@ TEST_CASE("publishes that wait for a deletion are released when the queue has an
   test.reconcile(id);
   CHECK(test.requeued_commands.size() == 1);
   CHECK(test.host.deletions().empty());
+}
+
+TEST_CASE("a partition that has agreed to a deletion if empty accepts a publish only after its veto") {
+  AgreedPartition world(false, true);
+  CHECK(world.ready(world.partition) == 0);
+  CHECK(world.proposals.empty());
+  world.session_events.clear();
+  world.publish();
+  REQUIRE(world.has_vetoed());
+  CHECK(world.messages() == 0);
+  CHECK(world.session_events.empty());
+
+  SUBCASE("the veto is committed") {
+    world.apply(world.proposals[0].command);
+    world.answer({world.partition, {}});
+    world.publish();
+    CHECK(world.messages() == 2);
+    CHECK(world.proposals.size() == 1);
+  }
+  SUBCASE("the cluster has no majority") {
+    world.answer({world.partition, broker::ClientError{amqp::ReplyCode::precondition_failed, "no majority"}, false});
+    CHECK(world.messages() == 0);
+    REQUIRE(world.session_events.size() == 1);
+    CHECK(std::holds_alternative<broker::PublishRejected>(world.session_events[0].event));
+  }
+}
+
+TEST_CASE("a partition that has agreed to a deletion if unused vetoes it for a consumer, and not for a publish") {
+  AgreedPartition world(true, false);
+  world.publish();
+  CHECK(world.messages() == 1);
+  CHECK(world.proposals.empty());
+  world.run(world.partition, consume_from(kConsumerSession));
+  CHECK(world.has_vetoed());
+  CHECK(world.host.queue(world.partition.id).stats().consumers == 0);
+}
+
+TEST_CASE("a cancellation does not overtake the consumer that waits for a veto") {
+  AgreedPartition world(true, false);
+  world.run(world.partition, consume_from(kConsumerSession));
+  world.run(world.partition, broker::Cancel{kConsumerSession, kChannel, broker::ConsumerId(1), {}});
+  CHECK(world.session_events.empty());
+  world.apply(world.proposals.at(0).command);
+  world.answer({world.partition, {}});
+  CHECK(world.host.queue(world.partition.id).stats().consumers == 0);
+}
+
+TEST_CASE("the veto of another partition ends the agreement") {
+  AgreedPartition world(true, true);
+  const QueueId second = world.catalog.queue(world.partition.id)->partitioning->partitions[1];
+  world.apply(broker::VetoDeletion{world.catalog.queue(second)->ref});
+  world.publish();
+  CHECK(world.messages() == 1);
+  CHECK(world.proposals.empty());
 }
 
 }  // namespace warren::queue_deletions_test

@@ -34,14 +34,17 @@ TEST_CASE("partitions are spread over the nodes, and deleted with their queue") 
   CHECK(count_changes<QueueDeleted>(f.delete_queue("q")) == 6);
 }
 
-TEST_CASE("a deletion with a condition fails unless every partition was counted in its present epoch") {
+TEST_CASE("a deletion with a condition fails if the agreement of a partition has ended") {
   PartitionedCatalog f(2);
   const QueueId id = f.queue_id("q");
-  std::vector<Epoch> epochs;
-  for_each_partition(f.catalog(), f.first(), [&](const QueueDefinition& one) { epochs.push_back(one.ref.epoch); });
-  for (const DeleteQueue& outdated : {DeleteQueue{id, {epochs[0]}}, DeleteQueue{id, {epochs[0], Epoch(999)}}})
-    CHECK(f.expect_error(outdated).code == amqp::ReplyCode::precondition_failed);
-  CHECK(count_changes<QueueDeleted>(f.apply(DeleteQueue{id, epochs})) == 2);
+  const QueueDefinition& second = partition_at(f.catalog(), f.first(), 1);
+  const DeleteQueue outdated{id, agreement_fingerprint(f.catalog(), f.first())};
+  SUBCASE("by a veto") { f.apply(VetoDeletion{second.ref}); }
+  SUBCASE("by a restart of its owner") { f.apply(NodeUp{second.owner, 6, "", 0}); }
+  SUBCASE("or there is a partition that was not asked") { f.apply(SetPartitions{id, 3}); }
+  CHECK(f.expect_error(outdated).code == amqp::ReplyCode::precondition_failed);
+  f.apply(DeleteQueue{id, agreement_fingerprint(f.catalog(), f.first())});
+  CHECK(f.catalog().queue(id) == nullptr);
 }
 
 TEST_CASE("a move to a retired partition or of slots that do not exist is refused") {

@@ -296,6 +296,19 @@ TEST_CASE("a deletion that loses its majority is withdrawn, and its result is fi
   }
 }
 
+TEST_CASE("a veto without a majority has a result that is not final, and is committed when the majority is back") {
+  OwnedQueueCluster cluster;
+  cluster.node(cluster.owner).disconnected = true;
+  cluster.advance(3000);
+  cluster.node(cluster.owner)
+      .controller->propose({{{}, NodeId(cluster.owner), 0}, {}, broker::VetoDeletion{cluster.queue}}, cluster.now);
+  cluster.advance(4000);
+  CHECK(cluster.take_results() == "unknown;");
+  cluster.node(cluster.owner).disconnected = false;
+  cluster.advance(3000);
+  CHECK(cluster.take_results() == "done;");
+}
+
 TEST_CASE("a deletion that fails for lack of a disc node is not applied after its final result") {
   for (const bool is_loss_known : {false, true}) {
     OwnedQueueCluster cluster(Kinds::ram);

@@ -103,11 +103,8 @@ DeletionCauses QueueWatch::causes_of_deletion(QueueHistory& queue, const Present
   const bool has_owner_ended = owner == nullptr || !owner->running || owner->leaving != broker::NodeExit::none ||
                                owner->incarnation != last.owner.incarnation || !last.owner.running ||
                                owner->down_count != last.owner.down_count;
-  // The partitions are counted before the deletion is proposed, so a consumer may come in between
-  // (docs/known-issues.md).
-  const bool meets_if_unused = is_unused || definition.is_partition();
   return {
-      .request = queue.open_deletes != 0 || (queue.open_deletes_if_unused != 0 && meets_if_unused),
+      .request = queue.open_deletes != 0 || (queue.open_deletes_if_unused != 0 && is_unused),
       .expiry = is_unused && sim_.now + kMilli >= std::max(used_at, life.first_seen) + expires,
       .last_client = (definition.auto_delete && queue.was_consumed && is_unused) ||
                      (definition.exclusive() && !is_open_(definition.exclusive_owner)),
