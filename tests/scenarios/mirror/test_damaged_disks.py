@@ -136,7 +136,7 @@ def return_to_snapshot(node):
 def corrupt_stored_message(node, body):
     """Waits until the message is paged out, and changes one byte of it."""
     path = node.folder / "data/store/bodies"
-    wait_for(lambda: body in path.read_bytes(), what=f"{node.short} has paged the message out")
+    wait_for(lambda: path.exists() and body in path.read_bytes(), what=f"{node.short} has paged the message out")
     data, offset = path.read_bytes(), -1
     while (offset := data.find(body, offset + 1)) >= 0:
         overwrite(path, offset, b"?")
