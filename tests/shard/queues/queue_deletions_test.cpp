@@ -90,7 +90,8 @@ struct AgreedPartition : shard::testing::QueueHostFixture {
     session_events.clear();
   }
 
-  void publish() { run(partition, broker::Enqueue{broker::testing::message("m"), kPublisherSession, kChannel, 1}); }
+  // The slot of this key belongs to partition 0.
+  void publish() { run(partition, broker::Enqueue{broker::testing::message("b"), kPublisherSession, kChannel, 1}); }
   // Gives the partition the result of its veto, and then the commands that have waited for it.
   void answer(broker::DeletionResult result) {
     host.on_deletion_result(result, effects);
