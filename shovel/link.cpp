@@ -72,6 +72,7 @@ void Link::stop() {
 }
 
 void Link::on_source_event(const Received& event) {
+  if (ignores_deliveries_ && event.as<amqp::BasicDeliver>()) return;
   if (const auto* delivery = event.as<amqp::BasicDeliver>(); delivery != nullptr && phase_ != Phase::connecting)
     return forward({event.message, delivery->delivery_tag, delivery->redelivered, {}, event.dropped_body_bytes()});
   if (event.as<amqp::BasicCancel>()) {
@@ -135,6 +136,7 @@ void Link::connect() {
   status_.destination = ends_[1].uri;
   relay_.emplace(source(), destination(), settings(), environment_.now);
   is_reading_ = true;
+  ignores_deliveries_ = false;
   phase_ = Phase::connecting;
 }
 
@@ -273,12 +275,12 @@ void Link::consume(amqp::BasicConsume method, std::uint64_t prefetch_max, Then t
   source().call(kDataChannel, method, on_consuming, std::move(on_error));
 }
 
-void Link::cancel(Then then) {
-  const auto on_cancelled = [then](const Received&) {
-    if (then) then();
-  };
-  if (is_consuming() && source().is_open()) source().call(kDataChannel, amqp::BasicCancel{consumer_tag_}, on_cancelled);
-  consumer_tag_.clear();
+void Link::cancel() {
+  const std::string tag = std::exchange(consumer_tag_, {});
+  if (tag.empty() || !source().is_open()) return;
+  // Without acks a connection holds no messages, and an ignored delivery would be lost.
+  ignores_deliveries_ = keeps_consumer() && settings().ack_mode != AckMode::no_ack;
+  if (!ignores_deliveries_) source().call(kDataChannel, amqp::BasicCancel{tag});
 }
 
 // ---- progress ----

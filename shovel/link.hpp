@@ -75,6 +75,8 @@ class Link {
   virtual Instant poll() { return kNever; }
   // Returns true if the next attempt will be different, and so begins at once.
   virtual bool learn_from(const Failure& /*of_source*/) { return false; }
+  // Whether the consumer must last as long as the connection, to show others that it may hold unacked messages.
+  virtual bool keeps_consumer() const { return false; }
 
   Client& source() { return *ends_[0].client; }
   Client& destination() { return *ends_[1].client; }
@@ -92,8 +94,8 @@ class Link {
   // Requires: !is_consuming(), and the method has a tag.
   void consume(amqp::BasicConsume method, std::uint64_t prefetch_max, Then then = {},
                Client::ErrorHandler on_error = {});
-  // `then` is called when the source has confirmed it, unless there was no consumer.
-  void cancel(Then then = {});
+  // Ends the deliveries. Those of a consumer that is kept are ignored, and return when the connection closes.
+  void cancel();
   bool is_consuming() const { return !consumer_tag_.empty(); }
 
   // Marks reach the catalog within a second, and when the link stops.
@@ -148,6 +150,7 @@ class Link {
   bool is_reading_ = true;      // the source
   std::uint64_t prefetch_max_ = UINT16_MAX;
   std::string consumer_tag_;
+  bool ignores_deliveries_ = false;             // for the rest of this connection; see cancel()
   std::map<std::string, std::uint64_t> marks_;  // that the catalog may lack
   Instant report_at_ = kNever;
   Instant finish_at_ = kNever;

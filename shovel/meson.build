@@ -6,6 +6,7 @@ shovel_sources = files(
   'link.cpp',
   'links/cleanup_link.cpp',
   'links/exchange_link.cpp',
+  'links/former_queues.cpp',
   'links/headers.cpp',
   'links/migration_link.cpp',
   'links/queue_link.cpp',

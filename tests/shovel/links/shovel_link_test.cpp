@@ -19,16 +19,26 @@ struct Shovelling : LinkedBrokers {
 struct CopyingExchange : LinkedBrokers {
   CopyingExchange() { start(R"("src-exchange":"amq.direct","src-exchange-key":"k")"); }
   void start(const std::string& keys) {
-    a.set(kShovelComponent, "s",
-          R"({"src-uri":"amqp://b","dest-uri":"amqp://","dest-queue":"out","reconnect-delay":1,)" + keys + "}");
+    set(keys);
     pass();
+  }
+  void set(const std::string& keys, const std::string& source = "amqp://b") {
+    a.set(
+        kShovelComponent, "s",
+        R"({"src-uri":")" + source + R"(","dest-uri":"amqp://","dest-queue":"out","reconnect-delay":1,)" + keys + "}");
+  }
+  // Makes "out" a full queue, so that the shovel holds the next message unacked.
+  void fill_destination() {
+    a.call(amqp::QueueDelete{.queue = "out"});
+    a.declare("out", {{{"x-max-length", 1}, {"x-overflow", "reject-publish"}}});
+    a.fill("out", "0");
   }
   void remove() {
     a.apply(broker::ClearParameter{"/", std::string(kShovelComponent), "s"});
     pass();
   }
-  // A former queue is deleted only when the source must have noticed the end of earlier connections.
-  void pass_heartbeats() { pass(40'000); }
+  // An emptied former queue is not deleted at once.
+  void pass_deletion() { pass(7000); }
   std::size_t source_queues() const { return b.shard().queue_count(); }
 };
 
@@ -84,7 +94,7 @@ TEST_CASE_FIXTURE(CopyingExchange, "the queue behind a source exchange is delete
   }
   SUBCASE("the shovel reads a queue instead") {
     start(R"("src-queue":"in")");
-    pass_heartbeats();
+    pass_deletion();
     b.call(amqp::QueueDelete{.queue = "in"});
   }
   CHECK(source_queues() == 0);
@@ -104,14 +114,12 @@ TEST_CASE_FIXTURE(CopyingExchange, "a shovel with another key first forwards wha
   b.publish("amq.direct", "new", "3");
   pass();
   CHECK(a.take("out") == "123");
-  pass_heartbeats();
+  pass_deletion();
   CHECK(source_queues() == 1);
 }
 
 TEST_CASE_FIXTURE(CopyingExchange, "a former queue stays until the destination has confirmed its messages") {
-  a.call(amqp::QueueDelete{.queue = "out"});
-  a.declare("out", {{{"x-max-length", 1}, {"x-overflow", "reject-publish"}}});
-  a.fill("out", "0");
+  fill_destination();
   b.publish("amq.direct", "k", "1");
   start(R"("src-exchange":"amq.direct","src-exchange-key":"new")");
   pass(40'000);
@@ -125,7 +133,38 @@ TEST_CASE_FIXTURE(CopyingExchange, "a former queue stays until the destination h
   pass(5000);
   received += a.take("out");
   CHECK(received == "01");
-  pass_heartbeats();
+  pass_deletion();
+  CHECK(source_queues() == 1);
+}
+
+TEST_CASE_FIXTURE(CopyingExchange, "a former queue stays while an earlier connection holds its messages") {
+  const std::string without_heartbeats = "amqp://b?heartbeat=0";
+  set(R"("src-exchange":"amq.direct","src-exchange-key":"k")", without_heartbeats);
+  pass();
+  fill_destination();
+  b.publish("amq.direct", "k", "1");
+  pass();
+  const PipePtr earlier = b.pipes().back();
+  set(R"("src-exchange":"amq.direct","src-exchange-key":"new")", without_heartbeats);
+  // The link stops in order, but the network fails just before its connection.close arrives.
+  const std::string_view connection_close("\0\x0a\0\x32", 4);
+  for (int turn = 0; turn < 200 && !earlier->is_silent; ++turn) {
+    b.turn();
+    a.turn();
+    a.host.turn(now);
+    now.instant_ms += kTurn_ms;
+    earlier->is_silent = earlier->to_broker.find(connection_close) != std::string::npos;
+  }
+  REQUIRE(earlier->is_silent);
+  pass(120'000);
+  CHECK(source_queues() == 2);
+  CHECK(a.take("out") == "0");
+
+  earlier->is_silent = false;
+  earlier->is_abandoned = true;
+  pass_deletion();
+  CHECK(a.take("out") == "1");
+  pass_deletion();
   CHECK(source_queues() == 1);
 }
 
@@ -135,9 +174,9 @@ TEST_CASE_FIXTURE(CopyingExchange, "a message that returns late to a former queu
                                      [&](const broker::QueueDefinition& queue) { former = queue.name; });
   start(R"("src-exchange":"amq.direct","src-exchange-key":"new")");
   b.fill(former, "1");
-  pass_heartbeats();
+  pass_deletion();
   CHECK(a.take("out") == "1");
-  pass_heartbeats();
+  pass_deletion();
   CHECK(source_queues() == 1);
 }
 

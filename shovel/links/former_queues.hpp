@@ -1,0 +1,79 @@
+// The queues in which messages have waited for earlier definitions of a shovel, whose source was another exchange or
+// key.
+//
+// A change of the source must lose none of these messages. So the link binds its present queue, and then each former
+// queue goes through three steps: it is unbound, the link forwards its messages, and it is deleted. A message that
+// matches both bindings at the moment of the change is forwarded twice.
+//
+// The deletion is the dangerous step. The source may not have noticed the end of an earlier connection, which still
+// holds unacked messages, and `if-empty` overlooks those. But a shovel never cancels its consumer of such a queue
+// (Link::keeps_consumer), so `if-unused` refuses the deletion for as long as that connection lasts. For the same
+// reason, the link leaves a former queue by closing its connections and opening new ones.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "shovel/link.hpp"
+
+namespace warren::shovel {
+
+// Makes its calls on the control channel of the source. The link consumes and forwards the messages itself.
+class FormerQueues {
+ public:
+  // Gets the number of ready messages in all former queues.
+  using OnUnbound = std::function<void(std::uint64_t)>;
+
+  // `reconnect` closes the connections of the link, and opens new ones. Requires: the plan and the environment outlive
+  // this.
+  FormerQueues(const Plan& plan, Environment& environment, std::function<void()> reconnect);
+
+  // Begins each connection of the link. Requires: the client and the relay last as long as that connection.
+  void start(Client& source, const Relay& relay);
+  // Requires: the present queue is bound.
+  void unbind(OnUnbound then);
+  // The queue that this connection must consume instead of the present one; null: none. Known after unbind().
+  const std::string* to_forward() const { return forwarded_ == nullptr ? nullptr : &forwarded_->former.name; }
+  void on_delivery() { active_at_ = now(); }
+  // To be called in each step of the connection. Returns when it must be called again.
+  Instant poll();
+
+ private:
+  struct Entry {
+    const FormerQueue& former;
+    bool is_done = false;   // it is gone, or left to the operator
+    bool is_stuck = false;  // it is passed over until a connection has reached the present queue
+    int deletions = 0;      // the attempts so far
+  };
+
+  Instant now() const { return environment_.now.instant_ms; }
+  // Handles entries_ from `index` on. `ready`: the messages of the earlier ones.
+  void unbind_from(std::size_t index, std::uint64_t ready);
+  void on_all_unbound(std::uint64_t ready);
+  void on_unavailable(Entry& entry, const amqp::ChannelClose& error);
+  void on_forwarded_counted(std::uint32_t ready);
+  void check_next_emptied();
+  void on_emptied_counted(Entry& entry, const amqp::QueueDeclareOk& counts);
+  void report_kept(const Entry& entry, std::string_view reason);
+
+  const Plan& plan_;
+  Environment& environment_;
+  std::function<void()> reconnect_;
+  std::vector<Entry> entries_;  // oldest first; never resized
+
+  // The rest is about the present connection.
+  Client* source_ = nullptr;
+  const Relay* relay_ = nullptr;
+  OnUnbound on_unbound_;
+  Entry* forwarded_ = nullptr;  // the oldest one with ready messages
+  Instant active_at_ = 0;       // when it was last seen to make progress
+  std::deque<Entry*> emptied_;  // without ready messages; they are checked in turn, unless forwarded_ is set
+  Instant check_at_ = kNever;   // of forwarded_, or else of the first of emptied_
+};
+
+}  // namespace warren::shovel
