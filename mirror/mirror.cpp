@@ -86,6 +86,7 @@ void Mirror::set_epoch(QueueRef ref) {
 void Mirror::on(const StartReplication& start, MirrorEffects& effects) {
   // A second start may be followed by messages that this disk has had and removed.
   gets_new_positions_ &= !std::exchange(has_started_, true);
+  known_end_before_catch_up_ = known_end();
   has_caught_up_ = false;
   deferred_.clear();
   deferred_bytes_ = 0;
@@ -149,6 +150,7 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
 // majority has a stamp of its epoch, and the next election must find that stamp.
 void Mirror::advance_stamp(const ReplicationBatch& batch, MirrorEffects& effects) {
   copy_ = {{ref_.epoch, batch.index}, broker::Trust::verified};
+  known_end_before_catch_up_.reset();
   wrote_wal_ |= durable_ && batch.completes;
   if (wrote_wal_) effects.wal.stamp(ref_.id, copy_);
 }
@@ -161,8 +163,10 @@ void Mirror::mark_damaged(broker::WalRecordWriter& wal) {
 }
 
 // Only the epoch of the stamp is known to be complete up to its last message. Positions of later epochs come from an
-// unfinished catch-up or a lost election, and prove nothing.
+// unfinished catch-up or a lost election, and prove nothing. Nor do those that a catch-up within the epoch has brought:
+// new messages overtake the missing ones.
 Position Mirror::known_end() const {
+  if (known_end_before_catch_up_) return *known_end_before_catch_up_;
   const Position first = broker::first_position(copy_.stamp.epoch);
   return broker::epoch_of(next_position_ - 1) == copy_.stamp.epoch ? std::max(first, next_position_) : first;
 }

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -173,8 +174,10 @@ class Mirror final : public broker::QueueMessages {
   std::uint64_t acked_batch_ = 0;     // the last batch acknowledged as received; at most received_batch_
   std::uint64_t missing_count_ = 0;   // from the last batch received
   Position next_position_ = 1;        // above all messages
-  MessageMap messages_;               // messages in no chunk, or in one that is being written
-  std::size_t memory_bytes_ = 0;      // footprint of messages_
+  // The value of known_end() when the first of the catch-ups began that are unfinished; none: the last one is complete.
+  std::optional<Position> known_end_before_catch_up_;
+  MessageMap messages_;                            // messages in no chunk, or in one that is being written
+  std::size_t memory_bytes_ = 0;                   // footprint of messages_
   std::unique_ptr<broker::QueueStorage> storage_;  // null until something is stored
   // The stale chunks, with their last positions. Each stays until the owner has sent its messages again, because it may
   // be the only durable copy of confirmed ones here. The new copies wait in memory, and reach the WAL together with the

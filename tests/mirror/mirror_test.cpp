@@ -66,6 +66,24 @@ TEST_CASE("a mirror rejects gaps, old streams and undecodable records") {
   CHECK(table.mirror.positions().empty());
 }
 
+TEST_CASE("a message that overtakes a catch-up does not prove that the mirror has had the earlier ones") {
+  MirrorFixture table;
+  table.mirror.on(StartReplication{5}, table.effects);
+  table.mirror.on(MirrorFixture::make_batch(1, MirrorFixture::records(1, "a")), table.now, table.effects);
+  table.mirror.on(ReplicationBatch{5, 2, nullptr, true}, table.now, table.effects);
+  CHECK(table.mirror.known_end() == 2);
+
+  table.mirror.on(StartReplication{6}, table.effects);
+  table.mirror.on(MirrorFixture::make_batch(1, MirrorFixture::records(3, "c"), 6), table.now, table.effects);
+  CHECK(table.mirror.known_end() == 2);
+  table.mirror.on(StartReplication{7}, table.effects);
+  CHECK(table.mirror.known_end() == 2);
+
+  table.mirror.on(MirrorFixture::make_batch(1, MirrorFixture::records(2, "b"), 7), table.now, table.effects);
+  table.mirror.on(ReplicationBatch{7, 2, nullptr, true}, table.now, table.effects);
+  CHECK(table.mirror.known_end() == 4);
+}
+
 TEST_CASE("a new epoch ends replication and keeps the contents") {
   MirrorFixture table;
   table.mirror.on(StartReplication{5}, table.effects);
