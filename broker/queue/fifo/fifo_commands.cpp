@@ -264,7 +264,11 @@ void FifoQueue::on(const Delete& del, const Now& now, QueueEffects& effects) {
   using Status = DeleteReply::DeleteStatus;
   discard_expired(now.instant_ms, effects);
   const std::uint32_t ready = as_count(ready_count());
-  const bool is_in_use = del.if_unused && (consumers() > 0 || (use_ != nullptr && !use_->nodes().empty()));
+  const bool has_consumers = consumers() > 0 || (use_ != nullptr && !use_->nodes().empty());
+  // A channel that closes cancels its consumers before it returns their messages. In between, a client that sets both
+  // conditions must not find the queue unused and empty.
+  const bool has_unacked = messages_.unacked().size() > held_back();
+  const bool is_in_use = del.if_unused && (has_consumers || (del.if_empty && has_unacked));
   const bool may_have_messages = ready != 0 || effects.may_be_outdated;
   if (!is_in_use && !(del.if_empty && may_have_messages)) return effects.accept_deletion(messages_.ref(), del, ready);
   // RabbitMQ reports "in use" before "not empty".

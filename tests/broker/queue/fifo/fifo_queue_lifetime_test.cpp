@@ -59,6 +59,15 @@ TEST_CASE("8.3/163 a deletion reports in use before not empty") {
   CHECK(try_delete(f, true, false).status == Status::deleted);
 }
 
+TEST_CASE("a deletion with both conditions keeps the unacked messages of a cancelled consumer") {
+  QueueFixture f;
+  f.publish("a");
+  f.cancel(1, f.consume(1));
+  CHECK(try_delete(f, true, true).status == Status::in_use);
+  SUBCASE("if-unused alone does not") { CHECK(try_delete(f, true, false).status == Status::deleted); }
+  SUBCASE("if-empty alone does not") { CHECK(try_delete(f, false, true).status == Status::deleted); }
+}
+
 TEST_CASE("8.3/164 a deletion returns the number of ready messages, and 8.6/255 dead-letters none") {
   QueueFixture f({.dead_letter = DeadLetterTarget{"dlx", {}}});
   f.publish_all({"a", "b", "c"});

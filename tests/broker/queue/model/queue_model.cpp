@@ -230,7 +230,9 @@ void QueueModel::on(const Purge&) {
 void QueueModel::on(const Delete& del) {
   using Status = DeleteReply::DeleteStatus;
   expire();
-  const bool is_in_use = del.if_unused && !consumers_.empty();
+  const bool has_unacked =
+      std::ranges::any_of(unacked_, [](const auto& one) { return one.second.session != kDeadLetters; });
+  const bool is_in_use = del.if_unused && (!consumers_.empty() || (del.if_empty && has_unacked));
   if (!is_in_use && !(del.if_empty && !ready_.empty())) {
     ++deletion_requests_;
     return;
