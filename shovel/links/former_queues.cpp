@@ -8,6 +8,8 @@ namespace warren::shovel {
 namespace {
 
 constexpr Instant kForwardedCheck_ms = 100;
+// The source counts a message as delivered before it has sent it, for example while it reads it from the disk.
+constexpr Instant kFirstDeliveryWait_ms = 5000;
 // A former queue holds up the present one for at most this time without progress. It may be a stream, which is never
 // empty, or have a message that the destination always refuses.
 constexpr Instant kForwardedIdleMax_ms = 30'000;
@@ -26,6 +28,8 @@ void FormerQueues::start(Client& source, const Relay& relay) {
   source_ = &source;
   relay_ = &relay;
   forwarded_ = nullptr;
+  has_delivered_ = false;
+  deleting_ = nullptr;
   emptied_.clear();
   check_at_ = kNever;
 }
@@ -80,6 +84,16 @@ void FormerQueues::on_unavailable(Entry& entry, const amqp::ChannelClose& error)
 
 // ---- forwarding ----
 
+void FormerQueues::on_delivery() {
+  active_at_ = now();
+  has_delivered_ = true;
+}
+
+// With another mode than on-confirm, the relay may have the only copy of its messages.
+bool FormerQueues::may_reconnect() const {
+  return plan_.settings()->ack_mode == AckMode::on_confirm || relay_->empty();
+}
+
 Instant FormerQueues::poll() {
   if (now() < check_at_) return check_at_;
   // One call at a time: an error closes the channel, and the calls behind it would get no answer.
@@ -99,8 +113,9 @@ void FormerQueues::on_forwarded_counted(std::uint32_t ready) {
   const bool awaits_destination = !relay_->empty() && (relay_->refusal().empty() || relay_->is_nacked());
   if (awaits_destination || source_->partial_body_bytes() != 0) active_at_ = now();
   const Instant idle_ms = now() - active_at_;
-  if (ready == 0 && relay_->empty() && idle_ms >= kForwardedCheck_ms) return reconnect_();
-  if (idle_ms < kForwardedIdleMax_ms) {
+  const bool is_quiet = idle_ms >= (has_delivered_ ? kForwardedCheck_ms : kFirstDeliveryWait_ms);
+  if (ready == 0 && relay_->empty() && is_quiet) return reconnect_();
+  if (idle_ms < kForwardedIdleMax_ms || !may_reconnect()) {
     check_at_ = now() + kForwardedCheck_ms;
     return;
   }
@@ -124,22 +139,31 @@ void FormerQueues::check_next_emptied() {
 }
 
 void FormerQueues::on_emptied_counted(Entry& entry, const amqp::QueueDeclareOk& counts) {
-  // The messages of an earlier connection have returned. The next connection forwards them.
-  if (counts.message_count != 0) return reconnect_();
   emptied_.push_back(&entry);
-  if (counts.consumer_count != 0) return;
-  if (entry.deletions == kDeletionAttemptsMax) {
-    entry.is_done = true;
-    return report_kept(entry, "the source refuses to delete it");
-  }
-  // Counted in advance, because RabbitMQ refuses these conditions for a quorum queue by closing the connection.
-  ++entry.deletions;
-  const auto on_deleted = [this, &entry](const Received&) {
-    entry.is_done = true;
+  // The messages of an earlier connection have returned. The next connection forwards them.
+  if (counts.message_count != 0 && may_reconnect()) return reconnect_();
+  if (counts.message_count != 0 || counts.consumer_count != 0) return;
+  deleting_ = &entry;
+  const auto on_deleted = [this](const Received&) {
+    std::exchange(deleting_, nullptr)->is_done = true;
     check_at_ = now();
   };
+  const auto on_refused = [this, &entry](const amqp::ChannelClose& error) {
+    deleting_ = nullptr;
+    entry.is_done = ++entry.deletions == kDeletionAttemptsMax;
+    if (entry.is_done) report_kept(entry, error.reply_text);
+  };
   source_->call(kControlChannel, amqp::QueueDelete{.queue = entry.former.name, .if_unused = true, .if_empty = true},
-                on_deleted, [](const amqp::ChannelClose&) {});
+                on_deleted, on_refused);
+}
+
+// RabbitMQ refuses the conditions of a deletion for a quorum queue, and closes the connection.
+bool FormerQueues::learn_from(const Failure& failure) {
+  Entry* entry = std::exchange(deleting_, nullptr);
+  if (entry == nullptr || failure.code != static_cast<std::uint16_t>(amqp::ReplyCode::not_implemented)) return false;
+  entry->is_done = true;
+  report_kept(*entry, failure.text);
+  return true;
 }
 
 void FormerQueues::report_kept(const Entry& entry, std::string_view reason) {

@@ -39,7 +39,9 @@ class FormerQueues {
   void unbind(OnUnbound then);
   // The queue that this connection must consume instead of the present one; null: none. Known after unbind().
   const std::string* to_forward() const { return forwarded_ == nullptr ? nullptr : &forwarded_->former.name; }
-  void on_delivery() { active_at_ = now(); }
+  void on_delivery();
+  // The connection to the source has failed. Returns whether a deletion was the cause; it is not repeated.
+  bool learn_from(const Failure& failure);
   // To be called in each step of the connection. Returns when it must be called again.
   Instant poll();
 
@@ -48,7 +50,7 @@ class FormerQueues {
     const FormerQueue& former;
     bool is_done = false;   // it is gone, or left to the operator
     bool is_stuck = false;  // it is passed over until a connection has reached the present queue
-    int deletions = 0;      // the attempts so far
+    int deletions = 0;      // those that the source has refused
   };
 
   Instant now() const { return environment_.now.instant_ms; }
@@ -56,6 +58,7 @@ class FormerQueues {
   void unbind_from(std::size_t index, std::uint64_t ready);
   void on_all_unbound(std::uint64_t ready);
   void on_unavailable(Entry& entry, const amqp::ChannelClose& error);
+  bool may_reconnect() const;
   void on_forwarded_counted(std::uint32_t ready);
   void check_next_emptied();
   void on_emptied_counted(Entry& entry, const amqp::QueueDeclareOk& counts);
@@ -72,6 +75,8 @@ class FormerQueues {
   OnUnbound on_unbound_;
   Entry* forwarded_ = nullptr;  // the oldest one with ready messages
   Instant active_at_ = 0;       // when it was last seen to make progress
+  bool has_delivered_ = false;
+  Entry* deleting_ = nullptr;   // its queue.delete has no answer yet
   std::deque<Entry*> emptied_;  // without ready messages; they are checked in turn, unless forwarded_ is set
   Instant check_at_ = kNever;   // of forwarded_, or else of the first of emptied_
 };

@@ -96,6 +96,13 @@ class ShovelLink final : public Link {
   // A queue of the shovel's own is a former queue already, or may become one.
   bool keeps_consumer() const override { return !shovel_.source.queue || former_queues_.to_forward() != nullptr; }
 
+  // A link that has stopped consuming is about to close anyway, and must keep the reason and the delay of a failure.
+  void reconnect() {
+    if (is_consuming()) restart();
+  }
+
+  bool learn_from(const Failure& failure) override { return former_queues_.learn_from(failure); }
+
   // ---- messages ----
 
   void forward(Delivered delivered) override {
@@ -165,7 +172,7 @@ class ShovelLink final : public Link {
   std::uint64_t wanted_ = 0;  // further deliveries on this connection
   std::uint64_t wanted_at_check_ = 0;
   Instant check_at_ = kNever;  // of finish_if_empty()
-  FormerQueues former_queues_{plan(), environment(), [this] { restart(); }};
+  FormerQueues former_queues_{plan(), environment(), [this] { reconnect(); }};
 };
 
 }  // namespace

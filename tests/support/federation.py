@@ -44,6 +44,31 @@ def shovel_there_and_back(node, rabbit, authority, tls_port):
         await_state(node, name, "terminated", reason)
 
 
+def change_source_of_shovel(node, rabbit):
+    """The messages that wait for the former key are forwarded first, and then their queue is deleted."""
+
+    def own_queues():
+        return [one["name"] for one in request(rabbit.http_port, "queues")[1] if "x-internal-purpose" in one["arguments"]]
+
+    def copy(key):
+        shovel(node, "copy", src_uri=uri(rabbit), src_exchange="amq.direct", src_exchange_key=key, dest_queue="copies")
+
+    node.ctl("set_policy", "full", "^copies$", json.dumps({"max-length": 0, "overflow": "reject-publish"}))
+    copy("former")
+    await_state(node, "copy", "running")
+    (former,) = wait_for(own_queues)
+    publisher = rabbit.connect().channel()
+    publisher.publish("former", b"1", exchange="amq.direct")
+    await_state(node, "copy", "running", "nack")
+    copy("present")
+    wait_for(lambda: len(own_queues()) == 2)
+    node.ctl("clear_policy", "full")
+    assert receive(node, "copies", 1) == [b"1"]
+    publisher.publish("present", b"2", exchange="amq.direct")
+    assert receive(node, "copies", 1) == [b"2"]
+    wait_for(lambda: former not in own_queues(), what="the former queue is deleted")
+
+
 def federate_each_other(node, rabbit):
     channels = [broker.connect().channel() for broker in (node, rabbit)]
     for channel in channels:
@@ -86,4 +111,5 @@ def link_with(cluster, kind):
     rabbit = kind(cluster, settings=tls_settings(authority, tls_port)).await_serving()
     node = cluster.node("a").start()
     shovel_there_and_back(node, rabbit, authority, tls_port)
+    change_source_of_shovel(node, rabbit)
     federate_each_other(node, rabbit)

@@ -168,6 +168,21 @@ TEST_CASE_FIXTURE(CopyingExchange, "a former queue stays while an earlier connec
   CHECK(source_queues() == 1);
 }
 
+TEST_CASE_FIXTURE(CopyingExchange, "a shovel that has acked refused messages does not leave their former queue") {
+  b.is_reachable = false;
+  b.cut();
+  pass(kTurn_ms);
+  b.publish("amq.direct", "k", "1");
+  a.set(kShovelComponent, "s", R"({"src-uri":"amqp://b","src-exchange":"amq.direct","src-exchange-key":"new",
+      "dest-uri":"amqp://","dest-exchange":"","dest-exchange-key":"later","ack-mode":"on-publish"})");
+  b.is_reachable = true;
+  pass(60'000);
+  REQUIRE(a.reports("NO_ROUTE"));
+  a.declare("later");
+  pass(10'000);
+  CHECK(a.take("later") == "1");
+}
+
 TEST_CASE_FIXTURE(CopyingExchange, "a message that returns late to a former queue is forwarded before its deletion") {
   std::string former;
   b.shard().catalog().for_each_queue(b.shard().catalog().find_vhost("/")->id,
