@@ -65,6 +65,16 @@ class Node(NodeProcess):
         self.process.send_signal(signal.SIGSTOP)
         wait_for(lambda: set(self.thread_states()) == {"T"}, what=f"{self.name} is frozen")
 
+    def thaw_and_rejoin(self):
+        """Thaws a node that has been marked down, and waits until it has learned that and serves again.
+
+        Before it learns it, the node lists all nodes as running, so Cluster.await_running() could return too early.
+        """
+        line = "Server startup complete"
+        before = self.log().count(line)
+        self.thaw()
+        wait_for(lambda: self.log().count(line) > before, what=f"{self.name} has rejoined")
+
     def thread_states(self):
         for about in pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/stat"):
             yield about.read_text().rsplit(")", 1)[1].split()[0]

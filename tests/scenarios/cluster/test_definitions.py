@@ -107,7 +107,8 @@ def test_frozen_node_does_not_block_definitions(cluster):
         slowest = max(slowest, time.monotonic() - began)
         time.sleep(0.03)
     check_speed("the slowest declare", slowest, 1.0)
-    frozen.thaw()
+    cluster.await_running(*(node for node in (a, b, c) if node is not frozen))
+    frozen.thaw_and_rejoin()
     cluster.await_running(a, b, c)
     wait_for(lambda: len(frozen.queues()) == 40, what="the frozen node lists all queues")
 

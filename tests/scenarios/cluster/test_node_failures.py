@@ -59,7 +59,7 @@ def test_frozen_node_keeps_its_clients_queues(cluster):
     for survivor in (a, c):
         b.freeze()
         wait_for(lambda survivor=survivor: survivor.running() == "ac", what="the frozen node is marked down")
-        b.thaw()
+        b.thaw_and_rejoin()
         cluster.await_running(a, b, c)
         publisher = confirming(c.channel())
         for queue, channel in consumers.items():

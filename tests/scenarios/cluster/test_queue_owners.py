@@ -250,7 +250,7 @@ def test_frozen_owner_resumes(cluster):
     wait_for(lambda: b.running() == "bc" == c.running(), what="the frozen node is marked down")
     channel.publish("d", b"refused")
     channel.expect("basic.nack")
-    a.thaw()
+    a.thaw_and_rejoin()
     cluster.await_running(a, b, c)
     channel.publish_confirmed("d", b"after", **PERSISTENT)
     try:

@@ -279,8 +279,9 @@ def test_owner_frozen_under_load_loses_nothing(cluster):
         owner = next(node for node in nodes if node.short == queue_nodes(nodes[0])[0])
         others = [node for node in nodes if node is not owner]
         owner.freeze()
+        cluster.await_running(*others)
         await_owner(others[0], *others)
-        owner.thaw()
+        owner.thaw_and_rejoin()
         cluster.await_running(*nodes)
         wait_for(lambda: len((queue_nodes(nodes[0]) or "   ")[2]) == 2, what="both mirrors are in sync")
     for publisher in publishers:

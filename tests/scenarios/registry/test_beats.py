@@ -175,7 +175,7 @@ def test_a_paused_leader_expires_nothing(cluster):
     leader.freeze()
     cluster.await_running(*members[1:])
     outlast_short_life(follower, subscriber)
-    leader.thaw()
+    leader.thaw_and_rejoin()
     cluster.await_running(*members)
     Http(leader).register("s", 2)
     subscriber.await_list("s", [1, 2])

@@ -79,7 +79,7 @@ def test_providers_of_a_paused_node_stay_listed(cluster):
     subscriber = Grpc(a).subscribe("s")
     c.freeze()
     cluster.await_running(a, b)
-    c.thaw()
+    c.thaw_and_rejoin()
     cluster.await_running(*members)
     Http(c).register("s", 2)
     subscriber.await_list("s", [1, 2])
