@@ -187,6 +187,13 @@ broker::DeletionCause QueueDeletions::on_deleted(QueueId queue, std::uint64_t me
   return deletion->cause;
 }
 
+void QueueDeletions::forget_cause(QueueId queue) {
+  Deletion* deletion = running_.find(queue);
+  if (deletion == nullptr) return;
+  deletion->cause = broker::DeletionCause::request;
+  deletion->log_text.clear();
+}
+
 void QueueDeletions::on_epoch(QueueRef queue, DeletionEffects effects) {
   if (const Agreement* agreement = agreements_.find(queue.id); agreement != nullptr && agreement->queue != queue)
     agreements_.erase(queue.id);

@@ -70,6 +70,9 @@ class QueueDeletions {
   // The catalog has dropped the queue, which had this many messages. The held commands are answered as for any deleted
   // queue. Returns the cause of this shard's own proposal; without one, another node has made a request.
   broker::DeletionCause on_deleted(QueueId queue, std::uint64_t messages, DeletionEffects effects);
+  // A snapshot lacks the queue. It does not show whether this shard's proposal has deleted the queue, or a request that
+  // came first, so on_deleted() will neither log nor return the cause of that proposal.
+  void forget_cause(QueueId queue);
   // The catalog has this epoch for the queue. A deletion of another one cannot be applied any more, and sessions repeat
   // their requests.
   void on_epoch(QueueRef queue, DeletionEffects effects);

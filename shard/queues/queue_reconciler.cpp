@@ -176,6 +176,7 @@ void QueueReconciler::execute(const CompareGenerations& action, const Now& now, 
 void QueueReconciler::execute(const ReviewMissingQueue& action, const Now&, HostEffects effects) {
   const QueueId id = action.queue.queue.id;
   if (!queues_.has_any(id)) return;
+  queues_.deletions().forget_cause(id);
   // The snapshot may be older than the queue: a later entry may still declare it.
   if (change_ && catalog_.queue(id) == nullptr)
     change_->undeclared.push_back(action.queue);

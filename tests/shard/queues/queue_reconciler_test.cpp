@@ -60,6 +60,23 @@ TEST_CASE_FIXTURE(ReconcilerFixture,
 }
 
 TEST_CASE_FIXTURE(ReconcilerFixture,
+                  "a queue that a snapshot lacks does not count as expired, as its owner had proposed") {
+  apply(broker::ClearPolicy{"/", broker::PolicyKind::user, "ha"});
+  const QueueId queue = create_queue("q", {{{"x-expires", 10}}}).id;
+  run(queue, broker::Enqueue{broker::testing::message("m"), {}, {}, 0});
+  now.instant_ms += 10;
+  host.tick(queue, now, effects);
+  end_batch();
+  REQUIRE(host.deletions().contains(queue));
+  const QueueOwnership ownership = queue_ownership(*catalog.queue(queue), catalog);
+  apply(broker::DeleteQueue{queue});
+
+  CHECK_FALSE(execute(ReviewMissingQueue{ownership}, queue));
+  CHECK(host.removals().counts()[broker::RemovalReason::queue_expired] == 0);
+  CHECK(host.removals().counts()[broker::RemovalReason::queue_deleted] == 1);
+}
+
+TEST_CASE_FIXTURE(ReconcilerFixture,
                   "a recovered copy waits for a definition that comes after the queues have started") {
   ++shard_settings.identity.incarnation;
   const QueueId queue(catalog.counters().queue.value + 1);
