@@ -169,7 +169,7 @@ def test_an_empty_mirror_replaces_no_restored_queue(cluster):
         if node is not without_copy:
             node.launch()
     wait_for(lambda: "waits for a decision" in owner.log(), what="the owner waits")
-    owner.ctl("doctor", exit_code=69, output="such as 'm'")
+    owner.await_operators().ctl("doctor", exit_code=69, output="such as 'm'")
     owner.ctl("start_app")
     assert drained(cluster.await_running(*members)[0]) == numbered(100)
 

@@ -80,7 +80,7 @@ def test_join_can_be_repeated_after_a_crash(cluster):
     a.ctl("join_cluster", d.name, exit_code=69)
     assert b.members("disk_nodes") == "bc", "the members of the former cluster"
     a.kill()
-    a.launch()
+    a.launch().await_operators()
     wait_for(lambda: "has left its cluster" in a.log(), what="the node reports the unfinished command")
     d.ctl("start_app")
     a.ctl("join_cluster", d.name)
