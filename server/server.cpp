@@ -74,8 +74,11 @@ Server::Server(Settings settings, ReadSettings read_settings, bool is_restart)
   auto startup = std::make_unique<StartupSocket>(settings_, run_dir_);
   disk_ = std::make_unique<NodeDisk>(settings_);
   // After the lock of the data directory, so that a second process does not replace the file.
-  if (!settings_.pid_file.empty() && !manage::write_pid(settings_.pid_file))
-    settings_.notices.push_back("RABBITMQ_PID_FILE has no effect: cannot write " + settings_.pid_file);
+  if (!settings_.pid_file.empty()) {
+    const auto exit_lock = startup->defer_exit();
+    if (!manage::write_pid(settings_.pid_file))
+      settings_.notices.push_back("RABBITMQ_PID_FILE has no effect: cannot write " + settings_.pid_file);
+  }
   log_notices(settings_);
   amqp_listeners_ = std::make_unique<AmqpListeners>(context_, settings_, threads_, [this] { publish_listeners(); });
   process_commands_ = std::make_unique<ProcessCommands>(settings_, log_writer_, *amqp_listeners_);
@@ -89,7 +92,7 @@ Server::Server(Settings settings, ReadSettings read_settings, bool is_restart)
   open_peers(entry.peer_settings(identity_.incarnation));
   make_registry();
   if (const std::string why = registry_ ? registry_->open() : ""; !why.empty()) throw std::runtime_error(why);
-  entry.publish_address();
+  entry.publish_address(*startup);
   open_admin_interfaces(std::move(startup));
 }
 

@@ -75,6 +75,7 @@ bool StartupSocket::end_search() {
 void StartupSocket::end_process() {
   log("stopping: the node had not started yet");
   flush_log();
+  const std::lock_guard lock(exit_mutex_);
   control_socket_.close();
   unregister_node(run_dir_, name_);
   ::unlink(manage::pid_path(run_dir_, name_).c_str());

@@ -32,6 +32,9 @@ class StartupSocket {
   // The node has found its cluster, so further commands wait for its own socket. Returns whether the broker should
   // start; false: an operator has stopped it meanwhile.
   bool end_search();
+  // Keeps the process from ending while the result lives. The node's thread must hold it while it writes a file that
+  // the end removes, or that file could appear after its removal.
+  [[nodiscard]] std::unique_lock<std::mutex> defer_exit() { return std::unique_lock(exit_mutex_); }
   // The node opens its own socket now: the pid file stays.
   void keep_pid_file() { control_socket_.keep_pid_file(); }
 
@@ -51,6 +54,7 @@ class StartupSocket {
   const std::string pid_file_;
   const std::string run_dir_;
   const Instant started_ms_;
+  std::mutex exit_mutex_;    // held by end_process() until the process has ended
   std::mutex status_mutex_;  // guards the status for operators
   std::string waits_for_ = "its data to be read";
   bool ends_without_operator_ = true;  // the wait ends without an operator

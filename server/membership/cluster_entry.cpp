@@ -62,7 +62,8 @@ void ClusterEntry::choose_port() {
   }
 }
 
-void ClusterEntry::publish_address() const {
+void ClusterEntry::publish_address(StartupSocket& startup) const {
+  const auto exit_lock = startup.defer_exit();
   register_node(run_dir_,
                 {settings_.name, settings_.cluster.name_given ? settings_.session.cluster_name : std::string{},
                  cluster::host_of_node(settings_.name), settings_.cluster.port, ::getpid()});
@@ -111,14 +112,14 @@ cluster::NodeIdentity ClusterEntry::find_cluster(StartupSocket& startup) {
   constexpr int kAttempts = 4;
   if (seed_source(settings_.cluster) == cluster::SeedSource::list && listed_seeds(settings_).empty())
     throw std::runtime_error(no_ordinal_text(settings_.name));
-  publish_address();
+  publish_address(startup);
   std::optional<ClusterSearchDriver> search;
   for (int attempt = 1; !search; ++attempt) try {
       search.emplace(settings_, peer_settings(random_identity()), run_dir_, startup);
     } catch (const std::runtime_error&) {
       if (attempt == kAttempts || (settings_.cluster.port_given && !settings_.port_auto)) throw;
       choose_port();
-      publish_address();
+      publish_address(startup);
     }
   cluster::NodeIdentity identity = search->run();
   identity.serves = startup.end_search();

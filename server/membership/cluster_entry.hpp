@@ -27,7 +27,7 @@ class ClusterEntry {
   // Frees the port: the caller will listen on it.
   PeerSettings peer_settings(std::uint64_t incarnation);
   // Publishes the address for other nodes of this machine.
-  void publish_address() const;
+  void publish_address(StartupSocket& startup) const;
 
  private:
   void choose_port();

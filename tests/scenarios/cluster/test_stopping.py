@@ -1,5 +1,8 @@
 """Orders of drain, stop_app, start_app, reset and signals."""
 
+import os
+import pathlib
+import select
 import signal
 
 from tests.support.waiting import WITHIN, wait_for
@@ -18,6 +21,26 @@ def test_node_ends_right_after_a_reset(cluster):
         assert a.process.wait(WITHIN) == 0, f"the exit code after {ending}"
         assert list((cluster.folder / "run").iterdir()) == [], "the files in the run directory"
     a.start()
+
+
+def test_node_that_ends_while_it_publishes_its_address_leaves_no_file(cluster):
+    """A SIGTERM during the start removes the file with the node's address, although that is still being written."""
+    a = cluster.node("a").start()
+    a.ctl("stop_app")
+    # The restart after the reset writes to this full pipe in place of a new file, and so waits for the test.
+    draft = cluster.folder / "run" / f"{a.name}.cluster.{a.process.pid}"
+    os.mkfifo(draft)
+    with open(os.open(draft, os.O_RDWR | os.O_NONBLOCK), "r+b", buffering=0) as pipe:
+        while pipe.write(bytes(select.PIPE_BUF)):
+            pass
+        a.ctl("reset")
+        descriptors = pathlib.Path(f"/proc/{a.process.pid}/fd")
+        wait_for(lambda: str(draft) in map(os.path.realpath, descriptors.iterdir()), what="the file is open")
+        a.process.terminate()
+        wait_for(lambda: "the node had not started yet" in a.log(), what="the node has begun to stop")
+        pipe.read()
+        assert a.process.wait(WITHIN) == 0
+    assert list((cluster.folder / "run").iterdir()) == [], "the files in the run directory"
 
 
 def test_reload_outlasts_a_reset(cluster):
