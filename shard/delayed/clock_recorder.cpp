@@ -10,6 +10,9 @@ namespace {
 constexpr Instant kClockCheckEach_ms = 1000;
 constexpr Instant kClockRoundEach_ms = 60'000;
 constexpr std::size_t kReadingsPerStepMax = 1000;
+// Each restart leaves a DelayClock further behind the wall clock, and only its reading records by how much. An
+// estimated reading covers this many restarts.
+constexpr std::int64_t kRestartsAssumed = 100;
 
 // Returns false if the shard has no copy of the queue.
 bool record_reading(QueueHost& queues, QueueId id, const Now& now, broker::WalRecordWriter& wal) {
@@ -21,6 +24,12 @@ bool record_reading(QueueHost& queues, QueueId id, const Now& now, broker::WalRe
 }
 
 }  // namespace
+
+void replace_lost_reading(broker::RecoveredQueue& copy, const Now& now) {
+  if (copy.meta.clock || (copy.chunks.empty() && copy.messages.empty())) return;
+  const std::int64_t lag_ms = kRestartsAssumed * broker::DelayClock::kTolerance_ms;
+  copy.meta.clock = broker::ClockReading{.own_ms = now.wall_ms() - lag_ms, .wall_ms = now.wall_ms()};
+}
 
 void ClockRecorder::record(QueueHost& queues, const Now& now, broker::WalRecordWriter& wal) {
   const std::int64_t lead_ms = now.wall_ms() - now.instant_ms;

@@ -9,6 +9,10 @@
 
 namespace warren::shard {
 
+// Gives the recovered copy of a delayed queue an estimated reading, if damage has taken the one for its messages. The
+// estimate makes them late rather than early.
+void replace_lost_reading(broker::RecoveredQueue& copy, const Now& now);
+
 // Each copy gets a reading in the step that creates it, and after each step of the wall clock. It also
 // gets one every minute, which is all that it loses if the next process starts with a wall clock that is behind.
 class ClockRecorder {

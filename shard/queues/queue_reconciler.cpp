@@ -64,6 +64,7 @@ void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::R
 void QueueReconciler::restore(broker::RecoveredQueue recovered, const Now& now, HostEffects effects) {
   const QueueId id = recovered.meta.queue;
   const bool has_role = queues_.has_any(id);
+  if (catalog_.queue(id)->is_delayed()) replace_lost_reading(recovered, now);
   queues_.restore(std::move(recovered), now);
   if (has_role) return;
   // This node is neither the owner nor a mirror any more. The copy is dropped unless it may still be needed.

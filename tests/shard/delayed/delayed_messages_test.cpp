@@ -4,6 +4,7 @@
 
 #include "amqp/properties.hpp"
 #include "broker/queue/delayed/delay_headers.hpp"
+#include "shard/storage/store_codec.hpp"
 #include "tests/shard/disk_node.hpp"
 
 namespace warren::delayed_messages_test {
@@ -56,9 +57,8 @@ struct DelayFixture {
     node.restart(1);
     client = node.connect(0);
   }
-  const broker::Queue& held() {
-    return node.shard(0).queues().queue(node.shard(0).catalog().find_delayed_queue(VhostId(1), "x")->ref.id);
-  }
+  QueueId held_id() { return node.shard(0).catalog().find_delayed_queue(VhostId(1), "x")->ref.id; }
+  const broker::Queue& held() { return node.shard(0).queues().queue(held_id()); }
 
   DiskNode node;
   SessionId client = node.connect(0);
@@ -121,6 +121,20 @@ TEST_CASE_FIXTURE(DelayFixture, "downtime counts towards a delay, and a clock th
   restart();
   CHECK(arrived_after(4000) == "");
   CHECK(arrived_after(1000) == "b");
+}
+
+TEST_CASE_FIXTURE(DelayFixture, "a delayed message is not early after restarts and the loss of its clock's reading") {
+  for (int restarts = 0; restarts < 10; ++restarts) {
+    pass(1000);
+    restart();
+  }
+  // The WAL segment with the reading is reused, so only the store has it.
+  for (int i = 0; i < 120; ++i) publish("m", 5050, 400);
+  node.store.damage(persist::StoreTable::queues, queue_meta_key(held_id()));
+  restart();
+  CHECK(arrived_after(5000) == "");
+  arrived_after(2000);
+  CHECK(held().stats().ready == 0);
 }
 
 TEST_CASE("a full queue gets its delayed messages later, and the other queue gets each once meanwhile") {
