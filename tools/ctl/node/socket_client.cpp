@@ -158,8 +158,8 @@ std::optional<std::int64_t> SocketNodeClient::pid() {
   if (directory.empty()) return std::nullopt;
   const Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const int error = connect_to(socket.number(), manage::socket_path(directory, node_));
-  // A node has no socket for a moment when it restarts after reset or join_cluster.
-  if (error == ENOENT) {
+  // For a moment, a node that restarts after reset or join_cluster has no socket, or one that does not listen.
+  if (error == ENOENT || error == ECONNREFUSED) {
     const std::optional<std::int64_t> process = manage::read_pid(manage::pid_path(directory, node_));
     return process && is_running(*process) ? process : std::nullopt;
   }
