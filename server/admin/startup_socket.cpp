@@ -78,7 +78,7 @@ void StartupSocket::end_process() {
   const std::lock_guard lock(exit_mutex_);
   control_socket_.close();
   unregister_node(run_dir_, name_);
-  ::unlink(manage::pid_path(run_dir_, name_).c_str());
+  manage::remove_own_pid(manage::pid_path(run_dir_, name_));
   manage::remove_own_pid(pid_file_);
   std::_Exit(0);
 }

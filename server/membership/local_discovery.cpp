@@ -1,6 +1,7 @@
 #include "server/membership/local_discovery.hpp"
 
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -28,6 +29,12 @@ std::uint64_t process_start_time(std::int64_t pid) {
   return ticks;
 }
 
+// Reads the host, port and pid with which a node's file begins. Returns false if it has none.
+bool read_address(std::istream& file, LocalNode& node) {
+  std::getline(file, node.host);
+  return static_cast<bool>(file >> node.port >> node.pid);
+}
+
 constexpr std::string_view kSuffix = ".cluster";
 constexpr std::size_t kNodesMax = 256;
 
@@ -47,8 +54,12 @@ void register_node(const std::string& run_dir, const LocalNode& node) {
 }
 
 void unregister_node(const std::string& run_dir, const std::string& name) {
+  const std::string path = run_dir + "/" + name + std::string(kSuffix);
+  LocalNode node;
+  std::ifstream file(path);
+  if (!read_address(file, node) || node.pid != ::getpid()) return;
   std::error_code error;
-  std::filesystem::remove(run_dir + "/" + name + std::string(kSuffix), error);
+  std::filesystem::remove(path, error);
 }
 
 std::vector<LocalNode> registered_nodes(const std::string& run_dir) {
@@ -60,8 +71,7 @@ std::vector<LocalNode> registered_nodes(const std::string& run_dir) {
     LocalNode node;
     node.name = file_name.substr(0, file_name.size() - kSuffix.size());
     std::ifstream file(at->path());
-    std::getline(file, node.host);
-    if (!(file >> node.port >> node.pid)) continue;
+    if (!read_address(file, node)) continue;
     file.ignore(1, '\n');
     std::getline(file, node.cluster_name);
     std::uint64_t began = 0;

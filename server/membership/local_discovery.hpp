@@ -20,6 +20,7 @@ struct LocalNode {
 
 // Publishes the address of this node. Errors are ignored: nodes with configured seeds do not need the file.
 void register_node(const std::string& run_dir, const LocalNode& node);
+// Removes the address, unless another process with that name has published it.
 void unregister_node(const std::string& run_dir, const std::string& name);
 // Only nodes whose processes run.
 std::vector<LocalNode> registered_nodes(const std::string& run_dir);

@@ -1,11 +1,22 @@
 """Orders of drain, stop_app, start_app, reset and signals."""
 
+import contextlib
+import fcntl
 import os
 import pathlib
-import select
 import signal
 
+from tests.support.ports import free_port
 from tests.support.waiting import WITHIN, wait_for
+
+
+def has_open(node, path):
+    for descriptor in pathlib.Path(f"/proc/{node.process.pid}/fd").iterdir():
+        # The node may have closed it meanwhile.
+        with contextlib.suppress(FileNotFoundError):
+            if descriptor.readlink() == path.resolve():
+                return True
+    return False
 
 
 def test_node_ends_right_after_a_reset(cluster):
@@ -31,16 +42,27 @@ def test_node_that_ends_while_it_publishes_its_address_leaves_no_file(cluster):
     draft = cluster.folder / "run" / f"{a.name}.cluster.{a.process.pid}"
     os.mkfifo(draft)
     with open(os.open(draft, os.O_RDWR | os.O_NONBLOCK), "r+b", buffering=0) as pipe:
-        while pipe.write(bytes(select.PIPE_BUF)):
-            pass
+        filler = pipe.write(bytes(fcntl.fcntl(pipe, fcntl.F_GETPIPE_SZ)))
         a.ctl("reset")
-        descriptors = pathlib.Path(f"/proc/{a.process.pid}/fd")
-        wait_for(lambda: str(draft) in map(os.path.realpath, descriptors.iterdir()), what="the file is open")
+        wait_for(lambda: has_open(a, draft), what="the node has opened the pipe")
         a.process.terminate()
         wait_for(lambda: "the node had not started yet" in a.log(), what="the node has begun to stop")
-        pipe.read()
+        # The address stays in the pipe: the node reads it before it removes the file.
+        pipe.read(filler)
         assert a.process.wait(WITHIN) == 0
     assert list((cluster.folder / "run").iterdir()) == [], "the files in the run directory"
+
+
+def test_second_process_of_a_node_leaves_the_pid_file_of_the_first(cluster):
+    """A SIGTERM to a starting process with the name of a running node does not remove that node's pid file."""
+    a = cluster.node("a").start()
+    second = cluster.node("second", "--join", f"localhost:{free_port()}")
+    second.name = a.name
+    second.launch()
+    address = cluster.folder / "run" / f"{a.name}.cluster"
+    wait_for(lambda: str(second.cluster_port) == address.read_text().split()[1], what="it looks for its cluster")
+    second.stop()
+    assert int((cluster.folder / "run" / f"{a.name}.pid").read_text()) == a.process.pid
 
 
 def test_reload_outlasts_a_reset(cluster):
