@@ -9,8 +9,8 @@
 
 namespace warren::shard {
 
-// Gives the recovered copy of a delayed queue an estimated reading, if damage has taken the one for its messages. The
-// estimate makes them late rather than early.
+// Gives the recovered copy of a delayed queue an estimated reading, if it has messages but no reading: damage has taken
+// that, or the first one was not synced. The estimate makes the messages late rather than early.
 void replace_lost_reading(broker::RecoveredQueue& copy, const Now& now);
 
 // Each copy gets a reading in the step that creates it, and after each step of the wall clock. It also
