@@ -107,9 +107,10 @@ void FlowControl::check_paused_publishers() {
 }
 
 bool FlowControl::is_congested() const {
-  // Publishers wait while messages are written to the store, but not for messages that the store never gets.
+  // With too much in memory, publishers wait for any job of the store: one without messages delays the paging too. They
+  // do not wait for an idle store, because then the memory has only messages that cannot be paged out.
   const bool is_disk_busy =
-      parts_.wal_tracker.is_full() || (parts_.store_scheduler.is_paging() && parts_.queues.paging().is_overfull());
+      parts_.wal_tracker.is_full() || (parts_.store_scheduler.is_busy() && parts_.queues.paging().is_overfull());
   // A failed disk stays busy, and blocks only the publishers that need it.
   return (is_disk_busy && !has_own_disk_failed()) || parts_.order_barriers.held_bytes() > kBarrierBytesMax;
 }

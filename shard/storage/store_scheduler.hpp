@@ -37,6 +37,8 @@ class StoreScheduler {
   void retry_requests();
   // When next() or retry_requests() should be called again without other input, or kNever.
   Instant deadline(Instant now) const;
+  // Whether the store runs a job, so that no other one can begin.
+  bool is_busy() const { return job_running_; }
   // Whether messages are being moved from memory to the store.
   bool is_paging() const { return paging_; }
   // Whether the last job failed.

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -117,6 +118,8 @@ class DiskNode {
     amqp::append_body_frame(bytes, 1, body);
     step(shard_of(session), ClientBytes{session, bytes.view()});
   }
+  // Whether the node reads from the client's socket.
+  bool is_read(SessionId session) const { return !unread_.contains(session); }
   // Returns what a client was sent: names of methods, and bodies in quotes.
   std::string take_output(SessionId session) {
     std::string text;
@@ -197,6 +200,12 @@ class DiskNode {
     for (LogLine& line : effects.log)
       if (line.category != LogCategory::connection && line.category != LogCategory::channel)
         log.push_back(std::move(line.text));
+    for (const SetReading& reading : effects.readings) {
+      if (reading.on)
+        unread_.erase(reading.session);
+      else
+        unread_.insert(reading.session);
+    }
     for (WriteSocket& write : effects.writes) {
       record_output(write);
       run_input(index, ClientBytesSent{write.session, write.output.size(), std::move(write.output)});
@@ -273,6 +282,7 @@ class DiskNode {
   int syncs_left_ = kUnlimited;
   bool holding_store_ = false;
   std::map<SessionId, std::vector<std::string>> output_;
+  std::set<SessionId> unread_;
   std::uint64_t last_session_ = 0;
 };
 

@@ -311,4 +311,22 @@ TEST_CASE("recovery refuses a catalog of a higher feature level") {
   CHECK(recovered.error().message.find("install a version with that level") != std::string::npos);
 }
 
+TEST_CASE("publishers wait while a slow job without messages keeps the store from paging") {
+  DiskNode node;
+  const SessionId client = node.connect(0);
+  node.hold_store(true);
+  node.send(client, "queue.declare queue='q' durable=1");
+  // The job with the definitions has begun.
+  node.advance(1000);
+  const std::string body(1000, 'x');
+  std::size_t published_bytes = 0;
+  for (; node.is_read(client); published_bytes += body.size()) {
+    REQUIRE(published_bytes <= 2 * small_storage().ready_bytes + body.size());
+    node.publish(client, "q", body);
+  }
+  CHECK(published_bytes > small_storage().ready_bytes);
+  node.hold_store(false);
+  CHECK(node.is_read(client));
+}
+
 }  // namespace warren::shard_storage_test
