@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import tempfile
@@ -70,10 +71,17 @@ class Node(NodeProcess):
 
         Before it learns it, the node lists all nodes as running, so Cluster.await_running() could return too early.
         """
-        line = "Server startup complete"
-        before = self.log().count(line)
+
+        def signs():
+            # The first line is missing if it learns it from a snapshot, the second if it rejoins before its listeners
+            # have been closed.
+            return len(re.findall("this node was marked down while running|Server startup complete", self.log()))
+
+        before = signs()
         self.thaw()
-        wait_for(lambda: self.log().count(line) > before, what=f"{self.name} has rejoined")
+        wait_for(lambda: signs() > before, what=f"{self.name} has learned that it was marked down")
+        self.ctl("await_startup", within=WITHIN)
+        self.await_serving()
 
     def thread_states(self):
         for about in pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/stat"):
