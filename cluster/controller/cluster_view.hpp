@@ -22,6 +22,7 @@ struct ClusterView {
   const NetsplitHandling& handling;
   const broker::Catalog& catalog;
   const raft::Status& raft;
+  const raft::Log& log;
   const raft::Configuration& applied_configuration;
   const LogGeneration& generation;
   const FailureDetector& detector;

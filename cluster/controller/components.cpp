@@ -29,6 +29,7 @@ ClusterView Components::view() const {
           .handling = handling,
           .catalog = catalog,
           .raft = raft_driver.status(),
+          .log = raft_driver.log(),
           .applied_configuration = raft_driver.applied_configuration(),
           .generation = recovery.generation(),
           .detector = liveness.detector(),

@@ -32,6 +32,7 @@ class RaftDriver {
   Instant deadline() const { return deadline_; }
 
   const raft::Status& status() const { return status_; }
+  const raft::Log& log() const { return raft_->log(); }
   bool is_only_member() const { return status_.configuration.members().size() == 1; }
   // Whether this write counts before it is synced: it needs no sync, or this is the only member and the entries are
   // transient.

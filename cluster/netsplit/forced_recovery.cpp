@@ -4,8 +4,12 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "base/rng.hpp"
+#include "broker/catalog/codec/command_codec.hpp"
+#include "cluster/controller/disc_rule.hpp"
+#include "cluster/controller/log_command.hpp"
 
 namespace warren::cluster {
 namespace {
@@ -65,6 +69,23 @@ bool may_continue_alone(const ClusterView& view) {
          view.identity.kind == broker::NodeKind::disc;
 }
 
+// Whether an entry that is not applied here removes this node. The peer may have committed it without this node
+// learning that. Then the peer is silent because it is a cluster of one, and has committed further entries, which a
+// new generation would discard.
+bool has_unapplied_removal(const ClusterView& view) {
+  const raft::Index applied = std::max(view.raft.applied, view.log.base().index);
+  for (raft::Index index = applied + 1; index <= view.log.last_index(); ++index) {
+    const raft::Entry& entry = view.log.at(index);
+    LogCommand logged;
+    broker::Command command;
+    if (entry.type != kDefinitions && entry.type != kTopology) continue;
+    if (!decode(entry.command, logged) || !broker::decode(logged.command, command)) continue;
+    const auto* removal = std::get_if<broker::RemoveNode>(&command);
+    if (removal != nullptr && removal->node == view.identity.self) return true;
+  }
+  return false;
+}
+
 // Whether a committed entry is not on a majority of the voters any more, and this node has the longest log. That
 // happens when a voter is put back to an old snapshot of its disk. An election could then choose a log without the
 // entry, which this node has already applied: it could neither follow that leader nor, if it has resigned, replace it.
@@ -112,7 +133,8 @@ void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, S
     return;
   }
   if (isolated_since_ == kNever) isolated_since_ = now;
-  effects.forces_recovery = are_other_voters_given_up(view, isolated_since_, now) || other_voters_ended(view);
+  const bool is_due = are_other_voters_given_up(view, isolated_since_, now) || other_voters_ended(view);
+  effects.forces_recovery = is_due && !has_unapplied_removal(view);
 }
 
 void ForcedRecovery::step(const BeginRecovery& input, const ClusterView& view, Instant, StepEffects& effects) {

@@ -38,6 +38,7 @@ struct TestView {
             .handling = handling,
             .catalog = catalog,
             .raft = raft,
+            .log = log,
             .applied_configuration = applied,
             .generation = generation,
             .detector = detector,
@@ -53,6 +54,7 @@ struct TestView {
   NetsplitHandling handling;
   broker::Catalog catalog;
   raft::Status raft;
+  raft::Log log;
   raft::Configuration applied;
   LogGeneration generation{7, {}, {}};
   cluster::FailureDetector detector{NodeId(1), {}, 0};

@@ -57,6 +57,23 @@ TEST_CASE("two nodes that refuse each other's connections continue alone no soon
   CHECK(cluster.node(1).controller->generation().id != generation);
 }
 
+TEST_CASE("one of two nodes does not continue alone if its own removal may have been committed") {
+  for (const NodeId removed : {NodeId(1), NodeId(2)}) {
+    TestView cluster(2);
+    cluster.isolate();
+    LogCommand removal;
+    removal.proposer = NodeId(2);
+    removal.incarnation = 2;
+    removal.seq = 1;
+    removal.command = broker::encode(broker::Command(broker::RemoveNode{removed}));
+    cluster.log.append({{.term = 1, .index = 1}, raft::EntryType::command, encode(removal)});
+    ForcedRecovery recovery(cluster.generation, {});
+    StepEffects effects(0);
+    for (const Instant now : {5000, 10'000}) recovery.step(Update{}, cluster.view(), now, effects);
+    CHECK(effects.forces_recovery == (removed != cluster.identity.self));
+  }
+}
+
 TEST_CASE("if both nodes forced a recovery, the one with the lower name keeps its generation") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc});
