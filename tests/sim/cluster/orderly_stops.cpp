@@ -70,6 +70,9 @@ bool World::stop_and_keep_down(const std::vector<Member*>& members) {
 
 bool World::check_works_alone(Member& last, std::string_view when) {
   const std::uint64_t generation = last.controller()->generation().id;
+  // A drain that an operator has asked for during the faults may have been applied after the cluster had converged.
+  const broker::NodeDefinition* self = last.shard->catalog().node(last.identity.self);
+  if (mix_ == Mix::mirrors && self != nullptr && self->draining) set_draining(last, false);
   const auto serves = [&] {
     return last.up() && last.leads() && last.serving && !last.controller()->rejection_reason();
   };
