@@ -27,11 +27,12 @@ void OffsetMap::append(Run run) {
 }
 
 Position OffsetMap::take_over(const PositionSet& present, Position next) {
-  // The stored committed() may be too low. If this copy has messages of the last owner, it has had all earlier ones
-  // that this owner could read. A hole among those is damage, and that owner may have committed the offsets behind it.
+  // The stored committed() may be too low. This copy has got its map after all messages that the last owner had found
+  // and could read. A hole among those is damage, and that owner may have committed the offsets behind it. So they keep
+  // their offsets, up to the last one that is here.
   Offset offset = committed_;
-  if (!runs_.empty() && !present.empty() && present.ranges().back().last >= runs_.back().position)
-    offset = std::max(offset, runs_.back().offset);
+  if (!runs_.empty() && !present.empty())
+    offset = std::max(offset, std::min(offset_from(present.ranges().back().last + 1), runs_.back().offset));
   const Position tail = runs_.empty() ? 1 : offset == first_ ? position_of(first_) : position_of(offset - 1) + 1;
   for (const PositionRange& range : present.ranges()) {
     if (range.last < tail) continue;

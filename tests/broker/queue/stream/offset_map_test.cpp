@@ -42,6 +42,15 @@ TEST_CASE("a hole that the last owner has numbered stays, because it may have co
   CHECK(map.offset_of(kSecondEpoch) == 5);
 }
 
+TEST_CASE("a hole stays although the last owner has added no message of its own") {
+  OffsetMap map = committed_up_to(0);
+  map.take_over(PositionSet::from_ranges({{1, 6}}), kSecondEpoch);
+  // The owner could not read its messages 2, 3 and 6.
+  map.take_over(PositionSet::from_ranges({{1, 1}, {4, 5}}), first_position(Epoch(3)));
+  CHECK(map.offset_of(4) == 3);
+  CHECK(map.position_of(5) == first_position(Epoch(3)));
+}
+
 TEST_CASE("the runs of a later owner replace those that were not committed") {
   OffsetMap mirror = committed_up_to(2);
   mirror.take_over(PositionSet::from_ranges({{1, 2}}), kSecondEpoch);
