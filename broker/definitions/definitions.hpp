@@ -256,6 +256,9 @@ struct QueueDefinition {
   std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors, in_sync or group
   // The last mirrors_version in which a mirror has entered the in-sync set. Only classic queues set it.
   std::uint64_t last_synced_version = 0;
+  // The last epoch in which a classic queue has lost all its mirrors; zero: none. They have dropped their copies then,
+  // so their answers to an election of that epoch may be outdated.
+  Epoch unmirrored_epoch = {};
   QueueMove move = {};  // `to` and `from` have copies
   Sparse<EpochHistory> history = {};
   Sparse<Partitioning> partitioning = {};

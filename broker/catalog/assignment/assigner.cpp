@@ -187,6 +187,8 @@ void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
   const auto leaves = [&](NodeId node) { return !contains(assignment.in_sync, node); };
   if (definition.history->epoch_revision != next_revision() && std::ranges::any_of(definition.in_sync, leaves))
     definition.history.edit().reduced_revision = next_revision();
+  if (!definition.has_members() && !definition.mirrors.empty() && assignment.mirrors.empty())
+    definition.unmirrored_epoch = definition.ref.epoch;
   const auto enters = [&](NodeId node) { return !contains(definition.in_sync, node); };
   if (!definition.has_members() && std::ranges::any_of(assignment.in_sync, enters))
     definition.last_synced_version = definition.mirrors_version + 1;
@@ -220,7 +222,9 @@ void Catalog::Assigner::concede(QueueRecord& queue, NodeId to) {
   // The best copy of a classic queue may be that of a former mirror, which keeps it only while the queue has mirrors.
   const bool is_mirror = queue.definition.mirrored_by(to);
   const bool may_have_copy = is_mirror || (!queue.definition.has_members() && !queue.definition.mirrors.empty());
-  if (!may_have_copy || contains(queue.definition.group->joining, to) || !catalog_.node_running(to) ||
+  // The winner may have dropped its copy since its answer, even if it is a mirror again by now.
+  const bool is_outdated = queue.definition.unmirrored_epoch == queue.definition.ref.epoch;
+  if (!may_have_copy || is_outdated || contains(queue.definition.group->joining, to) || !catalog_.node_running(to) ||
       catalog_.node(to)->leaving != NodeExit::none)
     return bump_epoch(queue, from);
   MemberRoles roles(queue.definition);

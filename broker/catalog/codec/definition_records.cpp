@@ -208,6 +208,7 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.number(42, queue.move.from.value);
   visit.flag(43, queue.move.takes_over);
   visit.number(44, queue.last_synced_version);
+  visit.number(45, queue.unmirrored_epoch.value);
 }
 
 // Writes the type plus one; zero means none.

@@ -46,6 +46,19 @@ TEST_CASE_FIXTURE(MovesFixture, "a mirror is dropped when the one that replaces 
   CHECK_FALSE(is_moving());
 }
 
+TEST_CASE_FIXTURE(MovesFixture, "a mirror that may have dropped its copy since an election began does not win it") {
+  const auto concede_to_b = [&] {
+    apply(TransferOwner{queue_id("q"), queue_record("q").ref.epoch, node_id('b'), true});
+  };
+  mirror_to_nodes("ab");
+  clear_policy();
+  mirror_to_nodes("ab");
+  concede_to_b();
+  CHECK(assignment_text("q") == "a:b 2");
+  concede_to_b();
+  CHECK(assignment_text("q") == "b:a 3");
+}
+
 TEST_CASE_FIXTURE(MovesFixture, "an unfinished copy never takes over, whatever the policy allows its mirrors") {
   mirror_to_count(1, table({{"ha-promote-on-failure", "always"}}));
   apply(move('b', 'a', true));
