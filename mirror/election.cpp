@@ -64,20 +64,6 @@ bool Election::is_needed(const broker::Catalog& catalog, const broker::QueueDefi
   return !queue.mirrors.empty() || (catalog.node_count() > 1 && catalog.has_mirror_policy(queue.ref.id));
 }
 
-// ---- commands ----
-
-bool Election::hold(std::span<broker::AddressedCommand> commands) {
-  if (holds_commands_) held_.add(commands);
-  return holds_commands_;
-}
-
-void Election::release(const broker::Catalog& catalog, std::vector<broker::AddressedCommand>& requeued_commands) {
-  holds_commands_ = false;
-  held_.release(catalog, requeued_commands);
-}
-
-// ---- the comparison ----
-
 void Election::on_peer_changed(NodeId node) {
   answers_.erase(node);
   asked_at_.erase(node);
@@ -86,10 +72,6 @@ void Election::on_peer_changed(NodeId node) {
 Election::Outcome Election::step(const Candidacy& candidacy, Instant now, ElectionEffects effects) {
   const broker::QueueDefinition& queue = candidacy.queue;
   deadline_ = kNever;
-  const bool lacks_majority = queue.has_members() && !broker::has_majority(candidacy.catalog, queue);
-  // Without a majority no result is near, and clients should learn that at once.
-  if (holds_commands_ && (lacks_majority || has_come(began_at_ + kHoldFor_ms, now)))
-    release(candidacy.catalog, effects.requeued_commands);
   // After a forced recovery the other members may follow another generation, whose stamps cannot be compared with those
   // of this one.
   if (queue.has_members() && broker::are_members_suspended(candidacy.catalog)) return Outcome::open;
@@ -105,7 +87,6 @@ Election::Outcome Election::step(const Candidacy& candidacy, Instant now, Electi
     if (!chosen) ask(candidacy, others, now, effects);
     if (!chosen) return Outcome::open;
     if (chosen == queue.owner) {
-      release(candidacy.catalog, effects.requeued_commands);
       if (is_damaged(candidacy.own)) return Outcome::won_with_damage;
       return has_given_up_waiting_ ? Outcome::won_without_all : Outcome::won;
     }

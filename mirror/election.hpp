@@ -27,7 +27,6 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/queue/proposals.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
-#include "mirror/held_commands.hpp"
 #include "mirror/messages.hpp"
 #include "mirror/stored_in_sync.hpp"
 
@@ -67,7 +66,6 @@ struct Candidacy {
 // Requires: the referenced objects outlive the call.
 struct ElectionEffects {
   std::vector<OutboundReplication>& outbound_replication;
-  std::vector<broker::AddressedCommand>& requeued_commands;
   broker::OwnerProposals proposals;
 };
 
@@ -75,16 +73,13 @@ struct ElectionEffects {
 // answers of the other copies, and calls step() until the candidate has won. Meanwhile the queue confirms nothing,
 // delivers nothing and replicates nothing.
 //
-// An election normally takes one round trip. The commands of clients are held for that time, so that they do not notice
-// it.
+// An election normally takes one round trip. The commands of clients wait for it (shard/queues/queue_gate).
 class Election {
  public:
   // The wait for a node that is away, if a copy that answers may have lost writes in a crash, or is damaged.
   static constexpr Instant kLongWait_ms = 30'000;
   // The wait otherwise. It covers nodes that are started together, one of them perhaps from an old snapshot.
   static constexpr Instant kShortWait_ms = 1500;
-  // Commands are held for at most this time. After it they find a queue without a majority, which nacks publishes.
-  static constexpr Instant kHoldFor_ms = 2000;
 
   enum class Outcome : std::uint8_t {
     open,             // no result yet
@@ -99,15 +94,8 @@ class Election {
 
   explicit Election(Instant now) : began_at_(now), deadline_(now) {}
 
-  // Keeps the commands while the result is near. Returns whether it does.
-  bool hold(std::span<broker::AddressedCommand> commands);
-  // Delivers the waiting commands again, and keeps no further ones. Must precede the end of this object.
-  void release(const broker::Catalog& catalog, std::vector<broker::AddressedCommand>& requeued_commands);
   // Instead of step(), while the catalog does not have the queue in this epoch.
-  void rest(const broker::Catalog& catalog, std::vector<broker::AddressedCommand>& requeued_commands) {
-    release(catalog, requeued_commands);
-    deadline_ = kNever;
-  }
+  void rest() { deadline_ = kNever; }
 
   void on(NodeId from, const StampResponse& response) { answers_[from] = response; }
   // Messages from and to this node were lost, or it may run another process now. Its answer is forgotten and asked for
@@ -148,8 +136,6 @@ class Election {
   bool has_given_up_waiting_ = false;   // the last choice was made after the long wait, without some member
   NodeId winner_;                       // the node to which the candidate has conceded; never changes again
   Instant conceded_at_ = kNever;        // when that was last proposed
-  bool holds_commands_ = true;
-  HeldCommands held_;  // empty unless holds_commands_
 };
 
 }  // namespace warren::mirror

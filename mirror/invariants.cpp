@@ -83,8 +83,7 @@ void Replicator::check_invariants(const broker::QueueDefinition* definition) con
 void OwnerTransfers::check_invariants() const {
   running_.for_each([](QueueId, const Transfer& transfer) {
     WARREN_CHECK(transfer.begin_ms < transfer.deadline_ms && transfer.deadline_ms != kNever, "every transfer ends");
-    WARREN_CHECK(transfer.begun || (transfer.held_commands.empty() && !transfer.proposed),
-                 "a transfer has no effect before it begins");
+    WARREN_CHECK(transfer.begun || !transfer.proposed, "a transfer has no effect before it begins");
   });
 }
 

@@ -2,7 +2,6 @@ mirror_sources = files(
   'catch_up.cpp',
   'digest_scan.cpp',
   'election.cpp',
-  'held_commands.cpp',
   'invariants.cpp',
   'mirror.cpp',
   'mirror_host.cpp',

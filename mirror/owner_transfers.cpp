@@ -1,8 +1,6 @@
 #include "mirror/owner_transfers.hpp"
 
 #include <algorithm>
-#include <iterator>
-#include <utility>
 
 #include "base/check.hpp"
 #include "broker/catalog/assignment/members.hpp"
@@ -23,29 +21,17 @@ void OwnerTransfers::start(QueueId queue, NodeId to, Instant begin, const Now& n
   running_.insert(queue, Transfer{to, begin, begin + broker::timeouts::kTransfer_ms, begin == now.instant_ms});
 }
 
-void OwnerTransfers::step(QueueRef queue, const Replicator* replicator, const Now& now, TransferEffects effects) {
+void OwnerTransfers::step(QueueRef queue, const Replicator* replicator, const Now& now,
+                          broker::OwnerProposals proposals) {
   Transfer* transfer = running_.find(queue.id);
   if (transfer == nullptr || now.instant_ms < transfer->begin_ms) return;
   transfer->begun = true;
   const broker::QueueDefinition* definition = catalog_.queue(queue.id);
   const bool can = definition != nullptr && is_possible(*definition, transfer->to);
-  if (now.instant_ms >= transfer->deadline_ms || replicator == nullptr || !can) return end(queue.id, effects);
+  if (now.instant_ms >= transfer->deadline_ms || replicator == nullptr || !can) return end(queue.id);
   if (transfer->proposed || replicator->has_pending() || !replicator->is_durable_on(transfer->to)) return;
   transfer->proposed = true;
-  effects.proposals.add(broker::TransferOwner{queue.id, queue.epoch, transfer->to});
-}
-
-void OwnerTransfers::end(QueueId queue, TransferEffects effects) {
-  if (!running_.contains(queue)) return;
-  HeldCommands held = running_.take(queue).held_commands;
-  held.release(catalog_, effects.requeued_commands);
-}
-
-bool OwnerTransfers::hold(QueueId queue, std::span<broker::AddressedCommand> commands) {
-  Transfer* transfer = running_.find(queue);
-  if (transfer == nullptr || !transfer->begun) return false;
-  transfer->held_commands.add(commands);
-  return true;
+  proposals.add(broker::TransferOwner{queue.id, queue.epoch, transfer->to});
 }
 
 }  // namespace warren::mirror

@@ -3,31 +3,20 @@
 #pragma once
 
 #include <cstddef>
-#include <span>
-#include <vector>
 
 #include "base/flat_map.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/queue/proposals.hpp"
-#include "broker/queue/queue_protocol.hpp"
-#include "mirror/held_commands.hpp"
 #include "mirror/replicator.hpp"
 
 namespace warren::mirror {
 
-// Requires: the referenced objects outlive the call.
-struct TransferEffects {
-  std::vector<broker::AddressedCommand>& queue_commands;
-  std::vector<broker::AddressedCommand>& requeued_commands;  // were held back; older than queue_commands
-  broker::OwnerProposals proposals;
-};
-
 // A plain change of the owner would nack the publishes that wait for mirrors, and repeat the last deliveries. A
 // transfer avoids that by bringing the queue to rest first:
 //
-//   1. It holds all new commands of the queue. Its host also holds the chunks that arrive from the store.
+//   1. All new inputs of the queue are held (shard/queues/queue_gate).
 //   2. It waits until no confirm or event is pending, and the mirror has every batch on its disk.
 //   3. It proposes TransferOwner.
 //   4. When that is committed, the host calls end(), and the held commands go to the new owner.
@@ -44,16 +33,14 @@ class OwnerTransfers {
   void start(QueueId queue, NodeId to, Instant begin, const Now& now);
   // Proposes the transfer as soon as the mirror has everything, and ends it if it takes too long or has become
   // impossible. `replicator`: null if the queue has no mirrors.
-  void step(QueueRef queue, const Replicator* replicator, const Now& now, TransferEffects effects);
-  // Delivers waiting commands again, here or to the new owner, and before all newer ones.
-  void end(QueueId queue, TransferEffects effects);
-  // Keeps the commands if the queue is being transferred. Returns whether it is.
-  bool hold(QueueId queue, std::span<broker::AddressedCommand> commands);
+  void step(QueueRef queue, const Replicator* replicator, const Now& now, broker::OwnerProposals proposals);
+  // Does nothing if the queue is not being transferred.
+  void end(QueueId queue) { running_.erase(queue); }
 
   bool empty() const { return running_.empty(); }
   bool contains(QueueId queue) const { return running_.contains(queue); }
   // Whether a transfer of the queue has begun, so that its commands wait.
-  bool holds_commands(QueueId queue) const {
+  bool has_begun(QueueId queue) const {
     const Transfer* transfer = running_.find(queue);
     return transfer != nullptr && transfer->begun;
   }
@@ -78,7 +65,6 @@ class OwnerTransfers {
     Instant deadline_ms = kNever;  // after begin_ms, and finite
     bool begun = false;            // only then are commands held and the transfer proposed
     bool proposed = false;
-    HeldCommands held_commands = {};
   };
 
   const broker::Catalog& catalog_;

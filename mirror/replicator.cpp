@@ -26,18 +26,24 @@ broker::AddressedEvent to_rejection(broker::AddressedEvent addressed) {
   return addressed;
 }
 
-// Flags a message that leaves without the ack of a silent mirror. That mirror may be the owner by now, and have
-// delivered the same message to another client.
-broker::AddressedEvent to_redelivery(broker::AddressedEvent addressed) {
+// Marks an event that leaves without the ack of a silent mirror. That mirror may be the owner by now: it may have
+// delivered the same message to another client, and still have the purged ones.
+broker::AddressedEvent to_uncertain(broker::AddressedEvent addressed) {
   if (auto* delivery = std::get_if<broker::Delivery>(&addressed.event)) delivery->redelivered = true;
   if (auto* reply = std::get_if<broker::GetReply>(&addressed.event); reply != nullptr && reply->message)
     reply->redelivered = true;
+  if (auto* purged = std::get_if<broker::PurgeReply>(&addressed.event)) purged->gone = true;
   return addressed;
 }
 
 bool has_message(const broker::AddressedEvent& addressed) {
   const auto* reply = std::get_if<broker::GetReply>(&addressed.event);
   return std::holds_alternative<broker::Delivery>(addressed.event) || (reply != nullptr && reply->message);
+}
+
+// Whether a former owner that was replaced must not send the event.
+bool needs_ownership(const broker::AddressedEvent& addressed) {
+  return has_message(addressed) || std::holds_alternative<broker::PurgeReply>(addressed.event);
 }
 
 // Answers a basic.get that has waited too long for a majority as if the queue were empty. The queue already counts the
@@ -135,9 +141,9 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
                            const Now& now, ReplicatorEffects effects) {
   pending_confirms_.on_wal_durable(durable_write);
   if (has_pending()) last_used_at_ = now.instant_ms;
-  // A redelivery changes nothing that needs a record, so it would leave without any ack. An empty record makes it wait
-  // for a majority, which a former owner that was replaced does not get.
-  if (quorum_.has_members() && records_.empty() && std::ranges::any_of(events_, has_message))
+  // A redelivery, or the purge of an empty queue, changes nothing that needs a record, so it would leave without any
+  // ack. An empty record makes it wait for a majority, which a former owner that was replaced does not get.
+  if (quorum_.has_members() && records_.empty() && std::ranges::any_of(events_, needs_ownership))
     records().touch(queue_.id);
   if (!effects.overloaded.empty() && quorum_.has_members()) leave_overloaded_behind(effects);
   hold_events(replicate(effects), now.instant_ms, effects);
@@ -304,18 +310,18 @@ void Replicator::release_acked(ReplicatorEffects& effects) {
   const std::uint64_t received = pending_events_.empty() ? 0 : received_batch();
   while (!pending_events_.empty() && pending_events_.front().index <= received)
     effects.events.push_back(pending_events_.pop_front().event);
-  if (!effects.stalled.empty() || has_lost_majority_) release_stalled(effects);
+  if (!effects.stalled.empty() || has_given_up_) release_stalled(effects);
 }
 
 // Confirms wait for a node that is stalled, and the controller has not removed its mirror; it may have no majority. Or
-// a queue with members has lost its majority. No ack is in sight, so the publishes are rejected at once, and the events
+// the queue has given up. No ack is in sight, so the publishes are rejected at once, and the events
 // that may leave without acks do so.
 void Replicator::release_stalled(ReplicatorEffects& effects) {
   const auto responds = [&](const MirrorProgress& one) { return !contains(effects.stalled, one.node); };
   const auto blocks = [&](const MirrorProgress& one) { return broker::blocks_confirms(one) && !responds(one); };
   const bool waits_for_stalled =
       quorum_.has_members() ? !quorum_.is_majority(mirrors_, responds) : std::ranges::any_of(mirrors_, blocks);
-  if (!waits_for_stalled && !has_lost_majority_) return;
+  if (!waits_for_stalled && !has_given_up_) return;
   release_overdue(kNever, effects);
   while (!pending_confirms_.empty()) effects.events.push_back(to_rejection(pending_confirms_.pop()));
 }
@@ -328,7 +334,7 @@ void Replicator::release_overdue(Instant until, ReplicatorEffects& effects) {
     if (one.since > until || (quorum_.has_members() && needs_majority(one.event)))
       pending_events_.push_back(std::move(one));
     else
-      effects.events.push_back(to_redelivery(std::move(one.event)));
+      effects.events.push_back(to_uncertain(std::move(one.event)));
   }
 }
 
@@ -349,10 +355,10 @@ Instant Replicator::removal_due_at() const {
   Instant since = pending_confirms_.empty() ? kNever : pending_confirms_.front().since;
   if (!pending_events_.empty()) since = std::min(since, pending_events_.front().since);
   if (since == kNever) return kNever;
-  // Members are not removed, so only the timeout is due.
-  if (quorum_.has_members())
-    return std::max(since + broker::timeouts::kWithoutMirrors_ms, removals_proposed_at_ + kTimeoutCheckEach_ms);
-  return std::max(since, removals_proposed_at_) + broker::timeouts::kMirrorLag_ms;
+  const Instant overdue_at = std::max(since + wait_limit_ms_, removals_proposed_at_ + kTimeoutCheckEach_ms);
+  // Members are not removed, so only the wait limit is due.
+  if (quorum_.has_members()) return overdue_at;
+  return std::min(overdue_at, std::max(since, removals_proposed_at_) + broker::timeouts::kMirrorLag_ms);
 }
 
 Instant Replicator::deadline() const {
@@ -382,7 +388,7 @@ bool Replicator::is_behind(const MirrorProgress& progress, Instant now) const {
 void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
   if (removal_due_at() > now) return;
   removals_proposed_at_ = now;
-  release_overdue(now - broker::timeouts::kWithoutMirrors_ms, effects);
+  release_overdue(now - wait_limit_ms_, effects);
   for (MirrorProgress& progress : mirrors_) {
     if (quorum_.has_members() || !is_behind(progress, now)) continue;
     if (progress.in_sync)
@@ -392,7 +398,7 @@ void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
   }
   // release_stalled() does not cover a mirror whose node follows another generation. That node processes what it is
   // sent, so it does not count as stalled, but its mirror never acks.
-  while (!pending_confirms_.empty() && pending_confirms_.front().since + broker::timeouts::kWithoutMirrors_ms <= now &&
+  while (!pending_confirms_.empty() && pending_confirms_.front().since + wait_limit_ms_ <= now &&
          pending_confirms_.waits_beyond(durable_batch()))
     effects.events.push_back(to_rejection(pending_confirms_.pop()));
 }

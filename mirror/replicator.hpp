@@ -61,14 +61,15 @@ class Replicator {
  public:
   // `last_replication_id` is shared by all queues of the shard and outlives this object. `catch_up_max_bytes_per_s`
   // limits the catch-up of each mirror; 0: limited only while clients use the queue. `last_batch`: the one in the
-  // owner's stamp, from which the count continues.
+  // owner's stamp, from which the count continues. `wait_limit_ms`: how long a confirm waits for mirrors.
   Replicator(QueueRef queue, ReplicationId& last_replication_id, std::uint64_t catch_up_max_bytes_per_s = 0,
-             std::uint64_t last_batch = 0)
+             std::uint64_t last_batch = 0, Instant wait_limit_ms = broker::timeouts::kDefaultWaitLimit_ms)
       : queue_(queue),
         last_replication_id_(last_replication_id),
         batch_index_(last_batch),
         confirmed_index_(last_batch),
-        catch_up_max_bytes_per_s_(catch_up_max_bytes_per_s) {}
+        catch_up_max_bytes_per_s_(catch_up_max_bytes_per_s),
+        wait_limit_ms_(wait_limit_ms) {}
 
   // Nothing is sent to the mirrors until on_elected(). Replication makes the other copies equal to this one, so a
   // candidate would remove from them the very messages that it lacks. Requires: end_batch() has not been called.
@@ -86,6 +87,8 @@ class Replicator {
   // For a queue with members, before each end_batch(). A member stays in the list of mirrors while its node is down, so
   // the replicator must know which ones to leave alone.
   void update_online(const broker::Catalog& catalog, broker::Majority majority);
+  // Whether the queue has waited for its majority or its election for so long that nothing waits for mirrors any more.
+  void set_given_up(bool on) { has_given_up_ = on; }
   // The node is online again. Returns whether end_batch() should be called soon.
   bool on_peer_found(NodeId node);
 
@@ -187,6 +190,7 @@ class Replicator {
   std::uint64_t mirrors_version_ = 0;  // of the last definition; proposals name it
   Quorum quorum_;
   bool has_lost_majority_ = false;       // only with members
+  bool has_given_up_ = false;            // see set_given_up()
   bool is_candidate_ = false;            // then all mirrors are disconnected
   std::uint64_t stamp_write_ = 0;        // see on_elected()
   bool may_catch_up_ = true;             // see is_catch_up_wanted()
@@ -205,6 +209,7 @@ class Replicator {
   Instant removals_proposed_at_ = 0;   // when propose_removals() was last due
   Instant last_used_at_ = -1'000'000;  // when the queue last sent something to clients
   const std::uint64_t catch_up_max_bytes_per_s_;
+  const Instant wait_limit_ms_;
 };
 
 }  // namespace warren::mirror

@@ -150,7 +150,7 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.controller.partition = settings_.cluster.partition;
   of_shard.controller.placement = settings_.cluster.placement;
   of_shard.controller.definition_limits = settings_.definition_limits;
-  of_shard.stalled_after_ms = settings_.cluster.publish_timeout_ms;
+  of_shard.controller.wait_limit_ms = settings_.cluster.wait_limit_ms();
   of_shard.storage = disk_->storage_settings(shards);
   of_shard.hot_bytes = of_shard.storage.ready_bytes;
   of_shard.divide_memory(0);

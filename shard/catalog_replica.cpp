@@ -1,6 +1,7 @@
 #include "shard/catalog_replica.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -20,16 +21,16 @@ bool has_hand_over(const broker::Catalog& catalog, QueueId first) {
   return queue != nullptr && !queue->partitioning->slots->sources().empty();
 }
 
-// The partitioned queues whose partitions must learn of these changes. A hand-over waits for all running nodes, and a
-// new owner or process of its source begins it again.
+// The partitioned queues whose partitions must learn of these changes. A hand-over waits for all nodes that may run,
+// and a new owner or process of its source begins it again.
 std::set<QueueId> affected_partitioned_queues(const broker::Catalog& catalog, const broker::CatalogChanges& applied) {
   std::set<QueueId> queues;
   if (catalog.partitioned_queues().empty()) return queues;
   bool has_node_changed = false;
   for (const broker::Change& change : applied.changes) {
-    has_node_changed |= std::holds_alternative<broker::NodeWentUp>(change) ||
-                        std::holds_alternative<broker::NodeWentDown>(change) ||
-                        std::holds_alternative<broker::NodeRemoved>(change);
+    has_node_changed |=
+        std::holds_alternative<broker::NodeWentUp>(change) || std::holds_alternative<broker::NodeWentDown>(change) ||
+        std::holds_alternative<broker::NodeEnded>(change) || std::holds_alternative<broker::NodeRemoved>(change);
     if (const auto* changed = std::get_if<broker::PartitionsChanged>(&change)) queues.insert(changed->queue);
     const auto* moved = std::get_if<broker::OwnerChanged>(&change);
     const broker::QueueDefinition* queue = moved == nullptr ? nullptr : catalog.queue(moved->queue);
@@ -133,18 +134,18 @@ void CatalogReplica::guard_kept_queues(CatalogActions& actions) {
 AppliedCommand CatalogReplica::apply(const broker::Command& command) {
   CatalogActions actions;
   Result<broker::CatalogChanges, broker::ClientError> changes = apply_to_catalog(command, actions);
-  if (changes && !changes->changes.empty()) react(*changes, actions);
+  if (changes && !changes->changes.empty()) react(*changes, false, actions);
   return {std::move(changes), std::move(actions)};
 }
 
 AppliedCommand CatalogReplica::start_generation(const broker::Catalog::NewGeneration& generation) {
   CatalogActions actions;
   broker::CatalogChanges changes = catalog_.start_generation(generation);
-  react(changes, actions);
+  react(changes, true, actions);
   return {std::move(changes), std::move(actions)};
 }
 
-void CatalogReplica::react(const broker::CatalogChanges& applied, CatalogActions& actions) {
+void CatalogReplica::react(const broker::CatalogChanges& applied, bool is_forced, CatalogActions& actions) {
   const auto reconcile = [&](QueueId queue) {
     if (queues_run_) actions.push_back(ReconcileQueue{queue});
   };
@@ -168,6 +169,8 @@ void CatalogReplica::react(const broker::CatalogChanges& applied, CatalogActions
     } else if (std::holds_alternative<broker::PolicySet>(change) ||
                std::holds_alternative<broker::PolicyCleared>(change)) {
       policies_changed = true;
+    } else if (const auto* down = std::get_if<broker::NodeWentDown>(&change)) {
+      react_to_loss(down->node, is_forced, actions);
     } else {
       react_to_node(change, actions);
     }
@@ -182,9 +185,22 @@ void CatalogReplica::react(const broker::CatalogChanges& applied, CatalogActions
   guard_kept_queues(actions);
 }
 
+// A node that a forced recovery leaves behind may continue in another generation, so its batches must not arrive later.
+void CatalogReplica::react_to_loss(NodeId node, bool is_forced, CatalogActions& actions) const {
+  if (node == self_) return;
+  if (is_forced || has_ended(node))
+    actions.push_back(DropPeer{{node, has_ended(node)}, true});
+  else
+    actions.push_back(AwaitPeer{node});
+}
+
 void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions& actions) {
   if (const auto* up = std::get_if<broker::NodeWentUp>(&change)) {
     if (up->node != self_) {
+      // It is the former process that was given up, and the actions must find the new one available.
+      std::vector<NodeId> given_up = catalog_.given_up();
+      if (up->restarted) std::erase(given_up, up->node);
+      catalog_.set_given_up(std::move(given_up));
       // A restart does not drop the peer's state here: this entry may be applied late, when batches from the new
       // process have arrived. PeerReset comes at the right time.
       if (up->restarted) actions.push_back(RestartPeer{up->node});
@@ -194,19 +210,21 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
     lists_former_process_ &= !is_registered();
     // If a former process of this node went up, this is an old entry, and the catalog does not have all queues yet.
     if (queues_run_) {
-      // This node was marked down. Queues that were kept meanwhile become owners or mirrors again, or are dropped. The
-      // streams stay: each peer has reset its own at that time, and has held this node's batches since. A reset now
-      // would lose what the peers send as soon as they list this node as running.
+      // This node was marked down. Queues that were kept meanwhile become owners or mirrors again, or are dropped.
       actions.push_back(ReconcileQueues{.hosted = true});
     } else if (is_registered()) {
       queues_run_ = true;
       actions.push_back(StartQueues{});
     }
     actions.push_back(CheckDiscardedGeneration{});
-  } else if (const auto* down = std::get_if<broker::NodeWentDown>(&change)) {
-    if (down->node != self_) actions.push_back(DropPeer{{down->node, has_ended(down->node)}, true});
   } else if (const auto* ended = std::get_if<broker::NodeEnded>(&change)) {
-    if (ended->node != self_) actions.push_back(ResolvePeer{{ended->node, true}});
+    if (ended->node == self_) return;
+    const bool is_dropped = std::ranges::any_of(actions, [&](const CatalogAction& action) {
+      const auto* drop = std::get_if<DropPeer>(&action);
+      return drop != nullptr && drop->lost.node == ended->node;
+    });
+    if (!is_dropped && !contains(catalog_.given_up(), ended->node)) actions.push_back(DropPeer{{ended->node}, true});
+    actions.push_back(ResolvePeer{{ended->node, true}});
   } else if (const auto* removed = std::get_if<broker::NodeRemoved>(&change)) {
     if (removed->node.id != self_) return actions.push_back(DropPeer{{removed->node.id}});
     actions.push_back(CloseSessions{kNodeRemovedReason});
@@ -222,15 +240,19 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
   }
 }
 
-CatalogActions CatalogReplica::set_unreachable(const std::vector<NodeId>& nodes) {
+CatalogActions CatalogReplica::set_absent(const cluster::AbsentPeers& absent) {
   CatalogActions actions;
-  const std::vector<NodeId> before = catalog_.unreachable();
-  if (nodes == before) return actions;
-  catalog_.set_unreachable(nodes);
-  for (const NodeId node : nodes)
-    if (!std::ranges::binary_search(before, node)) actions.push_back(DropPeer{{node, false}, true});
-  for (const NodeId node : before)
-    if (!std::ranges::binary_search(nodes, node)) actions.push_back(ResolvePeer{{node, has_ended(node)}});
+  const cluster::AbsentPeers before{catalog_.unreachable(), catalog_.given_up()};
+  catalog_.set_unreachable(absent.unreachable);
+  catalog_.set_given_up(absent.given_up);
+  for (const NodeId node : absent.unreachable)
+    if (!contains(before.unreachable, node)) actions.push_back(AwaitPeer{node});
+  for (const NodeId node : absent.given_up)
+    if (!contains(before.given_up, node)) actions.push_back(DropPeer{{node, false}, true});
+  std::set<NodeId> resolved;
+  std::ranges::set_difference(before.unreachable, absent.unreachable, std::inserter(resolved, resolved.end()));
+  std::ranges::set_difference(before.given_up, absent.given_up, std::inserter(resolved, resolved.end()));
+  for (const NodeId node : resolved) actions.push_back(ResolvePeer{{node, has_ended(node)}});
   return actions;
 }
 
@@ -302,18 +324,21 @@ void CatalogReplica::compare_nodes(const Former& former, CatalogActions& actions
   // need no reset, which could arrive after this one is listed as running: each has marked the other down before it
   // committed anything alone, so their batches name only revisions that both generations have.
   const bool is_pair = former.nodes.size() == 2 && catalog_.node_count() == 2;
-  const bool has_foreign_revisions = !is_pair && former.generations != catalog_.counters().generations.ids;
+  const bool is_forced = former.generations != catalog_.counters().generations.ids;
+  const bool has_foreign_revisions = !is_pair && is_forced;
   for (const broker::NodeDefinition& was : former.nodes) {
     if (was.id == self_) continue;
     const broker::NodeDefinition* now = catalog_.node(was.id);
     const bool ended = has_ended(was.id) || now->incarnation != was.incarnation;
     const bool is_down = now == nullptr || !now->running;
-    // While it was down, other nodes have dropped their replies to what this one had forwarded for it.
-    const bool is_back = !is_down && now->incarnation == was.incarnation && now->down_count != was.down_count;
-    if (was.running && is_down) {
+    const bool was_in_use = was.running || (was.may_return && !contains(catalog_.given_up(), was.id));
+    if (was_in_use && is_down && (ended || is_forced)) {
       actions.push_back(DropPeer{{was.id, ended}, true});
     } else {
-      if (is_back || has_foreign_revisions) actions.push_back(DropPeer{{was.id, false}, true});
+      if (has_foreign_revisions)
+        actions.push_back(DropPeer{{was.id, false}, true});
+      else if (!ended && now->down_count != was.down_count)
+        actions.push_back(AwaitPeer{was.id});
       if (now != nullptr && was.incarnation != 0 && was.incarnation != now->incarnation)
         actions.push_back(RestartPeer{was.id});
     }

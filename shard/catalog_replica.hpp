@@ -16,6 +16,7 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/session/session_messages.hpp"
+#include "cluster/controller/members/absent_peers.hpp"
 #include "shard/queues/ownership.hpp"
 #include "shard/shard_settings.hpp"
 
@@ -64,6 +65,11 @@ struct CheckDiscardedGeneration {};
 
 // ---- actions for what other nodes have here ----
 
+// The node is down or unreachable, but may return. Queues that can do without it continue, and all else waits: nothing
+// on its way to or from the node is lost.
+struct AwaitPeer {
+  NodeId node;
+};
 // Everything on its way to or from the node is lost.
 struct DropPeer {
   broker::NodeLoss lost;
@@ -100,8 +106,8 @@ struct WriteLog {
 
 using CatalogAction =
     std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, KeepQueues, ApplyPolicies, TransferQueues,
-                 CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, DropPeer, ResolvePeer, RestartPeer,
-                 ChangeOwners, UpdatePartitions, CloseSessions, WriteLog, ReportUnsyncedPromotion>;
+                 CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, AwaitPeer, DropPeer, ResolvePeer,
+                 RestartPeer, ChangeOwners, UpdatePartitions, CloseSessions, WriteLog, ReportUnsyncedPromotion>;
 // In the order in which the shard must take them, before it applies anything else.
 using CatalogActions = std::vector<CatalogAction>;
 
@@ -151,8 +157,8 @@ class CatalogReplica {
   // so that it finds the divergent messages.
   bool start_before(const broker::CatalogImage& next);
   CatalogActions replace(const broker::CatalogImage& image);
-  // The nodes that have been unreachable for long, even if no majority can mark them as down. No actions: no change.
-  CatalogActions set_unreachable(const std::vector<NodeId>& nodes);
+  // No actions: no change.
+  CatalogActions set_absent(const cluster::AbsentPeers& absent);
 
   // Returns a copy of the catalog for other shards.
   std::shared_ptr<const broker::CatalogImage> image() const;
@@ -176,7 +182,9 @@ class CatalogReplica {
   KeepQueues own_queues() const;
   // Must see all actions of a change of the catalog, because it takes out those that would drop kept messages.
   void guard_kept_queues(CatalogActions& actions);
-  void react(const broker::CatalogChanges& applied, CatalogActions& actions);
+  // `is_forced`: the changes are those of a forced recovery.
+  void react(const broker::CatalogChanges& applied, bool is_forced, CatalogActions& actions);
+  void react_to_loss(NodeId node, bool is_forced, CatalogActions& actions) const;
   void react_to_node(const broker::Change& change, CatalogActions& actions);
   Former describe() const;
   void compare_nodes(const Former& former, CatalogActions& actions) const;

@@ -56,8 +56,8 @@ class HeldBatches {
   void set_catalog_number(std::uint64_t number) { catalog_number_ = number; }
 
  private:
-  // A batch may refer to a newer catalog. Replies to a node that is down or unreachable are dropped, so its requests
-  // wait until it is back. The stream was reset when it was lost, and so both sides agree on what has been processed.
+  // A batch may refer to a newer catalog. And one of a node that is down or unreachable waits until that node is back:
+  // it may be given up instead, and then replies to it are dropped.
   bool must_wait(ShardAddress from, const ShardBatch& batch, const broker::Catalog& catalog) const {
     if (batch.catalog_number != 0 && batch.catalog_number != catalog_number_)
       return batch.catalog_number > catalog_number_;

@@ -50,11 +50,11 @@ Shard::Shard(ShardSettings settings)
       router_(catalog(), settings_.identity.self,
               [this](QueueId partition) { return spare_capacity(queues_, partition, now_.instant_ms); }),
       rng_(settings_.seed),
-      shard_sender_(settings_.identity.self, settings_.shard, settings_.shards, settings_.stalled_after_ms,
+      shard_sender_(settings_.identity.self, settings_.shard, settings_.shards, settings_.controller.wait_limit_ms,
                     settings_.bulk_window_bytes),
       wal_tracker_(settings_.storage),
       queues_(catalog(), router_, timers_, settings_.storage, settings_.shard, settings_.identity.self,
-              &deferred_consumers_),
+              &deferred_consumers_, settings_.controller.wait_limit_ms),
       reconciler_(settings_, catalog(), queues_, wal_tracker_),
       repairs_(catalog(), queues_, settings_.identity.self, first_id(settings_)),
       scrubber_(queues_, settings_.storage),
@@ -73,14 +73,16 @@ Shard::Shard(ShardSettings settings)
                                   .queries = queries_,
                                   .flow = flow_})),
       publishers_(catalog(), router_, rng_, pending_),
-      resender_(catalog(), shard_sender_, pending_, {settings_.identity.self, settings_.shard},
-                settings_.stalled_after_ms, first_id(settings_)),
+      order_barriers_(settings_.controller.wait_limit_ms),
+      resender_(catalog(), shard_sender_, pending_, queues_.removals(), {settings_.identity.self, settings_.shard},
+                settings_.controller.wait_limit_ms, first_id(settings_)),
       forwarder_(settings_, catalog(), pending_, shard_sender_, sessions_, queues_.removals()),
       flow_({.settings = settings_,
              .catalog = catalog(),
              .wal_tracker = wal_tracker_,
              .store_scheduler = store_scheduler_,
              .order_barriers = order_barriers_,
+             .resender = resender_,
              .windows = shard_sender_.windows(),
              .sessions = sessions_,
              .queues = queues_,
@@ -144,6 +146,7 @@ void Shard::on(Tick&) {
   }
   for (const NodeId owner : order_barriers_.take_expired_owners(now_.instant_ms)) give_up_forwarded(owner);
   if (resender_.reject_expired(now_.instant_ms)) flow_.check_paused_publishers();
+  flow_.report_waits();
   store_scheduler_.retry_requests();
   queues_.dead_letter_publisher().publish_due(now_.instant_ms, pending_.queue_commands);
   while (timers_.next_ms() <= now_.instant_ms) {

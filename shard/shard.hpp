@@ -117,7 +117,7 @@ class Shard final : private CatalogFollower {
   // These require: all commands are for the same queue.
   void deliver_outgoing(std::span<broker::AddressedCommand> commands);
   void deliver_or_forward(std::span<broker::AddressedCommand> commands);
-  void forward(broker::AddressedCommand& command);
+  void deliver_behind_barriers(std::span<broker::AddressedCommand> commands);
   // Returns whether there were any.
   bool publish_events();
   void deliver_session_events();
@@ -140,10 +140,12 @@ class Shard final : private CatalogFollower {
 
   void follow(const CatalogActions& actions) override;
   void replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent) override;
-  bool set_unavailable_nodes(const std::vector<NodeId>& nodes) override;
+  bool set_absent_peers(const cluster::AbsentPeers& absent) override;
   void release_held_batches() override { pending_.held_batches.release(catalog(), accept_batches()); }
 
   void execute(const StartQueues& action);
+  void execute(const DropQueue& action);
+  void execute(const AwaitPeer& action);
   void execute(const DropPeer& action);
   void execute(const ResolvePeer& action);
   void execute(const RestartPeer& action) { give_up_forwarded(action.node); }

@@ -13,6 +13,7 @@
 #include "broker/queue/effects.hpp"
 #include "broker/session/connection_counts.hpp"
 #include "broker/session/session_messages.hpp"
+#include "cluster/controller/members/absent_peers.hpp"
 #include "mirror/messages.hpp"
 #include "shard/divergent/divergent_queue.hpp"
 
@@ -39,8 +40,8 @@ struct ShardBatch {
   std::optional<std::uint8_t> peer_alarms = {};
   // The running nodes without heartbeats, if they have changed. Only within a node.
   std::optional<std::vector<NodeId>> unreachable = {};
-  // The nodes that have been unreachable for too long to wait for them, if they have changed. Only within a node.
-  std::optional<std::vector<NodeId>> unavailable = {};
+  // Set if they have changed. Only within a node.
+  std::optional<cluster::AbsentPeers> absent_peers = {};
   // The nodes with the alarm of a failed disk, this one included, if they have changed. Only within a node.
   std::optional<std::vector<NodeId>> failed_disks = {};
   // Connections to vhosts with a limit: the sender's or, if the controller shard sends them, all but the receiver's.
@@ -56,7 +57,7 @@ struct ShardBatch {
   bool empty() const {
     return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&
            session_events.empty() && history.empty() && session_messages.empty() && proposals.empty() &&
-           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !unavailable && !failed_disks &&
+           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !absent_peers && !failed_disks &&
            !connections && replayed_keys.empty();
   }
 };

@@ -27,8 +27,8 @@ void Shard::replace_catalog(const broker::CatalogImage& image, std::vector<Diver
   follow(actions);
 }
 
-bool Shard::set_unavailable_nodes(const std::vector<NodeId>& nodes) {
-  const CatalogActions actions = replica_.set_unreachable(nodes);
+bool Shard::set_absent_peers(const cluster::AbsentPeers& absent) {
+  const CatalogActions actions = replica_.set_absent(absent);
   if (actions.empty()) return false;
   follow(actions);
   release_held_batches();
@@ -48,9 +48,24 @@ void Shard::execute(const StartQueues&) {
                     std::exchange(settings_.divergent, {}), now_, host_effects());
 }
 
+void Shard::execute(const DropQueue& action) {
+  resender_.on_deleted(action.queue);
+  reconciler_.execute(action, now_, host_effects());
+}
+
+void Shard::execute(const AwaitPeer& action) {
+  order_barriers_.on_peer_absent(action.node);
+  release_barriers();
+  queues_.on_peer_absent(action.node, now_, host_effects());
+  flow_.on_peer_absent(action.node);
+}
+
 void Shard::execute(const DropPeer& action) {
   const NodeId node = action.lost.node;
   if (action.reset_connection) control_->reset_connection(node);
+  shard_sender_.windows().for_each_unconfirmed(node, [this](QueueId queue, std::uint64_t count) {
+    queues_.removals().record(broker::RemovalReason::queue_unavailable, queue, count);
+  });
   shard_sender_.reset(node);
   pending_.held_batches.drop(node);
   order_barriers_.on_peer_reset(node);
@@ -78,17 +93,24 @@ void Shard::give_up_forwarded(NodeId owner) {
 void Shard::execute(const ChangeOwners& action) {
   const std::vector<broker::OwnerChanged>& moves = action.changes;
   DeadLetterPublisher& dead_letters = queues_.dead_letter_publisher();
-  if (action.missed) {
-    sessions_.notify(broker::MovesMissed{moves});
-    dead_letters.on_owner_changes(moves, true, now_.instant_ms);
-  }
-  for (const broker::OwnerChanged& move : moves)
-    if (const auto route = order_barriers_.start(move, catalog(), shard_sender_, now_.instant_ms))
+  if (action.missed) dead_letters.on_owner_changes(moves, true, now_.instant_ms);
+  // Sessions know only to which node a publish went. So they learn of no move that cannot affect their publishes, or
+  // they would reject those that wait for other queues of that node.
+  std::vector<broker::OwnerChanged> forwarded;
+  std::vector<broker::OwnerChanged> uncertain;
+  for (const broker::OwnerChanged& move : moves) {
+    const bool has_publishes = resender_.has_unnumbered(move.queue, now_.instant_ms);
+    const bool is_failover = move.from != move.to && !catalog().node_reachable(move.from);
+    if (has_publishes) forwarded.push_back(move);
+    if (has_publishes && (action.missed || is_failover)) uncertain.push_back(move);
+    if (const auto route = order_barriers_.start(move, catalog(), shard_sender_, has_publishes, now_.instant_ms))
       send_probe({catalog().queue(move.queue)->ref, *route});
+  }
+  if (!uncertain.empty()) sessions_.notify(broker::MovesMissed{uncertain});
   release_barriers();
   dead_letters.on_owner_changes(moves, false, now_.instant_ms);
   for (const broker::OwnerChanged& move : moves) resender_.on_owner_changed(move.queue, now_.instant_ms);
-  sessions_.follow_owners(moves);
+  sessions_.follow_owners(moves, forwarded);
   flow_.check_paused_publishers();
 }
 
@@ -101,6 +123,7 @@ void Shard::execute(const CompareGenerations& action) {
 
 void Shard::execute(const ReviewMissingQueue& action) {
   resender_.reject(action.queue.queue.id);
+  resender_.on_deleted(action.queue.queue.id);
   flow_.check_paused_publishers();
   reconciler_.execute(action, now_, host_effects());
 }

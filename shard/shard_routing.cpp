@@ -9,6 +9,15 @@
 #include "shard/shard.hpp"
 
 namespace warren::shard {
+namespace {
+
+// Null: the command is another one, or a publish of the broker itself.
+broker::Enqueue* client_publish(broker::AddressedCommand& addressed) {
+  auto* publish = std::get_if<broker::Enqueue>(&addressed.command);
+  return publish != nullptr && broker::is_client(publish->publisher.id) ? publish : nullptr;
+}
+
+}  // namespace
 
 // ---- received batches ----
 
@@ -36,8 +45,7 @@ bool Shard::route_all() {
         queues_.on_replication(from, message, now_, host_effects());
   }
   repair_chunks();
-  if (queues_.has_held_chunks()) [[unlikely]]
-    for (const ChunkReply& reply : queues_.take_released_chunks()) deliver_chunk(reply);
+  for (const ChunkReply& reply : queues_.take_released_chunks()) deliver_chunk(reply);
   replay_divergent(may_serve);
   sessions_.end_sender();
   if (!deferred_consumers_.idle() && may_serve && !delivery_.interrupted()) resume_deferred_consumer();
@@ -76,9 +84,8 @@ void Shard::deliver_queue_commands() {
     if (delivery_.interrupted()) delivery_.refill(settings_.step_units);  // neither list delays the other
     delivery_.run(pending_.outgoing_commands, [this, is_alone = catalog().node_count() <= 1](auto commands) {
       if (flow_.has_failed_disks()) flow_.block_for_disks(commands);
-      if (order_barriers_.idle()) return is_alone ? deliver_or_forward(commands) : deliver_outgoing(commands);
-      for (broker::AddressedCommand& command : commands)
-        if (!order_barriers_.hold(command)) deliver_outgoing({&command, 1});
+      if (!order_barriers_.idle()) return deliver_behind_barriers(commands);
+      is_alone&& resender_.idle() ? deliver_or_forward(commands) : deliver_outgoing(commands);
     });
   }
   sessions_.on_commands_taken();
@@ -87,23 +94,43 @@ void Shard::deliver_queue_commands() {
   sessions_.pause_publishers(flow_.is_congested());
 }
 
-void Shard::deliver_outgoing(std::span<broker::AddressedCommand> commands) {
-  const broker::QueueDefinition* queue = resender_.find_target(commands.front().to.id);
-  if (queue == nullptr) return deliver_or_forward(commands);
+void Shard::deliver_behind_barriers(std::span<broker::AddressedCommand> commands) {
+  const QueueId queue = commands.front().to.id;
   for (broker::AddressedCommand& command : commands) {
-    auto* publish = std::get_if<broker::Enqueue>(&command.command);
+    const broker::Enqueue* publish = client_publish(command);
     const SessionRef publisher = publish == nullptr ? SessionRef{} : publish->publisher;
-    if (!broker::is_client(publisher.id)) {
-      deliver_or_forward({&command, 1});
-      continue;
-    }
-    const ShardAddress owner = resender_.number(*publish, *queue);
-    if (shard_sender_.is_local(owner))
-      deliver_or_forward({&command, 1});
+    if (order_barriers_.hold(command))
+      flow_.pause_if_full(publisher, queue);
     else
-      shard_sender_.send(owner, std::move(command));
-    if (shard_sender_.full() && shard_sender_.windows().full(owner)) sessions_.pause_publisher(publisher, owner);
+      deliver_outgoing({&command, 1});
   }
+}
+
+void Shard::deliver_outgoing(std::span<broker::AddressedCommand> commands) {
+  const QueueId id = commands.front().to.id;
+  const broker::QueueDefinition* queue = resender_.find_target(id);
+  if (queue == nullptr) {
+    if (std::ranges::any_of(commands, client_publish)) resender_.on_unnumbered(id, now_.instant_ms);
+    return deliver_or_forward(commands);
+  }
+  // In the usual case, a queue of this shard gets all commands in one call.
+  const bool is_one_call =
+      commands.front().to == queue->ref && queues_.has(id) && queue->owner == settings_.identity.self;
+  for (broker::AddressedCommand& command : commands) {
+    broker::Enqueue* publish = client_publish(command);
+    if (publish != nullptr) {
+      const SessionRef publisher = publish->publisher;
+      const ShardAddress owner = resender_.number(*publish, *queue);
+      command.to = queue->ref;
+      if (shard_sender_.full() || resender_.is_full(id)) flow_.pause_if_full(publisher, id);
+      if (!shard_sender_.is_local(owner)) {
+        shard_sender_.send(owner, std::move(command));
+        continue;
+      }
+    }
+    if (!is_one_call) deliver_or_forward({&command, 1});
+  }
+  if (is_one_call) deliver_or_forward(commands);
 }
 
 void Shard::deliver_or_forward(std::span<broker::AddressedCommand> commands) {
@@ -114,26 +141,8 @@ void Shard::deliver_or_forward(std::span<broker::AddressedCommand> commands) {
     }
     if (flow_.reject_if_stalled(commands.front())) return;
   }
-  const bool is_here = queues_.step(commands, now_, host_effects());
-  if (is_here && !shard_sender_.full()) [[likely]]
-    return;
-  for (broker::AddressedCommand& command : commands)
-    if (is_here)
-      flow_.pause_for_mirrors(command);
-    else
-      forward(command);
-}
-
-// A publish of a client of this shard has no number if it has waited here while its queue moved away. The client's
-// next ones get numbers, and are sent straight to any further owner. Without a number this one would be overtaken then.
-void Shard::forward(broker::AddressedCommand& command) {
-  auto* publish = std::get_if<broker::Enqueue>(&command.command);
-  const bool is_of_own_client = publish != nullptr && broker::is_client(publish->publisher.id) &&
-                                shard_sender_.is_local({publish->publisher.node, publish->publisher.shard});
-  const broker::QueueDefinition* queue = is_of_own_client ? resender_.find_target(command.to.id) : nullptr;
-  if (queue == nullptr || queue->owner == settings_.identity.self) return forwarder_.forward(command);
-  const ShardAddress owner = resender_.number(*publish, *queue);
-  shard_sender_.send(owner, std::move(command));
+  if (queues_.step(commands, now_, host_effects())) return;
+  for (broker::AddressedCommand& command : commands) forwarder_.forward(command);
 }
 
 void Shard::deliver_session_events() {
@@ -142,7 +151,7 @@ void Shard::deliver_session_events() {
     const ShardAddress to{addressed.to.node, addressed.to.shard};
     // The session may be one of this node's former process, which had more shards.
     const bool is_gone =
-        to.node == settings_.identity.self ? to.shard >= settings_.shards : !catalog().node_reachable(to.node);
+        to.node == settings_.identity.self ? to.shard >= settings_.shards : !catalog().node_available(to.node);
     if (is_gone) {
       const auto* dead = std::get_if<broker::Delivery>(&addressed.event);
       if (addressed.to.id == broker::kDeadLetterSession && dead != nullptr)
@@ -210,7 +219,7 @@ void Shard::replay_divergent(bool may_publish) {
 }
 
 void Shard::send_probe(const OrderBarriers::Probe& probe) {
-  if (!catalog().node_running(probe.route.node)) return;
+  if (!catalog().node_running(probe.route.node) && !catalog().node_available(probe.route.node)) return;
   const broker::Barrier barrier{address_of(broker::Service::order_barriers)};
   shard_sender_.send(probe.route, broker::AddressedCommand{probe.queue, barrier});
 }
@@ -221,7 +230,7 @@ void Shard::release_barriers() {
   sessions_.on_commands_inserted(released.size());
   pending_.outgoing_commands.insert(pending_.outgoing_commands.begin(), std::make_move_iterator(released.begin()),
                                     std::make_move_iterator(released.end()));
-  if (!released.empty()) flow_.check_paused_publishers();
+  if (!released.empty()) flow_.resume_publishers();
 }
 
 }  // namespace warren::shard

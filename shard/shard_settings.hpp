@@ -42,9 +42,7 @@ struct ShardSettings {
   std::uint64_t hot_bytes = 32 << 20;                // of ready messages in memory, while the node has enough of it
   std::uint64_t incomplete_bytes = kUnlimitedBytes;  // of messages that clients have begun; see IncompleteMessages
   std::int64_t bulk_window_bytes = limits::kBulkWindowBytes;  // see BulkWindow
-  // Publishes to a node that has been unreachable for this time are rejected.
-  Instant stalled_after_ms = 10'000;
-  std::int64_t step_units = WorkBudget::kStepUnits;  // work per step; less makes clients take turns more often
+  std::int64_t step_units = WorkBudget::kStepUnits;           // work per step; less makes clients take turns more often
   // The initial catalog, the same on every shard: the stored image or, if there is none, the result of these commands.
   std::shared_ptr<const broker::CatalogImage> catalog_image;
   std::vector<broker::Command> initial_commands;

@@ -104,9 +104,11 @@ std::optional<Command> Catalog::rest_of(const Command& command) const {
 void Catalog::reset() {
   const std::uint64_t instance = instance_ + 1;
   std::vector<NodeId> unreachable = std::move(unreachable_);
+  std::vector<NodeId> given_up = std::move(given_up_);
   *this = Catalog();
   instance_ = instance;
   unreachable_ = std::move(unreachable);
+  given_up_ = std::move(given_up);
 }
 
 const BindingsTo& Catalog::bindings_of(QueueId queue) const {
@@ -130,7 +132,19 @@ bool Catalog::node_running(NodeId id) const {
 }
 
 bool Catalog::node_reachable(NodeId id) const {
-  return node_running(id) && !std::ranges::binary_search(unreachable_, id);
+  return node_running(id) && !std::ranges::binary_search(unreachable_, id) &&
+         !std::ranges::binary_search(given_up_, id);
+}
+
+bool Catalog::node_available(NodeId id) const {
+  const NodeDefinition* found = node_record(id);
+  return found != nullptr && (found->running || found->may_return) && !std::ranges::binary_search(given_up_, id);
+}
+
+void Catalog::set_given_up(std::vector<NodeId> nodes) {
+  if (nodes == given_up_) return;
+  given_up_ = std::move(nodes);
+  ++instance_;
 }
 
 void Catalog::set_unreachable(std::vector<NodeId> nodes) {

@@ -97,6 +97,12 @@ class Catalog {
   // Sets the nodes from which this node receives no messages, in order of identity. Invalidates cached routes.
   void set_unreachable(std::vector<NodeId> nodes);
   const std::vector<NodeId>& unreachable() const { return unreachable_; }
+  // Returns whether clients may use the node: it is reachable, or may be so again, and they wait for it. A batch for
+  // such a node is late, but not lost (decision 33). This depends on local state, like node_reachable().
+  bool node_available(NodeId id) const;
+  // Sets the nodes for which this node waits no longer, in order of identity. Invalidates cached routes.
+  void set_given_up(std::vector<NodeId> nodes);
+  const std::vector<NodeId>& given_up() const { return given_up_; }
   std::size_t node_count() const { return nodes_.size(); }
 
   const VhostDefinition* find_vhost(std::string_view name) const { return definition_of(tenants_.vhost(name)); }
@@ -248,6 +254,7 @@ class Catalog {
   RebalanceDefinition rebalance_;
   std::vector<std::unique_ptr<NodeDefinition>> nodes_;  // by identity
   std::vector<NodeId> unreachable_;                     // local state of this node
+  std::vector<NodeId> given_up_;                        // likewise
   Tenants tenants_;
   Topology topology_;
 };

@@ -32,8 +32,9 @@ enum class RemovalReason : std::uint8_t {
   damaged,
   unsynced_promotion,   // a mirror that lacks the message has become the owner
   divergent_discarded,  // the generation that won does not have its queue
+  queue_unavailable,    // it was published without confirms, and the wait for its queue was given up
 };
-inline constexpr std::size_t kRemovalReasons = static_cast<std::size_t>(RemovalReason::divergent_discarded) + 1;
+inline constexpr std::size_t kRemovalReasons = static_cast<std::size_t>(RemovalReason::queue_unavailable) + 1;
 
 constexpr bool is_requested(RemovalReason reason) { return reason < RemovalReason::dead_letter_unroutable; }
 
@@ -57,6 +58,7 @@ constexpr std::string_view name_of(RemovalReason reason) {
       "damaged",
       "unsynced_promotion",
       "divergent_discarded",
+      "queue_unavailable",
   };
   static_assert(std::size(kNames) == kRemovalReasons);
   return kNames[static_cast<std::size_t>(reason)];

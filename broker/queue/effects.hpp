@@ -10,6 +10,8 @@
 #include "broker/counts/counts.hpp"
 #include "broker/definitions/deletion_cause.hpp"
 #include "broker/message.hpp"
+#include "broker/queue/move_timeouts.hpp"
+#include "broker/queue/phase.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/removal_recorder.hpp"
 #include "broker/queue/storage/types.hpp"
@@ -87,8 +89,9 @@ struct QueueEffects {
   // The shard has too many unconfirmed dead letters, so the queue must not send more.
   bool dead_letters_full = false;
   Majority majority = Majority::not_needed;
-  // The election is open: no decision may follow from the absence of messages.
-  bool may_be_outdated = false;
+  QueuePhase phase = QueuePhase::serving;
+  // How long the queue waits for a node that is silent.
+  Instant wait_limit_ms = timeouts::kDefaultWaitLimit_ms;
   // Set by a queue that has dead letters to send as soon as the shard has room for them.
   bool has_blocked_dead_letters = false;
   // Takes the messages of a purged or deleted queue. Null: the queue frees them within the call.

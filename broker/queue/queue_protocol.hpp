@@ -57,9 +57,12 @@ struct Enqueue {
   bool starts = false;      // the resender has an answer to all earlier ones of the producer
   bool is_awaited = false;  // a client waits for the confirm
   bool is_refused = false;  // the owner's shard wants the queue to reject it; not sent between nodes
+  bool is_late = false;     // it was sent to a former epoch; set by the owner's shard, like `is_refused`
   Epoch repeats_from = {};  // the epoch in which it was sent first; none: this is the first time
 
   bool is_numbered() const { return publisher.id == session_id(Service::resender); }
+  // Whether the original publisher gets the answer.
+  bool wants_confirm() const { return is_numbered() ? is_awaited : sequence != 0; }
 };
 
 // Registers a consumer. The reply is ConsumeOk or ConsumeRefused.
@@ -323,7 +326,7 @@ struct PurgeReply {
   QueueRef queue;
   ChannelRef channel;
   std::uint32_t messages = 0;
-  bool gone = false;
+  bool gone = false;  // the queue no longer exists, or cannot promise that the messages are removed
 };
 
 struct DeleteReply {

@@ -20,6 +20,8 @@ std::string_view cause_of(RemovalReason reason) {
     case RemovalReason::unsynced_promotion: return "a mirror that was not in sync has become its owner";
     case RemovalReason::divergent_discarded:
       return "the losing side of a partition has accepted them, and the winning side does not have the queue";
+    case RemovalReason::queue_unavailable:
+      return "they were published without confirms while it had no owner or no majority";
     default: return {};
   }
 }
@@ -36,9 +38,11 @@ std::string describe(const RemovalIncident& incident, std::uint64_t messages) {
   const std::string_view cause = cause_of(incident.reason);
   if (incident.is_kept) return fmt::format("keeps dead messages and tries again, because {}", cause);
   // A mirror knows only what it lacked at the owner's last batch.
-  const std::string_view bound = incident.reason == RemovalReason::unsynced_promotion        ? "at least "
-                                 : incident.reason == RemovalReason::dead_letter_unconfirmed ? "up to "
-                                                                                             : "";
+  const bool is_lower_bound = incident.reason == RemovalReason::unsynced_promotion;
+  // A message without an answer may have arrived.
+  const bool is_upper_bound =
+      incident.reason == RemovalReason::dead_letter_unconfirmed || incident.reason == RemovalReason::queue_unavailable;
+  const std::string_view bound = is_lower_bound ? "at least " : is_upper_bound ? "up to " : "";
   return fmt::format("has lost {}{} messages, because {}", bound, messages, cause);
 }
 

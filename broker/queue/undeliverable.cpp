@@ -85,4 +85,14 @@ void reply_unreachable(QueueRef queue, QueueCommand& command, std::vector<Addres
         {enqueue->publisher, PublishRejected{enqueue->channel, enqueue->sequence, enqueue->sequence}});
 }
 
+bool refuse_publish(QueueId queue, Enqueue& publish, std::vector<AddressedEvent>& session_events,
+                    RemovalRecorder& removals) {
+  if (!publish.wants_confirm() && !publish.is_refused) removals.record(RemovalReason::queue_unavailable, queue);
+  publish.is_refused = true;
+  if (publish.is_numbered()) return false;
+  if (publish.wants_confirm())
+    session_events.push_back({publish.publisher, PublishRejected{publish.channel, publish.sequence, publish.sequence}});
+  return true;
+}
+
 }  // namespace warren::broker

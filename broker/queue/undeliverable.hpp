@@ -18,4 +18,9 @@ void reply_undeliverable(QueueRef queue, QueueCommand& command, std::vector<Addr
 // Does the same if the queue's owner cannot be reached, but rejects publishes.
 void reply_unreachable(QueueRef queue, QueueCommand& command, std::vector<AddressedEvent>& session_events);
 
+// Rejects a publish whose queue cannot serve, and records the loss if its publisher will not learn of it. Returns false
+// for a numbered one: that is only marked, and must still go to the queue, which has to see every number.
+bool refuse_publish(QueueId queue, Enqueue& publish, std::vector<AddressedEvent>& session_events,
+                    RemovalRecorder& removals);
+
 }  // namespace warren::broker

@@ -1,5 +1,8 @@
-// Decides when a session stops processing its input, and notifies the client when an alarm blocks it.
+// Decides when a session stops processing its input, and notifies the client when it is blocked.
 #pragma once
+
+#include <string_view>
+#include <utility>
 
 #include "amqp/wire/frame.hpp"
 #include "broker/session/session_state.hpp"
@@ -11,7 +14,7 @@ class InputThrottle {
  public:
   // No input is processed.
   bool is_paused() const { return is_paused_; }
-  // An alarm blocks the publishes of this connection.
+  // An alarm blocks the publishes of this connection, or it has long waited for credit.
   bool is_blocked() const { return is_blocked_; }
 
   // Whether the frame is a publish that must wait for an alarm or for storage. A connection is read up to its first
@@ -44,7 +47,15 @@ class InputThrottle {
   // Messages of this connection fill the window to another shard or node, or no longer do.
   void set_window_full(bool on, ConnectionState state) {
     is_window_full_ = on;
+    is_wait_reported_ &= on;
     if (on && state == ConnectionState::running) is_paused_ = true;
+  }
+  // The window has been full for a while: sends connection.blocked. `reason`: a short string.
+  void report_wait(std::string_view reason, ConnectionState state, SessionState& session) {
+    if (state != ConnectionState::running) return;
+    is_wait_reported_ = true;
+    if (!std::exchange(is_blocked_, true) && session.capabilities.connection_blocked)
+      session.send(0, amqp::ConnectionBlocked{.reason = reason});
   }
   // The rest of the messages that have begun must wait for memory, or no longer has to.
   void hold_bodies(bool on) {
@@ -53,7 +64,7 @@ class InputThrottle {
   }
   // Sends connection.blocked or connection.unblocked if the alarms have changed.
   void update_blocked(ConnectionState state, SessionState& session, const SessionContext& context) {
-    if (is_blocked_ && alarms_of(session, context) == kNoAlarm) {
+    if (is_blocked_ && !is_wait_reported_ && alarms_of(session, context) == kNoAlarm) {
       is_blocked_ = false;
       if (session.capabilities.connection_blocked) session.send(0, amqp::ConnectionUnblocked{});
     }
@@ -62,7 +73,7 @@ class InputThrottle {
       block(session, context);
   }
   // The connection closes with an error, so its publishes no longer matter.
-  void on_close_sent() { is_blocked_ = holds_publish_ = holds_bodies_ = is_window_full_ = false; }
+  void on_close_sent() { is_blocked_ = holds_publish_ = holds_bodies_ = is_window_full_ = is_wait_reported_ = false; }
 
  private:
   // The alarms that block the publishes of this connection.
@@ -84,7 +95,8 @@ class InputThrottle {
   bool holds_publish_ = false;  // the unprocessed input begins with a publish; only while is_paused_
   bool holds_bodies_ = false;
   bool is_window_full_ = false;
-  bool is_blocked_ = false;  // from the first publish during an alarm until no alarm is left
+  bool is_wait_reported_ = false;  // only while is_window_full_
+  bool is_blocked_ = false;  // from the first publish during an alarm, or report_wait(), until both causes have ended
 };
 
 }  // namespace warren::broker::session

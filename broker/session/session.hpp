@@ -52,6 +52,8 @@ class Session {
   // Messages of this connection fill the window to another shard or node: no input is processed while `on`. Call
   // update_reading() afterwards.
   void pause_input(bool on) { throttle_.set_window_full(on, state_); }
+  // Sends connection.blocked with this short string, which holds until pause_input(false).
+  void report_wait(std::string_view reason) { throttle_.report_wait(reason, state_, session_); }
   // The connection has published to a queue whose disk has failed: it is blocked as by an alarm while `on`. Call
   // update_reading() afterwards.
   void wait_for_disk(bool on) { session_.waits_for_disk = on; }

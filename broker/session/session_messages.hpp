@@ -90,13 +90,14 @@ struct RouteAbandoned {
   NodeId former_owner;
   NodeId owner;
 };
-// Queues have new epochs, and earlier changes of their owners may have been missed. OwnersMoved follows.
+// Queues have new epochs, and it is unknown what becomes of the unnumbered publishes to their former owners: those are
+// down, or earlier changes may have been missed. OwnersMoved follows.
 struct MovesMissed {
   std::span<const OwnerChanged> moves;
 };
 // Queues have new epochs, which the catalog already has.
 struct OwnersMoved {
-  std::span<const OwnerChanged> moves;
+  std::span<const OwnerChanged> moves;  // those after which the former owner may forward publishes of this shard
 };
 // Queues may have more partitions, or fewer in use.
 struct PartitionsUpdated {};

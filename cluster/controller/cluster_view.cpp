@@ -33,4 +33,20 @@ bool ClusterView::is_majority_reachable() const {
   return static_cast<std::size_t>(reachable) >= raft.configuration.majority();
 }
 
+bool ClusterView::awaits(NodeId node) const {
+  return !reaches(node) && catalog.node_available(node) && !outages.seems_ended(*catalog.node(node)) &&
+         !is_stopping(node);
+}
+
+bool ClusterView::may_regain_quorum() const {
+  std::size_t voters = 0;
+  bool has_disc_member = has_live_disc_member();
+  for (const raft::Member& member : raft.configuration.members()) {
+    if (!member.voter) continue;
+    if (reaches(member.id) || awaits(member.id)) ++voters;
+    has_disc_member |= member.kind == kDiscMember && awaits(member.id);
+  }
+  return has_disc_member && voters >= raft.configuration.majority();
+}
+
 }  // namespace warren::cluster

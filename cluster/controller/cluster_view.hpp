@@ -59,6 +59,11 @@ struct ClusterView {
   bool is_stopping(NodeId node) const;
   bool has_live_disc_member() const;
   bool is_majority_reachable() const;
+  // Whether the node is unreachable, and may be only paused or cut off: nothing suggests that its process has ended,
+  // and the wait limit has not passed.
+  bool awaits(NodeId node) const;
+  // Whether a majority and a disc member are reachable or awaited.
+  bool may_regain_quorum() const;
 };
 
 }  // namespace warren::cluster

@@ -114,9 +114,7 @@ class Controller {
   std::vector<broker::NodeDefinition> peers() const { return parts_.membership.peers(view()); }
   bool is_majority_reachable() const { return view().is_majority_reachable(); }
   const FailureDetector& detector() const { return parts_.liveness.detector(); }
-  std::vector<NodeId> unavailable_nodes(Instant now) const {
-    return parts_.liveness.unavailable_nodes(parts_.catalog, now);
-  }
+  AbsentPeers absent_peers(Instant now) const { return parts_.liveness.absent_peers(parts_.catalog, now); }
   const NodeStatus* status_of(NodeId node) const { return parts_.liveness.status_of(node, parts_.catalog); }
   std::uint8_t peer_alarms() const { return parts_.liveness.peer_alarms(parts_.catalog); }
   std::vector<NodeId> failed_disks() const { return parts_.liveness.failed_disks(parts_.catalog); }

@@ -8,6 +8,7 @@
 
 #include "base/ids.hpp"
 #include "broker/definitions/definitions.hpp"
+#include "broker/queue/move_timeouts.hpp"
 #include "cluster/controller/disc_rule.hpp"
 #include "cluster/controller/proposals/definition_limits.hpp"
 #include "cluster/controller/status/node_status.hpp"
@@ -48,6 +49,8 @@ struct ControllerSettings {
   DetectorSettings detector{.heartbeat_ms = 100, .down_after_ms = 600};
   // A process whose node was down for this time counts as ended, even if it still runs.
   Instant ended_after_ms = 60'000;
+  // How long clients wait for a node, a majority or a queue that may return (decision 33).
+  Instant wait_limit_ms = broker::timeouts::kDefaultWaitLimit_ms;
   NodeStatus status = {};  // initial status of this node
   NetsplitHandling partition = {};
   DefinitionLimits definition_limits = {};

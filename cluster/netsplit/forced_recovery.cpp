@@ -27,12 +27,17 @@ bool other_voters_ended(const ClusterView& view) {
 // A voter whose port refuses connections is unreachable at once. But it may run behind a firewall and see the same, and
 // then both would continue alone because of a short interruption. So a forced recovery, which cannot be undone, also
 // waits until the voter's last message is old enough.
+//
+// A voter that is only silent is probably paused, and gets nearly the whole wait limit. The rest of it lets mirrored
+// queues fail over before their clients are refused.
 bool are_other_voters_given_up(const ClusterView& view, Instant isolated_since, Instant now) {
   const DetectorSettings& settings = view.detector.settings();
   if (now < isolated_since + settings.give_up_after_ms() - settings.down_after_ms) return false;
   return std::ranges::all_of(view.raft.configuration.members(), [&](const raft::Member& member) {
-    return member.id == view.identity.self || !member.voter ||
-           view.detector.is_silent_since(member.id, now - settings.give_up_after_ms());
+    if (member.id == view.identity.self || !member.voter) return true;
+    const Instant least_ms = settings.give_up_after_ms();
+    const Instant silence_ms = view.awaits(member.id) ? view.outages.wait_limit_ms() - least_ms : 0;
+    return view.detector.is_silent_since(member.id, now - std::max(least_ms, silence_ms));
   });
 }
 

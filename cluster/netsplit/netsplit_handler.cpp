@@ -18,6 +18,13 @@ NetsplitSurvey survey_of(const std::vector<broker::NodeDefinition>& peers, const
   return survey;
 }
 
+// A pause closes all connections, so a short cut must not cause one. It comes before the wait limit, and before the
+// forced recovery that it has to prevent.
+bool delays_pause(NodeId node, const ClusterView& view, Instant now) {
+  const Instant silence_ms = view.outages.wait_limit_ms() - 2 * view.detector.settings().give_up_after_ms();
+  return view.awaits(node) && !view.detector.is_silent_since(node, now - silence_ms);
+}
+
 // The failure detector needs a majority of all nodes. After voters have resigned and stopped, so few nodes may run that
 // it never has one, and a node that fails would stay listed as running. Here a majority of the voters decides.
 void propose_down_nodes(const ClusterView& view, StepEffects& effects) {
@@ -80,7 +87,10 @@ void NetsplitHandler::update_pause(const NetsplitSurvey& survey, const ClusterVi
   std::erase_if(members, [&](const MemberView& member) {
     return member.id != view.identity.self && view.raft.configuration.has_resigned(member.id);
   });
-  const bool wanted = pause_rule_.update(view.handling, members, !survey.partials.empty(), now);
+  const auto is_awaited = [&](NodeId node) { return !is_paused_ && delays_pause(node, view, now); };
+  for (MemberView& member : members) member.is_reachable |= is_awaited(member.id);
+  const bool is_partial = !std::ranges::all_of(survey.partials, is_awaited, &PartialNetsplit::node);
+  const bool wanted = pause_rule_.update(view.handling, members, is_partial, now);
   if (wanted == is_paused_ || (is_paused_ && view.proposals.contains(pause_))) return;
   is_paused_ = wanted;
   effects.output.node_events.emplace_back(PauseChange{wanted});

@@ -29,6 +29,9 @@ constexpr RemovalRule kRemovalRules[] = {
      "they are persistent, both queues are durable, and the source has neither at-most-once nor a full backlog."},
     {RemovalReason::delayed_unroutable, Severity::notice, "Bind a queue, or give the exchange an alternate exchange."},
     {RemovalReason::damaged, Severity::warning, "Check the disk, and publish again what is missing."},
+    {RemovalReason::queue_unavailable, Severity::warning,
+     "Publish again what is missing. A publisher with confirms gets a nack instead, and a replicated queue continues "
+     "when its node fails."},
     {RemovalReason::unsynced_promotion, Severity::notice,
      "Publish again what is missing. With ha-sync-mode automatic, new mirrors get the older messages too."},
     {RemovalReason::divergent_discarded, Severity::notice,

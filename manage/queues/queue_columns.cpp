@@ -185,6 +185,9 @@ JsonValue state(const QueueListing& listing) {
   if (listing.stats == nullptr) return listing.unreachable ? "unreachable" : "down";
   if (!broker::is_supported(listing.definition.type)) return "unavailable";
   if (listing.definition.ref.epoch > broker::kLastEpochWithPositions) return "exhausted";
+  if (listing.phase == broker::QueuePhase::candidate) return "electing";
+  if (listing.phase == broker::QueuePhase::deleting) return "deleting";
+  if (listing.phase == broker::QueuePhase::transferring) return "transferring";
   return listing.synced_messages && !listing.definition.has_members()
              ? JsonValue(fmt::format("{{syncing, {}}}", *listing.synced_messages))
              : JsonValue("running");

@@ -9,6 +9,7 @@
 
 #include "broker/catalog/catalog.hpp"
 #include "broker/counts/queue_traffic.hpp"
+#include "broker/queue/phase.hpp"
 #include "broker/queue/queue.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/count_cells.hpp"
@@ -36,7 +37,8 @@ struct QueueListing {
   const broker::Queue* queue = nullptr;     // null: not on this shard
   broker::MessageBreakdown breakdown = {};  // if needs_breakdown()
   LastUse use = {};
-  std::vector<CopyProgress> copies = {};  // for the column kMemberProgress; the owner comes first
+  std::vector<CopyProgress> copies = {};                   // for the column kMemberProgress; the owner comes first
+  broker::QueuePhase phase = broker::QueuePhase::serving;  // only with stats
 };
 
 // In the row of one exclusive queue in the HTTP API: its connection.

@@ -46,13 +46,16 @@ struct ClusterSettings {
   bool name_given = false;  // cluster_name was set: new nodes on one host with the same cluster name form a cluster
   std::int64_t heartbeat_ms = 100;
   std::int64_t down_after_ms = 600;
-  std::int64_t publish_timeout_ms = 10'000;
+  std::int64_t publish_timeout_ms = 0;  // 0: as long as `ended_after_s`
   std::int64_t ended_after_s = 60;
   cluster::NetsplitHandling partition;
   std::string partition_alias;  // the name of another mode of RabbitMQ that was read as `auto`; empty: none
   std::string zone;             // empty: none
   cluster::PlacementSettings placement;
   TlsFiles tls;  // between nodes
+
+  // How long clients wait for a queue that cannot serve yet.
+  std::int64_t wait_limit_ms() const { return publish_timeout_ms != 0 ? publish_timeout_ms : ended_after_s * 1000; }
 };
 
 // By its name in rabbitmq.conf.

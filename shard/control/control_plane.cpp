@@ -100,8 +100,9 @@ void ControlPlane::share_node_states() {
   FlowControl& flow = shard_.flow;
   sender.announce_unreachable(running_but_unreachable(catalog(), controller.detector()));
   if (shard_.sessions.totals().set_peers(controller.peer_connections())) share_clients();
-  const std::vector<NodeId> unavailable = controller.unavailable_nodes(now_ms());
-  if (shard_.follower.set_unavailable_nodes(unavailable)) sender.announce_unavailable(unavailable);
+  // The catalog may have taken a node off the lists since the last call, so each comparison alone can miss a change.
+  const cluster::AbsentPeers absent = controller.absent_peers(now_ms());
+  if (shard_.follower.set_absent_peers(absent) || absent != sender.announced_absent()) sender.announce_absent(absent);
   if (const std::vector<NodeId> failed = controller.failed_disks(); sender.announce_failed_disks(failed)) {
     flow.set_failed_disks(failed);
     flow.update_alarms();

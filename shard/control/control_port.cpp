@@ -75,7 +75,7 @@ void ControlProxy::apply_node_states(const ShardBatch& batch) {
     flow.update_alarms();
   }
   if (batch.unreachable) shard_.sender.windows().set_unreachable(*batch.unreachable);
-  if (batch.unavailable) (void)shard_.follower.set_unavailable_nodes(*batch.unavailable);
+  if (batch.absent_peers) (void)shard_.follower.set_absent_peers(*batch.absent_peers);
   if (batch.connections) shard_.sessions.connections().set_remote(*batch.connections);
 }
 

@@ -50,8 +50,8 @@ class CatalogFollower {
   virtual void follow(const CatalogActions& actions) = 0;
   // Replaces the catalog with a snapshot. `divergent`: the queues of this shard that may have divergent messages then.
   virtual void replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent) = 0;
-  // These nodes have been unreachable for too long to wait for them. Returns whether the list is a new one.
-  virtual bool set_unavailable_nodes(const std::vector<NodeId>& nodes) = 0;
+  // Returns whether they are other ones than the shard has known.
+  virtual bool set_absent_peers(const cluster::AbsentPeers& absent) = 0;
   // Processes the batches that have waited for a newer catalog.
   virtual void release_held_batches() = 0;
 

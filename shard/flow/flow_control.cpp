@@ -10,21 +10,16 @@
 #include "broker/queue/undeliverable.hpp"
 
 namespace warren::shard {
-namespace {
 
-// Publishers must wait while order barriers hold more bytes of publishes than this.
-constexpr std::size_t kBarrierBytesMax = 4 << 20;
-
-}  // namespace
+std::string FlowControl::name_of(NodeId node) const {
+  const broker::NodeDefinition* definition = parts_.catalog.node(node);
+  return definition == nullptr ? std::to_string(node.value) : definition->name;
+}
 
 std::vector<NodeId> FlowControl::update_stalled_nodes(Instant now) {
   const PublishWindows::Changes changes = parts_.windows.update(now);
   for (const NodeId node : changes.relieved) parts_.queues.on_peer_found(node);
   if (changes.stalled.empty() && changes.recovered.empty()) return {};
-  const auto name_of = [this](NodeId node) {
-    const broker::NodeDefinition* definition = parts_.catalog.node(node);
-    return definition == nullptr ? std::to_string(node.value) : definition->name;
-  };
   for (const NodeId node : changes.stalled) {
     parts_.sessions.notify(broker::NodeStalled{node});
     parts_.queues.restart_replication(node);
@@ -39,7 +34,7 @@ std::vector<NodeId> FlowControl::update_stalled_nodes(Instant now) {
       parts_.pending.warn(fmt::format("peer: {} messages to queues of node {} rejected or dropped while it was stalled",
                                       rejected, name_of(node)));
   }
-  parts_.sessions.resume_publishers(parts_.windows);
+  resume_publishers();
   return changes.stalled;
 }
 
@@ -47,22 +42,49 @@ bool FlowControl::reject_if_stalled(broker::AddressedCommand& addressed) {
   auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
   const broker::QueueDefinition* queue = enqueue == nullptr ? nullptr : parts_.catalog.queue(addressed.to.id);
   if (queue == nullptr) return false;
-  const NodeId stalled =
-      parts_.windows.stalled_for(*queue, enqueue->is_numbered() ? enqueue->is_awaited : enqueue->sequence != 0);
+  const NodeId stalled = parts_.windows.stalled_for(*queue, enqueue->wants_confirm());
   if (!stalled) return false;
   parts_.windows.count_rejected(stalled);
-  enqueue->is_refused = enqueue->is_numbered();
-  if (enqueue->is_refused) return false;
-  broker::reply_unreachable(addressed.to, addressed.command, parts_.pending.session_events);
-  return true;
+  return broker::refuse_publish(queue->ref.id, *enqueue, parts_.pending.session_events, parts_.queues.removals());
 }
 
-void FlowControl::pause_for_mirrors(const broker::AddressedCommand& addressed) {
-  const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
-  const broker::QueueDefinition* queue = enqueue == nullptr ? nullptr : parts_.catalog.queue(addressed.to.id);
-  if (queue == nullptr) return;
+// ---- credit ----
+
+bool FlowControl::is_full(const Destination& destination) const {
+  if (const auto* shard = std::get_if<ShardAddress>(&destination)) return parts_.windows.full(*shard);
+  const QueueId queue = std::get<QueueId>(destination);
+  return parts_.resender.is_full(queue) || parts_.order_barriers.is_full(queue);
+}
+
+void FlowControl::pause_if_full(SessionRef publisher, QueueId id) {
+  if (is_full(id)) parts_.sessions.pause_publisher(publisher, id);
+  const broker::QueueDefinition* queue = parts_.windows.any_full() ? parts_.catalog.queue(id) : nullptr;
+  if (queue == nullptr || !parts_.queues.has(id)) return;
   for (const ShardAddress& window : parts_.windows.full_mirror_windows(*queue, parts_.catalog))
-    parts_.sessions.pause_publisher(enqueue->publisher, window);
+    parts_.sessions.pause_publisher(publisher, window);
+}
+
+void FlowControl::resume_publishers() {
+  parts_.sessions.resume_publishers([this](const Destination& destination) { return is_full(destination); });
+}
+
+void FlowControl::on_peer_absent(NodeId node) {
+  parts_.sessions.resume_publishers([this, node](const Destination& destination) {
+    const auto* shard = std::get_if<ShardAddress>(&destination);
+    return (shard == nullptr || shard->node != node) && is_full(destination);
+  });
+}
+
+// The reason names no queue: a publisher needs no permission for the queues behind an exchange.
+void FlowControl::report_waits() {
+  parts_.sessions.report_waits([this](const Destination& destination) {
+    std::string reason = "waiting for a queue";
+    if (const auto* shard = std::get_if<ShardAddress>(&destination))
+      reason = "waiting for node " + name_of(shard->node);
+    else if (const broker::QueueDefinition* queue = parts_.catalog.queue(std::get<QueueId>(destination)))
+      reason = "waiting for a replicated queue of node " + name_of(queue->owner);
+    return reason.substr(0, limits::kShortStringBytesMax);
+  });
 }
 
 // ---- failed disks ----
@@ -102,8 +124,8 @@ void FlowControl::check_paused_publishers() {
   const bool congested = is_congested();
   parts_.sessions.pause_publishers(congested);
   const bool window_freed = parts_.windows.take_freed();
-  if (window_freed || (!congested && alarms_.blocking() == broker::session::kNoAlarm))
-    parts_.sessions.resume_publishers(parts_.windows);
+  if (parts_.resender.take_freed() || window_freed || (!congested && alarms_.blocking() == broker::session::kNoAlarm))
+    resume_publishers();
 }
 
 bool FlowControl::is_congested() const {
@@ -112,7 +134,7 @@ bool FlowControl::is_congested() const {
   const bool is_disk_busy =
       parts_.wal_tracker.is_full() || (parts_.store_scheduler.is_busy() && parts_.queues.paging().is_overfull());
   // A failed disk stays busy, and blocks only the publishers that need it.
-  return (is_disk_busy && !has_own_disk_failed()) || parts_.order_barriers.held_bytes() > kBarrierBytesMax;
+  return is_disk_busy && !has_own_disk_failed();
 }
 
 void FlowControl::update_alarms() {
@@ -125,7 +147,7 @@ void FlowControl::update_alarms() {
   unblock_for_disks();
   const bool has_own_changed = change.own_changed;
   parts_.control.on_alarms_changed(std::move(change));
-  if (parts_.sessions.set_alarms(alarms_.blocking())) parts_.sessions.resume_publishers(parts_.windows);
+  if (parts_.sessions.set_alarms(alarms_.blocking())) resume_publishers();
   if (has_own_changed) check_paused_publishers();
 }
 

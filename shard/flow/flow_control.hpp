@@ -4,12 +4,14 @@
 #include <map>
 #include <set>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "shard/control/control_port.hpp"
 #include "shard/queues/queue_host.hpp"
 #include "shard/routing/order_barriers.hpp"
 #include "shard/routing/publish_windows.hpp"
+#include "shard/routing/resender.hpp"
 #include "shard/sessions/session_host.hpp"
 #include "shard/status/alarms.hpp"
 #include "shard/storage/store_scheduler.hpp"
@@ -17,7 +19,7 @@
 
 namespace warren::shard {
 
-// All publishers wait during an alarm and while the shard is congested. A single publisher waits while a window to
+// All publishers wait during an alarm and while the shard is congested. A single publisher waits while a destination to
 // which it has published is full, or while the disk of a queue that has to store its message has failed. Consumers
 // never wait.
 class FlowControl {
@@ -29,6 +31,7 @@ class FlowControl {
     const WalTracker& wal_tracker;
     const StoreScheduler& store_scheduler;
     const OrderBarriers& order_barriers;
+    Resender& resender;
     PublishWindows& windows;
     SessionHost& sessions;
     QueueHost& queues;
@@ -38,12 +41,20 @@ class FlowControl {
 
   explicit FlowControl(const Parts& parts) : parts_(parts) {}
 
-  // Whether publishers must wait for the disk or for order barriers.
+  // Whether publishers must wait for the disk.
   bool is_congested() const;
   // Call when a congestion may have begun or ended, or a window may have got room.
   void check_paused_publishers();
-  // Stops reading the publisher if the window to a mirror of the queue is full.
-  void pause_for_mirrors(const broker::AddressedCommand& addressed);
+  // Call when a destination has got room.
+  void resume_publishers();
+  // Stops reading the publisher if it has no credit left for the queue, or if the queue is on this node and the window
+  // to one of its mirrors is full.
+  void pause_if_full(SessionRef publisher, QueueId queue);
+  // Resumes the publishers that wait for the window to this node, because their messages may go elsewhere by now. Those
+  // that still need the node are paused again by their next publish.
+  void on_peer_absent(NodeId node);
+  // Notifies the publishers that have long waited for credit. Call at the deadline of the sessions.
+  void report_waits();
 
   // The nodes with an alarm of a failed disk, as the controller knows them. update_alarms() must follow.
   void set_failed_disks(const std::vector<NodeId>& nodes) { failed_elsewhere_ = nodes; }
@@ -70,6 +81,8 @@ class FlowControl {
 
  private:
   bool has_own_disk_failed() const { return (alarms_.own() & broker::session::kDiskFailureAlarm) != 0; }
+  bool is_full(const Destination& destination) const;
+  std::string name_of(NodeId node) const;
   bool is_on_failed_disk(QueueId queue) const;
 
   Parts parts_;

@@ -40,7 +40,7 @@ MessageJob::MessageJob(std::uint64_t id, const broker::Queue& queue, manage::Mes
 
 Instant MessageJob::deadline() const {
   if (!is_running()) return kNever;
-  if (publisher_.unconfirmed() != 0) return stepped_ms_ + kJobCheck_ms;
+  if (publisher_.unconfirmed() != 0 || is_held_) return stepped_ms_ + kJobCheck_ms;
   if (!batch_.empty() || is_cancelled_ || !error_.empty() || is_complete()) return 0;
   return scan_->is_waiting() ? stepped_ms_ + kJobCheck_ms : next_batch_us_ / 1000;
 }
@@ -57,6 +57,15 @@ void MessageJob::step(const JobContext& context, WorkBudget& work) {
   publisher_.take_sent_until(now - kJobConfirmTimeout_ms);
   publisher_.take_unreachable(context.catalog);
   if (publisher_.unconfirmed() != 0) return;
+  const QueueGate::Verdict verdict = query_.is_dry_run ? QueueGate::Verdict::run : context.queues.admit_job(queue_.id);
+  is_held_ = verdict == QueueGate::Verdict::hold;
+  if (is_held_) return;
+  if (verdict == QueueGate::Verdict::refuse) {
+    Position& copied_end = context.queues.copied_end(queue_.id);
+    for (const Selected& one : batch_) copied_end = std::max(copied_end, one.removal.position + 1);
+    error_ = "the queue lacks a majority of its copies, or is being deleted";
+    return scan_.reset();
+  }
   finish_batch(context);
   scanned_ = scan_->scanned();
   if (!is_permitted(context.catalog)) error_ = fmt::format("user '{}' has lost the permission", user_);

@@ -81,6 +81,7 @@ class MessageJob {
   std::uint64_t skipped_ = 0;   // expired messages, and dead letters without an origin
   std::uint64_t repeated_ = 0;  // left the queue in another way while their copy was unconfirmed
   std::string error_;
+  bool is_held_ = false;  // by the gate of the queue, in the last step
   bool is_cancelled_ = false;
 };
 

@@ -58,7 +58,7 @@ ConfirmedPublisher::EndedPublishes ConfirmedPublisher::take_sent_until(Instant t
 }
 
 ConfirmedPublisher::EndedPublishes ConfirmedPublisher::take_unreachable(const broker::Catalog& catalog) {
-  return take_lost([&](const SentPublish& sent) { return !catalog.node_reachable(sent.owner); });
+  return take_lost([&](const SentPublish& sent) { return !catalog.node_available(sent.owner); });
 }
 
 ConfirmedPublisher::EndedPublishes ConfirmedPublisher::on_peer_reset(NodeId node) {

@@ -4,16 +4,16 @@
 //
 //   serving    it has no entry here
 //   deleting   the deletion is proposed. The queue keeps its messages and consumers, but publishes and requests wait
-//              here, so that nothing is confirmed that the deletion would take with it. If the controller refuses, they
-//              go to the queue, which is serving again
+//              at its gate, so that nothing is confirmed that the deletion would take with it. If the controller
+//              refuses, they go to the queue, which is serving again
 //   deleted    the catalog has dropped the queue. The client's reply waits until the other nodes have done so too
 //
 // A partition cannot decide alone, so it only *agrees*, and the client's session proposes the deletion. The partition
 // keeps serving until a publish or a consumer would break a condition of the client. Then it proposes a *veto*, and
 // waits for the result as if it were deleting. The order in the controller's log decides between deletion and veto.
 //
-// Nothing waits without a bound. When too many publishes are held, or the controller does not know whether the deletion
-// will be applied, a queue that is deleting answers like one whose owner is unreachable.
+// When the controller does not know whether the deletion will be applied, the deletion is *in doubt*, and nothing waits
+// for it any more.
 #pragma once
 
 #include <cstdint>
@@ -34,16 +34,12 @@ namespace warren::shard {
 
 // Requires: the referenced objects outlive the call.
 struct DeletionEffects {
-  std::vector<broker::AddressedCommand>& requeued_commands;  // were held; older than all others
   std::vector<broker::AddressedEvent>& events;
   broker::OwnerProposals proposals;
 };
 
 class QueueDeletions {
  public:
-  // Publishes that one queue may hold at the end of a batch, in delivery_window_bytes().
-  static constexpr std::int64_t kHeldBytesMax = 16 << 20;
-
   // Requires: the catalog outlives this.
   QueueDeletions(const broker::Catalog& catalog, NodeId self, ShardIndex shard)
       : catalog_(catalog), self_{{}, self, shard} {}
@@ -51,6 +47,7 @@ class QueueDeletions {
   bool empty() const { return running_.empty() && agreements_.empty(); }
   // Whether the queue is deleting or deleted, or waits for its veto.
   bool contains(QueueId queue) const { return running_.contains(queue); }
+  bool is_in_doubt(QueueId queue) const { return contains(queue) && running_.find(queue)->is_in_doubt; }
 
   // Proposes the deletion, unless one is running. In both cases the request's reply waits for the result. A partition
   // agrees instead, and replies at once.
@@ -59,24 +56,18 @@ class QueueDeletions {
   bool needs_veto(QueueId queue, std::span<const broker::AddressedCommand> commands);
   // Proposes the veto. Requires: needs_veto().
   void veto(QueueRef queue, DeletionEffects effects);
-  // Holds or answers the commands that a queue must not get while it is deleting. Returns the rest. Requires:
-  // contains(queue).
-  std::span<broker::AddressedCommand> admit(QueueId queue, std::span<broker::AddressedCommand> commands,
-                                            DeletionEffects effects);
-  // Stops holding if the queue has too many publishes waiting.
-  void end_batch(QueueId queue, DeletionEffects effects);
   void on_result(const broker::DeletionResult& result, DeletionEffects effects);
 
-  // The catalog has dropped the queue, which had this many messages. The held commands are answered as for any deleted
-  // queue. Returns the cause of this shard's own proposal; without one, another node has made a request.
-  broker::DeletionCause on_deleted(QueueId queue, std::uint64_t messages, DeletionEffects effects);
+  // The catalog has dropped the queue, which had this many messages. Returns the cause of this shard's own proposal;
+  // without one, another node has made a request.
+  broker::DeletionCause on_deleted(QueueId queue, std::uint64_t messages);
   // A snapshot lacks the queue. It does not show whether this shard's proposal has deleted the queue, or a request that
   // came first, so on_deleted() will neither log nor return the cause of that proposal.
   void forget_cause(QueueId queue);
   // The catalog has this epoch for the queue. A deletion of another one cannot be applied any more, and sessions repeat
   // their requests.
-  void on_epoch(QueueRef queue, DeletionEffects effects);
-  // The node's sessions count their requests and publishes to this queue as lost.
+  void on_epoch(QueueRef queue);
+  // The node's sessions count their requests to this queue as lost.
   void on_peer_reset(QueueId queue, NodeId node);
 
   LogLines take_log() { return std::exchange(log_, {}); }
@@ -87,9 +78,7 @@ class QueueDeletions {
     broker::DeletionCause cause = broker::DeletionCause::request;
     std::string log_text = {};                         // empty: a client has requested it, or the queue is transient
     std::vector<broker::AddressedEvent> replies = {};  // DeleteReply and CancelOk
-    std::vector<broker::AddressedCommand> held = {};   // empty unless is_holding
-    std::int64_t held_bytes = 0;                       // of the publishes that were held
-    bool is_holding = true;                            // otherwise commands are refused
+    bool is_in_doubt = false;                          // then `replies` is empty
   };
 
   // The promise of a partition to keep the conditions of a deletion true.
@@ -103,7 +92,6 @@ class QueueDeletions {
   void agree(broker::DeletionRequest request, const broker::QueueDefinition& first, DeletionEffects effects);
   // Partition 0 of the queue; null: the queue is gone, or no partition.
   const broker::QueueDefinition* first_partition(QueueId queue) const;
-  static void stop_holding(Deletion& deletion, DeletionEffects effects);
 
   const broker::Catalog& catalog_;
   SessionRef self_;  // this node and shard

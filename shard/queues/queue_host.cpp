@@ -10,7 +10,6 @@
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
-#include "shard/flow/member_publishes.hpp"
 
 namespace warren::shard {
 namespace {
@@ -36,6 +35,41 @@ broker::Majority majority_state(const broker::Catalog& catalog, const LocalQueue
   if (!hosted.has_members) return broker::Majority::not_needed;
   const broker::QueueDefinition* queue = catalog.queue(hosted.ref.id);
   return queue != nullptr && has_majority(catalog, *queue) ? broker::Majority::online : broker::Majority::lost;
+}
+
+// A queue with members stores every message. Clients see the properties, which keep their delivery mode.
+void make_persistent(std::span<broker::AddressedCommand> commands) {
+  for (broker::AddressedCommand& addressed : commands) {
+    auto* publish = std::get_if<broker::Enqueue>(&addressed.command);
+    if (publish == nullptr || publish->message->traits().persistent) continue;
+    const broker::Message& message = *publish->message;
+    broker::MessageTraits traits = message.traits();
+    traits.persistent = true;
+    publish->message =
+        broker::make_message(message.exchange(), message.routing_key(), message.properties(), message.body(), traits);
+  }
+}
+
+// Returns those of the commands for a former epoch that the queue should get.
+std::span<broker::AddressedCommand> carry_over(std::span<broker::AddressedCommand> commands,
+                                               const broker::Catalog& catalog) {
+  const auto is_void = [&](const broker::AddressedCommand& one) {
+    // A node that is down may run on the other side of a netsplit, and send its numbered publishes to the owner there.
+    // If both sides accepted them, they would be in the queue twice. Otherwise it sends them here again.
+    const auto* publish = std::get_if<broker::Enqueue>(&one.command);
+    const broker::NodeDefinition* resender =
+        publish != nullptr && publish->is_numbered() ? catalog.node(publish->publisher.node) : nullptr;
+    return !valid_across_epochs(one.command) || (resender != nullptr && resender->may_return);
+  };
+  commands = {commands.begin(), std::remove_if(commands.begin(), commands.end(), is_void)};
+  for (broker::AddressedCommand& one : commands) {
+    auto* publish = std::get_if<broker::Enqueue>(&one.command);
+    if (publish == nullptr) continue;
+    publish->is_late = true;
+    // The broker repeats its own publishes at a failover, but a former owner that was only paused forwards them too.
+    publish->redelivered |= !publish->is_numbered() && broker::service_of(publish->publisher.id).has_value();
+  }
+  return commands;
 }
 
 bool may_request_deletion(const broker::AddressedCommand& addressed) {
@@ -150,11 +184,9 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   const broker::QueueStats stats = hosted ? hosted->queue->stats() : broker::QueueStats();
   const std::uint64_t messages = stats.ready + stats.unacked;
   const bool is_proposed_here = deletions_.contains(id);
-  const broker::DeletionCause cause = deletions_.on_deleted(id, messages, effects.of_deletions());
+  const broker::DeletionCause cause = deletions_.on_deleted(id, messages);
   if (!hosted) return;
   ++statistics_.host_counts().deleted;
-  transfers_.end(id, effects.of_transfers());
-  end_election(*hosted, effects);
   const bool ends_with_connection = hosted->is_exclusive && !is_proposed_here;
   removals_.record(reason_of_deletion(ends_with_connection ? broker::DeletionCause::auto_delete : cause), id, messages);
   // If the deletion is discarded with its generation, the queue returns with the same id. A restart must not find these
@@ -168,15 +200,15 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   hosted->queue->on_deleted(out);
   at_most_once_dead_letters_.resize(dead_letters);
   if (hosted->replicator != nullptr) hosted->replicator->release_all(effects.session_events);
-  erase(*hosted);
+  erase(*hosted, effects);
 }
 
 void QueueHost::start_deletions(HostEffects effects) {
   for (broker::DeletionRequest& request : std::exchange(deletion_requests_, {})) {
     // Commands that wait for a transfer may use the queue. No request with a reply gets past them, and an unused queue
     // asks again.
-    if (transfers_.holds_commands(request.queue.id)) continue;
-    transfers_.end(request.queue.id, effects.of_transfers());
+    if (transfers_.has_begun(request.queue.id)) continue;
+    transfers_.end(request.queue.id);
     deletions_.start(std::move(request), effects.of_deletions());
   }
 }
@@ -185,7 +217,7 @@ void QueueHost::on_deletion_result(const broker::DeletionResult& result, HostEff
   const OpenQueue hosted = open(result.queue.id, effects);
   if (!hosted) return deletions_.on_result(result, effects.of_deletions());
   // A CancelOk must follow the deliveries that still wait for the mirrors.
-  deletions_.on_result(result, {effects.requeued_commands, hosted.begin_input().events, effects.proposals});
+  deletions_.on_result(result, {hosted.begin_input().events, effects.proposals});
 }
 
 std::span<const NodeId> QueueHost::away_nodes() {
@@ -211,7 +243,10 @@ void QueueHost::list_nodes() {
   });
 }
 
-void QueueHost::erase(LocalQueue& hosted) {
+void QueueHost::erase(LocalQueue& hosted, const HostEffects& effects) {
+  transfers_.end(hosted.ref.id);
+  end_election(hosted);
+  gate_.end(hosted.ref.id, effects.of_gate());
   paging_.lists().remove(hosted.paged);
   statistics_.remove(hosted.traffic.get());
   last_found_ = nullptr;
@@ -225,8 +260,27 @@ LocalQueue* QueueHost::find(QueueId id) {
   return found == nullptr ? nullptr : last_found_;
 }
 
+broker::QueuePhase QueueHost::phase_of(const LocalQueue& hosted) const {
+  return phase_of(hosted, majority_state(catalog_, hosted));
+}
+
+broker::QueuePhase QueueHost::phase_of(const LocalQueue& hosted, broker::Majority majority) const {
+  using enum broker::QueuePhase;
+  if (hosted.election != nullptr) return candidate;
+  if (deletions_.contains(hosted.ref.id)) return deleting;
+  if (transfers_.has_begun(hosted.ref.id)) return transferring;
+  return majority == broker::Majority::lost ? no_majority : serving;
+}
+
+void QueueHost::update_gate(LocalQueue& hosted, const Now& now, const HostEffects& effects) {
+  const QueueId id = hosted.ref.id;
+  if (const broker::QueuePhase phase = phase_of(hosted); !gate_.is_open(id, phase)) [[unlikely]]
+    gate_.update(id, phase, deletions_.is_in_doubt(id), now.instant_ms, effects.of_gate());
+}
+
 broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffects& effects) {
   const CommitPath commit = hosted.replicator == nullptr ? through_wal(effects) : through_mirrors(*hosted.replicator);
+  const broker::Majority majority = majority_state(catalog_, hosted);
   return {.events = commit.events,
           .dead_letters = at_most_once_dead_letters_,
           .deletions = deletion_requests_,
@@ -235,8 +289,9 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffe
           .erased_chunks = effects.erased_chunks,
           .replication = commit.mirror_records,
           .dead_letters_full = dead_letter_publisher_.full(),
-          .majority = hosted.election != nullptr ? broker::Majority::lost : majority_state(catalog_, hosted),
-          .may_be_outdated = hosted.election != nullptr,
+          .majority = hosted.election != nullptr ? broker::Majority::lost : majority,
+          .phase = phase_of(hosted, majority),
+          .wait_limit_ms = gate_.wait_limit_ms(),
           .dropped = &dropped_,
           .counts = &statistics_.begin_call(hosted.traffic.get()),
           .host_counts = &statistics_.host_counts(),
@@ -251,12 +306,9 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
   const OpenQueue hosted = open_with_policy(to.id, now, effects);
   if (!hosted) return false;
   if (to.epoch < hosted->ref.epoch) [[unlikely]] {
-    const auto invalid = [](const broker::AddressedCommand& one) { return !valid_across_epochs(one.command); };
-    commands = {commands.begin(), std::remove_if(commands.begin(), commands.end(), invalid)};
+    commands = carry_over(commands, catalog_);
     if (commands.empty()) return true;
   }
-  if (!transfers_.empty() && transfers_.hold(to.id, commands)) return true;
-  if (hosted->election != nullptr && hosted->election->hold(commands)) return true;
   // A deletion must begin before the queue gets the next command.
   while (!commands.empty()) {
     const auto request = std::ranges::find_if(commands, may_request_deletion);
@@ -271,17 +323,17 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
 
 void QueueHost::run_commands(const OpenQueue& hosted, std::span<broker::AddressedCommand> commands, const Now& now,
                              HostEffects effects) {
-  if (!deletions_.empty()) [[unlikely]] {
-    if (deletions_.needs_veto(hosted->ref.id, commands)) {
-      transfers_.end(hosted->ref.id, effects.of_transfers());
-      deletions_.veto(hosted->ref, effects.of_deletions());
-    }
-    if (deletions_.contains(hosted->ref.id))
-      commands = deletions_.admit(hosted->ref.id, commands, effects.of_deletions());
+  const QueueId id = hosted->ref.id;
+  if (!deletions_.empty() && !transfers_.has_begun(id) && deletions_.needs_veto(id, commands)) [[unlikely]] {
+    transfers_.end(id);
+    deletions_.veto(hosted->ref, effects.of_deletions());
   }
   broker::QueueEffects out = hosted.begin_input();
-  if (out.majority != broker::Majority::not_needed)
-    commands = admit_publishes(commands, out.majority == broker::Majority::online, effects.session_events);
+  if (!gate_.is_open(id, out.phase)) [[unlikely]] {
+    commands = gate_.admit(id, out.phase, commands, now.instant_ms, effects.of_gate());
+    if (commands.empty()) return;
+  }
+  if (hosted->has_members) make_persistent(commands);
   hosted->queue->step(commands, now, out);
   if (!deletion_requests_.empty()) start_deletions(effects);
 }
@@ -290,6 +342,7 @@ std::size_t QueueHost::remove_ready(QueueId id, broker::Level level, std::span<c
                                     const Now& now, HostEffects effects) {
   const OpenQueue hosted = open_with_policy(id, now, effects);
   broker::QueueEffects out = hosted.begin_input();
+  WARREN_CHECK(out.phase != broker::QueuePhase::candidate, "a candidate removes no messages");
   return hosted->queue->remove_ready(level, removals, now, out);
 }
 
@@ -314,11 +367,14 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     if (hosted->has_members) out.running_nodes = running_nodes();
     hosted->queue->end_batch(now, out);
     if (!deletion_requests_.empty()) start_deletions(effects);
-    if (!deletions_.empty()) deletions_.end_batch(id, effects.of_deletions());
+    update_gate(*hosted, now, effects);
     statistics_.end_call(hosted->traffic, *hosted->queue);
     if (out.has_blocked_dead_letters) blocked_dead_letters_.push_back(id);
     finish_replication(*hosted, out.majority, now, effects);
-    if (!transfers_.empty()) transfers_.step(hosted->ref, hosted->replicator.get(), now, effects.of_transfers());
+    if (transfers_.contains(id)) {
+      transfers_.step(hosted->ref, hosted->replicator.get(), now, proposals);
+      update_gate(*hosted, now, effects);
+    }
     schedule(*hosted);
     paging_.lists().update(hosted->paged);
     const broker::ChunkIndex* chunks = hosted->paged.messages.chunks();
@@ -340,12 +396,18 @@ void QueueHost::tick(QueueId id, const Now& now, HostEffects effects) {
   hosted->scheduled_ms = kNever;
   broker::QueueEffects out = hosted.begin_input();
   out.away_nodes = away_nodes();
-  if (hosted->queue->next_deadline() <= now.instant_ms) hosted->queue->tick(now, out);
+  if (hosted->queue->next_deadline() <= now.instant_ms && !is_at_rest(out.phase)) hosted->queue->tick(now, out);
   if (hosted->transfer_retry_ms <= now.instant_ms) check_preferred_owner(*hosted, now);
 }
 
 void QueueHost::on_node_ended(NodeId node, const Now& now, HostEffects effects) {
   sweep_.add(PeerEvent{PeerEvent::Kind::ended, node, now});
+  sweep_queues(SweepScope::changed, now, effects);
+}
+
+void QueueHost::on_peer_absent(NodeId node, const Now& now, HostEffects effects) {
+  if (!catalog_.node_reachable(node)) absences_.on_lost(node, now.instant_ms);
+  restart_replication(node);
   sweep_queues(SweepScope::changed, now, effects);
 }
 
@@ -359,7 +421,10 @@ void QueueHost::apply_peer_changes(LocalQueue& hosted, HostEffects effects) {
   bool touched = false;
   for (const PeerEvent& change : sweep_.changes_after(std::exchange(hosted.seen_changes, sweep_.change_count()))) {
     broker::QueueEffects out = queue_effects(hosted, effects);
-    if (change.kind == PeerEvent::Kind::reset) deletions_.on_peer_reset(hosted.ref.id, change.node);
+    if (change.kind == PeerEvent::Kind::reset) {
+      deletions_.on_peer_reset(hosted.ref.id, change.node);
+      gate_.on_peer_reset(hosted.ref.id, change.node, change.has_ended);
+    }
     if (hosted.election != nullptr) hosted.election->on_peer_changed(change.node);
     touched |= hosted.election != nullptr;
     touched |= apply_peer_change(change, *hosted.queue, hosted.replicator.get(), out);
@@ -371,6 +436,8 @@ void QueueHost::apply_peer_changes(LocalQueue& hosted, HostEffects effects) {
 
 Instant QueueHost::deadline_of(const LocalQueue& hosted) const {
   Instant deadline = hosted.queue->next_deadline();
+  if (deadline != kNever && is_at_rest(phase_of(hosted))) deadline = kNever;
+  deadline = std::min(deadline, gate_.deadline(hosted.ref.id));
   if (hosted.replicator != nullptr) deadline = std::min(deadline, hosted.replicator->deadline());
   if (hosted.election != nullptr) deadline = std::min(deadline, hosted.election->deadline());
   if (!transfers_.empty()) deadline = std::min(deadline, transfers_.deadline(hosted.ref.id));
@@ -397,6 +464,7 @@ void QueueHost::publish_dead_letter(const broker::Delivery& dead, const Now& now
 void QueueHost::check_invariants() const {
   mirrors_.check_invariants();
   transfers_.check_invariants();
+  gate_.check_invariants();
   std::size_t in_transfer = 0;
   std::size_t elections = 0;
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {

@@ -28,6 +28,7 @@
 #include "shard/queues/dead_letter_publisher.hpp"
 #include "shard/queues/local_queue.hpp"
 #include "shard/queues/queue_deletions.hpp"
+#include "shard/queues/queue_gate.hpp"
 #include "shard/queues/queue_paging.hpp"
 #include "shard/queues/queue_statistics.hpp"
 #include "shard/queues/queue_sweep.hpp"
@@ -73,9 +74,9 @@ struct HostEffects {
             .stalled = stalled,
             .overloaded = overloaded};
   }
-  mirror::TransferEffects of_transfers() const { return {queue_commands, requeued_commands, proposals}; }
-  mirror::ElectionEffects of_election() const { return {outbound_replication, requeued_commands, proposals}; }
-  DeletionEffects of_deletions() const { return {requeued_commands, session_events, proposals}; }
+  mirror::ElectionEffects of_election() const { return {outbound_replication, proposals}; }
+  DeletionEffects of_deletions() const { return {session_events, proposals}; }
+  GateEffects of_gate() const { return {requeued_commands, session_events}; }
 };
 
 // The settings of a queue or mirror on a node with this storage. `policy`: null if there is none.
@@ -86,7 +87,8 @@ broker::QueueSettings hosted_settings(const broker::Catalog& catalog, const Stor
 class QueueHost {
  public:
   QueueHost(const broker::Catalog& catalog, broker::Router& router, Timers& timers, const StorageSettings& storage,
-            ShardIndex shard = 0, NodeId self = {}, broker::DeferredConsumers* deferred_consumers = nullptr)
+            ShardIndex shard = 0, NodeId self = {}, broker::DeferredConsumers* deferred_consumers = nullptr,
+            Instant wait_limit_ms = broker::timeouts::kDefaultWaitLimit_ms)
       : catalog_(catalog),
         self_(self),
         timers_(timers),
@@ -100,6 +102,7 @@ class QueueHost {
         streams_{{broker::session_id(broker::Service::stream_commits), self, shard}},
         deferred_consumers_(deferred_consumers),
         removals_(catalog),
+        gate_(wait_limit_ms, removals_),
         dead_letter_publisher_(catalog, router, removals_),
         statistics_(catalog) {}
 
@@ -137,7 +140,10 @@ class QueueHost {
   // Gives commands to their queue, or drops those whose epoch is over. False: the queue is not here. Requires: all are
   // for the same queue.
   bool step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects);
-  // See Queue::remove_ready(). end_batch must follow. Requires: the queue is here.
+  // These require: the queue is here.
+  broker::QueuePhase phase(QueueId id) const { return phase_of(*find(id)); }
+  QueueGate::Verdict admit_job(QueueId id) const { return gate_.admit_job(id, phase(id)); }
+  // See Queue::remove_ready(). end_batch must follow. Requires: admit_job() lets it run.
   std::size_t remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals, const Now& now,
                            HostEffects effects);
   // A job may have copied the messages below this position to another queue without removing them: they are older than
@@ -153,6 +159,9 @@ class QueueHost {
   // Requeues what sessions of that node had of the queues here. end_batch must follow. Like policies, this and the
   // other changes of a peer reach many queues in steps, and each queue before its next input.
   void on_peer_reset(NodeId node, const Now& now, HostEffects effects, bool ended = true);
+  // The node is down or unreachable, so replication and elections continue without it. Its sessions keep what they
+  // have.
+  void on_peer_absent(NodeId node, const Now& now, HostEffects effects);
   // The process of a node that was lost has ended.
   void on_node_ended(NodeId node, const Now& now, HostEffects effects);
 
@@ -253,10 +262,8 @@ class QueueHost {
   }
   // A requested chunk, possibly corrupt. Returns the number of lost messages.
   std::uint32_t on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects);
-  // Returns the chunks that on_chunk_loaded() has kept during a transfer, if that has ended. They must be passed to it
-  // again.
-  std::vector<ChunkReply> take_released_chunks();
-  bool has_held_chunks() const { return !held_chunks_.empty(); }
+  // Returns the chunks that have waited at the gate. They must be passed to on_chunk_loaded() again.
+  std::vector<ChunkReply> take_released_chunks() { return gate_.take_released_chunks(); }
 
   bool has(QueueId id) const { return queues_.contains(id); }
   bool has_any(QueueId id) const { return has(id) || mirrors_.find(id) != nullptr; }
@@ -330,6 +337,9 @@ class QueueHost {
   broker::QueueEffects queue_effects(LocalQueue& hosted, const HostEffects& effects);
   void apply_policy(LocalQueue& hosted, const Now& now, HostEffects effects);
   void apply_peer_changes(LocalQueue& hosted, HostEffects effects);
+  broker::QueuePhase phase_of(const LocalQueue& hosted) const;
+  broker::QueuePhase phase_of(const LocalQueue& hosted, broker::Majority majority) const;
+  void update_gate(LocalQueue& hosted, const Now& now, const HostEffects& effects);
   // Gives commands to the queue, and starts the deletion that the last one may request.
   void run_commands(const OpenQueue& hosted, std::span<broker::AddressedCommand> commands, const Now& now,
                     HostEffects effects);
@@ -341,9 +351,9 @@ class QueueHost {
   void list_nodes();
   void mark_dirty(LocalQueue& hosted);
   void schedule(LocalQueue& hosted);
-  // When tick() is due for the queue, its replicator, its transfer or its verification.
+  // When tick() is due for the queue, its gate, its replicator, its transfer or its verification.
   Instant deadline_of(const LocalQueue& hosted) const;
-  void erase(LocalQueue& hosted);
+  void erase(LocalQueue& hosted, const HostEffects& effects);
   void check_invariants(const LocalQueue& hosted) const;
 
   void reconcile_as_owner(const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
@@ -351,7 +361,7 @@ class QueueHost {
   void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition, HostEffects effects);
   void begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
   void step_election(LocalQueue& hosted, const Now& now, HostEffects effects);
-  void end_election(LocalQueue& hosted, HostEffects effects);
+  void end_election(LocalQueue& hosted);
   void finish_replication(LocalQueue& hosted, broker::Majority majority, const Now& now, HostEffects effects);
   void check_preferred_owner(LocalQueue& hosted, const Now& now);
   // The messages of the queue or mirror here; null: neither is.
@@ -379,8 +389,8 @@ class QueueHost {
   std::vector<QueueId> dirty_;
   std::vector<QueueId> may_need_chunks_;  // had input since the last request_chunks()
   std::vector<QueueId> recheck_chunks_;   // to check again when the store has written something
-  std::vector<ChunkReply> held_chunks_;   // at most those that the queues had requested when their transfers began
   broker::RemovalRecorder removals_;
+  QueueGate gate_;
   DeadLetterPublisher dead_letter_publisher_;
   std::vector<broker::DeadLetter> at_most_once_dead_letters_;  // in this batch
   std::vector<QueueId> blocked_dead_letters_;  // queues that could not send because dead_letter_publisher_ was full

@@ -55,7 +55,7 @@ LogLine election_line(const broker::Catalog& catalog, const broker::QueueDefinit
 
 void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects) {
   const bool is_here = static_cast<bool>(open(definition.ref.id, effects));
-  deletions_.on_epoch(definition.ref, effects.of_deletions());
+  deletions_.on_epoch(definition.ref);
   if (definition.owner == self)
     reconcile_as_owner(definition, now, effects);
   else
@@ -119,8 +119,6 @@ void QueueHost::on_unsynced_promotion(QueueId id) {
 
 broker::QueueContents QueueHost::take_contents(QueueId id, HostEffects effects) {
   LocalQueue& hosted = *open(id, effects);
-  transfers_.end(hosted.ref.id, effects.of_transfers());
-  end_election(hosted, effects);
   if (hosted.replicator != nullptr) hosted.replicator->reject_pending(effects.session_events);
   broker::QueueContents contents = hosted.queue->take_contents();
   contents.copy = hosted.copy;
@@ -134,7 +132,7 @@ broker::QueueContents QueueHost::take_contents(QueueId id, HostEffects effects) 
   if (catalog_.queue(hosted.ref.id) == nullptr)
     on_deleted(hosted.ref.id, effects);
   else
-    erase(hosted);
+    erase(hosted, effects);
   return contents;
 }
 
@@ -160,8 +158,7 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
   using Outcome = mirror::Election::Outcome;
   const broker::QueueDefinition* queue = catalog_.queue(hosted.ref.id);
   // The queue is kept while the catalog changes to another generation.
-  if (queue == nullptr || queue->ref != hosted.ref || !is_registered_)
-    return hosted.election->rest(catalog_, effects.requeued_commands);
+  if (queue == nullptr || queue->ref != hosted.ref || !is_registered_) return hosted.election->rest();
   const mirror::StampResponse own{hosted.copy, mirrors_.has_stopped_in_order()};
   const auto in_sync = last_in_sync_.find(hosted.ref.id);
   const mirror::Candidacy candidacy{.catalog = catalog_,
@@ -188,16 +185,16 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
     log_.push_back(election_line(catalog_, *queue, "continues with a damaged copy, because no other one is as recent"));
     log_.back().fault = LastingFault::data_damaged;
   }
-  end_election(hosted, effects);
+  end_election(hosted);
   hosted.take_stamp(hosted.replicator == nullptr ? 0 : hosted.replicator->last_batch_index(), effects.wal);
   if (hosted.replicator != nullptr) hosted.replicator->on_elected(hosted.is_durable ? effects.next_write : 0);
   // Its timer starts a transfer that the catalog has asked for meanwhile.
   if (catalog_.preferred_owner(hosted.ref.id)) hosted.transfer_retry_ms = now.instant_ms;
 }
 
-void QueueHost::end_election(LocalQueue& hosted, HostEffects effects) {
+void QueueHost::end_election(LocalQueue& hosted) {
   if (hosted.election == nullptr) return;
-  std::exchange(hosted.election, nullptr)->release(catalog_, effects.requeued_commands);
+  hosted.election.reset();
   --elections_;
 }
 
@@ -220,8 +217,8 @@ void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinit
   if (replicator == nullptr) {
     const std::uint64_t last_batch = hosted.copy.stamp.epoch == hosted.ref.epoch ? hosted.copy.stamp.batch : 0;
     if (hosted.election == nullptr && hosted.copy.stamp.epoch != hosted.ref.epoch) hosted.take_stamp(0, effects.wal);
-    replicator = std::make_unique<mirror::Replicator>(definition.ref, last_replication_id_,
-                                                      storage_.catch_up_max_bytes_per_s, last_batch);
+    replicator = std::make_unique<mirror::Replicator>(
+        definition.ref, last_replication_id_, storage_.catch_up_max_bytes_per_s, last_batch, gate_.wait_limit_ms());
     if (hosted.election != nullptr) replicator->await_election();
   }
   replicator->set_mirrors(definition, syncs_automatically(hosted.policy));
@@ -234,6 +231,7 @@ void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority
   if (hosted.replicator != nullptr) {
     const std::uint64_t write = effects.wal.empty() ? 0 : effects.next_write;
     if (hosted.has_members) hosted.replicator->update_online(catalog_, majority);
+    hosted.replicator->set_given_up(majority == broker::Majority::lost && gate_.refuses(hosted.ref.id));
     hosted.replicator->end_batch(messages, write, effects.durable_write, now, effects.of_replicator());
     if (const std::uint64_t batch = hosted.replicator->last_batch_index();
         hosted.election == nullptr && batch != hosted.copy.stamp.batch) {

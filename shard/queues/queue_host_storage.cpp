@@ -119,12 +119,7 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
     if (hosted->replicator == nullptr ||
         !hosted->replicator->on_chunk_loaded(read.load, read.messages, hosted->paged.messages))
       return 0;
-  } else if (transfers_.holds_commands(hosted->ref.id)) {
-    // The queue would deliver from the chunk, although it must be at rest. A change of the owner drops deliveries that
-    // wait for mirrors, and one without an ack would never be repeated.
-    held_chunks_.push_back(read);
-    return 0;
-  } else {
+  } else if (gate_.admit(phase_of(*hosted), read, now.instant_ms)) {
     broker::QueueEffects out = hosted.begin_input();
     lost = hosted->queue->on_chunk_loaded(read.load.level, read.load.first, read.messages, now, out);
     if (lost != 0) removals_.record(broker::RemovalReason::damaged, hosted->ref.id, lost);
@@ -132,13 +127,6 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
   }
   mark_dirty(*hosted);
   return lost;
-}
-
-std::vector<ChunkReply> QueueHost::take_released_chunks() {
-  std::vector<ChunkReply> released;
-  for (ChunkReply& read : std::exchange(held_chunks_, {}))
-    (transfers_.holds_commands(read.load.queue.id) ? held_chunks_ : released).push_back(std::move(read));
-  return released;
 }
 
 }  // namespace warren::shard

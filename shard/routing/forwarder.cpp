@@ -9,7 +9,7 @@ namespace warren::shard {
 
 void Forwarder::forward(broker::AddressedCommand& addressed) {
   const broker::QueueDefinition* queue = catalog_.queue(addressed.to.id);
-  const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
+  auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
   if (queue == nullptr) {
     if (enqueue != nullptr) removals_.record(broker::RemovalReason::queue_gone, addressed.to.id);
     return broker::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
@@ -18,8 +18,12 @@ void Forwarder::forward(broker::AddressedCommand& addressed) {
   if (enqueue != nullptr && enqueue->is_numbered())
     return pending_.session_events.push_back(
         {enqueue->publisher, broker::ResendRequested{producer_of(enqueue->channel)}});
-  if (queue->owner != settings_.identity.self && !catalog_.node_reachable(queue->owner))
-    return broker::reply_unreachable(addressed.to, addressed.command, pending_.session_events);
+  if (queue->owner != settings_.identity.self && !catalog_.node_available(queue->owner)) {
+    if (enqueue == nullptr)
+      return broker::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
+    broker::refuse_publish(addressed.to.id, *enqueue, pending_.session_events, removals_);
+    return;
+  }
   const ShardAddress owner = sender_.address_of(*queue);
   const SessionRef publisher = enqueue == nullptr ? SessionRef{} : enqueue->publisher;
   sender_.send(owner, std::move(addressed));
@@ -29,7 +33,7 @@ void Forwarder::forward(broker::AddressedCommand& addressed) {
 void Forwarder::send_replication() {
   for (mirror::OutboundReplication& outbound : std::exchange(pending_.outbound_replication, {})) {
     const broker::QueueDefinition* queue = catalog_.queue(outbound.message.queue.id);
-    if (queue == nullptr || !catalog_.node_running(outbound.to)) continue;
+    if (queue == nullptr || (!catalog_.node_running(outbound.to) && !catalog_.node_available(outbound.to))) continue;
     sender_.send({outbound.to, queue->declared_on}, std::move(outbound.message), outbound.is_catch_up);
   }
 }
@@ -49,7 +53,7 @@ void Forwarder::deliver_session_messages() {
     const ShardAddress to{message.to.node, message.to.shard};
     const bool local = to.node == settings_.identity.self;
     if (local && to.shard >= settings_.shards) continue;  // an address that a client made up
-    if (local ? to.shard != settings_.shard : catalog_.node_reachable(to.node)) {
+    if (local ? to.shard != settings_.shard : catalog_.node_available(to.node)) {
       forward(to, std::move(message));
       continue;
     }

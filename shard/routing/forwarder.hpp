@@ -1,4 +1,4 @@
-// Finds the shard and node of a message's receiver, and answers for receivers that are gone or unreachable.
+// Finds the shard and node of a message's receiver, and answers for receivers that are gone or given up.
 #pragma once
 
 #include "shard/pending_messages.hpp"
@@ -22,8 +22,8 @@ class Forwarder {
 
   // Sends a command to the owner of its queue, and moves from it. Requires: the queue is not on this shard.
   void forward(broker::AddressedCommand& addressed);
-  // Sends the pending replication messages. Skips nodes that are down: the owner starts a new replication when they are
-  // back.
+  // Sends the pending replication messages. Skips nodes that are down and given up: the owner starts a new replication
+  // when they are back.
   void send_replication();
   // Gives the pending messages for sessions to those of this shard, and forwards the rest.
   void deliver_session_messages();

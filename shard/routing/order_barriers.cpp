@@ -10,9 +10,6 @@
 namespace warren::shard {
 namespace {
 
-// So a route is not abandoned before its publishes would be nacked anyway.
-constexpr int kBarrierTimeoutsMax = broker::timeouts::kForwardedPublish_ms / broker::timeouts::kBarrier_ms;
-
 // Whether the command is a publish, or must find the earlier publishes in the queue. The others concern consumers.
 bool follows_publishes(const broker::AddressedCommand& addressed) {
   using namespace broker;
@@ -30,7 +27,7 @@ std::size_t bytes_of(const broker::AddressedCommand& addressed) {
 }  // namespace
 
 std::optional<ShardAddress> OrderBarriers::start(const QueueRef& queue, NodeId owner, std::optional<ShardAddress> route,
-                                                 Instant now) {
+                                                 bool has_publishes, Instant now) {
   const auto existing = barriers_.find(queue.id);
   // Earlier commands are where the first Barrier is, so the new one takes the same route.
   if (existing != barriers_.end()) {
@@ -42,15 +39,16 @@ std::optional<ShardAddress> OrderBarriers::start(const QueueRef& queue, NodeId o
     return existing->second.old_route;
   }
   if (barriers_.empty()) first_deadline_ms_ = now + broker::timeouts::kBarrier_ms;
-  if (route) barriers_.emplace(queue.id, Hold{queue, *route, owner, now + broker::timeouts::kBarrier_ms});
+  if (route)
+    barriers_.emplace(queue.id, Hold{queue, *route, owner, has_publishes, now + broker::timeouts::kBarrier_ms});
   return route;
 }
 
 std::optional<ShardAddress> OrderBarriers::start(const broker::OwnerChanged& move, const broker::Catalog& catalog,
-                                                 const ShardSender& sender, Instant now) {
+                                                 const ShardSender& sender, bool has_publishes, Instant now) {
   const broker::QueueDefinition* queue = catalog.queue(move.queue);
   if (queue == nullptr) return std::nullopt;
-  if (move.from != move.to) on_owner_change(move.to, now);
+  if (move.from != move.to && has_publishes) on_owner_change(move.to, now);
   const ShardAddress former = sender.address_of(*queue, move.from);
   // A node that waits for a failed disk may answer nothing. Its queues have moved without it, and it forwards no
   // publish of another node's client: those are numbered, and their sender repeats them.
@@ -58,7 +56,7 @@ std::optional<ShardAddress> OrderBarriers::start(const broker::OwnerChanged& mov
       catalog.node_reachable(move.from) &&
       (move.from == sender.node() || catalog.node(move.from)->health != broker::NodeHealth::failed_disk);
   const bool by_former = move.from != move.to && answers && !sender.is_local(former);
-  return start(queue->ref, move.to, by_former ? std::optional(former) : std::nullopt, now);
+  return start(queue->ref, move.to, by_former ? std::optional(former) : std::nullopt, has_publishes, now);
 }
 
 bool OrderBarriers::hold(broker::AddressedCommand& addressed) {
@@ -85,6 +83,13 @@ void OrderBarriers::on_peer_reset(NodeId node) {
   }
 }
 
+void OrderBarriers::on_peer_absent(NodeId node) {
+  for (auto barrier = barriers_.begin(); barrier != barriers_.end();) {
+    const auto one = barrier++;
+    if (one->second.old_route.node == node && !one->second.has_publishes) finish(one);
+  }
+}
+
 std::vector<OrderBarriers::Probe> OrderBarriers::expire(Instant now) {
   std::vector<Probe> probes;
   if (now < first_deadline_ms_) return probes;
@@ -93,7 +98,7 @@ std::vector<OrderBarriers::Probe> OrderBarriers::expire(Instant now) {
     const auto one = next++;
     Hold& barrier = one->second;
     if (barrier.deadline_ms <= now) {
-      if (++barrier.timeouts == kBarrierTimeoutsMax) {
+      if (++barrier.timeouts * broker::timeouts::kBarrier_ms >= wait_limit_ms_ || !barrier.has_publishes) {
         abandon(barrier);
         finish(one);
         continue;
@@ -113,9 +118,7 @@ void OrderBarriers::release_consumers(Hold& barrier) {
     (follows_publishes(addressed) ? barrier.held : released_).push_back(std::move(addressed));
 }
 
-void OrderBarriers::on_owner_change(NodeId owner, Instant now) {
-  forwarding_until_[owner] = now + broker::timeouts::kForwardedPublish_ms;
-}
+void OrderBarriers::on_owner_change(NodeId owner, Instant now) { forwarding_until_[owner] = now + wait_limit_ms_; }
 
 std::vector<NodeId> OrderBarriers::take_expired_owners(Instant now) {
   std::vector<NodeId> overdue;

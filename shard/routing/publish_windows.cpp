@@ -20,6 +20,7 @@ void PublishWindows::charge(ShardAddress to, std::int64_t bytes) {
   change(window(to), [bytes](Window& window) {
     window.progressed |= !window.is_busy();
     window.bytes += bytes;
+    window.total_bytes += bytes;
   });
 }
 
@@ -29,11 +30,17 @@ void PublishWindows::on_processed(ShardAddress from, std::int64_t bytes) {
     window.progressed = true;
     // Another node may still return bytes from before reset().
     window.bytes = from.node == self_ ? window.bytes - bytes : std::max<std::int64_t>(0, window.bytes - bytes);
+    Ring<Run>& runs = window.unconfirmed;
+    while (!runs.empty() && runs.front().end_bytes <= window.total_bytes - window.bytes) runs.pop_front();
   });
 }
 
-void PublishWindows::add_kept(ShardAddress to, std::int64_t bytes) {
-  change(window(to), [bytes](Window& window) { window.kept_bytes += bytes; });
+void PublishWindows::add_unconfirmed(NodeId node, QueueId queue) {
+  Window& window = remote_[node];
+  Ring<Run>& runs = window.unconfirmed;
+  if (!std::exchange(window.is_run_open, true) || runs.empty() || runs.back().queue != queue) runs.push_back({queue});
+  ++runs.back().count;
+  runs.back().end_bytes = window.total_bytes;
 }
 
 void PublishWindows::add_bulk(NodeId node, std::int64_t bytes) {
@@ -49,6 +56,7 @@ void PublishWindows::reset(NodeId node) {
   change(found->second, [](Window& window) {
     window.progressed = true;
     window.bytes = window.bulk_bytes = 0;
+    window.unconfirmed.clear();
   });
 }
 
@@ -77,6 +85,7 @@ void PublishWindows::set_unreachable(const std::vector<NodeId>& nodes) {
 PublishWindows::Changes PublishWindows::update(Instant now_ms) {
   Changes changes;
   for (auto& [node, one] : remote_) {
+    one.is_run_open = false;
     if (one.bytes > kOverloadedWindowBytes && !contains(overloaded_, node)) overloaded_.push_back(node);
     if (one.bytes <= limits::kPublishWindowBytes && std::erase(overloaded_, node) != 0)
       changes.relieved.push_back(node);
@@ -124,7 +133,7 @@ std::vector<ShardAddress> PublishWindows::full_mirror_windows(const broker::Queu
     return {};
   std::vector<ShardAddress> windows;
   for (const NodeId node : queue.mirrors)
-    if (counts(node) && full({node})) windows.push_back({node, queue.declared_on});
+    if (counts(node) && catalog.node_reachable(node) && full({node})) windows.push_back({node, queue.declared_on});
   return windows;
 }
 

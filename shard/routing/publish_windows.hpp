@@ -8,10 +8,12 @@
 #include <map>
 #include <optional>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "base/ids.hpp"
 #include "base/limits.hpp"
+#include "base/ring.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
 
@@ -23,6 +25,10 @@ struct ShardAddress {
   ShardIndex shard = 0;
   friend constexpr auto operator<=>(const ShardAddress&, const ShardAddress&) = default;
 };
+
+// A publisher needs credit for a shard, which has a window, and for a queue whose publishes wait on the publisher's
+// own shard (Resender, OrderBarriers).
+using Destination = std::variant<ShardAddress, QueueId>;
 
 // Far more than a full window has: the destination cannot keep up, and its publishers cannot be held back.
 inline constexpr std::int64_t kStalledWindowBytes = 128 << 20;
@@ -45,8 +51,15 @@ class PublishWindows {
   void charge(ShardAddress to, std::int64_t bytes);
   // The destination has processed this many bytes.
   void on_processed(ShardAddress from, std::int64_t bytes);
-  // The resender keeps this many more bytes for the destination, or fewer if they are negative.
-  void add_kept(ShardAddress to, std::int64_t bytes);
+  // The bytes that were just charged to another node are a publish to this queue for which no confirm will come.
+  void add_unconfirmed(NodeId node, QueueId queue);
+  // Calls visit(queue, count) for those of these publishes that the node is not known to have processed.
+  template <class Visit>
+  void for_each_unconfirmed(NodeId node, const Visit& visit) const {
+    const Window* window = find({node});
+    for (std::size_t i = 0; window != nullptr && i < window->unconfirmed.size(); ++i)
+      visit(window->unconfirmed[i].queue, window->unconfirmed[i].count);
+  }
   // Another node was sent this many bytes of bulk (BulkWindow), or has processed them if they are negative. Bulk fills
   // no window here, but a node that does not process it is stalled.
   void add_bulk(NodeId node, std::int64_t bytes);
@@ -83,10 +96,18 @@ class PublishWindows {
   const std::vector<NodeId>& overloaded() const { return overloaded_; }
 
  private:
+  // Consecutive publishes to one queue.
+  struct Run {
+    QueueId queue;
+    std::uint64_t count = 0;
+    std::int64_t end_bytes = 0;  // Window::total_bytes after the last one
+  };
   struct Window {
     std::int64_t bytes = 0;
     std::int64_t bulk_bytes = 0;
-    std::int64_t kept_bytes = 0;
+    std::int64_t total_bytes = 0;  // ever charged
+    Ring<Run> unconfirmed;         // within `bytes`, oldest first
+    bool is_run_open = false;      // the last run is of this step
     bool unreachable = false;
     bool stalled = false;
     bool progressed = true;  // since the last update() something was processed, or the first bytes were sent
@@ -94,7 +115,7 @@ class PublishWindows {
     std::uint64_t rejected = 0;  // publishes, while it was stalled
 
     bool is_busy() const { return bytes > 0 || bulk_bytes > 0 || unreachable; }
-    bool full() const { return std::max(bytes, kept_bytes) > limits::kPublishWindowBytes && !stalled; }
+    bool full() const { return bytes > limits::kPublishWindowBytes && !stalled; }
   };
 
   const Window* find(ShardAddress to) const;

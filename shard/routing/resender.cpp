@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "broker/queue/move_timeouts.hpp"
 #include "broker/session/checks/route_targets.hpp"
 
 namespace warren::shard {
@@ -15,7 +16,19 @@ bool Resender::can_answer(const broker::QueueDefinition& queue) const {
 const broker::QueueDefinition* Resender::find_target(QueueId id) const {
   const broker::QueueDefinition* queue = catalog_.queue(id);
   if (queue == nullptr || !broker::session::has_numbered_publishes(*queue)) return nullptr;
-  return can_answer(*queue) && (queue->owner != self_.node || producer_ids_.contains(id)) ? queue : nullptr;
+  return can_answer(*queue) ? queue : nullptr;
+}
+
+void Resender::on_unnumbered(QueueId id, Instant now) {
+  if (Instant* sent_at = unnumbered_at_.find(id))
+    *sent_at = now;
+  else if (const broker::QueueDefinition* queue = catalog_.queue(id); queue != nullptr && can_answer(*queue))
+    unnumbered_at_.insert(id, now);
+}
+
+bool Resender::has_unnumbered(QueueId queue, Instant now) const {
+  const Instant* sent_at = unnumbered_at_.find(queue);
+  return sent_at != nullptr && now < *sent_at + std::max(timeout_ms_, broker::timeouts::kDefaultWaitLimit_ms);
 }
 
 ShardAddress Resender::number(broker::Enqueue& publish, const broker::QueueDefinition& queue) {
@@ -25,9 +38,7 @@ ShardAddress Resender::number(broker::Enqueue& publish, const broker::QueueDefin
     while (!producers_.insert(*id, Producer{queue.ref, sender_.address_of(queue)}).second);
   }
   Producer& producer = *producers_.find(*id);
-  const std::int64_t bytes = broker::delivery_window_bytes(*publish.message);
-  producer.bytes += bytes;
-  sender_.windows().add_kept(producer.owner, bytes);
+  kept_bytes_ += broker::delivery_window_bytes(*publish.message);
   producer.kept.push_back({.message = std::move(publish.message),
                            .publisher = publish.publisher,
                            .channel = publish.channel,
@@ -73,13 +84,12 @@ void Resender::answer(ProducerId id, std::uint64_t first, std::uint64_t last, bo
     publish.sequence = 0;
     publish.is_answered = true;
   }
-  std::int64_t freed_bytes = 0;
+  if (is_confirmed) unnumbered_at_.erase(producer->queue.id);
+  has_freed_ |= kept_bytes_ > kKeptBytesMax;
   for (; !producer->kept.empty() && producer->kept.front().is_answered; ++producer->first) {
-    freed_bytes += broker::delivery_window_bytes(*producer->kept.pop_front().message);
+    kept_bytes_ -= broker::delivery_window_bytes(*producer->kept.pop_front().message);
     producer->expires_at = kNever;
   }
-  producer->bytes -= freed_bytes;
-  sender_.windows().add_kept(producer->owner, -freed_bytes);
   if (!producer->kept.empty()) return;
   producer_ids_.erase(producer->queue.id);
   producers_.erase(id);
@@ -124,10 +134,8 @@ void Resender::resend(ProducerId id, Instant now) {
   Producer& producer = *producers_.find(id);
   const broker::QueueDefinition* queue = catalog_.queue(producer.queue.id);
   if (queue == nullptr || !can_answer(*queue)) return reject_producer(id);
-  sender_.windows().add_kept(producer.owner, -producer.bytes);
   producer.queue = queue->ref;
   producer.owner = sender_.address_of(*queue);
-  sender_.windows().add_kept(producer.owner, producer.bytes);
   for (std::size_t index = 0; index < producer.kept.size(); ++index) {
     broker::Enqueue publish = numbered(id, producer, index);
     publish.repeats_from = producer.kept[index].first_sent_in;
@@ -145,6 +153,15 @@ void Resender::resend(ProducerId id, Instant now) {
 void Resender::start_timeout(Producer& producer, Instant now) {
   producer.expires_at = std::min(producer.expires_at, now + timeout_ms_);
   deadline_ = std::min(deadline_, producer.expires_at);
+}
+
+void Resender::reject_producer(ProducerId id) {
+  const Producer& producer = *producers_.find(id);
+  std::uint64_t unconfirmed = 0;
+  for (std::size_t index = 0; index < producer.kept.size(); ++index)
+    if (const KeptPublish& publish = producer.kept[index]; !publish.is_answered && publish.sequence == 0) ++unconfirmed;
+  if (unconfirmed != 0) removals_.record(broker::RemovalReason::queue_unavailable, producer.queue.id, unconfirmed);
+  answer(id, 0, ~std::uint64_t{0}, false);
 }
 
 void Resender::reject(QueueId queue) {

@@ -42,8 +42,10 @@ ShardBatch& ShardSender::batch(ShardAddress to) {
 }
 
 void ShardSender::send(ShardAddress to, broker::AddressedCommand&& addressed) {
-  if (const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command))
+  if (const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command)) {
     use_credit(to, broker::delivery_window_bytes(*enqueue->message));
+    if (enqueue->sequence == 0 && to.node != node_) windows_.add_unconfirmed(to.node, addressed.to.id);
+  }
   append_item(batch(to).queue_commands, std::move(addressed));
 }
 
@@ -150,9 +152,10 @@ void ShardSender::announce_unreachable(const std::vector<NodeId>& nodes) {
     if (to != self_) batches_[to].unreachable = nodes;
 }
 
-void ShardSender::announce_unavailable(const std::vector<NodeId>& nodes) {
+void ShardSender::announce_absent(const cluster::AbsentPeers& absent) {
+  announced_absent_ = absent;
   for (ShardIndex to = 0; to < batches_.size(); ++to)
-    if (to != self_) batches_[to].unavailable = nodes;
+    if (to != self_) batches_[to].absent_peers = absent;
 }
 
 bool ShardSender::announce_failed_disks(const std::vector<NodeId>& nodes) {

@@ -61,7 +61,8 @@ class ShardSender {
   void announce_alarms(std::uint8_t elsewhere);
   // Does nothing if the nodes are the same as in the last call.
   void announce_unreachable(const std::vector<NodeId>& nodes);
-  void announce_unavailable(const std::vector<NodeId>& nodes);
+  void announce_absent(const cluster::AbsentPeers& absent);
+  const cluster::AbsentPeers& announced_absent() const { return announced_absent_; }
   // Returns false without an effect if the nodes are the same as in the last call.
   bool announce_failed_disks(const std::vector<NodeId>& nodes);
   void send_connections(ShardIndex to, broker::session::ClientTotals counts) {
@@ -123,6 +124,7 @@ class ShardSender {
   std::map<NodeId, BulkWindow> bulk_windows_;
   Instant now_ms_ = 0;
   std::vector<NodeId> announced_unreachable_;
+  cluster::AbsentPeers announced_absent_;
   std::vector<NodeId> announced_failed_disks_;
   std::vector<NodeId> connection_resets_;
 };

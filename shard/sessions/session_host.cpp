@@ -19,6 +19,8 @@ constexpr std::size_t kSpareOutputsMax = 64;
 constexpr std::size_t kSpareOutputBytesMax = 512 << 10;
 // During a memory alarm, transactions have this time to be committed.
 constexpr Instant kTransactionGrace_ms = 5000;
+// A shorter wait for credit is ordinary flow control, of which a client is not notified.
+constexpr Instant kReportWaitAfter_ms = 1000;
 
 }  // namespace
 
@@ -196,8 +198,9 @@ void SessionHost::execute(const UpdatePartitions& action) {
   }
 }
 
-void SessionHost::follow_owners(const std::vector<broker::OwnerChanged>& moves) {
-  notify(broker::OwnersMoved{moves});
+void SessionHost::follow_owners(const std::vector<broker::OwnerChanged>& moves,
+                                const std::vector<broker::OwnerChanged>& forwarded) {
+  notify(broker::OwnersMoved{forwarded});
   set_sender({});
   for (const broker::OwnerChanged& move : moves) {
     const broker::QueueDefinition* queue = context_.catalog.queue(move.queue);
@@ -261,14 +264,33 @@ bool SessionHost::end_steps() {
 
 // ---- flow control ----
 
-void SessionHost::pause_publisher(SessionRef publisher, ShardAddress window) {
+void SessionHost::pause_publisher(SessionRef publisher, Destination destination) {
   if (publisher.node != settings_.identity.self || publisher.shard != settings_.shard) return;
   SessionEntry* at = find(publisher.id);
-  if (at == nullptr || std::ranges::count(at->full_windows, window) != 0) return;
-  if (at->full_windows.empty()) paused_.push_back(publisher.id);  // the window may get room in this step
-  at->full_windows.push_back(window);
+  if (at == nullptr || std::ranges::count(at->full_destinations, destination) != 0) return;
+  if (at->full_destinations.empty()) {
+    paused_.push_back(publisher.id);  // the destination may get room in this step
+    at->report_at = now_.instant_ms + kReportWaitAfter_ms;
+    next_report_at_ = std::min(next_report_at_, at->report_at);
+  }
+  at->full_destinations.push_back(destination);
   touch(publisher.id, *at);
   at->session.pause_input(true);
+}
+
+void SessionHost::report_waits(const std::function<std::string(const Destination&)>& reason_of) {
+  if (now_.instant_ms < next_report_at_) return;
+  next_report_at_ = kNever;
+  for (const SessionId id : paused_) {
+    SessionEntry* at = find(id);
+    if (at == nullptr || at->full_destinations.empty()) continue;
+    if (at->report_at <= now_.instant_ms) {
+      at->report_at = kNever;
+      touch(id, *at);
+      at->session.report_wait(reason_of(at->full_destinations.front()));
+    }
+    next_report_at_ = std::min(next_report_at_, at->report_at);
+  }
 }
 
 bool SessionHost::wait_for_disk(SessionId id, bool on) {
@@ -281,12 +303,12 @@ bool SessionHost::wait_for_disk(SessionId id, bool on) {
   return true;
 }
 
-void SessionHost::resume_publishers(const PublishWindows& windows) {
+void SessionHost::resume_publishers(const std::function<bool(const Destination&)>& is_full) {
   for (const SessionId id : paused_)
     if (SessionEntry* at = find(id)) {
-      std::erase_if(at->full_windows, [&](ShardAddress window) { return !windows.full(window); });
+      std::erase_if(at->full_destinations, [&](const Destination& destination) { return !is_full(destination); });
       touch(id, *at);
-      at->session.pause_input(!at->full_windows.empty());
+      at->session.pause_input(!at->full_destinations.empty());
       at->session.update_reading(context_);
     }
 }

@@ -1,10 +1,12 @@
 // Hosts the sessions of one shard: gives them input, takes their effects, and lets sessions with long work take turns.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -84,7 +86,9 @@ class SessionHost {
   void execute(const CloseSessions& action);
   void execute(const UpdatePartitions& action);
   // Lets the sessions use the new owners, and then sends ReclaimsSent to the quorum queues among them.
-  void follow_owners(const std::vector<broker::OwnerChanged>& moves);
+  // `forwarded`: see broker::OwnersMoved.
+  void follow_owners(const std::vector<broker::OwnerChanged>& moves,
+                     const std::vector<broker::OwnerChanged>& forwarded);
   // Calls visit(session) for every session, without giving it anything to do.
   template <class Visit>
   void inspect(const Visit& visit) const {
@@ -123,12 +127,14 @@ class SessionHost {
   // Every connection is read only up to its next publish, or again without that limit.
   void pause_publishers(bool on) { context_.publishers_paused = on; }
   bool publishers_paused() const { return context_.publishers_paused; }
-  // Stops reading the publisher until the window has room. Sessions of other shards are ignored.
-  void pause_publisher(SessionRef publisher, ShardAddress window);
+  // Stops reading the publisher until it has credit for the destination. Sessions of other shards are ignored.
+  void pause_publisher(SessionRef publisher, Destination destination);
+  // Sends connection.blocked to those that have been paused like that for a second. `reason_of` returns a short string.
+  void report_waits(const std::function<std::string(const Destination&)>& reason_of);
   // See Session::wait_for_disk(). Returns false if the session is not here.
   bool wait_for_disk(SessionId id, bool on);
-  // Publishers that were paused may continue if their windows have room.
-  void resume_publishers(const PublishWindows& windows);
+  // Publishers that were paused may continue if none of their destinations is full.
+  void resume_publishers(const std::function<bool(const Destination&)>& is_full);
   // Whether the session is here, and its client has not read so much that its consumers should get no more.
   bool is_backlogged(SessionId id) {
     const SessionEntry* at = find(id);
@@ -138,7 +144,7 @@ class SessionHost {
   // be completed. Call after each measurement of the memory. `has_alarm`: of this node.
   void limit_transactions(bool has_alarm);
   // The time at which the shard must make a step, whatever its input.
-  Instant deadline() const { return incomplete_.deadline(); }
+  Instant deadline() const { return std::min(incomplete_.deadline(), next_report_at_); }
 
   std::size_t size() const { return sessions_.size(); }
   broker::session::ConnectionCounts& connections() { return connections_; }
@@ -161,13 +167,14 @@ class SessionHost {
 
     Session session;
     Instant scheduled_ms = kNever;
-    std::size_t incomplete_bytes = 0;        // as last reported to incomplete_
-    bool busy = false;                       // is in busy_
-    bool reading = true;                     // as last reported to the driver
-    bool dirty = false;                      // has had input since its last end_step()
-    bool closing = false;                    // CloseSocket was emitted
-    bool aborting = false;                   // with at_once
-    std::vector<ShardAddress> full_windows;  // to which it has published; it is not read until they have room
+    std::size_t incomplete_bytes = 0;            // as last reported to incomplete_
+    bool busy = false;                           // is in busy_
+    bool reading = true;                         // as last reported to the driver
+    bool dirty = false;                          // has had input since its last end_step()
+    bool closing = false;                        // CloseSocket was emitted
+    bool aborting = false;                       // with at_once
+    std::vector<Destination> full_destinations;  // to which it has published; it is not read until they have room
+    Instant report_at = kNever;                  // when to notify the client, if it still waits for them
   };
 
   SessionEntry* find(SessionId id) { return id == cached_id_ && cached_id_ ? cached_ : look_up(id); }
@@ -207,6 +214,7 @@ class SessionHost {
   std::vector<MoveSession> moves_;  // of this step
   IncompleteMessages incomplete_;
   Instant check_transactions_at_ = kNever;  // never: the node has no memory alarm
+  Instant next_report_at_ = kNever;         // no wait has to be reported earlier
   Turns turns_{settings_.step_units};
   SessionId sender_;  // that sent commands_ from sender_commands_from_ on
   std::size_t sender_commands_from_ = 0;

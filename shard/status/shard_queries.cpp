@@ -37,6 +37,7 @@ void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catal
   const std::optional<std::uint64_t> synced = replicator == nullptr ? std::nullopt : replicator->catch_up_progress();
   manage::QueueListing listing{catalog,       *queue,           &stats, synced, false, queues.traffic(id),
                                query.samples, &queues.queue(id)};
+  listing.phase = queues.phase(id);
   listing.use = {queues.last_used(id), queues.statistics().interval()};
   if (std::ranges::count(query.columns, manage::kMemberProgress) != 0)
     listing.copies = progress_of_copies(queue->owner, replicator);

@@ -38,7 +38,7 @@ struct Candidate : broker::session::testing::SessionFixture {
 
   Outcome step() {
     return election.step({catalog, queue, source.queue.messages(), own, absences, last_in_sync}, now.instant_ms,
-                         {outbound, queue_commands, proposals});
+                         {outbound, proposals});
   }
   Outcome answer(NodeId from, const StampResponse& response) {
     election.on(from, response);
@@ -181,21 +181,6 @@ TEST_CASE_FIXTURE(Candidate, "the most recent copy wins if a majority is damaged
   own = copy_at(10, Trust::damaged);
   election.on(kSecond, copy_at(9, Trust::damaged));
   CHECK(answer(kThird, copy_at(2)) == Outcome::won_with_damage);
-}
-
-TEST_CASE_FIXTURE(Candidate, "commands wait for the result, but not for long and not without a majority") {
-  std::vector<broker::AddressedCommand> commands{{queue.ref, broker::Inspect{}}};
-  REQUIRE(election.hold(commands));
-  step();
-  CHECK(queue_commands.empty());
-  SUBCASE("the result") { answer(kSecond, copy_at(10)); }
-  SUBCASE("the time limit") { wait(Election::kHoldFor_ms); }
-  SUBCASE("no majority") {
-    catalog.set_unreachable({kSecond, kThird});
-    step();
-  }
-  CHECK(queue_commands.size() == 1);
-  CHECK_FALSE(election.hold(commands));
 }
 
 TEST_CASE_FIXTURE(ClassicCandidate,

@@ -29,17 +29,11 @@ struct OwnerTransfersFixture : broker::session::testing::SessionFixture {
     ReplicationId last_replication_id = 0;
     Replicator replicator(definition().ref, last_replication_id);
     replicator.set_mirrors(definition(), true);
-    transfers.step(definition().ref, &replicator, now, effects);
-  }
-  bool hold() {
-    broker::AddressedCommand command{definition().ref, broker::Inspect{}};
-    return transfers.hold(queue, {&command, 1});
+    transfers.step(definition().ref, &replicator, now, proposals);
   }
 
   QueueId queue;
   OwnerTransfers transfers{catalog};
-  std::vector<broker::AddressedCommand> requeued_commands;
-  TransferEffects effects{queue_commands, requeued_commands, proposals};
 };
 
 }  // namespace
@@ -52,16 +46,13 @@ TEST_CASE("only a running node with an in-sync mirror can become the owner") {
   CHECK_FALSE(f.transfers.is_possible(f.definition(), kPeerNode));
 }
 
-TEST_CASE("commands are held only for a queue in transfer, and come back first when the transfer ends") {
+TEST_CASE("a transfer has a target until it ends") {
   OwnerTransfersFixture f;
-  CHECK_FALSE(f.hold());
+  CHECK_FALSE(f.transfers.has_begun(f.queue));
   f.transfers.start(f.queue, kPeerNode, 0, f.now);
   CHECK(f.transfers.target(f.queue) == kPeerNode);
-  CHECK(f.hold());
-  f.requeued_commands.push_back({f.definition().ref, broker::Purge{}});
-  f.transfers.end(f.queue, f.effects);
-  REQUIRE(f.requeued_commands.size() == 2);
-  CHECK(std::holds_alternative<broker::Inspect>(f.requeued_commands.front().command));
+  CHECK(f.transfers.has_begun(f.queue));
+  f.transfers.end(f.queue);
   CHECK(f.transfers.empty());
   CHECK_FALSE(f.transfers.target(f.queue));
 }
@@ -72,10 +63,10 @@ TEST_CASE("until a transfer begins the queue works as usual") {
   f.transfers.start(f.queue, kPeerNode, begin, f.now);
   CHECK(f.transfers.deadline(f.queue) == begin);
   f.step();
-  CHECK_FALSE(f.hold());
+  CHECK_FALSE(f.transfers.has_begun(f.queue));
   f.now.instant_ms = begin;
   f.step();
-  CHECK(f.hold());
+  CHECK(f.transfers.has_begun(f.queue));
   CHECK(f.transfers.deadline(f.queue) > begin);
 }
 
@@ -114,11 +105,11 @@ TEST_CASE("a transfer is proposed once, and ends as soon as it has become imposs
   replicator.end_batch(empty.queue.messages(), 0, 0, f.now, effects);
   REQUIRE(replicator.on(kPeerNode, ReplicationAck{id, 1, 1}));
   f.transfers.start(f.queue, kPeerNode, 0, f.now);
-  for (int time = 0; time < 2; ++time) f.transfers.step(ref, &replicator, f.now, f.effects);
+  for (int time = 0; time < 2; ++time) f.transfers.step(ref, &replicator, f.now, f.proposals);
   CHECK(f.proposals.size() == 1);
   SUBCASE("the node drains") { f.apply(broker::SetDraining{kPeerNode, true}); }
   SUBCASE("the queue is deleted") { f.apply(broker::DeleteVhost{"/"}); }
-  f.transfers.step(ref, &replicator, f.now, f.effects);
+  f.transfers.step(ref, &replicator, f.now, f.proposals);
   CHECK(f.transfers.empty());
 }
 

@@ -164,11 +164,11 @@ TEST_CASE_FIXTURE(ReplicaFixture,
 }
 
 TEST_CASE_FIXTURE(ReplicaFixture, "an unreachable node is dropped once, and resolved when it is reachable") {
-  const CatalogActions lost = replica.set_unreachable({kOther});
+  const CatalogActions lost = replica.set_absent({.given_up = {kOther}});
   CHECK(find<DropPeer>(lost) != nullptr);
-  CHECK(replica.set_unreachable({kOther}).empty());
+  CHECK(replica.set_absent({.given_up = {kOther}}).empty());
   CHECK_FALSE(replica.catalog().node_reachable(kOther));
-  const CatalogActions back = replica.set_unreachable({});
+  const CatalogActions back = replica.set_absent({});
   REQUIRE(find<ResolvePeer>(back) != nullptr);
   CHECK_FALSE(find<ResolvePeer>(back)->found.ended);
 }

@@ -21,6 +21,7 @@ shard_tests = files(
   'queues/dead_letter_publisher_test.cpp',
   'queues/ownership_test.cpp',
   'queues/queue_deletions_test.cpp',
+  'queues/queue_gate_test.cpp',
   'queues/queue_host_replication_test.cpp',
   'queues/queue_host_storage_test.cpp',
   'queues/queue_host_test.cpp',

@@ -19,6 +19,8 @@ NO_DISC = "no disc node is running: definitions cannot be changed"
 NO_MAJORITY = "no majority of the cluster is reachable: definitions cannot be changed"
 # A setting with which missing members are added almost at once, instead of after ten seconds.
 PROMPT_REPAIR = "quorum_queue.continuous_membership_reconciliation.trigger_interval = 200"
+# A setting for tests of what happens after the wait for a silent node, which otherwise takes a minute.
+SHORT_WAIT = "cluster_publish_timeout = 2000"
 
 
 class Node(NodeProcess):

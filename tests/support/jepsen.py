@@ -9,6 +9,7 @@ import random
 import time
 
 from tests.support.amqp.fast import drain
+from tests.support.cluster import SHORT_WAIT
 from tests.support.load import Consumer, History, PikaPublisher, Publisher
 from tests.support.mirrored import declared, declared_quorum
 from tests.support.network import cut, namespaced_nodes
@@ -16,7 +17,7 @@ from tests.support.waiting import wait_for
 
 MODES = {
     "auto": (),
-    "pause_minority": ("cluster_partition_handling = pause_minority",),
+    "pause_minority": ("cluster_partition_handling = pause_minority", SHORT_WAIT),
 }
 KEPT, WORKED = "m kept", "m worked"  # the first queue has no consumer until the end
 HEALED_WITHIN = 60.0  # seconds

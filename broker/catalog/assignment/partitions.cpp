@@ -42,11 +42,13 @@ const QueueDefinition& choose_partition(const Catalog& catalog, const QueueDefin
   const Partitioning& state = *queue.partitioning;
   if (state.slots == nullptr) return queue;
   if (slot) return partition_at(catalog, queue, state.slots->range_of(*slot).partition);
+  const QueueDefinition* awaited = &queue;
   for (std::size_t tried = 0; tried < state.count; ++tried) {
     const QueueDefinition& partition = partition_at(catalog, queue, (turn + tried) % state.count);
     if (catalog.node_reachable(partition.owner)) return partition;
+    if (catalog.node_available(partition.owner)) awaited = &partition;
   }
-  return queue;
+  return *awaited;
 }
 
 const QueueDefinition& current_partition(const Catalog& catalog, const QueueDefinition& queue, const Message& message) {
@@ -73,7 +75,7 @@ void add_partition_settings(const Catalog& catalog, const QueueDefinition& parti
   PartitionRole role{partition.name, partition.partitioning->number, state.slots};
   if (const NodeDefinition* owner = catalog.node(partition.owner)) role.incarnation = owner->incarnation;
   catalog.for_each_node([&](const NodeDefinition& node) {
-    if (node.running && node.kind != NodeKind::witness) role.nodes.push_back(node.id);
+    if ((node.running || node.may_return) && node.kind != NodeKind::witness) role.nodes.push_back(node.id);
   });
   role.count = state.count;
   role.owner = partition.owner;

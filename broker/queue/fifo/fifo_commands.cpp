@@ -269,8 +269,7 @@ void FifoQueue::on(const Delete& del, const Now& now, QueueEffects& effects) {
   // conditions must not find the queue unused and empty.
   const bool has_unacked = messages_.unacked().size() > held_back();
   const bool is_in_use = del.if_unused && (has_consumers || (del.if_empty && has_unacked));
-  const bool may_have_messages = ready != 0 || effects.may_be_outdated;
-  if (!is_in_use && !(del.if_empty && may_have_messages)) return effects.accept_deletion(messages_.ref(), del, ready);
+  if (!is_in_use && !(del.if_empty && ready != 0)) return effects.accept_deletion(messages_.ref(), del, ready);
   // RabbitMQ reports "in use" before "not empty".
   effects.events.push_back(
       {del.session, DeleteReply{messages_.ref(), del.channel, is_in_use ? Status::in_use : Status::not_empty, ready}});

@@ -138,7 +138,7 @@ bool FifoQueue::is_over_limit() const {
 }
 
 void FifoQueue::enforce_length_limit(QueueEffects& effects) {
-  if (limits_ == nullptr) return;
+  if (limits_ == nullptr || is_at_rest(effects.phase)) return;
   while (messages_.ready().available() && is_over_limit()) {
     discard(messages_.ready().pop(), DeathReason::maxlen, effects);
     on_head_changed(effects);
@@ -146,7 +146,7 @@ void FifoQueue::enforce_length_limit(QueueEffects& effects) {
 }
 
 void FifoQueue::discard_expired(Instant now, QueueEffects& effects) {
-  if (messages_.ready().next_deadline() > now) return;
+  if (messages_.ready().next_deadline() > now || is_at_rest(effects.phase)) return;
   while (std::optional<QueuedMessage> dead = messages_.ready().pop_expired(now)) {
     discard(std::move(*dead), DeathReason::expired, effects);
     on_head_changed(effects);

@@ -38,7 +38,7 @@ void HandOvers::set_role(const PartitionRole& role, const Now& now) {
     if (range.is_leaving(role.number)) ids.insert(range.hand_over);
   // Hand-overs that have ended are dropped, and those that are known keep their state. `ids` then has the new ones.
   std::erase_if(open_, [&](const HandOver& one) { return ids.erase(one.id) == 0; });
-  for (const HandOverId id : ids) open_.push_back({id, now.wall_s, now.instant_ms + kFlushTimeout_ms});
+  for (const HandOverId id : ids) open_.push_back({id, now.wall_s, now.instant_ms});
   if (open_.empty()) flushed_.clear();
 }
 
@@ -67,17 +67,18 @@ bool HandOvers::needs(const ReadyMessages& ready, HandOverId than) const {
   });
 }
 
-std::vector<EndHandOver> HandOvers::step(const FifoMessages& messages, const Now& now) {
+std::vector<EndHandOver> HandOvers::step(const FifoMessages& messages, Instant wait_limit_ms, const Now& now) {
   std::vector<EndHandOver> commands;
   deadline_ = kNever;
   const bool is_due = now.instant_ms >= examine_at_;
   for (HandOver& one : open_) {
-    if (one.fence == 0 && (now.instant_ms >= one.flush_until || is_flushed(one.id))) {
+    const Instant flush_until = one.known_since + wait_limit_ms;
+    if (one.fence == 0 && (now.instant_ms >= flush_until || is_flushed(one.id))) {
       one.fence = messages.next_position();
       one.wait = Wait::backlog;
     }
     if (one.fence == 0 || !is_due) {
-      deadline_ = std::min(deadline_, one.fence == 0 ? one.flush_until : examine_at_);
+      deadline_ = std::min(deadline_, one.fence == 0 ? flush_until : examine_at_);
       continue;
     }
     if (std::optional<EndHandOver> command = examine(one, messages, now.instant_ms)) commands.push_back(*command);

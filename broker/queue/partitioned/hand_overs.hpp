@@ -26,10 +26,6 @@ namespace warren::broker {
 // Nothing is stored: another owner or process begins again, and the catalog ignores the proposal of the former one.
 class HandOvers {
  public:
-  // The fence is set after this time even if some shard has not flushed its routes, so that a silent node does not hold
-  // keys for ever. Its late publishes are rejected.
-  static constexpr Instant kFlushTimeout_ms = 10'000;
-
   // The event that a hand-over waits for:
   // - publishers: RoutesFlushed from every shard. There is no fence yet.
   // - backlog: the delivery of all ready messages below the fence. A requeue leads back to this state.
@@ -39,7 +35,9 @@ class HandOvers {
   struct HandOver {
     HandOverId id = 0;
     WallSeconds since_s = 0;  // when it began here
-    Instant flush_until = 0;  // when the fence is set at the latest
+    // The wait limit after this, the fence is set even if some shard has not flushed its routes, so that a silent node
+    // does not hold keys for ever. Its late publishes are rejected.
+    Instant known_since = 0;
     Wait wait = Wait::publishers;
     Position fence = 0;  // all messages of the slots are below it; zero exactly while it waits for publishers
     // The earliest time for a partial or a repeated proposal; kNever until the backlog has been delivered once.
@@ -58,7 +56,7 @@ class HandOvers {
   // could each wait for the other one.
   bool needs(const ReadyMessages& ready, HandOverId than) const;
   // Must be called after each batch, and at the deadline. Returns the commands to propose.
-  std::vector<EndHandOver> step(const FifoMessages& messages, const Now& now);
+  std::vector<EndHandOver> step(const FifoMessages& messages, Instant wait_limit_ms, const Now& now);
   Instant deadline() const { return deadline_; }
   // Oldest first.
   const std::vector<HandOver>& open() const { return open_; }

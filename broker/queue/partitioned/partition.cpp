@@ -192,8 +192,8 @@ void Partition::end_batch(const Consumers* consumers, const Now& now, QueueEffec
   consumption_.record(deliveries_ - static_cast<std::int64_t>(messages_.unacked().size() - parked_.size()),
                       now.instant_ms);
   // A hand-over is proposed again until it has ended.
-  for (EndHandOver& command : hand_overs_.step(messages_, now))
-    if (!effects.may_be_outdated) effects.proposals->add(std::move(command));
+  for (EndHandOver& command : hand_overs_.step(messages_, effects.wait_limit_ms, now))
+    if (!is_at_rest(effects.phase)) effects.proposals->add(std::move(command));
 }
 
 std::size_t Partition::spare_capacity(Instant now) const {

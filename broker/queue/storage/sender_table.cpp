@@ -11,6 +11,9 @@ constexpr std::size_t kSendersMax = 256;
 // The senders share this many ranges of rejected publishes. Everything before a sender's oldest one is doubtful.
 constexpr std::size_t kRejectedRangesMax = kSendersMax;
 
+// A shard counts its producer ids up from a random one, so they may wrap around (RFC 1982).
+bool precedes(ProducerId one, ProducerId other) { return static_cast<std::int32_t>(other - one) > 0; }
+
 }  // namespace
 
 SenderTable::Sender* SenderTable::find(const SessionRef& resender) {
@@ -36,6 +39,10 @@ SenderTable::Verdict SenderTable::admit(const Enqueue& publish, Epoch epoch) {
   // skipped numbers are no gap: the producer has its answers to them.
   if (sender == nullptr || sender->producer != producer_of(publish.channel)) {
     if (!publish.starts) return Verdict::is_early;
+    // It has waited for a silent node, which has lost the queue and got it back. Meanwhile another owner has answered
+    // it.
+    if (publish.is_late && sender != nullptr && precedes(producer_of(publish.channel), sender->producer))
+      return Verdict::is_early;
     if (sender == nullptr) sender = &add(publish.publisher, epoch);
     *sender = {sender->node, sender->shard, producer_of(publish.channel)};
   }

@@ -27,7 +27,7 @@ class SenderTable {
     is_new,       // enqueue it; it counts as accepted from now on, unless on_rejected() follows
     is_accepted,  // a repeat of one that the queue has accepted: confirm it, but do not enqueue it
     is_doubtful,  // the queue has rejected it, or does not know whether it has it: reject it
-    is_early,     // an earlier publish is missing: drop it, so that the order holds; it is sent again
+    is_early,     // it is not the next one of its shard: drop it, so that the order holds; it is sent again
   };
 
   // `since`: the first epoch of which the table knows every publish. A repeat from an earlier epoch may be in the queue

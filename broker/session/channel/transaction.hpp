@@ -22,7 +22,6 @@ struct BufferedPublish {
   MessageRef message;
   std::vector<QueueRef> queues;
   std::vector<ExchangeId> history_exchanges = {};  // exchanges that store the message for later bindings
-  bool is_unavailable = false;                     // the owner of a queue was down
   bool is_returnable = false;                      // mandatory: returned at commit if no queue gets it
 };
 

@@ -7,7 +7,7 @@ namespace warren::broker::session {
 void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueRef> route, RouteTargets& targets) {
   targets.queues.clear();
   targets.remote_nodes.clear();
-  targets.unavailable = false;
+  targets.unavailable.clear();
   targets.are_numbered = catalog.node_count() > 1;
   if (catalog.node_count() <= 1) {
     targets.queues.assign(route.begin(), route.end());
@@ -18,11 +18,11 @@ void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueR
     // A queue that was deleted meanwhile counts as local: this node then answers for it.
     const NodeId owner = queue == nullptr ? self : queue->owner;
     if (!is_available(catalog, owner, self)) {
-      targets.unavailable = true;
+      targets.unavailable.push_back(ref);
       continue;
     }
     targets.queues.push_back(ref);
-    if (owner != self && has_numbered_publishes(*queue)) continue;
+    if (queue != nullptr && has_numbered_publishes(*queue)) continue;
     targets.are_numbered = false;
     if (owner != self && !contains(targets.remote_nodes, owner)) targets.remote_nodes.push_back(owner);
   }

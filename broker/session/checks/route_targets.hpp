@@ -1,4 +1,4 @@
-// Separates the queues of a route that are available from those whose owner is down.
+// Separates the queues of a route that are available from those whose owner is given up.
 #pragma once
 
 #include <span>
@@ -11,14 +11,14 @@ namespace warren::broker::session {
 
 struct RouteTargets {
   std::vector<QueueRef> queues;
-  std::vector<NodeId> remote_nodes;  // other nodes whose loss rejects a publish to them, each once
-  bool unavailable = false;          // the route also leads to a queue whose owner is down
-  bool are_numbered = false;         // the publishes to all of `queues`
+  std::vector<NodeId> remote_nodes;   // other nodes whose loss rejects a publish to them, each once
+  std::vector<QueueRef> unavailable;  // the other queues of the route
+  bool are_numbered = false;          // the publishes to all of `queues`
 };
 
-// Whether the node is reachable. `self` always is.
+// Whether the node answers, now or after a wait (Catalog::node_available). `self` always does.
 inline bool is_available(const Catalog& catalog, NodeId node, NodeId self) {
-  return node == self || catalog.node_reachable(node);
+  return node == self || catalog.node_available(node);
 }
 
 // Whether the publisher's shard sends publishes to this queue again after a failover. Once true, it stays so.

@@ -110,10 +110,16 @@ void dispatch(MethodContext& ctx, const IncomingPublish& publish, MessageRef mes
   if (channel.mode == ChannelMode::transactional) {
     channel.transaction->open_bytes +=
         message->footprint_bytes() + sizeof(BufferedPublish) + targets.queues.size() * sizeof(QueueRef);
-    channel.transaction->publishes.push_back({std::move(message), targets.queues, {}, targets.unavailable, returnable});
+    // Which of the queues are available is decided at the commit.
+    std::vector<QueueRef> queues = targets.queues;
+    queues.insert(queues.end(), targets.unavailable.begin(), targets.unavailable.end());
+    channel.transaction->publishes.push_back({std::move(message), std::move(queues), {}, returnable});
     return;
   }
-  if (returnable && targets.queues.empty()) return_unroutable(ctx, message);
+  if (returnable && targets.queues.empty())
+    return_unroutable(ctx, message);
+  else if (!targets.unavailable.empty() && channel.mode == ChannelMode::plain) [[unlikely]]
+    enqueue(ctx, message, targets.unavailable, 0);  // the shard records the loss
   const std::uint64_t sequence =
       channel.mode == ChannelMode::confirming ? expect_confirms(ctx, channel.unconfirmed, targets) : 0;
   enqueue(ctx, std::move(message), targets.queues, sequence);
@@ -235,7 +241,8 @@ MethodError resume_publish(MethodContext& ctx) {
 }
 
 std::uint64_t expect_confirms(MethodContext& ctx, UnconfirmedPublishes& confirms, const RouteTargets& targets) {
-  const std::uint64_t sequence = confirms.add(static_cast<std::uint32_t>(targets.queues.size()), targets.unavailable);
+  const std::uint64_t sequence =
+      confirms.add(static_cast<std::uint32_t>(targets.queues.size()), !targets.unavailable.empty());
   for (const NodeId node : targets.remote_nodes) confirms.expect_from(node);
   if (targets.are_numbered) confirms.expect_from_resender();
   if (targets.queues.empty()) ctx.mark_unflushed();

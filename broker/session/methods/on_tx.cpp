@@ -21,7 +21,6 @@ void publish_buffered(MethodContext& ctx, BufferedPublish publish) {
   // Nodes may be down by now.
   RouteTargets& targets = ctx.step.route_targets;
   resolve_buffered(ctx.step.catalog, ctx.session.self.node, *publish.message, publish.queues, targets);
-  targets.unavailable |= publish.is_unavailable;
   if (publish.is_returnable && targets.queues.empty()) return_unroutable(ctx, publish.message);
   for (const ExchangeId exchange : publish.history_exchanges)
     ctx.step.history.push_back({exchange, publish.message, ctx.session.self});

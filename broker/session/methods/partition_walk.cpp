@@ -25,6 +25,11 @@ std::uint32_t sum_of(const std::vector<std::uint32_t>& counts) {
 bool ask(MethodContext& ctx, const QueueDefinition& first, std::size_t number, const QueueCommand& request) {
   const QueueDefinition* partition = ctx.step.catalog.queue(first.partitioning->partitions[number]);
   if (partition == nullptr || !is_available(ctx.step.catalog, partition->owner, ctx.session.self.node)) return false;
+  // A silent partition must not hold up the use of the other ones. Only a purge and a deletion need them all.
+  const bool is_silent =
+      partition->owner != ctx.session.self.node && !ctx.step.catalog.node_reachable(partition->owner);
+  const amqp::MethodId method = ctx.channel.method_id;
+  if (is_silent && method != amqp::QueuePurge::id && !std::holds_alternative<Delete>(request)) return false;
   ctx.channel.partitions->walk->asked = number;
   ctx.channel.partitions->walk->asked_queue = partition->ref.id;
   ctx.request(*partition, request);
@@ -106,6 +111,7 @@ bool add_to_walk(Channel& channel, QueueEvent& reply) {
     if (answer->status != DeleteReply::DeleteStatus::agreed) return false;
     walk.ready.push_back(answer->ready);
   } else if (const auto* purged = std::get_if<PurgeReply>(&reply)) {
+    if (purged->gone) return false;
     walk.ready.push_back(purged->messages);
   } else if (auto* got = std::get_if<GetReply>(&reply)) {
     if (walk.asked < walk.ready.size()) walk.ready[walk.asked] = got->message ? got->remaining : 0;

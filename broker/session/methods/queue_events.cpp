@@ -20,6 +20,16 @@ namespace {
 // A window update covers at least this many bytes, so that a queue gets one for many deliveries.
 constexpr std::int64_t kWindowUpdateBytesMin = limits::kConsumerWindowBytes / 4;
 
+// A delivery of an older epoch. The new owner delivers the message again, unless it needed no ack: then it was removed
+// from the mirrors before it left, and this is its last copy. The flag says that it may be out of order.
+void on_late_delivery(MethodContext& ctx, ChannelConsumer& consumer, Delivery& delivery) {
+  if (!consumer.no_ack || ctx.channel.pending_consumer() == consumer.id) return;
+  delivery.redelivered = true;
+  // It has not used the window of the new owner.
+  consumer.unreported_bytes -= delivery_window_bytes(*delivery.message);
+  write_delivery(ctx, consumer, delivery);
+}
+
 }  // namespace
 
 void on_delivery(MethodContext& ctx, Delivery& delivery) {
@@ -31,8 +41,7 @@ void on_delivery(MethodContext& ctx, Delivery& delivery) {
                Ack{ctx.session.self, channel.ref, delivery.position, delivery.position, AckOutcome::undelivered});
     return;
   }
-  // A delivery of an older epoch. The queue delivers the message again in the new epoch.
-  if (delivery.queue != consumer->queue) return;
+  if (delivery.queue != consumer->queue) return on_late_delivery(ctx, *consumer, delivery);
   if (consumer->first ? admit_delivery(ctx, *consumer, delivery) : accept_delivery(ctx, *consumer, delivery))
     write_delivery(ctx, *consumer, delivery);
 }

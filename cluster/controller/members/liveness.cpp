@@ -161,15 +161,20 @@ void Liveness::update_quorum(const ClusterView& view, Instant now, StepEffects& 
   effects.raft_inputs.emplace_back(raft::RequiredMemberAlive{alive});
 }
 
-// Finds nodes that are reachable and yet cannot answer until the cluster commits again. There are two cases. If this
-// node is marked as down, no node answers it. And a batch waits until its receiver has the catalog of its sender, which
+// Finds nodes that cannot answer until the cluster commits again, even if they are reachable. There are two cases. A
+// batch waits while its sender is marked as down. And it waits until its receiver has the catalog of its sender, which
 // may not happen while there is no leader.
 void Liveness::find_out_of_step(const ClusterView& view, Instant now) {
   const bool is_marked_down = view.has_registered() && !view.self()->running && view.is_serving;
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     const NodeStatus* status = peer_statuses_.find(node.id);
     const bool has_other_catalog = status != nullptr && status->revision && status->revision != view.catalog.revision();
-    if (node.id != self_ && (is_marked_down || (has_other_catalog && !view.raft.leader && view.has_registered())))
+    const bool lacks_leader = has_other_catalog && !view.raft.leader && view.has_registered();
+    if (!node.may_return)
+      excluded_.erase(node.id);
+    else if (view.raft.configuration.find(node.id) == nullptr)
+      excluded_.insert(node.id);
+    if (node.id != self_ && (node.may_return || (node.running && (is_marked_down || lacks_leader))))
       out_of_step_since_.try_emplace(node.id, now);
     else
       out_of_step_since_.erase(node.id);
@@ -178,18 +183,22 @@ void Liveness::find_out_of_step(const ClusterView& view, Instant now) {
 
 // ---- state ----
 
-std::vector<NodeId> Liveness::unavailable_nodes(const broker::Catalog& catalog, Instant now) const {
-  std::vector<NodeId> nodes;
+AbsentPeers Liveness::absent_peers(const broker::Catalog& catalog, Instant now) const {
+  AbsentPeers absent;
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    if (!node.running) return;
-    const auto has_lasted = [&](const std::map<NodeId, Instant>& since) {
-      const auto found = since.find(node.id);
-      return found != since.end() && now >= found->second + Outages::kQuorumGrace_ms;
-    };
-    if (has_lasted(unreachable_since_) || has_lasted(out_of_step_since_) || outages_.was_replaced_long_ago(node, now))
-      nodes.push_back(node.id);
+    if (node.id == self_ || (!node.running && !node.may_return)) return;
+    Instant absent_ms = 0;
+    for (const std::map<NodeId, Instant>* since : {&unreachable_since_, &out_of_step_since_})
+      if (const auto found = since->find(node.id); found != since->end())
+        absent_ms = std::max(absent_ms, now - found->second);
+    const bool is_unreachable =
+        node.running && (absent_ms >= Outages::kQuorumGrace_ms || outages_.was_replaced_long_ago(node, now));
+    const bool will_not_return = outages_.seems_ended(node) || excluded_.contains(node.id);
+    if (is_unreachable) absent.unreachable.push_back(node.id);
+    if (absent_ms >= outages_.wait_limit_ms() || ((is_unreachable || !node.running) && will_not_return))
+      absent.given_up.push_back(node.id);
   });
-  return nodes;
+  return absent;
 }
 
 const NodeStatus* Liveness::status_of(NodeId node, const broker::Catalog& catalog) const {

@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "cluster/controller/cluster_view.hpp"
 #include "cluster/controller/controller_effects.hpp"
 #include "cluster/controller/controller_inputs.hpp"
 #include "cluster/controller/identity.hpp"
+#include "cluster/controller/members/absent_peers.hpp"
 #include "cluster/controller/members/outages.hpp"
 #include "cluster/controller/status/peer_statuses.hpp"
 
@@ -35,7 +37,7 @@ struct SignOfLife {
 // A peer that fails passes three stages, each with stronger evidence and harsher effects:
 // - unreachable: this node receives nothing from it (FailureDetector). The next message undoes that.
 // - down: a majority agrees, and the leader has committed it. Its mirrored queues get other owners. The process may
-//   still run, so its transient and exclusive queues are kept (`may_return`).
+//   still run, so its transient and exclusive queues are kept (`may_return`), and clients wait for its other queues.
 // - ended: the process is known or assumed to be gone (Outages). A second NodeDown deletes those queues.
 //
 // Every node tracks all this, so that a new leader can continue at once; only the leader proposes.
@@ -44,7 +46,7 @@ class Liveness {
   Liveness(NodeId self, const ControllerSettings& settings, Instant now)
       : self_(self),
         detector_(self, settings.detector, now),
-        outages_(settings.ended_after_ms, settings.detector.give_up_after_ms()),
+        outages_(settings.ended_after_ms, settings.detector.give_up_after_ms(), settings.wait_limit_ms),
         own_status_(settings.status) {}
 
   void step(const DetectorInput& input, const ClusterView& view, Instant now, StepEffects& effects);
@@ -81,10 +83,9 @@ class Liveness {
   const Outages& outages() const { return outages_; }
   const PeerStatuses& peer_statuses() const { return peer_statuses_; }
   bool is_disc_alive() const { return is_disc_alive_; }
-  // Nodes that the catalog lists as running, but that cannot have answered for too long, or that run another process.
-  // Requests to them fail at once, so that no client waits for a commit that may never come without a majority. A new
-  // process is no help, because it serves only after the catalog lists it.
-  std::vector<NodeId> unavailable_nodes(const broker::Catalog& catalog, Instant now) const;
+  // This node decides that alone, so that no client waits without end for a commit that needs a majority. A new process
+  // of a peer is no help until the catalog lists it.
+  AbsentPeers absent_peers(const broker::Catalog& catalog, Instant now) const;
   // The last status of a node; null if it is not running or not reachable.
   const NodeStatus* status_of(NodeId node, const broker::Catalog& catalog) const;
   // Union of the alarms of all other running nodes.
@@ -107,6 +108,7 @@ class Liveness {
   NodeStatus own_status_;
   std::map<NodeId, Instant> unreachable_since_;
   std::map<NodeId, Instant> out_of_step_since_;  // see find_out_of_step()
+  std::set<NodeId> excluded_;                    // down since a forced recovery has continued without them
   Instant nodes_changed_at_ = 0;  // when the catalog last changed a node, for example by a part of a failover
   bool is_disc_alive_ = false;    // as reported to Raft
 };

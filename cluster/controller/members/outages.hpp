@@ -20,14 +20,16 @@ namespace warren::cluster {
 
 class Outages {
  public:
-  // Changes of definitions wait this long for a lost quorum before they are rejected. Requests to the queues of an
-  // unreachable node fail after the same time, even if the catalog still lists the node as running.
+  // The cluster needs at most this long to decide how it continues after a failure. Every change of definitions waits
+  // that long for a lost quorum, also if the missing processes have ended.
   static constexpr Instant kQuorumGrace_ms = 2000;
 
   // A process counts as ended when it has been down for `ended_after_ms` (net_ticktime), or when its port has refused
-  // connections for `refused_for_ms`.
-  Outages(Instant ended_after_ms, Instant refused_for_ms)
-      : ended_after_ms_(ended_after_ms), refused_for_ms_(refused_for_ms) {}
+  // connections for `refused_for_ms`. `wait_limit_ms`: how long clients wait for a process that is only silent.
+  Outages(Instant ended_after_ms, Instant refused_for_ms, Instant wait_limit_ms)
+      : ended_after_ms_(ended_after_ms), refused_for_ms_(refused_for_ms), wait_limit_ms_(wait_limit_ms) {}
+
+  Instant wait_limit_ms() const { return wait_limit_ms_; }
 
   // The connection to this process was closed, and its port has refused the next one.
   void on_port_refused(NodeId node, std::uint64_t incarnation, Instant now);
@@ -77,6 +79,7 @@ class Outages {
 
   Instant ended_after_ms_;
   Instant refused_for_ms_;
+  Instant wait_limit_ms_;
   std::map<NodeId, Replacement> replacements_;  // the process has not connected since
   std::map<NodeId, Refusal> refusals_;          // the node has given no sign of life since
   std::map<NodeId, Instant> down_since_;        // nodes that may return, as seen by this node

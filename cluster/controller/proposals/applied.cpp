@@ -10,9 +10,23 @@ namespace {
 // Longest wait for nodes that have not confirmed an applied change.
 constexpr Instant kApplyWaitAtMost_ms = 150;
 
+// Whether a declaration may have been refused only because it has met the entry that marks this node as down. If its
+// connection has closed meanwhile, a repetition would come after the clean-up, and its queue would stay.
+bool must_repeat(const LocalProposal& own, const ClusterView& view) {
+  if (!own.error || !own.down_count || view.self() == nullptr || view.self()->down_count == *own.down_count)
+    return false;
+  return std::ranges::none_of(view.proposals.all(), [&](const LocalProposal& other) {
+    const auto* clean_up = other.part ? std::get_if<broker::DeleteExclusiveQueues>(&*other.part) : nullptr;
+    return clean_up != nullptr && clean_up->owner == own.session;
+  });
+}
+
 // Must be decided when the command is applied: later, another client may have declared the deleted object again.
 void find_next_part(LocalProposal& own, const ClusterView& view) {
-  if (own.part) own.part = own.error ? std::nullopt : view.catalog.rest_of(*own.part);
+  if (must_repeat(own, view))
+    own.committed = true;  // it has changed nothing, so the repetition need not wait for a disc node
+  else if (own.part)
+    own.part = own.error ? std::nullopt : view.catalog.rest_of(*own.part);
 }
 
 }  // namespace

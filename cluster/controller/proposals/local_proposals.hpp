@@ -45,6 +45,9 @@ struct LocalProposal {
   // Until it is applied, the command if it may have parts. Then the next part, if there is one.
   std::optional<broker::Command> part;
   NodeId marks_down;  // the proposal marks this node as down
+  // Only for a declaration that the catalog refuses while this node is marked as down: how often it had been so when
+  // the proposal was made. `part` has the command.
+  std::optional<std::uint64_t> down_count;
   Instant created_at = 0;
   Instant sent_at = 0;
   bool sent = false;       // to the current leader
@@ -57,6 +60,8 @@ struct LocalProposal {
   std::optional<broker::ClientError> error;  // from the catalog
 
   bool has_requester() const { return static_cast<bool>(session.id) || admin_request != 0 || deletion; }
+  // Whether an AMQP client waits for the result, and not an operator or the broker.
+  bool has_client() const { return session.id || (deletion && deletion->kind != PendingDeletion::Kind::automatic); }
   // The user who requested it; empty: the broker.
   std::string user() const;
   // Removing a node decides about the cluster as it is now, so it does not wait for a quorum to return.

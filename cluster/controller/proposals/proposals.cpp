@@ -13,7 +13,8 @@ namespace {
 
 using broker::ClientError;
 
-// A proposal without a result after this time is reported as failed to its requester.
+// A proposal without a result after this time is reported as failed to an operator. Clients get the wait limit, if that
+// is longer.
 constexpr Instant kResultWithin_ms = 10'000;
 // A proposal sent to a leader may be lost: it is sent again after this time.
 constexpr Instant kResendAfter_ms = 1000;
@@ -66,6 +67,12 @@ bool awaits_declaration(const LocalProposal& own, const std::vector<SessionRef>&
   return clean_up != nullptr && std::ranges::find(unapplied, clean_up->owner) != unapplied.end();
 }
 
+// The catalog refuses such a queue while its node is marked as down, because it might never be deleted.
+bool declares_transient_queue(const broker::Command& command) {
+  const auto* declare = std::get_if<broker::DeclareQueue>(&command);
+  return declare != nullptr && !declare->queue.survives_restart();
+}
+
 // None: no queue waits for the result of this command.
 std::optional<PendingDeletion> pending_deletion_of(const broker::Command& command) {
   using Kind = PendingDeletion::Kind;
@@ -106,7 +113,9 @@ LocalProposal& Proposals::add(raft::EntryType type, std::string user, const brok
   proposal.type = type;
   proposal.created_at = now;
   proposal.log_command = encode_entry(proposal.seq, std::move(user), command, view, pending_.lowest_pending());
-  if (may_have_parts(command)) proposal.part = command;
+  if (view.has_peers && view.self() != nullptr && declares_transient_queue(command))
+    proposal.down_count = view.self()->down_count;
+  if (may_have_parts(command) || proposal.down_count) proposal.part = command;
   return pending_.add(std::move(proposal));
 }
 
@@ -124,7 +133,7 @@ void Proposals::step(broker::CatalogProposal proposal, const ClusterView& view, 
   // Other proposals without a session are clean-up after an event.
   const raft::EntryType type = proposal.from.id || deletion != nullptr ? entry_type_of(proposal.command) : kTopology;
   if (type == kDefinitions)
-    if (std::optional<ClientError> why = lasting_rejection_reason(type, view, now))
+    if (std::optional<ClientError> why = client_rejection_reason(type, view, now))
       return reject(proposal, *std::move(why), now, effects);
   LocalProposal& own = add(type, std::move(proposal.user), proposal.command, view, now);
   own.session = proposal.from;
@@ -215,6 +224,12 @@ std::optional<ClientError> Proposals::lasting_rejection_reason(raft::EntryType t
              : rejection_reason(type, view);
 }
 
+std::optional<ClientError> Proposals::client_rejection_reason(raft::EntryType type, const ClusterView& view,
+                                                              Instant now) const {
+  if (pending_.size() < limits::kPendingProposalsMax && view.may_regain_quorum()) return std::nullopt;
+  return lasting_rejection_reason(type, view, now);
+}
+
 void Proposals::check_pending_removals(const ClusterView& view, Instant now, StepEffects& effects) {
   PendingRemovals::Finished finished = pending_removals_.take_finished(view.catalog, now);
   for (PendingRemoval& removal : finished.ready)
@@ -240,11 +255,13 @@ std::optional<ClientError> Proposals::reason_to_fail(const LocalProposal& own, c
   // A proposal waits only once for a lost quorum, even if the quorum is lost repeatedly.
   const bool may_wait = now < own.created_at + Outages::kQuorumGrace_ms && !own.removes_node();
   if (why && may_wait) why = lasting_rejection_reason(own.type, view, now);
+  if (why && own.has_client() && view.may_regain_quorum()) why.reset();
   const bool is_withdrawn = own.deletion && own.deletion->withdrawn_for;
   if (why && !is_automatic && !is_withdrawn) report_rejected(*why, own.user(), now, effects);
   // Many queues may expire at once. Their deletions are not late as long as those before them are being applied.
   const Instant waits_since = is_automatic ? std::max(own.created_at, last_applied_at_) : own.created_at;
-  if (why || now - waits_since <= kResultWithin_ms) return why;
+  const Instant limit_ms = std::max(kResultWithin_ms, own.has_client() ? view.outages.wait_limit_ms() : 0);
+  if (why || now - waits_since <= limit_ms) return why;
   return precondition_error("the change was not committed in time; it may still be applied");
 }
 
@@ -269,11 +286,15 @@ void Proposals::send(const ClusterView& view, Instant now, StepEffects& effects)
   raft::Propose local;
   ForwardProposals remote{{}, view.identity.incarnation};
   std::vector<SessionRef> unapplied;
+  // Proposals that wait do not count, or they could keep back the announcement that ends their wait.
+  std::size_t on_their_way = 0;
+  const bool is_marked_down = view.has_registered() && view.self()->may_return;
   for (LocalProposal& own : pending_.all()) {
-    if (!own.applied && unapplied.size() == kSentMax) break;
-    const bool must_wait = awaits_declaration(own, unapplied);
+    if (!own.applied && on_their_way == kSentMax) break;
+    const bool must_wait = awaits_declaration(own, unapplied) || (is_marked_down && own.down_count);
     if (!own.applied) unapplied.push_back(own.session);
     if (must_wait) continue;
+    if (!own.applied) ++on_their_way;
     // The result may have come from a leader that has begun another generation since.
     if (own.committed && !own.applied && now >= own.sent_at + kAppliedWithin_ms) own.committed = own.sent = false;
     const bool lost = !is_local && !own.committed && now >= own.sent_at + kResendAfter_ms;
@@ -375,7 +396,8 @@ void Proposals::on_result(const ForwardResult& result, const ClusterView& view, 
     complete_if_done(result.seq, view, now, effects);
   } else if (result.outcome == ForwardResult::Outcome::rejected && !is_retryable(result.reason) &&
              own->has_requester() && !(own->deletion && own->deletion->withdrawn_for) &&
-             !(result.reason == raft::ProposalError::no_required_member && view.outages.is_loss_recent(now))) {
+             !(result.reason == raft::ProposalError::no_required_member &&
+               (own->has_client() || view.outages.is_loss_recent(now)))) {
     if (result.reason != raft::ProposalError::too_large)
       report_rejected(error_of(result.reason), own->user(), now, effects);
     fail(result.seq, error_of(result.reason), view, effects);

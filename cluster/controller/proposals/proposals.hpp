@@ -101,6 +101,9 @@ class Proposals {
   // Like rejection_reason, but none while a short loss of the quorum may still end.
   std::optional<broker::ClientError> lasting_rejection_reason(raft::EntryType type, const ClusterView& view,
                                                               Instant now) const;
+  // Like lasting_rejection_reason, but also none while the quorum lacks only nodes for which clients wait.
+  std::optional<broker::ClientError> client_rejection_reason(raft::EntryType type, const ClusterView& view,
+                                                             Instant now) const;
   // Why a queue of this node must not be deleted as unused now; none: it may.
   std::optional<broker::ClientError> reason_to_keep(const broker::DeleteOwnedQueue& deletion, const ClusterView& view,
                                                     Instant now) const;

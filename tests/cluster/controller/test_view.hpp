@@ -58,7 +58,7 @@ struct TestView {
   raft::Configuration applied;
   LogGeneration generation{7, {}, {}};
   cluster::FailureDetector detector{NodeId(1), {}, 0};
-  Outages outages{60'000, 1000};
+  Outages outages{60'000, 1000, 60'000};
   PeerStatuses peer_statuses;
   LocalProposals proposals;
   DefinitionLimits definition_limits;

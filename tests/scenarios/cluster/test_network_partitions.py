@@ -7,7 +7,7 @@ import pytest
 
 from tests.support.amqp.expectations import Timeout
 from tests.support.clients import DOWN, PERSISTENT, Traffic, accepted, confirming, expect_406_at_once
-from tests.support.cluster import NO_MAJORITY
+from tests.support.cluster import NO_MAJORITY, SHORT_WAIT
 from tests.support.network import cut, three_nodes
 from tests.support.speed import check_speed
 from tests.support.waiting import wait_for
@@ -17,7 +17,7 @@ from tests.support.waiting import wait_for
 def test_majority_continues_and_the_minority_rejoins(cluster):
     """The majority continues within seconds; the partitioned node confirms no publish to queues of other nodes, and
     rejoins by itself."""
-    a, b, c = three_nodes(cluster)
+    a, b, c = three_nodes(cluster, SHORT_WAIT)
     for node in (a, b):
         node.declare(queue=f"of {node.short}", durable=True)
     at_a, at_b = a.channel(), b.channel()

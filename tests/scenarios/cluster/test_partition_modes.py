@@ -6,8 +6,9 @@ import time
 import pytest
 
 from tests.support.clients import PERSISTENT, Traffic, accepted, confirming
+from tests.support.cluster import SHORT_WAIT
 from tests.support.network import AUTOHEAL, IGNORE, PAUSE, cut, namespaced_nodes, three_nodes
-from tests.support.waiting import wait_for
+from tests.support.waiting import WITHIN, wait_for
 
 LISTED = "cluster_partition_handling = pause_if_all_down"
 SHUTDOWN = re.compile("broker forced connection closure with reason 'shutdown'")
@@ -37,7 +38,7 @@ def await_healed(*nodes):
 
 def check_minority_yields(cluster, mode):
     """The only disc node is cut off, and has more clients than the two ram nodes."""
-    a, b, c = namespaced_nodes(cluster, "abc", mode, ram="bc")
+    a, b, c = namespaced_nodes(cluster, "abc", mode, SHORT_WAIT, ram="bc")
     assert f"{mode} means auto" in a.log()
     a.declare(queue="q", durable=True, arguments={"x-queue-type": "quorum"})
     bodies = [b"%d" % number for number in range(20)]
@@ -63,7 +64,7 @@ def test_ignore_means_auto(cluster):
 def test_pause_minority_pauses_and_resumes(cluster):
     """pause_minority: a node in a minority closes its client connections, refuses new ones, logs this and resumes by
     itself."""
-    a, b, c = three_nodes(cluster, PAUSE)
+    a, b, c = three_nodes(cluster, PAUSE, SHORT_WAIT)
     declare(a, "q")
     declare(b, "q2")
     client, traffic = a.connect(), Traffic(b, "q2")
@@ -83,10 +84,21 @@ def test_pause_minority_pauses_and_resumes(cluster):
         assert words in a.log(), words
 
 
+def test_pause_minority_outlasts_a_short_cut(cluster):
+    """pause_minority: a cut below cluster_publish_timeout closes no connection, and a declaration waits for its end."""
+    a, b, c = three_nodes(cluster, PAUSE)
+    channel = a.channel()
+    with cut((a, b), (a, c)):
+        wait_for(lambda: b.running() == "bc" and a.status()["partitions"], what="both sides notice the cut")
+        channel.send("queue.declare", exclusive=True)
+        channel.expect_silence()
+    channel.expect("queue.declare-ok", within=WITHIN)
+
+
 @pytest.mark.checklist("cluster", 89)
 def test_pause_minority_pauses_both_of_two_nodes(cluster):
     """pause_minority: in a cluster of two nodes, both pause during a partition and resume afterwards."""
-    a, b = namespaced_nodes(cluster, "ab", PAUSE)
+    a, b = namespaced_nodes(cluster, "ab", PAUSE, SHORT_WAIT)
     clients = [a.connect(), b.connect()]
     with cut((a, b)):
         for client in clients:
@@ -98,7 +110,7 @@ def test_pause_minority_pauses_both_of_two_nodes(cluster):
 @pytest.mark.checklist("cluster", 90)
 def test_pause_if_all_down_pauses_nodes_without_a_listed_one(cluster):
     """pause_if_all_down: nodes that reach no listed node pause; the listed node keeps its clients."""
-    a, b, c = three_nodes(cluster, LISTED, LISTED.split(" ")[0] + ".pause_if_all_down.nodes.1 = {a}")
+    a, b, c = three_nodes(cluster, SHORT_WAIT, LISTED, LISTED.split(" ")[0] + ".pause_if_all_down.nodes.1 = {a}")
     declare(a, "q")
     traffic, client = Traffic(a, "q"), b.connect()
     with cut((a, b), (a, c)):
@@ -115,7 +127,7 @@ def test_pause_if_all_down_pauses_nodes_without_a_listed_one(cluster):
 def test_listed_nodes_on_both_sides_prevent_a_pause(cluster):
     """pause_if_all_down: no node pauses if each side has a listed node, and confirmed messages are kept."""
     key = LISTED.split(" ")[0] + ".pause_if_all_down.nodes"
-    a, b, c = three_nodes(cluster, LISTED, key + ".1 = {a}", key + ".2 = {b}")
+    a, b, c = three_nodes(cluster, SHORT_WAIT, LISTED, key + ".1 = {a}", key + ".2 = {b}")
     declare(a, "q")
     traffic, client = Traffic(a, "q"), c.connect()
     with cut((a, b), (a, c)):
@@ -135,7 +147,7 @@ def test_listed_nodes_rejoin_whatever_recover_says(cluster):
     other by itself."""
     key = LISTED.split(" ")[0] + ".pause_if_all_down"
     a, b = namespaced_nodes(
-        cluster, "ab", LISTED, key + ".nodes.1 = {a}", key + ".nodes.2 = {b}", key + ".recover = ignore"
+        cluster, "ab", SHORT_WAIT, LISTED, key + ".nodes.1 = {a}", key + ".nodes.2 = {b}", key + ".recover = ignore"
     )
     with cut((a, b)):
         wait_for(lambda: a.running() == "a" and b.running() == "b", what="both nodes run alone")
@@ -156,7 +168,7 @@ def test_autoheal_means_auto(cluster):
 def test_pause_minority_pauses_both_ends_of_a_partial_partition(cluster):
     """pause_minority: in a partial partition, the two nodes without contact pause until it ends; the third node
     continues."""
-    a, b, c = three_nodes(cluster, PAUSE)
+    a, b, c = three_nodes(cluster, PAUSE, SHORT_WAIT)
     clients = [a.connect(), b.connect()]
     with cut((a, b)):
         for client in clients:

@@ -183,7 +183,7 @@ def test_unacked_messages_return_with_their_owner(cluster):
 
 
 def test_publishes_in_flight_are_nacked(cluster):
-    """Publishes that have no confirm when their queue's owner is marked down are nacked."""
+    """Publishes that have no confirm when their queue's owner is killed are nacked."""
     a, b, c = cluster.form("disc", "disc", "disc")
     a.declare(queue="d", durable=True)
     channel = confirming(b.channel())
@@ -193,6 +193,7 @@ def test_publishes_in_flight_are_nacked(cluster):
     for _ in range(20):
         channel.publish("d", b"under way", **PERSISTENT)
     channel.send("basic.get", queue="d")
+    a.kill()
     nacked = 0
     while nacked < 20:
         answer = channel.next(within=3)
@@ -200,7 +201,6 @@ def test_publishes_in_flight_are_nacked(cluster):
         nacked = max(nacked, answer.delivery_tag - 1) if answer.name == "basic.nack" else 20
     took = time.monotonic() - began
     check_speed("notifying the clients", took, 1.5)
-    a.kill()
     a.start()
     cluster.await_running(a, b, c)
 
@@ -248,13 +248,13 @@ def test_frozen_owner_resumes(cluster):
         channel.publish_confirmed("d", b"%d" % number, **PERSISTENT)
     a.freeze()
     wait_for(lambda: b.running() == "bc" == c.running(), what="the frozen node is marked down")
-    channel.publish("d", b"refused")
-    channel.expect("basic.nack")
+    channel.publish("d", b"meanwhile")
     a.thaw_and_rejoin()
+    channel.expect("basic.ack")
     cluster.await_running(a, b, c)
     channel.publish_confirmed("d", b"after", **PERSISTENT)
     try:
         bodies = c.channel().drain("d")
     except Timeout as late:
         raise AssertionError("the queue does not respond") from late
-    assert bodies == [b"%d" % number for number in range(10)] + [b"after"], "the messages"
+    assert bodies == [b"%d" % number for number in range(10)] + [b"meanwhile", b"after"], "the messages"

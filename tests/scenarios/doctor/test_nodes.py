@@ -4,6 +4,7 @@ import contextlib
 import shutil
 
 from tests.support.certificates import Authority
+from tests.support.cluster import SHORT_WAIT
 from tests.support.doctor import find, follow, healthy, problems, repair, with_messages
 from tests.support.mirrored import drained, fill
 from tests.support.network import PAUSE, cut, three_nodes
@@ -245,7 +246,7 @@ def test_broken_link_is_named_by_both_ends(cluster):
 
 def test_paused_minority_continues_after_the_repair(cluster):
     """The paused node continues when the network is repaired."""
-    a, b, c = with_messages(three_nodes(cluster, PAUSE))
+    a, b, c = with_messages(three_nodes(cluster, PAUSE, SHORT_WAIT))
     with contextlib.ExitStack() as network:
         network.enter_context(cut((a, c), (b, c)))
         repair(c, "node_waiting", by_hand=network.close)

@@ -1,6 +1,7 @@
 """Deletions of queues while their owner, their consumers or the requester fail. Partitions need root and `ip`."""
 
 from tests.support.clients import PERSISTENT, confirming
+from tests.support.cluster import SHORT_WAIT
 from tests.support.mirrored import SOON, await_mirrors, await_owner, confirmed, fill, numbered, policy
 from tests.support.network import cut, three_nodes
 from tests.support.waiting import wait_for
@@ -32,7 +33,7 @@ def await_expiry(node):
 
 def test_former_owner_deletes_nothing(cluster):
     """An owner that was cut off deletes no queue whose consumers it has lost, with or without a failover."""
-    a, b, c = three_nodes(cluster)
+    a, b, c = three_nodes(cluster, SHORT_WAIT)
     policy(a, ha_sync_mode="automatic")
     queues = {"m": {"arguments": SHORT_EXPIRY}, "m2": {"auto_delete": True}, "plain": {"arguments": SHORT_EXPIRY}}
     at_a, at_b = a.channel(), b.channel()

@@ -7,6 +7,7 @@ import pytest
 
 from tests.support.amqp.expectations import Timeout
 from tests.support.clients import PERSISTENT, confirming
+from tests.support.cluster import SHORT_WAIT
 from tests.support.events import Listener
 from tests.support.load import History, Publisher
 from tests.support.mirrored import (
@@ -87,7 +88,7 @@ def publish_during_partition(cluster, nodes, seconds, pairs):
 @pytest.mark.checklist("mirroring", 7)
 def test_pause_minority_loses_nothing_with_packet_loss(cluster):
     """pause_minority loses no confirmed message when packets are dropped silently."""
-    a, b, c = declared(namespaced_nodes(cluster, "abc", "cluster_partition_handling = pause_minority"))
+    a, b, c = declared(namespaced_nodes(cluster, "abc", "cluster_partition_handling = pause_minority", SHORT_WAIT))
     publish_during_partition(cluster, (a, b, c), 4.0, ((a, b), (a, c)))
 
 
@@ -130,7 +131,7 @@ def check_all_messages(nodes, bodies, recovered):
 def test_both_nodes_of_two_force_a_recovery(cluster):
     """After two nodes both continued alone, one rejoins and republishes the messages that it confirmed to the
     queue's owner."""
-    a, b = declared(namespaced_nodes(cluster, "ab"))
+    a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT))
     fill(a, BEFORE)
     events = Listener(b)  # the node with the greater name rejoins
     with cut((a, b)):
@@ -147,7 +148,7 @@ def test_both_nodes_of_two_force_a_recovery(cluster):
 @pytest.mark.checklist("mirroring", 6)
 def test_divergent_messages_on_disk_are_republished(cluster):
     """Divergent messages are republished to the queue's owner even if most of them are only on disk."""
-    a, b = declared(namespaced_nodes(cluster, "ab", "queue_hot_memory.absolute = 64KB"))
+    a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT, "queue_hot_memory.absolute = 64KB"))
     fill(a, BEFORE)
     taken = [numbered(800, side + "x" * 1000) for side in "ab"]
     with cut((a, b)):
@@ -166,7 +167,7 @@ def await_divergent(node, count):
 def test_divergent_messages_survive_restarts(cluster):
     """Divergent messages wait for a full queue, through a stop, a crash and another partition, and doctor reports
     them."""
-    a, b = declared(namespaced_nodes(cluster, "ab"), max_length=len(AT_A), overflow="reject-publish")
+    a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT), max_length=len(AT_A), overflow="reject-publish")
     with cut((a, b)):
         publish_on_each_side(([a], [b]), (AT_A, AT_B))
     for end in (b.stop, b.kill):
@@ -186,7 +187,7 @@ def test_divergent_messages_survive_restarts(cluster):
 @pytest.mark.checklist("mirroring", 6)
 def test_queue_of_the_losing_side_is_declared_again(cluster):
     """A durable queue that only the losing side has declared keeps its messages."""
-    a, b = declared(namespaced_nodes(cluster, "ab"))
+    a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT))
     with cut((a, b)):
         publish_on_each_side(([a], [b]), ([], []))
         b.declare(queue="new", durable=True)

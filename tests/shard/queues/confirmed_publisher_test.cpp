@@ -55,7 +55,7 @@ TEST_CASE_FIXTURE(PublisherFixture, "a publish ends once, by the first reply on 
 
 TEST_CASE_FIXTURE(PublisherFixture, "the outcome of publishes to an unreachable owner is unknown") {
   CHECK(text(publisher.take_unreachable(catalog)) == "");
-  catalog.set_unreachable({kOwner});
+  catalog.set_given_up({kOwner});
   CHECK(text(publisher.take_unreachable(catalog)) == "1?2?3?");
 }
 

@@ -45,6 +45,7 @@ struct DeletionFixture : shard::testing::MirroredHostFixture {
   }
   void report(std::optional<broker::ClientError> error = {}, bool is_final = true) {
     host.on_deletion_result({queue, std::move(error), is_final}, effects);
+    end_batch();
     deliver_requeued();
   }
   void deliver_requeued() {
@@ -95,6 +96,7 @@ struct AgreedPartition : shard::testing::QueueHostFixture {
   // Gives the partition the result of its veto, and then the commands that have waited for it.
   void answer(broker::DeletionResult result) {
     host.on_deletion_result(result, effects);
+    end_batch();
     for (broker::AddressedCommand& held : std::exchange(requeued_commands, {})) run(held.to, std::move(held.command));
   }
   bool has_vetoed() const {
@@ -161,12 +163,12 @@ TEST_CASE("a queue refuses publishes and deletions while it is unknown whether i
 TEST_CASE("a queue that is deleting holds a bounded amount of publishes") {
   DeletionFixture test;
   test.send(broker::Delete{kConsumerSession, kChannel});
-  test.send(test.publish(QueueDeletions::kHeldBytesMax / 2));
-  CHECK(test.requeued_commands.empty());
-  test.send(test.publish(QueueDeletions::kHeldBytesMax / 2));
-  test.deliver_requeued();
+  test.send(test.publish(QueueGate::kHeldBytesMax));
+  CHECK(test.take_events() == "");
   test.send(test.publish());
-  CHECK(test.take_events() == "nack;nack;nack;");
+  CHECK(test.take_events() == "nack;");
+  test.report(broker::precondition_failed("no"));
+  CHECK(test.take_events() == "failed;ack;");
 }
 
 TEST_CASE("the last consumer of an auto-delete queue gets its reply with the result, and the deletion is logged") {

@@ -36,7 +36,7 @@ struct BarriersFixture {
     return keys;
   }
 
-  OrderBarriers barriers;
+  OrderBarriers barriers{6000};
 };
 
 using Keys = std::vector<std::string>;
@@ -45,16 +45,14 @@ using Keys = std::vector<std::string>;
 
 TEST_CASE_FIXTURE(BarriersFixture, "commands for a queue that has moved wait for earlier ones") {
   CHECK_FALSE(send("early"));
-  CHECK(barriers.start(kOldEpoch, kOwner, kRoute, 0) == kRoute);
+  CHECK(barriers.start(kOldEpoch, kOwner, kRoute, true, 0) == kRoute);
   CHECK(send("one"));
   CHECK(send("two"));
   CHECK_FALSE(send("other", QueueId(8)));
-  CHECK(barriers.held_bytes() > 0);
   CHECK(take_released().empty());
   reply(kOldEpoch);
   CHECK(take_released() == Keys{"one", "two"});
   CHECK(barriers.idle());
-  CHECK(barriers.held_bytes() == 0);
   CHECK_FALSE(send("late"));
 }
 
@@ -69,16 +67,16 @@ TEST_CASE_FIXTURE(BarriersFixture, "the wait for confirms of forwarded publishes
 }
 
 TEST_CASE_FIXTURE(BarriersFixture, "commands do not wait if no earlier ones are on another route") {
-  CHECK_FALSE(barriers.start(kOldEpoch, kOwner, std::nullopt, 0));
+  CHECK_FALSE(barriers.start(kOldEpoch, kOwner, std::nullopt, true, 0));
   CHECK(barriers.idle());
   CHECK_FALSE(send("one"));
 }
 
 TEST_CASE_FIXTURE(BarriersFixture,
                   "if the epoch changes again while commands wait, the next Barrier takes the same route") {
-  barriers.start(kOldEpoch, kOwner, kRoute, 0);
+  barriers.start(kOldEpoch, kOwner, kRoute, true, 0);
   CHECK(send("one"));
-  CHECK(barriers.start(kNewEpoch, kOwner, std::nullopt, 1) == kRoute);
+  CHECK(barriers.start(kNewEpoch, kOwner, std::nullopt, true, 1) == kRoute);
   reply(kOldEpoch);
   CHECK(take_released().empty());
   reply(kNewEpoch);
@@ -86,7 +84,7 @@ TEST_CASE_FIXTURE(BarriersFixture,
 }
 
 TEST_CASE_FIXTURE(BarriersFixture, "commands for a deleted queue do not wait") {
-  barriers.start(kOldEpoch, kOwner, kRoute, 0);
+  barriers.start(kOldEpoch, kOwner, kRoute, true, 0);
   CHECK(send("one"));
   reply({kOldEpoch.id, Epoch(1)}, true, false);
   CHECK(take_released() == Keys{"one"});
@@ -94,9 +92,9 @@ TEST_CASE_FIXTURE(BarriersFixture, "commands for a deleted queue do not wait") {
 }
 
 TEST_CASE_FIXTURE(BarriersFixture, "a route is abandoned if a reply cannot prove that it is empty") {
-  barriers.start(kOldEpoch, kOwner, kRoute, 0);
+  barriers.start(kOldEpoch, kOwner, kRoute, true, 0);
   SUBCASE("the former owner cannot reach the new one") { reply(kOldEpoch, true); }
-  SUBCASE("the queue moves on") { barriers.start(kNewEpoch, NodeId(4), std::nullopt, 1); }
+  SUBCASE("the queue moves on") { barriers.start(kNewEpoch, NodeId(4), std::nullopt, true, 1); }
   const std::vector<broker::RouteAbandoned> abandoned = barriers.take_abandoned();
   REQUIRE(abandoned.size() == 1);
   CHECK(abandoned[0].former_owner == kFormerOwner);
@@ -104,7 +102,7 @@ TEST_CASE_FIXTURE(BarriersFixture, "a route is abandoned if a reply cannot prove
 }
 
 TEST_CASE_FIXTURE(BarriersFixture, "commands do not wait for a lost node") {
-  barriers.start(kOldEpoch, kOwner, kRoute, 0);
+  barriers.start(kOldEpoch, kOwner, kRoute, true, 0);
   CHECK(send("one"));
   barriers.on_peer_reset(NodeId(2));
   CHECK(take_released().empty());
@@ -113,7 +111,7 @@ TEST_CASE_FIXTURE(BarriersFixture, "commands do not wait for a lost node") {
 }
 
 TEST_CASE_FIXTURE(BarriersFixture, "without a reply, publishes wait until the route is abandoned, and consumers less") {
-  barriers.start(kOldEpoch, kOwner, kRoute, 100);
+  barriers.start(kOldEpoch, kOwner, kRoute, true, 100);
   CHECK(send("one"));
   broker::AddressedCommand request{kOldEpoch, broker::Consume{}};
   CHECK(barriers.hold(request));
@@ -130,6 +128,26 @@ TEST_CASE_FIXTURE(BarriersFixture, "without a reply, publishes wait until the ro
   CHECK(barriers.take_abandoned().size() == 1);
   CHECK(take_released() == Keys{"one", "two"});
   CHECK(barriers.deadline() == kNever);
+}
+
+TEST_CASE_FIXTURE(BarriersFixture, "a barrier without publishes before it ends early, and causes no nack") {
+  barriers.start(kOldEpoch, kOwner, kRoute, false, 0);
+  CHECK(send("one"));
+  SUBCASE("the former owner is silent") { barriers.on_peer_absent(kFormerOwner); }
+  SUBCASE("the reply is late") { barriers.expire(2000); }
+  CHECK(take_released() == Keys{"one"});
+  CHECK(barriers.take_abandoned().empty());
+}
+
+TEST_CASE_FIXTURE(BarriersFixture, "full barriers hold up only the publishers of their queues") {
+  barriers.start(kOldEpoch, kOwner, kRoute, true, 0);
+  broker::AddressedCommand large{kOldEpoch, broker::Enqueue{message("k", OrderBarriers::kHeldBytesMax), {}, {}, 1}};
+  REQUIRE(barriers.hold(large));
+  CHECK(barriers.is_full(kOldEpoch.id));
+  CHECK_FALSE(barriers.is_full(QueueId(8)));
+  reply(kOldEpoch);
+  barriers.start(kNewEpoch, kOwner, kRoute, true, 0);
+  CHECK_FALSE(barriers.is_full(kOldEpoch.id));
 }
 
 }  // namespace warren::order_barriers_test

@@ -56,14 +56,15 @@ struct ResenderFixture {
   QueueId id = world.host_queue("q", kPeerNode);
   ShardSender sender{kLocalNode, 0, 1};
   PendingMessages pending;
-  Resender resender{world.catalog, sender, pending, {kLocalNode, 0}, kTimeout_ms, kProducer.serial - 1};
+  Resender resender{world.catalog,       sender, pending, world.host.removals(), {kLocalNode, 0}, kTimeout_ms,
+                    kProducer.serial - 1};
 };
 
 }  // namespace
 
-TEST_CASE("publishes to a mirrored queue elsewhere are numbered, and the answers get the publisher's numbers back") {
+TEST_CASE("publishes to a mirrored queue are numbered, and the answers get the publisher's numbers back") {
   ResenderFixture test;
-  CHECK(test.resender.find_target(test.world.host_queue("local")) == nullptr);
+  CHECK(test.resender.find_target(test.world.host_queue("local")) != nullptr);
   CHECK(test.publish(70).starts);
   CHECK_FALSE(test.publish(0).is_awaited);
   CHECK(test.publish(71).sequence == 3);
@@ -93,7 +94,7 @@ TEST_CASE("the new owner gets the unanswered publishes in order, also those with
   CHECK(test.resender.find_target(test.id) != nullptr);
   test.resender.on_reply(broker::PublishConfirmed{kProducer, 2, 3}, 0);
   CHECK(test.take_answers() == "ack 71-71;");
-  CHECK(test.resender.find_target(test.id) == nullptr);
+  CHECK(test.resender.idle());
 }
 
 TEST_CASE("a repeated publish is flagged if the former owner may continue in a partition") {
@@ -118,12 +119,34 @@ TEST_CASE("publishes that are sent again and again are rejected after one timeou
   CHECK(test.resender.deadline() == kNever);
 }
 
-TEST_CASE("kept publishes fill the window to the owner until they are answered") {
+TEST_CASE("when the credit is used up, only the publishers of queues with open publishes wait") {
   ResenderFixture test;
-  test.publish(0, limits::kPublishWindowBytes);
-  CHECK(test.sender.full());
-  test.resender.on_reply(broker::PublishConfirmed{kProducer, 1, 1}, 0);
-  CHECK_FALSE(test.sender.full());
+  test.publish(0);
+  CHECK_FALSE(test.resender.is_full(test.id));
+  test.publish(0, Resender::kKeptBytesMax);
+  CHECK(test.resender.is_full(test.id));
+  CHECK_FALSE(test.resender.is_full(test.world.host_queue("other")));
+  test.resender.on_reply(broker::PublishConfirmed{kProducer, 1, 2}, 0);
+  CHECK(test.resender.take_freed());
+  CHECK_FALSE(test.resender.is_full(test.id));
+}
+
+TEST_CASE("publishes without confirms to an owner that is given up count as lost") {
+  ResenderFixture test;
+  for (const std::uint64_t sequence : {0, 70, 0}) test.publish(sequence);
+  test.world.catalog.set_given_up({kPeerNode});
+  test.resender.on_peer_lost(kPeerNode, 0);
+  CHECK(test.take_answers() == "nack 70-70;");
+  CHECK(test.world.host.removals().counts()[broker::RemovalReason::queue_unavailable] == 2);
+}
+
+TEST_CASE("the confirm of a numbered publish shows that the unnumbered ones before it have arrived") {
+  ResenderFixture test;
+  test.resender.on_unnumbered(test.id, 0);
+  test.publish(70);
+  CHECK(test.resender.has_unnumbered(test.id, 1));
+  test.resender.on_reply(broker::PublishConfirmed{kProducer, 1, 1}, 1);
+  CHECK_FALSE(test.resender.has_unnumbered(test.id, 1));
 }
 
 }  // namespace warren::resender_test

@@ -92,11 +92,14 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
   const bool needs_three = mix == Mix::failovers || mix == Mix::partitions;
   if (disks_) nodes = 3 + rng_.below(2) * rng_.below(3);
   if (!is_for_counting && !disks_)
-    nodes = two ? 2 : needs_three ? 3 + rng_.below(4) : 2 + rng_.below(quorum_ || links_ || swarm_ ? 4 : 6);
+    nodes = two           ? 2
+            : needs_three ? 3 + rng_.below(4)
+                          : 2 + rng_.below(quorum_ || links_ || swarm_ || mix == Mix::pauses ? 4 : 6);
   if (elastic_ && !two) ++nodes;
   create_members(nodes);
   if (elastic_) elastic_->choose_zones();
-  if (is_for_counting) return;
+  if (mix == Mix::pauses) pauses_.emplace(*this, rng_.next());
+  if (is_for_counting || pauses_) return;
   if (mix == Mix::partitions) {
     plan_partitions();
     return;
@@ -156,7 +159,7 @@ void World::form_by_operator() {
   start(founder);
   run_until(sim_.now + 300 * kMilli);
   for (const auto& member : members_) {
-    const bool is_needed = scenario_ == Scenario::split || scenario_ == Scenario::failovers ||
+    const bool is_needed = scenario_ == Scenario::split || scenario_ == Scenario::failovers || pauses_ ||
                            ((mix_ == Mix::partitions || swarm_ || disks_) && member->index < 3);
     if (member->member || (!is_needed && rng_.one_in(5))) continue;
     propose(founder, broker::AddNode{member->identity.name, member->identity.kind, "h", 1, 0, kFeatureLevel},
@@ -185,7 +188,7 @@ void World::start(Member& member) {
   settings.identity = member.identity;
   if (mix_ != Mix::membership) settings.identity.bootstraps = member.identity.known_nodes.empty();
   settings.controller = group_;
-  settings.stalled_after_ms = timeouts_.publish_ms;
+  settings.controller.wait_limit_ms = timeouts_.publish_ms;
   settings.seed = rng_.next();
   settings.memory_high_watermark_bytes = kWatermarkBytes;
   // In every third process clients take turns after a few frames. With mirrored queues such a process is also always

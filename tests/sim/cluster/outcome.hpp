@@ -24,7 +24,8 @@ enum class Mix : std::uint8_t {
   disks,
   shovels,
   swarm,
-  elastic
+  elastic,
+  pauses
 };
 
 struct Outcome {

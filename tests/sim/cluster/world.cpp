@@ -14,7 +14,7 @@ constexpr std::uint64_t kBusyFor = 300;
 
 }  // namespace
 
-Outcome World::run() {
+void World::run_random_faults() {
   form_cluster();
   run_until(sim_.now + 3 * kSecond + random(6 * kSecond) + 3 * timeouts_.detection_delay());
   run_until(quiet_until_);  // a triggered fault runs its course
@@ -23,6 +23,10 @@ Outcome World::run() {
   if (!sim_.failed() && mirror_rng_.one_in(6) && !has_healthy_network) isolate_one_node();
   if (!sim_.failed()) heal_with_restarts();
   if (!sim_.failed()) check_end();
+}
+
+Outcome World::run() {
+  pauses_ ? pauses_->run() : run_random_faults();
   Outcome outcome;
   outcome.violations = sim_.violations();
   outcome.story = sim_.story();

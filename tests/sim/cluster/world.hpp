@@ -28,6 +28,7 @@
 #include "tests/sim/cluster/network.hpp"
 #include "tests/sim/cluster/outcome.hpp"
 #include "tests/sim/cluster/partitions/key_client.hpp"
+#include "tests/sim/cluster/pauses/pause_work.hpp"
 #include "tests/sim/cluster/quorum/quorum_work.hpp"
 #include "tests/sim/cluster/registry/registry_work.hpp"
 #include "tests/sim/cluster/streams/stream_work.hpp"
@@ -51,6 +52,7 @@ class World {
   friend class DiskWork;
   friend class ElasticWork;
   friend class LinkWork;
+  friend class PauseWork;
   friend class QuorumWork;
   friend class StampChecks;
   friend class RegistryWork;
@@ -76,6 +78,7 @@ class World {
   void schedule(Micros delay, MemberIndex index, WorldEvent event) {
     schedule_.emplace(sim_.now + delay, ScheduledEvent{index, std::move(event)});
   }
+  void run_random_faults();
   void run_until(Micros end);
   bool run_next_event(Micros end);
   void run_disk_event(Member& member);
@@ -353,6 +356,7 @@ class World {
   std::optional<QuorumWork> quorum_;
   std::optional<DiskWork> disks_;
   std::optional<ElasticWork> elastic_;
+  std::optional<PauseWork> pauses_;
   std::optional<StreamWork> streams_;
   std::optional<SwarmWork> swarm_;
   std::multimap<Micros, ScheduledEvent> schedule_;

@@ -25,7 +25,7 @@ TEST_CASE("a source accepts publishes of moved slots until every shard has flush
 TEST_CASE("a source does not wait for ever for a silent shard") {
   SourceFixture f;
   f.move_all_slots();
-  f.wait(HandOvers::kFlushTimeout_ms - 1);
+  f.wait(timeouts::kDefaultWaitLimit_ms - 1);
   CHECK(f.proposals.empty());
   f.wait(1);
   CHECK(f.proposals.size() == 1);

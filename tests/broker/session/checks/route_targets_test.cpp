@@ -17,7 +17,7 @@ TEST_CASE("a single node reaches all queues") {
   resolve_targets(around.catalog, kNode, queues, targets);
   CHECK(targets.queues.size() == 2);
   CHECK(targets.remote_nodes.empty());
-  CHECK_FALSE(targets.unavailable);
+  CHECK(targets.unavailable.empty());
 }
 
 TEST_CASE("queues of running nodes are available, queues of other nodes are not") {
@@ -33,12 +33,12 @@ TEST_CASE("queues of running nodes are available, queues of other nodes are not"
   resolve_targets(around.catalog, kNode, queues, targets);
   CHECK(targets.queues.size() == 5);
   CHECK(targets.remote_nodes == std::vector{two, three});
-  CHECK_FALSE(targets.unavailable);
+  CHECK(targets.unavailable.empty());
   around.apply(NodeDown{two, 1});
   resolve_targets(around.catalog, kNode, queues, targets);
   CHECK(targets.queues == std::vector{queues[0], queues[2], queues[4]});
   CHECK(targets.remote_nodes == std::vector{three});
-  CHECK(targets.unavailable);
+  CHECK(targets.unavailable.size() == 1);
   CHECK(is_available(around.catalog, kNode, kNode));
   CHECK_FALSE(is_available(around.catalog, two, kNode));
   CHECK_FALSE(is_available(around.catalog, NodeId(77), kNode));

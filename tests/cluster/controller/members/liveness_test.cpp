@@ -115,7 +115,7 @@ TEST_CASE("a node that restarts without a majority becomes unavailable, also if 
   const std::uint64_t registered = cluster.node(1).identity.incarnation;
   observer.on_process_connected(NodeId(1), registered + 200, cluster.now);
   observer.on_port_refused(NodeId(1), registered + 100, cluster.now);
-  CHECK(observer.unavailable_nodes(cluster.now + Outages::kQuorumGrace_ms) == std::vector{NodeId(1)});
+  CHECK(observer.absent_peers(cluster.now + Outages::kQuorumGrace_ms).unreachable == std::vector{NodeId(1)});
 }
 
 TEST_CASE("a node whose port has refused connections for a moment keeps its process, and is available again") {
@@ -130,7 +130,8 @@ TEST_CASE("a node whose port has refused connections for a moment keeps its proc
   cluster.node(3).disconnected = false;
   cluster.advance(4000);
   CHECK(listed().running);
-  for (const std::uint32_t at : {1u, 2u}) CHECK(cluster.node(at).controller->unavailable_nodes(cluster.now).empty());
+  for (const std::uint32_t at : {1u, 2u})
+    CHECK(cluster.node(at).controller->absent_peers(cluster.now) == AbsentPeers{});
   // A later silence is no end either.
   cluster.node(3).disconnected = true;
   cluster.advance(3000);

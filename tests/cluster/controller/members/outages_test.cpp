@@ -18,7 +18,7 @@ struct OutagesFixture {
   }
 
   broker::Catalog catalog;
-  Outages outages{60'000, 1000};
+  Outages outages{60'000, 1000, 60'000};
 };
 
 }  // namespace
@@ -66,7 +66,7 @@ TEST_CASE("a process has ended when another one of its node connects, unless it 
 }
 
 TEST_CASE("changes wait for two seconds after the loss of the quorum, however often it is reported") {
-  Outages outages(60'000, 1000);
+  Outages outages(60'000, 1000, 60'000);
   CHECK_FALSE(outages.is_loss_recent(0));
   outages.set_quorum(false, 1000);
   outages.set_quorum(false, 2000);

@@ -163,7 +163,7 @@ void World::delay_publishes_during_move() {
   for (const auto& client : key_clients_)
     for (const auto& member : members_)
       if (member->identity.self != target)
-        network_.delay_batches(client->at(), member->index, broker::HandOvers::kFlushTimeout_ms * kMilli + 2 * kSecond);
+        network_.delay_batches(client->at(), member->index, timeouts_.publish_ms * kMilli + 2 * kSecond);
   feed(at, shard::AdminProposal{++requests_, "operator", move});
   run_until(sim_.now + kSecond / 2);
   network_.remove_faults();
