@@ -10,12 +10,12 @@ from tests.differential import commands
 from tests.differential.broker import Broker
 from tests.differential.compare import compare, read_deliberate, unexplained
 from tests.differential.examples import EXAMPLES, PLAIN_EXAMPLES
+from tests.differential.reference import Reference
 from tests.differential.special_cases import SPECIAL_CASES
 from tests.differential.variants import variants
 from tests.support.fixtures import running_cluster
 from tests.support.operated import operated
-from tests.support.paths import CACHE, ROOT
-from tests.support.rabbitmq import RabbitMQ
+from tests.support.paths import ROOT
 
 DELIBERATE = ROOT / "docs/reference/differences.md"
 REFERENCE_PAGE = ROOT / "docs/reference/http-api.md"
@@ -26,15 +26,6 @@ REFERENCE_SETTINGS = "collect_statistics_interval = 500\nmanagement.db_cache_mul
 
 # Both brokers answer all requests first.
 pytestmark = [pytest.mark.xdist_group("differential"), pytest.mark.timeout(1200)]
-
-
-class Reference(RabbitMQ):
-    """The release whose behaviour Warren has. It needs one core at most."""
-
-    programs = (CACHE / "rabbitmq-3.13.7/bin",)
-    installer = "tests/differential/install.sh"
-    plugins = ("rabbitmq_management", "rabbitmq_federation_management", "rabbitmq_shovel_management")
-    erlang_flags = "+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"
 
 
 def routes_of_warren(warren):

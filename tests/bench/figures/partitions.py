@@ -16,6 +16,7 @@ import time
 import pika
 
 from tests.bench.figures.brokers import RabbitMQ, Warren, output_of, three_nodes
+from tests.support.cpu_quota import limited_to
 from tests.support.load import Consumer, History, Publisher
 from tests.support.paths import BUILD, ROOT
 from tests.support.waiting import wait_for
@@ -93,32 +94,10 @@ def peer(start, options):
         )
 
 
-@contextlib.contextmanager
-def limited_to(node, share):
-    """Limits the node to this share of one core, with either version of cgroups."""
-    root, period_us = pathlib.Path("/sys/fs/cgroup"), 10_000
-    quota_us = int(share * period_us)
-    is_v2 = (root / "cgroup.controllers").exists()
-    group = (root if is_v2 else root / "cpu") / f"warren-bench-{node.pid}"
-    limits = (
-        {"cpu.max": f"{quota_us} {period_us}"}
-        if is_v2
-        else {"cpu.cfs_period_us": period_us, "cpu.cfs_quota_us": quota_us}
-    )
-    group.mkdir()
-    try:
-        for name, value in (limits | {"cgroup.procs": node.pid}).items():
-            (group / name).write_text(str(value))
-        yield
-    finally:
-        (group.parent / "cgroup.procs").write_text(str(node.pid))
-        group.rmdir()
-
-
 def limited(start, options):
     with three_nodes(start) as first, start() as single, contextlib.ExitStack() as limits:
         for node in (*first.members, single):
-            limits.enter_context(limited_to(node, 0.25))
+            limits.enter_context(limited_to(node.pid, 0.25, period_us=10_000))
         measure = functools.partial(load, seconds=options.seconds)
         for other, arguments in (("a plain queue", PLAIN), ("the same queue", PARTITIONED)):
             meaning = f"rate with a quarter of a core per node; other: {other} on a single node"
