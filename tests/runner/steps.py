@@ -140,6 +140,7 @@ def remaining():
         live("lanes-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/cluster/test_lanes.py", "build-tsan"),
         scenarios("helm", "install-helm"),
         live("differential", f"{PYTEST} tests/differential/test_differences.py", "install-rabbitmq"),
+        Step("everyday-events", f"{PYTEST} tests/differential/everyday/test_events.py", "nodes", ("build", "install-rabbitmq"), 3600),
         live("shovels-reference", f"{PYTEST} -n 3 {SHOVELS_REFERENCE}", "install-rabbitmq"),
         live("package", "tests/package/debian_package.sh", "build-package"),
         Step("containers", "tests/package/containers.sh", "systems", limit_s=3600),

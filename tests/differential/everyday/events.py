@@ -1,0 +1,94 @@
+"""The everyday events. Each function returns when its event is over."""
+
+import dataclasses
+import os
+import signal
+import tempfile
+import time
+from collections.abc import Callable
+from functools import partial
+
+from tests.support import network
+from tests.support.cpu_quota import limited_to
+
+LENGTHS_S = (1, 5, 20)
+AWAY_S = 2  # between the end of a node and its start
+STRAIN_S = 8  # of a CPU quota or a busy disk
+QUOTA_MS, QUOTA_PERIOD_MS = 2, 100  # the period is the default of Docker and Kubernetes
+FILE_MIB = 512
+
+
+@dataclasses.dataclass
+class Event:
+    name: str
+    title: str
+    description: str
+    happen: Callable  # gets the Trial
+
+
+def pause(seconds, trial):
+    pid = trial.broker.pid(trial.affected)
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        time.sleep(seconds)
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+def cut(seconds, trial):
+    with network.cut(*((trial.affected, peer) for peer in trial.nodes[1:])):
+        time.sleep(seconds)
+
+
+def restart_node(trial, node):
+    trial.stopping[node] = time.monotonic()
+    node.stop()
+    time.sleep(AWAY_S)
+    node.start()
+    del trial.stopping[node]
+    trial.restarted.add(node)
+
+
+def restart(trial):
+    restart_node(trial, trial.affected)
+
+
+def rolling_restart(trial):
+    restart(trial)
+    for node in trial.nodes[1:]:
+        trial.await_cluster()
+        trial.await_service()
+        trial.await_copies(node)
+        restart_node(trial, node)
+
+
+def cpu_quota(trial):
+    with limited_to(trial.broker.pid(trial.affected), QUOTA_MS / QUOTA_PERIOD_MS, QUOTA_PERIOD_MS * 1000):
+        time.sleep(STRAIN_S)
+
+
+def busy_disk(trial):
+    mebibyte = os.urandom(1 << 20)
+    end = time.monotonic() + STRAIN_S
+    while time.monotonic() < end:
+        with tempfile.TemporaryFile(dir=trial.affected.folder, buffering=0) as file:
+            for _ in range(FILE_MIB):
+                file.write(mebibyte)
+            os.fsync(file.fileno())
+
+
+PAUSE = "One node stands still between `SIGSTOP` and `SIGCONT`, like a virtual machine during a snapshot."
+CUT = "No packet passes between one node and its peers. Its clients still reach it."
+RESTART = f"One node gets `SIGTERM`, and is started {AWAY_S} s after it has ended."
+ROLLING = "Each node restarts in turn, as soon as all clients work and no replicated queue depends on it."
+QUOTA = f"For {STRAIN_S} s, one node gets {QUOTA_MS} ms of CPU time in every {QUOTA_PERIOD_MS} ms."
+DISK = f"For {STRAIN_S} s, another process writes and syncs files of {FILE_MIB} MiB on the disk of all three nodes."
+
+EVENTS = [
+    *(Event(f"pause-{length}s", f"A pause of {length} s", PAUSE, partial(pause, length)) for length in LENGTHS_S),
+    *(Event(f"cut-{length}s", f"A network cut of {length} s", CUT, partial(cut, length)) for length in LENGTHS_S),
+    Event("cpu-quota", "A CPU quota", QUOTA, cpu_quota),
+    Event("busy-disk", "A busy disk", DISK, busy_disk),
+    Event("one-restart", "A restart", RESTART, restart),
+    Event("rolling-restart", "A rolling restart", ROLLING, rolling_restart),
+]

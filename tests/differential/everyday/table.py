@@ -1,0 +1,114 @@
+"""The rows and columns of the table, the files of its results, and the rule by which it fails."""
+
+import dataclasses
+import json
+
+from tests.support.paths import ROOT
+
+RESULTS = ROOT / "build/everyday-events"
+
+
+@dataclasses.dataclass
+class QueueType:
+    name: str
+    arguments: dict
+    is_replicated: bool = True
+    nearest: str = ""  # if RabbitMQ lacks this type: the one to compare it with
+
+
+QUEUE_TYPES = [
+    QueueType("classic", {}, is_replicated=False),
+    QueueType("mirrored", {}),  # by a policy
+    QueueType("quorum", {"x-queue-type": "quorum"}),
+    QueueType("stream", {"x-queue-type": "stream"}),
+    QueueType("partitioned", {"x-partitions": 3}, is_replicated=False, nearest="classic"),
+    QueueType("delayed", {"x-queue-type": "quorum"}, nearest="quorum"),  # behind a delayed exchange
+]
+
+# The node of the clients, and that of the queue's owner. Events affect node 0.
+PLACEMENTS = {"owner affected": (1, 0), "clients affected": (0, 1), "both affected": (0, 0), "neither affected": (1, 2)}
+
+COLUMNS = {
+    "lost": "confirmed messages that were not delivered",
+    "missing": "messages without confirms that were not delivered",
+    "unanswered": "RPC requests without a reply, and publishes that got neither an ack nor a nack",
+    "nacks": "publishes that the broker refused",
+    "closed": "channels and connections that the broker closed",
+    "cancelled": "consumers that the broker cancelled",
+    "stuck": "clients that did not work again after the event",
+    "repeated": "further deliveries of a message without the flag `redelivered`",
+    "redelivered": "further deliveries of a message with that flag",
+}
+FORBIDDEN = ("lost", "stuck")
+COMPARED = ("missing", "unanswered", "nacks", "closed", "cancelled")
+
+
+@dataclasses.dataclass
+class Outcome:
+    """What the clients of one queue saw during one event."""
+
+    queue_type: str
+    placement: str
+    was_away: bool  # the only copy of the queue, or of a partition, was on a node that stopped
+    counts: dict  # by column
+    published: int = 0
+    longest_waits_s: dict = dataclasses.field(default_factory=dict)  # by the class of the client
+    errors: list = dataclasses.field(default_factory=list)  # the texts with which the broker closed channels
+
+
+def total(outcomes, column):
+    return sum(outcome.counts.get(column, 0) for outcome in outcomes)
+
+
+def row(kind, warren, rabbitmq):
+    """Returns Warren's outcomes for this queue type, and those of RabbitMQ to compare them with."""
+    return (
+        [outcome for outcome in warren if outcome.queue_type == kind.name],
+        [outcome for outcome in rabbitmq if outcome.queue_type == (kind.nearest or kind.name)],
+    )
+
+
+def is_worse(column, warren, rabbitmq):
+    """Compares one cell.
+
+    The counts of a queue that was away grow with the time that its node needs to start, so it only matters whether
+    they are zero. They are no excuse for a queue that stayed.
+    """
+    if column not in COMPARED:
+        return column in FORBIDDEN and total(warren, column) > 0
+
+    def count(outcomes, was_away):
+        found = total([outcome for outcome in outcomes if outcome.was_away == was_away], column)
+        return min(found, 1) if was_away else found
+
+    return any(count(warren, was_away) > count(rabbitmq, was_away) for was_away in (False, True))
+
+
+def wrong_cells(warren, rabbitmq):
+    """Yields a line for each cell of one event in which Warren is worse."""
+    for kind in QUEUE_TYPES:
+        ours, theirs = row(kind, warren, rabbitmq)
+        for column in COLUMNS:
+            if is_worse(column, ours, theirs):
+                yield f"{kind.name}: {column}: Warren {explain(ours, column)}, RabbitMQ {explain(theirs, column)}"
+
+
+def explain(outcomes, column):
+    parts = [f"{one.placement}: {one.counts[column]}" for one in outcomes if one.counts.get(column)]
+    if column == "closed":
+        parts += sorted({error for outcome in outcomes for error in outcome.errors})
+    return f"{total(outcomes, column)} ({'; '.join(parts)})" if parts else "0"
+
+
+def load(folder, broker):
+    """Returns the recorded outcomes of a broker, by the name of the event."""
+    path = folder / f"{broker}.json"
+    events = json.loads(path.read_text()) if path.exists() else {}
+    return {event: [Outcome(**fields) for fields in outcomes] for event, outcomes in events.items()}
+
+
+def record(folder, broker, event, outcomes):
+    """Replaces the outcomes of this event, and keeps those of the other events."""
+    events = load(folder, broker) | {event: outcomes}
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / f"{broker}.json").write_text(json.dumps(events, default=dataclasses.asdict, indent=1))

@@ -1,0 +1,45 @@
+"""Runs each everyday event on RabbitMQ 3.13 and on Warren, and compares what their clients see."""
+
+import contextlib
+import functools
+
+import pytest
+
+from tests.differential.everyday import table
+from tests.differential.everyday.brokers import BROKERS
+from tests.differential.everyday.events import EVENTS, cpu_quota
+from tests.differential.everyday.trial import Trial
+from tests.support.cpu_quota import CPU_GROUPS
+from tests.support.fixtures import running_cluster
+from tests.support.requirements import require_permission
+
+pytestmark = [
+    pytest.mark.xdist_group("everyday"),
+    pytest.mark.timeout(1200),
+    # A client that has crashed counts nothing.
+    pytest.mark.filterwarnings("error::pytest.PytestUnhandledThreadExceptionWarning"),
+]
+
+
+@pytest.fixture(scope="module")
+def started(request):
+    """Returns the cluster of a broker by its name. All events share it, because RabbitMQ starts slowly."""
+    with contextlib.ExitStack() as clusters:
+        yield functools.cache(lambda broker: BROKERS[broker](clusters.enter_context(running_cluster(request))))
+
+
+@pytest.mark.parametrize("event", EVENTS, ids=lambda event: event.name)
+def test_clients_are_no_worse_off_than_on_rabbitmq(request, started, event):
+    # pytest knows these options only if its command line names this folder.
+    chosen, folder = request.config.getoption("broker", None), request.config.getoption("results", table.RESULTS)
+    if event.happen is cpu_quota:
+        require_permission("create cgroups", "test", "-w", CPU_GROUPS)
+    for broker in [chosen] if chosen else BROKERS:
+        trial = Trial(started(broker))
+        table.record(folder, broker, event.name, trial.run(event))
+        trial.delete_queues()
+    warren, rabbitmq = (table.load(folder, broker).get(event.name) for broker in ("warren", "rabbitmq"))
+    if not (warren and rabbitmq):
+        pytest.skip(f"recorded, but {folder} has no result of the other broker")
+    if wrong := list(table.wrong_cells(warren, rabbitmq)):
+        pytest.fail("\n".join(wrong), pytrace=False)
