@@ -76,6 +76,7 @@ nav:
       - reference/events.md
       - reference/differences.md
       - reference/conformance.md
+      - reference/everyday-events.md
       - reference/message-loss.md
       - reference/reliability.md
       - known-issues.md
