@@ -18,6 +18,13 @@
 
 namespace warren::shard {
 
+// The nodes whose disks make no progress, this one included.
+struct SickDisks {
+  std::vector<NodeId> failed;   // they have the alarm
+  std::vector<NodeId> stalled;  // they have not answered for some seconds, but may only be busy
+  friend bool operator==(const SickDisks&, const SickDisks&) = default;
+};
+
 // Items of one kind keep their order. Catalog commands are applied first, because the rest may refer to what they
 // create.
 struct ShardBatch {
@@ -41,8 +48,8 @@ struct ShardBatch {
   std::optional<std::vector<NodeId>> unreachable = {};
   // The nodes that have been unreachable for too long to wait for them, if they have changed. Only within a node.
   std::optional<std::vector<NodeId>> unavailable = {};
-  // The nodes with the alarm of a failed disk, this one included, if they have changed. Only within a node.
-  std::optional<std::vector<NodeId>> failed_disks = {};
+  // The disks that make no progress, if they have changed. Only within a node.
+  std::optional<SickDisks> sick_disks = {};
   // Connections to vhosts with a limit: the sender's or, if the controller shard sends them, all but the receiver's.
   // Only within a node.
   std::optional<broker::session::ClientTotals> connections = {};
@@ -56,7 +63,7 @@ struct ShardBatch {
   bool empty() const {
     return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&
            session_events.empty() && history.empty() && session_messages.empty() && proposals.empty() &&
-           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !unavailable && !failed_disks &&
+           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !unavailable && !sick_disks &&
            !connections && replayed_keys.empty();
   }
 };

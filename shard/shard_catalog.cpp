@@ -39,7 +39,7 @@ bool Shard::set_unavailable_nodes(const std::vector<NodeId>& nodes) {
 
 void Shard::follow(const CatalogActions& actions) {
   for (const CatalogAction& action : actions) std::visit([this](const auto& any) { execute(any); }, action);
-  if (!actions.empty() && flow_.has_failed_disks()) flow_.unblock_for_disks();
+  if (!actions.empty() && flow_.has_sick_disks()) flow_.unblock_for_disks();
 }
 
 void Shard::execute(const StartQueues&) {

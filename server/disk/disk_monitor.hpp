@@ -34,13 +34,14 @@ class DiskMonitor {
     return meter_.status(now());
   }
 
+  // The clock of all measurements.
+  static cluster::DiskMeter::Time now() {
+    return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::microseconds(1);
+  }
+
  private:
   using Meter = cluster::DiskMeter;
   static constexpr Meter::Writer kStoreWriter = 0;
-
-  static Meter::Time now() {
-    return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::microseconds(1);
-  }
 
   template <class Call>
   persist::IoResult measure(Meter::Writer writer, std::uint64_t bytes, const Call& call) {

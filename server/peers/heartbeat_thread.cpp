@@ -23,9 +23,10 @@ HeartbeatThread::~HeartbeatThread() {
 
 void HeartbeatThread::run() {
   cluster::DiskStatus reported;
+  cluster::PauseFilter pauses(std::chrono::microseconds(period_).count(), DiskMonitor::now());
   std::unique_lock lock(mutex_);
   while (!wake_.wait_for(lock, period_, [this] { return stopping_; })) {
-    const cluster::DiskStatus status = measure();
+    const cluster::DiskStatus status = pauses.apply(measure(), DiskMonitor::now());
     bool is_blocked = false;
     shards_.front()->run_meanwhile([&](std::chrono::milliseconds wait) {
       is_blocked = wait >= period_;

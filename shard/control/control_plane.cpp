@@ -1,5 +1,6 @@
 #include "shard/control/control_plane.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -13,8 +14,10 @@ namespace {
 
 // After a pause of this length the other nodes may have marked this one as down and elected new queue owners.
 constexpr Instant kStalledAfter_ms = 600;
-// Publishers are blocked when the disk has not answered for this time. A busy disk only slows them down.
-constexpr std::uint32_t kDiskFailedAfter_ms = 2000;
+// A disk that has not answered for this time holds up only the publishers that need it.
+constexpr Instant kDiskStalledAfter_ms = 2000;
+// When the disk of a peer has not answered for this time, this node tries its own, and repeats that at this interval.
+constexpr Instant kDiskProbeAfter_ms = 200;
 
 std::vector<NodeId> running_but_unreachable(const broker::Catalog& catalog, const cluster::FailureDetector& detector) {
   std::vector<NodeId> nodes;
@@ -71,7 +74,9 @@ void ControlPlane::on(ControlReceived& input) {
 
 void ControlPlane::on(DiskMeasured& input) {
   host_.controller().set_disk_status(input.status);
-  const bool has_failed = input.status.wait_ms >= kDiskFailedAfter_ms;
+  // Only time tells a disk that hangs from a busy one.
+  const Instant patience_ms = input.status.has_errors ? 0 : shard_.settings.stalled_after_ms;
+  const bool has_failed = input.status.wait_ms >= std::max(patience_ms, kDiskStalledAfter_ms);
   if (std::exchange(shard_.flow.alarms().causes.node_disk, has_failed) != has_failed) shard_.flow.update_alarms();
   share_node_states();
 }
@@ -102,14 +107,32 @@ void ControlPlane::share_node_states() {
   if (shard_.sessions.totals().set_peers(controller.peer_connections())) share_clients();
   const std::vector<NodeId> unavailable = controller.unavailable_nodes(now_ms());
   if (shard_.follower.set_unavailable_nodes(unavailable)) sender.announce_unavailable(unavailable);
-  if (const std::vector<NodeId> failed = controller.failed_disks(); sender.announce_failed_disks(failed)) {
-    flow.set_failed_disks(failed);
-    flow.update_alarms();
-  }
+  watch_disks();
   if (const std::uint8_t alarms = controller.peer_alarms(); flow.alarms().set_peers(alarms)) {
     sender.announce_alarms(alarms);
     flow.update_alarms();
   }
+}
+
+void ControlPlane::watch_disks() {
+  SickDisks disks{host_.controller().failed_disks(), {}};
+  catalog().for_each_node([&](const broker::NodeDefinition& node) {
+    const cluster::NodeStatus* status = host_.controller().status_of(node.id);
+    const Instant wait_ms = status == nullptr ? 0 : status->disk.wait_ms;
+    if (wait_ms >= kDiskStalledAfter_ms) disks.stalled.push_back(node.id);
+    const bool is_suspect = wait_ms >= kDiskProbeAfter_ms && node.health != broker::NodeHealth::failed_disk;
+    if (is_suspect && node.id != shard_.settings.identity.self) probe_disk();
+  });
+  if (!shard_.sender.announce_sick_disks(disks)) return;
+  shard_.flow.set_sick_disks(disks);
+  shard_.flow.update_alarms();
+}
+
+// The leader compares the disks. An idle one would look fast, even if it is the same device as that of the peer.
+void ControlPlane::probe_disk() {
+  if (now_ms() < next_probe_at_ms_ || is_stopping_ || !shard_.replica.queues_run()) return;
+  next_probe_at_ms_ = now_ms() + kDiskProbeAfter_ms;
+  shard_.wal_tracker.write_probe();
 }
 
 void ControlPlane::share_clients() {

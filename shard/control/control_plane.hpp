@@ -70,6 +70,9 @@ class ControlPlane final : public ControlPort {
     host_.on(input, now_ms());
   }
   void share_node_states();
+  // Tells all shards which disks make no progress.
+  void watch_disks();
+  void probe_disk();
   void share_clients();
   // These two return whether they have done anything.
   bool apply_controller_effects();
@@ -95,6 +98,7 @@ class ControlPlane final : public ControlPort {
   ShardParts shard_;
   ControllerHost host_;
   Instant last_step_ms_ = 0;
+  Instant next_probe_at_ms_ = 0;
   bool is_stopping_ = false;
 };
 

@@ -14,6 +14,8 @@ namespace {
 
 // Publishers must wait while order barriers hold more bytes of publishes than this.
 constexpr std::size_t kBarrierBytesMax = 4 << 20;
+// A shard publishes this much to a stalled disk before it blocks the publishers, so light traffic only waits longer.
+constexpr std::size_t kStalledDiskCreditBytes = 1 << 20;
 
 }  // namespace
 
@@ -65,27 +67,41 @@ void FlowControl::pause_for_mirrors(const broker::AddressedCommand& addressed) {
     parts_.sessions.pause_publisher(enqueue->publisher, window);
 }
 
-// ---- failed disks ----
+// ---- sick disks ----
 
-bool FlowControl::is_on_failed_disk(QueueId id) const {
+void FlowControl::set_sick_disks(const SickDisks& disks) {
+  failed_elsewhere_ = disks.failed;
+  std::erase_if(stalled_disks_, [&](const auto& entry) { return !contains(disks.stalled, entry.first); });
+  for (const NodeId node : disks.stalled) stalled_disks_.try_emplace(node, 0);
+  check_paused_publishers();
+}
+
+bool FlowControl::waits_for_disk(QueueId id) const {
   const broker::QueueDefinition* queue = parts_.catalog.queue(id);
-  return queue != nullptr && queue->survives_restart() && contains(failed_disks_, queue->owner);
+  if (queue == nullptr || !queue->survives_restart()) return false;
+  const auto stalled = stalled_disks_.find(queue->owner);
+  return contains(failed_disks_, queue->owner) ||
+         (stalled != stalled_disks_.end() && stalled->second > kStalledDiskCreditBytes);
 }
 
 void FlowControl::block_for_disks(std::span<const broker::AddressedCommand> commands) {
   const QueueId id = commands.front().to.id;
-  if (!is_on_failed_disk(id)) return;
-  const bool stores_all = parts_.catalog.queue(id)->has_members();
+  const broker::QueueDefinition* queue = parts_.catalog.queue(id);
+  if (queue == nullptr || !queue->survives_restart()) return;
+  const auto stalled = stalled_disks_.find(queue->owner);
+  if (stalled == stalled_disks_.end() && !waits_for_disk(id)) return;
   for (const broker::AddressedCommand& addressed : commands) {
     const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
-    if (enqueue == nullptr || (!stores_all && !enqueue->message->traits().persistent)) continue;
-    if (parts_.sessions.wait_for_disk(enqueue->publisher.id, true)) blocked_[enqueue->publisher.id].insert(id);
+    if (enqueue == nullptr || (!queue->has_members() && !enqueue->message->traits().persistent)) continue;
+    if (stalled != stalled_disks_.end()) stalled->second += enqueue->message->footprint_bytes();
+    if (waits_for_disk(id) && parts_.sessions.wait_for_disk(enqueue->publisher.id, true))
+      blocked_[enqueue->publisher.id].insert(id);
   }
 }
 
 void FlowControl::unblock_for_disks() {
   std::erase_if(blocked_, [this](const auto& entry) {
-    const bool still_waits = std::ranges::any_of(entry.second, [this](QueueId id) { return is_on_failed_disk(id); });
+    const bool still_waits = std::ranges::any_of(entry.second, [this](QueueId id) { return waits_for_disk(id); });
     if (!still_waits) parts_.sessions.wait_for_disk(entry.first, false);
     return !still_waits;
   });
@@ -93,7 +109,7 @@ void FlowControl::unblock_for_disks() {
 
 bool FlowControl::is_disk_behind() const {
   const std::size_t limit = parts_.wal_tracker.settings().unsynced_bytes_max;
-  return parts_.wal_tracker.unsynced_bytes() > (has_own_disk_failed() ? limit / 8 : 2 * limit);
+  return parts_.wal_tracker.unsynced_bytes() > (has_own_disk_failed() || is_own_disk_stalled() ? limit / 8 : 2 * limit);
 }
 
 // ---- all publishers ----
@@ -111,8 +127,12 @@ bool FlowControl::is_congested() const {
   // do not wait for an idle store, because then the memory has only messages that cannot be paged out.
   const bool is_disk_busy =
       parts_.wal_tracker.is_full() || (parts_.store_scheduler.is_busy() && parts_.queues.paging().is_overfull());
-  // A failed disk stays busy, and blocks only the publishers that need it.
-  return (is_disk_busy && !has_own_disk_failed()) || parts_.order_barriers.held_bytes() > kBarrierBytesMax;
+  // A sick disk stays busy, and blocks only the publishers that need it. Nodes of version 0.4 block theirs only for the
+  // alarm, so a stalled disk needs a last limit.
+  const WalTracker& wal = parts_.wal_tracker;
+  const bool blocks_selectively =
+      has_own_disk_failed() || (is_own_disk_stalled() && wal.unsynced_bytes() <= 2 * wal.settings().unsynced_bytes_max);
+  return (is_disk_busy && !blocks_selectively) || parts_.order_barriers.held_bytes() > kBarrierBytesMax;
 }
 
 void FlowControl::update_alarms() {

@@ -18,8 +18,8 @@
 namespace warren::shard {
 
 // All publishers wait during an alarm and while the shard is congested. A single publisher waits while a window to
-// which it has published is full, or while the disk of a queue that has to store its message has failed. Consumers
-// never wait.
+// which it has published is full, or while the disk of a queue that has to store its message has failed, or is
+// stalled and has no credit left. Consumers never wait.
 class FlowControl {
  public:
   // The components of the shard. Requires: they outlive this.
@@ -45,10 +45,10 @@ class FlowControl {
   // Stops reading the publisher if the window to a mirror of the queue is full.
   void pause_for_mirrors(const broker::AddressedCommand& addressed);
 
-  // The nodes with an alarm of a failed disk, as the controller knows them. update_alarms() must follow.
-  void set_failed_disks(const std::vector<NodeId>& nodes) { failed_elsewhere_ = nodes; }
-  bool has_failed_disks() const { return !failed_disks_.empty(); }
-  // Blocks the publishers of this shard whose messages must wait for a failed disk.
+  // Takes over what the controller knows of the disks. update_alarms() must follow.
+  void set_sick_disks(const SickDisks& disks);
+  bool has_sick_disks() const { return !failed_disks_.empty() || !stalled_disks_.empty(); }
+  // Blocks the publishers of this shard whose messages must wait for a sick disk.
   void block_for_disks(std::span<const broker::AddressedCommand> commands);
   // Call when queues have new owners or were deleted.
   void unblock_for_disks();
@@ -70,12 +70,14 @@ class FlowControl {
 
  private:
   bool has_own_disk_failed() const { return (alarms_.own() & broker::session::kDiskFailureAlarm) != 0; }
-  bool is_on_failed_disk(QueueId queue) const;
+  bool is_own_disk_stalled() const { return stalled_disks_.contains(parts_.settings.identity.self); }
+  bool waits_for_disk(QueueId queue) const;
 
   Parts parts_;
   Alarms alarms_;
-  std::vector<NodeId> failed_elsewhere_;            // see set_failed_disks()
+  std::vector<NodeId> failed_elsewhere_;            // see set_sick_disks()
   std::vector<NodeId> failed_disks_;                // those, and this node while it has the alarm
+  std::map<NodeId, std::size_t> stalled_disks_;     // with the bytes that this shard has published to each since
   std::map<SessionId, std::set<QueueId>> blocked_;  // publishers, and the queues for which they wait
 };
 

@@ -155,11 +155,11 @@ void ShardSender::announce_unavailable(const std::vector<NodeId>& nodes) {
     if (to != self_) batches_[to].unavailable = nodes;
 }
 
-bool ShardSender::announce_failed_disks(const std::vector<NodeId>& nodes) {
-  if (nodes == announced_failed_disks_) return false;
-  announced_failed_disks_ = nodes;
+bool ShardSender::announce_sick_disks(const SickDisks& disks) {
+  if (disks == announced_sick_disks_) return false;
+  announced_sick_disks_ = disks;
   for (ShardIndex to = 0; to < batches_.size(); ++to)
-    if (to != self_) batches_[to].failed_disks = nodes;
+    if (to != self_) batches_[to].sick_disks = disks;
   return true;
 }
 

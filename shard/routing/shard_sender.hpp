@@ -63,7 +63,7 @@ class ShardSender {
   void announce_unreachable(const std::vector<NodeId>& nodes);
   void announce_unavailable(const std::vector<NodeId>& nodes);
   // Returns false without an effect if the nodes are the same as in the last call.
-  bool announce_failed_disks(const std::vector<NodeId>& nodes);
+  bool announce_sick_disks(const SickDisks& disks);
   void send_connections(ShardIndex to, broker::session::ClientTotals counts) {
     batches_[to].connections = std::move(counts);
   }
@@ -123,7 +123,7 @@ class ShardSender {
   std::map<NodeId, BulkWindow> bulk_windows_;
   Instant now_ms_ = 0;
   std::vector<NodeId> announced_unreachable_;
-  std::vector<NodeId> announced_failed_disks_;
+  SickDisks announced_sick_disks_;
   std::vector<NodeId> connection_resets_;
 };
 

@@ -20,7 +20,7 @@ struct AlarmCauses {
   bool wal = false;    // writes fail
   bool store = false;  // writes fail
   bool descriptors = false;
-  bool node_disk = false;  // writes of any shard have failed or hung for a while
+  bool node_disk = false;  // writes of any shard keep failing, or have hung for the time limit of clients
 };
 
 // Alarms are sets of broker::session::Alarm.

@@ -46,7 +46,7 @@ void WalTracker::ensure_buffer() {
 }
 
 std::optional<ByteBuffer> WalTracker::take_write() {
-  if (!records_.begun() || records_.empty()) {
+  if (!records_.begun() || (records_.empty() && has_definitions_seq_)) {
     WARREN_CHECK(confirms_.empty(), "confirms that wait for the WAL have a write to wait for");
     return std::nullopt;
   }
@@ -140,6 +140,14 @@ void WalTracker::write_transient_definition(broker::DefinitionWrite write) {
   broker::DefinitionWrite& kept = definitions_[write.key];
   kept = std::move(write);
   has_definitions_seq_ = false;
+}
+
+// The write consists of the number that take_write() adds.
+void WalTracker::write_probe() {
+  if (!settings_.enabled || unsynced_bytes_ != 0) return;
+  ensure_buffer();
+  has_definitions_seq_ = false;
+  has_durable_definitions_ = true;
 }
 
 std::vector<broker::DefinitionWrite> WalTracker::take_definitions() {

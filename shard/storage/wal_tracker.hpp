@@ -152,6 +152,8 @@ class WalTracker {
   void write_definition(const broker::DefinitionWrite& write);
   // Writes a definition that a restart deletes anyway, so its sync may come late.
   void write_transient_definition(broker::DefinitionWrite write);
+  // Causes a sync and a commit of the store that change no definition, unless the WAL waits for the disk anyway.
+  void write_probe();
   bool has_definitions() const { return !definitions_.empty(); }
   std::size_t definition_count() const { return definitions_.size(); }
   std::vector<broker::DefinitionWrite> take_definitions();

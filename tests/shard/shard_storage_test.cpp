@@ -211,7 +211,7 @@ TEST_CASE("a disk that hangs blocks only the publishers whose messages it must s
     const SessionId blocked = node.connect(index), other = node.connect(index), consumer = node.connect(index);
     node.send(consumer, "queue.declare queue='q' durable=1");
     node.send(consumer, "queue.declare queue='transient'");
-    node.step(0, DiskMeasured{{0, 2000}});
+    node.step(0, DiskMeasured{{0, 60'000}});
     for (const std::string_view body : {"1", "2"}) {
       node.publish(blocked, "q", "persistent" + std::string(body));
       node.publish(other, "q", body, false);
@@ -221,6 +221,37 @@ TEST_CASE("a disk that hangs blocks only the publishers whose messages it must s
     CHECK(node.get_all(consumer, "transient") == "1 2");
     node.step(0, DiskMeasured{});
     CHECK(node.get_all(consumer, "q") == "persistent2");
+  }
+}
+
+TEST_CASE("a disk raises the alarm after errors or at the time limit, and not because it is busy") {
+  const auto raises_alarm = [](Instant wait_ms, bool has_errors) {
+    DiskNode node;
+    node.connect(0);
+    node.step(0, DiskMeasured{{0, static_cast<std::uint32_t>(wait_ms), has_errors}});
+    return !node.log.empty() && node.log.back().starts_with("disk failure alarm set");
+  };
+  const Instant limit_ms = ShardSettings().stalled_after_ms;
+  CHECK_FALSE(raises_alarm(limit_ms - 1, false));
+  CHECK(raises_alarm(limit_ms, false));
+  CHECK(raises_alarm(2000, true));
+}
+
+TEST_CASE("a stalled disk blocks its publishers only when they have used up their credit") {
+  for (const ShardIndex index : {0, 1}) {
+    DiskNode node(2);
+    const SessionId publisher = node.connect(index), other = node.connect(index), consumer = node.connect(index);
+    node.send(consumer, "queue.declare queue='q' durable=1");
+    node.send(consumer, "queue.declare queue='bulk' durable=1");
+    node.step(0, DiskMeasured{{0, 2000}});
+    for (const std::string_view body : {"1", "2"}) node.publish(publisher, "q", body);
+    for (int i = 0; i < 1200; ++i) node.publish(publisher, "bulk", std::string(900, '.'));
+    node.publish(publisher, "q", "3");
+    node.publish(other, "q", "transient", false);
+    CHECK(node.get_all(consumer, "q") == "1 2 transient");
+    node.step(0, DiskMeasured{});
+    node.advance(1000);
+    CHECK(node.get_all(consumer, "q") == "3");
   }
 }
 

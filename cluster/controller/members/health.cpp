@@ -21,10 +21,13 @@ constexpr std::uint64_t kSlowSync_us = 10'000;
 constexpr Instant kSlowFor_ms = 3000;
 constexpr Instant kBetterFor_ms = 10'000;
 constexpr Instant kHandOverEach_ms = 2000;
+// For this time, a wait of one disk excuses similar waits of the other ones.
+constexpr Instant kWaitCountsFor_ms = 2000;
 
 struct NodeDisk {
   NodeId node;
   DiskStatus status;
+  std::uint32_t recent_wait_ms = 0;
 };
 
 // Returns the disks of the running nodes that keep messages, and whose status is current.
@@ -49,13 +52,14 @@ NodeHealth disk_health(NodeId node, const std::vector<NodeDisk>& disks, const De
   if (own == disks.end()) return NodeHealth::healthy;
   std::vector<std::uint64_t> waits_us;
   std::vector<std::uint64_t> syncs_us;
-  for (const auto& [other, status] : disks) {
+  for (const auto& [other, status, recent_wait_ms] : disks) {
     if (other == node) continue;
-    waits_us.push_back(std::max(std::uint64_t{status.wait_ms} * 1000, std::uint64_t{status.sync_us}));
+    waits_us.push_back(std::max(std::uint64_t{recent_wait_ms} * 1000, std::uint64_t{status.sync_us}));
     // The speed of a disk that has not synced recently is unknown.
     if (status.sync_us != 0) syncs_us.push_back(status.sync_us);
   }
-  const auto [sync_us, wait_ms] = own->status;
+  const std::uint32_t sync_us = own->status.sync_us;
+  const std::uint32_t wait_ms = own->status.wait_ms;
   if (wait_ms >= settings.give_up_after_ms() && stands_out(std::uint64_t{wait_ms} * 1000, waits_us))
     return NodeHealth::failed_disk;
   return sync_us >= kSlowSync_us && stands_out(sync_us, syncs_us) ? NodeHealth::slow_disk : NodeHealth::healthy;
@@ -82,7 +86,9 @@ bool has_broken_connection(NodeId node, const ClusterView& view) {
 
 void HealthMonitor::step(const CheckHealth& input, const ClusterView& view, Instant now, StepEffects& effects) {
   if (!view.is_leader() || view.is_recovering || !view.has_peers) return dissents_.clear();
-  const std::vector<NodeDisk> disks = known_disks(input.own_disk, view);
+  std::vector<NodeDisk> disks = known_disks(input.own_disk, view);
+  std::erase_if(longest_waits_, [now](const auto& entry) { return now >= entry.second.seen_at + kWaitCountsFor_ms; });
+  for (NodeDisk& disk : disks) disk.recent_wait_ms = note_wait(disk.node, disk.status.wait_ms, now);
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (!node.running || node.kind == broker::NodeKind::witness) {
       dissents_.erase(node.id);
@@ -93,6 +99,12 @@ void HealthMonitor::step(const CheckHealth& input, const ClusterView& view, Inst
     judge(node, seen, view, now, effects);
   });
   hand_over_leadership(view, now, effects);
+}
+
+std::uint32_t HealthMonitor::note_wait(NodeId node, std::uint32_t wait_ms, Instant now) {
+  Wait& longest = longest_waits_[node];
+  if (wait_ms >= longest.duration_ms) longest = {wait_ms, now};
+  return longest.duration_ms;
 }
 
 void HealthMonitor::judge(const broker::NodeDefinition& node, NodeHealth seen, const ClusterView& view, Instant now,

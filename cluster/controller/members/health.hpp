@@ -6,6 +6,7 @@
 // itself, so one that is sick now and then causes one move.
 #pragma once
 
+#include <cstdint>
 #include <map>
 
 #include "cluster/controller/cluster_view.hpp"
@@ -31,12 +32,20 @@ class HealthMonitor {
     Instant since = 0;
   };
 
+  struct Wait {
+    std::uint32_t duration_ms = 0;
+    Instant seen_at = 0;
+  };
+
+  // Returns the longest recent wait of the node. A busy disk answers now and then, and does not wait in that moment.
+  std::uint32_t note_wait(NodeId node, std::uint32_t wait_ms, Instant now);
   void judge(const broker::NodeDefinition& node, broker::NodeHealth seen, const ClusterView& view, Instant now,
              StepEffects& effects);
   void hand_over_leadership(const ClusterView& view, Instant now, StepEffects& effects);
 
-  std::map<NodeId, Dissent> dissents_;  // empty unless this node leads
-  ProposalSeq proposal_ = 0;            // the last one; there is one at a time
+  std::map<NodeId, Dissent> dissents_;    // empty unless this node leads
+  std::map<NodeId, Wait> longest_waits_;  // see note_wait()
+  ProposalSeq proposal_ = 0;              // the last one; there is one at a time
   Instant next_hand_over_at_ = 0;
 };
 

@@ -45,6 +45,7 @@ DiskStatus DiskMeter::status(Time now) const {
     if (operation.failing_since != kNone) wait = std::max(wait, now - operation.failing_since);
   }
   DiskStatus status{.wait_ms = to_count(wait / 1000)};
+  status.has_errors = std::ranges::any_of(writers_, [](const Operation& one) { return one.failing_since != kNone; });
   if (sync_count_ == 0 || now - synced_at_ > kSamplesExpireAfter + wait) return status;
   std::array<Time, kSamples> sorted = durations_;
   const auto count = static_cast<std::ptrdiff_t>(std::min(sync_count_, kSamples));
@@ -52,6 +53,14 @@ DiskStatus DiskMeter::status(Time now) const {
   std::nth_element(sorted.begin(), median, sorted.begin() + count);
   status.sync_us = std::max(to_count(*median), 1u);
   return status;
+}
+
+DiskStatus PauseFilter::apply(DiskStatus measured, DiskMeter::Time now) {
+  const DiskMeter::Time running = std::min(now - measured_at_, 2 * period_);
+  measured_at_ = now;
+  wait_ = std::min(wait_ + running, DiskMeter::Time{measured.wait_ms} * 1000);
+  measured.wait_ms = to_count(wait_ / 1000);
+  return measured;
 }
 
 }  // namespace warren::cluster

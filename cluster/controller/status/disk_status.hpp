@@ -14,6 +14,8 @@ struct DiskStatus {
   std::uint32_t sync_us = 0;
   // How long the disk has owed an answer beyond the time that its work should take, or has failed every write.
   std::uint32_t wait_ms = 0;
+  // The last write of some writer has returned an error. Peers do not get this; they see the alarm that follows.
+  bool has_errors = false;
   friend bool operator==(const DiskStatus&, const DiskStatus&) = default;
 
   template <class Self, class Visitor>
@@ -49,6 +51,22 @@ class DiskMeter {
   std::array<Time, kSamples> durations_{};  // of the last small syncs
   std::size_t sync_count_ = 0;
   Time synced_at_{};
+};
+
+// Takes the pauses of a process out of DiskStatus::wait_ms. A sync cannot return while its process is paused, however
+// fast the disk is. The thread that measures is paused too, so a late measurement reveals the pause.
+class PauseFilter {
+ public:
+  // `period`: the intended time between two measurements.
+  PauseFilter(DiskMeter::Time period, DiskMeter::Time now) : period_(period), measured_at_(now) {}
+
+  // Returns the status with a wait that has grown by at most two periods since the last call.
+  DiskStatus apply(DiskStatus measured, DiskMeter::Time now);
+
+ private:
+  DiskMeter::Time period_;
+  DiskMeter::Time measured_at_;
+  DiskMeter::Time wait_ = 0;
 };
 
 }  // namespace warren::cluster

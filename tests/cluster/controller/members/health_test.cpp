@@ -123,4 +123,12 @@ TEST_CASE_FIXTURE(JudgingLeader, "a follower judges no node") {
   CHECK(run(1000) == "");
 }
 
+TEST_CASE_FIXTURE(JudgingLeader, "a disk does not count as failed just because other busy ones have answered first") {
+  disks = {kHung, kHung, kHung};
+  run(100);
+  disks = {kFast, kHung, kFast};
+  CHECK(run(1900) == "");
+  CHECK(run(100) == "2:failed");
+}
+
 }  // namespace warren::health_test

@@ -60,9 +60,18 @@ TEST_CASE_FIXTURE(MeteredDisk, "a disk waits once an operation takes longer than
 TEST_CASE_FIXTURE(MeteredDisk, "failures count as one wait until the next success") {
   sync(kMs, 0, false);
   sync(100 * kMs, 0, false);
-  CHECK(status_after(200 * kMs) == DiskStatus{0, 300});
+  CHECK(status_after(200 * kMs) == DiskStatus{0, 300, true});
   sync(kMs);
   CHECK(status_after() == DiskStatus{1000, 0});
+}
+
+TEST_CASE("a pause of the process does not count as a wait for the disk") {
+  PauseFilter filter(100 * kMs, 0);
+  CHECK(filter.apply({0, 30}, 100 * kMs).wait_ms == 30);
+  CHECK(filter.apply({0, 140}, 210 * kMs).wait_ms == 140);
+  CHECK(filter.apply({0, 90'140}, 90'210 * kMs).wait_ms == 340);
+  CHECK(filter.apply({0, 90'240}, 90'310 * kMs).wait_ms == 440);
+  CHECK(filter.apply({}, 90'410 * kMs).wait_ms == 0);
 }
 
 }  // namespace warren::disk_status_test
