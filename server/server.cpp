@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
+#include <future>
 #include <stdexcept>
 #include <utility>
 
@@ -113,6 +114,11 @@ void Server::make_shards(shard::RecoveredNode recovered, ShardIndex shards) {
       if (std::string* hash = settings_.has_slow_password_hashes ? fast_hash_in(command) : nullptr)
         *hash = new_slow_hash(*hash);
   }
+  // Each WAL may have to create a file, so they wait for the disk at the same time.
+  std::vector<std::future<persist::WalWriter>> wals;
+  for (ShardIndex shard = 0; shard < shards; ++shard)
+    wals.push_back(std::async(shard == 0 ? std::launch::deferred : std::launch::async, &NodeDisk::open_wal, disk_.get(),
+                              shard, std::move(recovered.shards[shard].tail)));
   for (ShardIndex shard = 0; shard < shards; ++shard) {
     shard::ShardSettings of_shard = shard_settings(shard, shards);
     shard::RecoveredShard& part = recovered.shards[shard];
@@ -123,8 +129,7 @@ void Server::make_shards(shard::RecoveredNode recovered, ShardIndex shards) {
     of_shard.divergent = std::move(part.divergent);
     of_shard.wal = std::move(part.wal);
     of_shard.bodies = std::move(part.bodies);
-    threads_.push_back(std::make_unique<ShardThread>(std::move(of_shard), threads_, *disk_,
-                                                     disk_->open_wal(shard, std::move(part.tail))));
+    threads_.push_back(std::make_unique<ShardThread>(std::move(of_shard), threads_, *disk_, wals[shard].get()));
   }
 }
 
@@ -177,6 +182,9 @@ ProcessControl Server::process_control() {
       stop_.fatal_error = why;
       stop(StopReason::stopped);
     });
+  };
+  process.post_identity_write = [this](std::function<void()> write) {
+    disk_->identity_thread().post(std::move(write));
   };
   process.process_status = [this] { return process_status(); };
   process.sync_latency_us = [this] { return disk_->monitor().status().sync_us; };

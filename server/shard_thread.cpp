@@ -49,6 +49,7 @@ std::uint64_t random_first_session() {
 ShardThread::ShardThread(shard::ShardSettings settings, std::vector<std::unique_ptr<ShardThread>>& all, NodeDisk& disk,
                          persist::WalWriter wal)
     : index_(settings.shard),
+      self_(settings.identity.self),
       threads_(all),
       work_(asio::make_work_guard(context_)),
       shard_(std::move(settings)),
@@ -206,16 +207,11 @@ void ShardThread::apply_effects(shard::ShardEffects& effects) {
     flush_log();
     ::_exit(EX_UNAVAILABLE);
   }
+  // A node that is joining does not find itself in its catalog yet.
+  disk_.set_clustered(shard_.catalog().node_count() > 1 || shard_.catalog().node(self_) == nullptr);
   // First, because what a client is sent must be in the WAL.
   for (ByteBuffer& write : effects.wal_writes) disk_.append(std::move(write), effects.wal_needs_sync);
   disk_.apply_effects(effects);
-  // In a cluster, clients must be able to continue with the queues of other nodes while this disk hangs. The exception
-  // is where another thread costs most, and few clients are at stake (decision 12).
-  using InlineSyncs = ShardDisk::InlineSyncs;
-  const bool has_few_clients = threads_.size() == 1 && connections_.size() <= kFewClients;
-  disk_.set_inline_syncs(shard_.catalog().node_count() <= 1 ? InlineSyncs::all
-                         : has_few_clients                  ? InlineSyncs::chained
-                                                            : InlineSyncs::none);
   for (shard::SendToShard& send : effects.shard_batches) threads_[send.to]->post_batch(std::move(send.batch));
   const bool sends_to_peers = !effects.peer_batches.empty() || !effects.control_messages.empty();
   peer_driver_->apply_effects(index_, effects);

@@ -79,6 +79,7 @@ class ShardThread final : public SessionThread {
   ClientConnection* connection(SessionId id);
 
   ShardIndex index_;
+  NodeId self_;
   std::vector<std::unique_ptr<ShardThread>>& threads_;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;

@@ -28,17 +28,24 @@ Result<PooledFile, IoError> SegmentPool::take() {
 }
 
 Result<PooledFile, IoError> SegmentPool::create(std::uint64_t bytes) {
+  if (delegates_files_)
+    return preallocation_error_.value_or(
+        IoError{IoErrorKind::failed, "cannot write the WAL: it has no usable file yet"});
   return Preallocation{next_name(), bytes}.create(*folder_);
 }
 
 void SegmentPool::put(PooledFile pooled, std::uint64_t bytes) {
-  if (bytes == settings_.segment_bytes && files_.size() < settings_.recycled_segments_max)
-    files_.push_back(std::move(pooled));
-  else
-    remove(pooled.name);
+  if (bytes != settings_.segment_bytes || files_.size() >= settings_.recycled_segments_max) return remove(pooled.name);
+  files_.push_back(std::move(pooled));
+  preallocation_error_.reset();
 }
 
-void SegmentPool::remove(const std::string& name) { (void)folder_->remove(name); }
+void SegmentPool::remove(const std::string& name) {
+  if (delegates_files_)
+    obsolete_.push_back(name);
+  else
+    (void)folder_->remove(name);
+}
 
 std::optional<Preallocation> SegmentPool::next_preallocation() {
   if (is_preallocating_ || !files_.empty() || settings_.recycled_segments_max == 0) return {};
@@ -49,7 +56,10 @@ std::optional<Preallocation> SegmentPool::next_preallocation() {
 void SegmentPool::add_preallocated(Result<PooledFile, IoError> made) {
   WARREN_CHECK(is_preallocating_, "a preallocated file was requested");
   is_preallocating_ = false;
-  if (made) put(std::move(*made), settings_.segment_bytes);
+  if (made)
+    put(std::move(*made), settings_.segment_bytes);
+  else
+    preallocation_error_ = std::move(made.error());
 }
 
 std::string SegmentPool::next_name() {

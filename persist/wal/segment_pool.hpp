@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "persist/file.hpp"
@@ -35,6 +36,15 @@ class SegmentPool {
 
   std::size_t size() const { return files_.size(); }
 
+  // While `on`, the pool neither creates nor removes a file. The caller does, with next_preallocation() and
+  // take_obsolete().
+  void delegate_files(bool on) { delegates_files_ = on; }
+  bool delegates_files() const { return delegates_files_; }
+  // The pool has no file and may not create one, but can expect one from the caller.
+  bool awaits_file() const { return delegates_files_ && files_.empty() && !preallocation_error_; }
+  // Returns the names of the files that the caller must remove.
+  std::vector<std::string> take_obsolete() { return std::exchange(obsolete_, {}); }
+
   // Returns a file for reuse, or creates one.
   Result<PooledFile, IoError> take();
   // Creates a file of another size.
@@ -55,7 +65,10 @@ class SegmentPool {
   WalSettings settings_;
   std::uint64_t next_file_number_;
   bool is_preallocating_ = false;
+  bool delegates_files_ = false;
+  std::optional<IoError> preallocation_error_;  // until the pool gets a file again
   std::vector<PooledFile> files_;
+  std::vector<std::string> obsolete_;
 };
 
 }  // namespace warren::persist

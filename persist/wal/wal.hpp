@@ -19,7 +19,7 @@ using SegmentNumber = std::uint64_t;
 struct WalSettings {
   std::uint32_t shard = 0;                 // part of the file names
   std::uint64_t segment_bytes = 32 << 20;  // file size; a larger batch gets a file of its own size
-  // Size of the first segment after a start if no file can be reused, because the start waits for it; 0: the same.
+  // Size of the file that WalWriter::open() creates if none can be reused. The start waits for it. 0: it creates none.
   std::uint64_t first_segment_bytes = 0;
   std::uint32_t recycled_segments_max = 2;  // recycled files kept for reuse
   // Random for each start; makes batches distinguishable from data that looks like one.

@@ -48,6 +48,9 @@ WalWriter::WalWriter(Folder& folder, const WalSettings& settings, WalTail tail)
   header_.number = tail.next_segment;
   header_.shard = settings.shard;
   for (SegmentFile& pooled : tail.recycled_segments) pool_.put({std::move(pooled.name), nullptr}, pooled.bytes);
+  if (pool_.size() != 0 || settings.first_segment_bytes == 0) return;
+  // A full disk must not prevent the start. The first append reports that there is no file.
+  if (auto first = pool_.create(settings.first_segment_bytes)) first_file_ = std::move(*first);
 }
 
 ByteBuffer WalWriter::new_buffer() {
@@ -79,9 +82,10 @@ AppendResult WalWriter::append(ByteBuffer batch) {
 // Writes a batch to the current segment, or to a new one if it does not fit.
 IoResult WalWriter::write(UnsyncedBatch& retained, bool& new_segment) {
   const std::string_view bytes = retained.buffer.view();
-  new_segment = file_ == nullptr || offset_ + bytes.size() > file_bytes_;
+  new_segment = file_ == nullptr || (offset_ + bytes.size() > file_bytes_ && !pool_.awaits_file());
   if (new_segment)
     if (IoResult outcome = start_segment(retained.first_lsn, bytes.size()); !outcome) return outcome;
+  live_.back().bytes = std::max<std::uint64_t>(live_.back().bytes, offset_ + bytes.size());
   const BatchHeader header{0, static_cast<std::uint32_t>(retained.payload_bytes), retained.first_lsn, durable_lsn_};
   write_batch_header(header_, header, retained.buffer.data());
   if (unsynced_files_.empty() || unsynced_files_.back() != file_) unsynced_files_.push_back(file_);
@@ -97,12 +101,19 @@ void WalWriter::start_writeback() {
   file_->start_writeback(offset_ - bytes, bytes);
 }
 
+Result<PooledFile, IoError> WalWriter::take_file(std::uint64_t bytes) {
+  if (first_file_) return *std::exchange(first_file_, std::nullopt);
+  return bytes == settings_.segment_bytes ? pool_.take() : pool_.create(bytes);
+}
+
 // The segment header needs no sync of its own: the sync of the first batch includes it.
 IoResult WalWriter::start_segment(std::uint64_t begin, std::uint64_t chunk_bytes) {
   const std::uint64_t needed = (kFirstBatchOffset + chunk_bytes + kPageBytes - 1) / kPageBytes * kPageBytes;
-  const bool is_short = next_number_ == first_number_ && pool_.size() == 0 && needed <= settings_.first_segment_bytes;
-  const std::uint64_t bytes = is_short ? settings_.first_segment_bytes : std::max(needed, settings_.segment_bytes);
-  auto pooled = bytes == settings_.segment_bytes ? pool_.take() : pool_.create(bytes);
+  // A file that exists already grows if the batch does not fit.
+  const std::uint64_t bytes = first_file_               ? settings_.first_segment_bytes
+                              : pool_.delegates_files() ? settings_.segment_bytes
+                                                        : std::max(needed, settings_.segment_bytes);
+  auto pooled = take_file(bytes);
   if (!pooled) return std::move(pooled.error());
 
   // Never reuse the number of a failed segment: its header may be on disk.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "base/bytes.hpp"
@@ -93,6 +94,13 @@ class WalWriter {
   void add_preallocated(Result<PooledFile, IoError> made) { pool_.add_preallocated(std::move(made)); }
   std::size_t recycled_segments() const { return pool_.size(); }
 
+  // While `on`, the writer neither creates nor removes a file, because both wait for the disk. The caller does, with
+  // preallocation() and take_obsolete_files(). A full segment grows until the next file is ready. Requires:
+  // WalSettings::first_segment_bytes and recycled_segments_max are not 0.
+  void delegate_files(bool on) { pool_.delegate_files(on); }
+  // Returns the names of files to remove, on any thread and at any time. Recovery copes with those that are left.
+  std::vector<std::string> take_obsolete_files() { return pool_.take_obsolete(); }
+
  private:
   struct UnsyncedBatch {
     ByteBuffer buffer;
@@ -103,6 +111,7 @@ class WalWriter {
   WalWriter(Folder& folder, const WalSettings& settings, WalTail tail);
 
   IoResult write(UnsyncedBatch& retained, bool& new_segment);
+  Result<PooledFile, IoError> take_file(std::uint64_t bytes);
   IoResult start_segment(std::uint64_t begin, std::uint64_t chunk_bytes);
   IoResult fail(IoError error);
   void drop_unsynced_segments();
@@ -110,6 +119,7 @@ class WalWriter {
 
   WalSettings settings_;
   SegmentPool pool_;
+  std::optional<PooledFile> first_file_;  // of WalSettings::first_segment_bytes, until the first append
   Rng salts_;
   std::vector<SegmentFile> live_;  // ordered by number
   std::optional<IoError> error_;

@@ -35,6 +35,10 @@ cluster::NodeIdentity with_port(cluster::NodeIdentity identity, std::uint16_t po
   return identity;
 }
 
+void log_identity_error(const std::string& error) {
+  if (!error.empty()) log({"controller: " + error, LogLevel::warning});
+}
+
 manage::NodeReply import_reply(const manage::ImportRun& run) {
   if (!run.error().empty()) return manage::AdminError{run.error(), manage::kUnavailable, "import_failed", {}};
   const std::vector<std::string>& warnings = run.warnings();
@@ -224,20 +228,30 @@ void NodeAdmin::on(manage::ForceBoot&, Requester& from) {
   conversion_ = hold(std::move(from));
 }
 
+void NodeAdmin::store_identity(std::function<Result<Done, std::string>()> write,
+                               std::function<void(const std::string& error)> done) {
+  process_.post_identity_write([this, write = std::move(write), done = std::move(done)] {
+    const Result<Done, std::string> stored = write();
+    boost::asio::post(threads_.front()->context(),
+                      [done, error = stored ? std::string() : stored.error()] { done(error); });
+  });
+}
+
 void NodeAdmin::on_first_peers(const std::vector<broker::NodeDefinition>& peers) {
-  if (const Result<Done, std::string> stored = write_first_peers(settings_.data_dir, peers); !stored)
-    log({"controller: " + stored.error(), LogLevel::warning});
+  store_identity([this, peers] { return write_first_peers(settings_.data_dir, peers); }, log_identity_error);
 }
 
 // A node leads only after its log is durable, and with it the definitions.
 void NodeAdmin::finish_conversion() {
   if (view().kind() != broker::NodeKind::disc || !view().controller().view().is_leader()) return;
   const std::uint64_t request = std::exchange(conversion_, 0);
-  if (const Result<Done, std::string> stored = write_disc_identity(settings_.data_dir); !stored)
-    return reply(request, manage::AdminError{stored.error(), manage::kUnavailable, "failed", {}});
-  const std::string text = fmt::format("node {} is a disc node now, and has stored the definitions", identity_.name);
-  log({"controller: " + text, LogLevel::warning});
-  reply(request, text);
+  const auto on_stored = [this, request](const std::string& error) {
+    if (!error.empty()) return reply(request, manage::AdminError{error, manage::kUnavailable, "failed", {}});
+    const std::string text = fmt::format("node {} is a disc node now, and has stored the definitions", identity_.name);
+    log({"controller: " + text, LogLevel::warning});
+    reply(request, text);
+  };
+  store_identity([this] { return write_disc_identity(settings_.data_dir); }, on_stored);
 }
 
 void NodeAdmin::on(manage::SetMaintenance& request, Requester& from) {
@@ -289,15 +303,19 @@ void NodeAdmin::step(const cluster::MembershipInput& input) {
 }
 
 void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
-  if (effects.may_have_left)
-    if (const Result<Done, std::string> stored = write_may_have_left(settings_.data_dir, *effects.may_have_left);
-        !stored)
-      log({"controller: " + stored.error(), LogLevel::warning});
-  if (effects.store) {
-    const Result<Done, std::string> stored =
-        write_identity(settings_.data_dir, {std::move(effects.store->identity), effects.store->erase_data});
-    step(cluster::IdentityStored{stored ? std::string() : stored.error()});
+  if (effects.may_have_left) {
+    // Other nodes and operators may rely on the flag, so they hear of this step only when it is durable.
+    auto on_stored = [this, calls = std::exchange(effects.calls, {}),
+                      replies = std::exchange(effects.replies, {})](const std::string& error) {
+      log_identity_error(error);
+      send(calls, replies);
+    };
+    store_identity([this, flag = *effects.may_have_left] { return write_may_have_left(settings_.data_dir, flag); },
+                   std::move(on_stored));
   }
+  if (effects.store)
+    store_identity([this, identity = *effects.store] { return write_identity(settings_.data_dir, identity); },
+                   [this](const std::string& error) { step(cluster::IdentityStored{error}); });
   if (effects.restart) process_.restart();
   if (!effects.removed_by.empty()) {
     const std::string folder = std::filesystem::absolute(settings_.data_dir).lexically_normal().string();
@@ -325,10 +343,14 @@ void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
     threads_.front()->run_input(shard::ForceRecovery{});
   }
   for (cluster::OperatorProposal& proposal : effects.proposals) propose(proposal.request, std::move(proposal.command));
-  for (cluster::RpcCall& call : effects.calls)
+  send(std::move(effects.calls), std::move(effects.replies));
+}
+
+void NodeAdmin::send(std::vector<cluster::RpcCall> calls, std::vector<cluster::OperatorReply> replies) {
+  for (cluster::RpcCall& call : calls)
     send_call(peer_driver_.peers(), run_dir_, settings_.cluster, std::move(call),
               [this](const cluster::RpcResult& result) { step(result); });
-  for (cluster::OperatorReply& one : effects.replies) reply_to_operator(std::move(one));
+  for (cluster::OperatorReply& one : replies) reply_to_operator(std::move(one));
 }
 
 void NodeAdmin::reply_to_operator(cluster::OperatorReply one) {

@@ -41,6 +41,8 @@ struct ProcessControl {
   std::function<Result<Done, std::string>(const manage::SetSetting&)> apply_setting;
   std::function<manage::SecretStatus()> secret_status;  // reads the file of the cluster secret
   std::function<manage::NodeReply()> reload_secrets;
+  // Runs the writes of the identity file on another thread, in their order. A stop waits for them.
+  std::function<void(std::function<void()>)> post_identity_write;
   // Both call `answer` later, on the NodeAdmin's thread.
   std::function<void(manage::ProcessCommand, std::function<void(manage::NodeReply)> answer)> run;
   std::function<void(manage::WriteBackup, std::function<void(manage::NodeReply)> answer)> write_backup;
@@ -159,6 +161,10 @@ class NodeAdmin {
 
   void step(const cluster::MembershipInput& input);
   void apply_effects(cluster::MembershipEffects effects);
+  void send(std::vector<cluster::RpcCall> calls, std::vector<cluster::OperatorReply> replies);
+  // Runs `write` on another thread, and then `done` on this one. The error is empty after a success.
+  void store_identity(std::function<Result<Done, std::string>()> write,
+                      std::function<void(const std::string& error)> done);
   void reply_to_operator(cluster::OperatorReply one);
   // The node has the data of a backup, and has not served since.
   bool is_restoring() const;

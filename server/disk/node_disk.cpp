@@ -130,6 +130,7 @@ NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
   writer_ = std::make_unique<DiskThread>();
   store_writer_ = std::make_unique<StoreWriter>(*store_, *writer_, monitor_);
   reader_ = std::make_unique<DiskThread>();
+  wal_file_thread_ = std::make_unique<DiskThread>();
 }
 
 NodeDisk::~NodeDisk() = default;
@@ -147,6 +148,11 @@ shard::StorageSettings NodeDisk::storage_settings(ShardIndex shards) const {
 DiskThread& NodeDisk::syncer(ShardIndex shard) {
   if (syncers_[shard] == nullptr) syncers_[shard] = std::make_unique<DiskThread>();
   return *syncers_[shard];
+}
+
+DiskThread& NodeDisk::identity_thread() {
+  if (identity_thread_ == nullptr) identity_thread_ = std::make_unique<DiskThread>();
+  return *identity_thread_;
 }
 
 shard::RecoveredNode NodeDisk::recover(ShardIndex shards) {

@@ -16,7 +16,7 @@
 
 namespace warren::server {
 
-// Store commits, store reads and the syncs of each shard have a thread each, because none may wait for another.
+// Each kind of disk work has its own thread, and so have the syncs of each shard, because none may wait for another.
 class NodeDisk {
  public:
   // Throws std::runtime_error with a message for the operator if the directory cannot be used.
@@ -26,7 +26,7 @@ class NodeDisk {
   shard::StorageSettings storage_settings(ShardIndex shards) const;
   // Reads store and WALs. Throws as above.
   shard::RecoveredNode recover(ShardIndex shards);
-  // Opens the WAL of a shard at the end of its recovered part. Throws as above.
+  // Opens the WAL of a shard at the end of its recovered part. Callable from any thread. Throws as above.
   persist::WalWriter open_wal(ShardIndex shard, persist::WalTail tail);
 
   // Free space inside the store, which it uses before its file grows. Callable from any thread.
@@ -40,6 +40,10 @@ class NodeDisk {
   StoreWriter& store_writer() { return *store_writer_; }
   DiskThread& writer() { return *writer_; }
   DiskThread& reader() { return *reader_; }
+  // Creates and removes the files of all WALs.
+  DiskThread& wal_file_thread() { return *wal_file_thread_; }
+  // Writes the identity file. Starts the thread at the first call. Requires: on the thread of the first shard.
+  DiskThread& identity_thread();
   // The node has rejoined its cluster, so later starts may trust the Raft state of a restored directory.
   void finish_restore();
   // Messages about the opening of the store, for the log.
@@ -56,6 +60,8 @@ class NodeDisk {
   std::vector<std::unique_ptr<DiskThread>> syncers_;  // by shard
   std::unique_ptr<DiskThread> writer_;
   std::unique_ptr<DiskThread> reader_;
+  std::unique_ptr<DiskThread> wal_file_thread_;
+  std::unique_ptr<DiskThread> identity_thread_;
 };
 
 }  // namespace warren::server

@@ -27,7 +27,6 @@ constexpr milliseconds kLateSyncDelay{50};
 constexpr std::uint64_t kLateSyncBytes = 256 << 10;
 // After this many syncs of one write each, the next write is expected to come alone too.
 constexpr std::size_t kSingleWriteSyncs = 4;
-constexpr microseconds kChainedSyncPauseMax{1000};
 
 // After an error the file is still usable.
 void prepare_for_short_syncs(persist::File& file, std::uint64_t bytes) {
@@ -49,7 +48,10 @@ ShardDisk::ShardDisk(NodeDisk& disk, ShardIndex shard, persist::WalWriter wal, a
 
 void ShardDisk::apply_effects(shard::ShardEffects& effects) {
   if (failing_) effects.on_wal_failing();
-  if (effects.free_before_segment != 0) wal_.recycle_before(effects.free_before_segment);
+  if (effects.free_before_segment != 0) {
+    calls_.run([&] { wal_.recycle_before(effects.free_before_segment); });
+    remove_obsolete_files();
+  }
   for (shard::StoreJob& job : effects.jobs) run(std::move(job));
   for (const broker::ChunkRequest& load : effects.loads) read(load);
 }
@@ -97,12 +99,6 @@ bool ShardDisk::short_sync() const {
   return unsynced_bytes_ <= kInlineSyncBytesMax && sync_time_ <= kInlineSyncTimeMax;
 }
 
-bool ShardDisk::syncs_inline() const {
-  if (!short_sync() || inline_syncs_ == InlineSyncs::none) return false;
-  return inline_syncs_ == InlineSyncs::all ||
-         (single_write_syncs_ >= kSingleWriteSyncs && steady_clock::now() - synced_at_ <= kChainedSyncPauseMax);
-}
-
 persist::SyncTask ShardDisk::begin_sync() {
   single_write_syncs_ = unsynced_writes_ == 1 && short_sync() ? single_write_syncs_ + 1 : 0;
   bytes_per_sync_ = (7 * bytes_per_sync_ + unsynced_bytes_) / 8;
@@ -133,7 +129,6 @@ void ShardDisk::sync_on_thread() {
 
 void ShardDisk::finish_sync(persist::SyncTask task, persist::IoResult outcome) {
   wal_.finish_sync(std::move(task), std::move(outcome));
-  synced_at_ = steady_clock::now();
   shard::WalDurable durable;
   while (!pending_writes_.empty() && pending_writes_.front().end_lsn <= wal_.durable_lsn()) {
     durable.write = pending_writes_.pop_front().write;
@@ -151,15 +146,21 @@ void ShardDisk::preallocate_segment() {
   if (!preallocation) return;
   ++running_jobs_;
   // Zeros help short syncs only, and would take half of the disk's bandwidth from long ones.
-  disk_.writer().post([this, preallocation = *preallocation, wants_zeros = bytes_per_sync_ <= kInlineSyncBytesMax] {
-    auto file =
-        std::make_shared<Result<persist::PooledFile, persist::IoError>>(preallocation.create(disk_.wal_folder()));
-    if (file->ok() && wants_zeros) prepare_for_short_syncs(*file->value().file, preallocation.bytes);
-    asio::post(context_, [this, file] {
-      --running_jobs_;
-      wal_.add_preallocated(std::move(*file));
-    });
-  });
+  disk_.wal_file_thread().post(
+      [this, preallocation = *preallocation, wants_zeros = bytes_per_sync_ <= kInlineSyncBytesMax] {
+        auto file =
+            std::make_shared<Result<persist::PooledFile, persist::IoError>>(preallocation.create(disk_.wal_folder()));
+        if (file->ok() && wants_zeros) prepare_for_short_syncs(*file->value().file, preallocation.bytes);
+        asio::post(context_, [this, file] {
+          --running_jobs_;
+          wal_.add_preallocated(std::move(*file));
+        });
+      });
+}
+
+void ShardDisk::remove_obsolete_files() {
+  for (std::string& name : wal_.take_obsolete_files())
+    disk_.wal_file_thread().post([&folder = disk_.wal_folder(), name = std::move(name)] { (void)folder.remove(name); });
 }
 
 void ShardDisk::on_wal_error() {
@@ -175,7 +176,12 @@ void ShardDisk::retry_later() {
   retry_timer_.async_wait([this](boost::system::error_code cancelled) {
     if (cancelled) return;
     is_retry_planned_ = false;
-    if (wal_.sync_running() || !calls_.run([&] { return wal_.retry(); })) return retry_later();
+    if (wal_.sync_running()) return retry_later();
+    const persist::IoResult outcome = calls_.run([&] { return wal_.retry(); });
+    // In this order, because the new file may need the space of the old ones.
+    remove_obsolete_files();
+    if (is_clustered_) preallocate_segment();
+    if (!outcome) return retry_later();
     is_sync_due_ = true;
     sync_now();
   });

@@ -32,13 +32,12 @@ class ShardDisk {
   bool has_unsynced() const { return is_sync_due_ && wal_.has_unsynced() && !wal_.sync_running(); }
   // The next sync is expected to be short, so it is worth waiting for the writes of further clients.
   bool short_sync() const;
-  // Which short syncs run on this thread. That saves waking another one, but if such a sync hangs, so does the shard.
-  enum class InlineSyncs : std::uint8_t {
-    none,
-    chained,  // those of single writes that follow each other without a pause, as with one confirm in flight
-    all,
-  };
-  void set_inline_syncs(InlineSyncs which) { inline_syncs_ = which; }
+  // A single node runs short syncs on this thread, which saves waking another one. In a cluster this thread only
+  // writes, because peers and the clients of their queues must not wait for this disk (decision 12).
+  void set_clustered(bool on) {
+    is_clustered_ = on;
+    wal_.delegate_files(on);
+  }
   // Starts one sync of all earlier writes, unless one is running. Later writes wait for the next call.
   void sync_now();
   const persist::WalWriter& wal() const { return wal_; }
@@ -51,7 +50,7 @@ class ShardDisk {
     std::uint64_t end_lsn = 0;  // LSN after the write
   };
 
-  bool syncs_inline() const;
+  bool syncs_inline() const { return !is_clustered_ && short_sync(); }
   persist::SyncTask begin_sync();
   // On any thread.
   persist::IoResult run_sync(const persist::SyncTask& task, std::uint64_t bytes);
@@ -60,6 +59,7 @@ class ShardDisk {
   // Reports the writes that are durable now.
   void finish_sync(persist::SyncTask task, persist::IoResult outcome);
   void preallocate_segment();
+  void remove_obsolete_files();
   void on_wal_error();
   void retry_later();
   void run(shard::StoreJob job);
@@ -75,14 +75,13 @@ class ShardDisk {
   boost::asio::steady_timer sync_timer_;
   Ring<PendingWrite> pending_writes_;
   shard::WriteNumber last_write_ = 0;
-  std::uint64_t unsynced_bytes_ = 0;                 // written since the last sync began
-  std::size_t unsynced_writes_ = 0;                  // as above, number of writes
-  std::uint64_t bytes_per_sync_ = 0;                 // a moving average
-  std::size_t single_write_syncs_ = 0;               // short syncs in a row, of one write each
-  std::size_t running_jobs_ = 0;                     // running jobs and reads
-  std::chrono::microseconds sync_time_{0};           // of the last sync
-  std::chrono::steady_clock::time_point synced_at_;  // the end of the last sync
-  InlineSyncs inline_syncs_ = InlineSyncs::none;
+  std::uint64_t unsynced_bytes_ = 0;        // written since the last sync began
+  std::size_t unsynced_writes_ = 0;         // as above, number of writes
+  std::uint64_t bytes_per_sync_ = 0;        // a moving average
+  std::size_t single_write_syncs_ = 0;      // short syncs in a row, of one write each
+  std::size_t running_jobs_ = 0;            // running jobs and reads
+  std::chrono::microseconds sync_time_{0};  // of the last sync
+  bool is_clustered_ = false;
   bool is_sync_due_ = false;
   bool is_sync_planned_ = false;   // sync_timer_ runs
   bool failing_ = false;           // from an error until the next sync that succeeds

@@ -23,7 +23,7 @@ constexpr std::size_t kSectorBytes = 512;
 // A WAL and its expected contents, through appends, syncs, recycling, errors, kills and power failures.
 class RandomWalRun {
  public:
-  explicit RandomWalRun(std::uint64_t seed) : rng_(seed) { open(); }
+  RandomWalRun(std::uint64_t seed, bool delegates_files) : rng_(seed), delegates_files_(delegates_files) { open(); }
 
   void step() {
     const std::uint64_t what = rng_.below(100);
@@ -83,6 +83,7 @@ class RandomWalRun {
   }
 
   void add_recycled_segment() {
+    for (const std::string& name : writer_->take_obsolete_files()) (void)folder_.remove(name);
     if (auto order = writer_->preallocation()) writer_->add_preallocated(order->create(folder_));
   }
 
@@ -117,8 +118,11 @@ class RandomWalRun {
   void open() {
     WalSettings settings = small_settings();
     settings.salt_seed = rng_.next();
+    settings.first_segment_bytes = delegates_files_ ? settings.segment_bytes : 0;
     writer_.emplace(open_writer(folder_, settings, start_));
-    REQUIRE(folder_.files.size() == writer_->live_files().size() + writer_->recycled_segments());
+    writer_->delegate_files(delegates_files_);
+    const std::size_t spare = std::max<std::size_t>(writer_->recycled_segments(), delegates_files_ ? 1 : 0);
+    REQUIRE(folder_.files.size() == writer_->live_files().size() + spare);
   }
 
   // Each sector that was not synced keeps its old or its new bytes.
@@ -132,6 +136,7 @@ class RandomWalRun {
   }
 
   Rng rng_;
+  bool delegates_files_;
   MemoryFolder folder_;
   std::optional<WalWriter> writer_;
   std::optional<SyncTask> sync_task_;
@@ -146,9 +151,9 @@ class RandomWalRun {
 TEST_CASE(
     "no durable batch is lost, and batches are read as they were first written, through random operations and "
     "crashes") {
-  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     CAPTURE(seed);
-    RandomWalRun life(seed);
+    RandomWalRun life(seed, seed > 100);
     for (int step = 0; step < 1000; ++step) life.step();
   }
 }

@@ -203,4 +203,35 @@ TEST_CASE("start_writeback does nothing after an error") {
   CHECK(folder.written_back.empty());
 }
 
+TEST_CASE("a writer that delegates its files lets a segment grow until the next one is ready") {
+  MemoryFolder folder;
+  WalSettings settings = small_settings();
+  settings.first_segment_bytes = settings.segment_bytes;
+  WalWriter writer = open_writer(folder, settings);
+  writer.delegate_files(true);
+  for (int i = 0; i < 5; ++i) append(writer, numbered_payload(i, 20'000));
+  CHECK(folder.files.size() == 1);
+  CHECK(read_all(folder).payloads.size() == 5);
+
+  SUBCASE("and leaves the removal of the grown file to its caller") {
+    const std::string grown = writer.live_files().front().name;
+    writer.add_preallocated(writer.preallocation()->create(folder));
+    CHECK(append(writer, "next").new_segment);
+    sync(writer);
+    writer.recycle_before(writer.segment());
+    CHECK(folder.files.size() == 2);
+    CHECK(writer.take_obsolete_files() == std::vector{grown});
+  }
+  SUBCASE("but not when the disk is full") {
+    REQUIRE(writer.preallocation());
+    writer.add_preallocated(IoError{IoErrorKind::no_space, "no space"});
+    append(writer, "next");
+    REQUIRE(writer.error());
+    CHECK(writer.error()->kind == IoErrorKind::no_space);
+    writer.add_preallocated(writer.preallocation()->create(folder));
+    CHECK(writer.retry().ok());
+    CHECK(read_all(folder).payloads.size() == 6);
+  }
+}
+
 }  // namespace warren::writer_trouble_test
