@@ -114,6 +114,8 @@ server_control_sources = files(
   'settings/source.cpp',
   'settings/values.cpp',
   'signals.cpp',
+  'stalls/stall_meter.cpp',
+  'stalls/stall_watch.cpp',
 )
 server_registry_sources = files(
   'registry/admin_tasks.cpp',

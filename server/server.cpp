@@ -89,6 +89,7 @@ Server::Server(Settings settings, ReadSettings read_settings, bool is_restart)
   ClusterEntry entry(context_, settings_, run_dir_, {settings_.name, current_secrets(), tls}, is_restart);
   shard::RecoveredNode recovered = disk_->recover(shards);
   identity_ = entry.find_identity(recovered.catalog_image->empty() && recovered.raft_state.empty(), *startup);
+  stalls_ = std::make_unique<StallWatch>(shards);
   make_shards(std::move(recovered), shards);
   open_peers(entry.peer_settings(identity_.incarnation));
   make_registry();
@@ -129,7 +130,8 @@ void Server::make_shards(shard::RecoveredNode recovered, ShardIndex shards) {
     of_shard.divergent = std::move(part.divergent);
     of_shard.wal = std::move(part.wal);
     of_shard.bodies = std::move(part.bodies);
-    threads_.push_back(std::make_unique<ShardThread>(std::move(of_shard), threads_, *disk_, wals[shard].get()));
+    threads_.push_back(
+        std::make_unique<ShardThread>(std::move(of_shard), threads_, *disk_, wals[shard].get(), *stalls_));
   }
 }
 
@@ -265,6 +267,7 @@ manage::ProcessStatus Server::process_status() const {
   status.shards = static_cast<ShardIndex>(threads_.size());
   resources_->describe(status);
   status.sync_latency_us = disk_->monitor().status().sync_us;
+  status.stalls = stalls_->counts();
   gateway_->describe(status);
   http_server_->describe(status);
   if (registry_) registry_->describe(status);

@@ -29,6 +29,7 @@
 #include "server/settings/settings.hpp"
 #include "server/shard_thread.hpp"
 #include "server/signals.hpp"
+#include "server/stalls/stall_watch.hpp"
 
 namespace warren::server {
 
@@ -117,6 +118,7 @@ class Server {
   boost::asio::steady_timer shutdown_timer_{context_};
   std::shared_ptr<TlsServer> cluster_tls_;    // null: connections between nodes are in plain text
   std::unique_ptr<RegistryServer> registry_;  // null: it is off. Outlives all that may hold its handlers
+  std::unique_ptr<StallWatch> stalls_;
   std::vector<std::unique_ptr<ShardThread>> threads_;
   std::unique_ptr<AmqpListeners> amqp_listeners_;
   std::unique_ptr<ProcessCommands> process_commands_;

@@ -15,6 +15,7 @@
 #include "server/event_loop.hpp"
 #include "server/log.hpp"
 #include "server/peers/peer_driver.hpp"
+#include "server/stalls/stall_watch.hpp"
 
 namespace warren::server {
 
@@ -47,10 +48,11 @@ std::uint64_t random_first_session() {
 }  // namespace
 
 ShardThread::ShardThread(shard::ShardSettings settings, std::vector<std::unique_ptr<ShardThread>>& all, NodeDisk& disk,
-                         persist::WalWriter wal)
+                         persist::WalWriter wal, StallWatch& stalls)
     : index_(settings.shard),
       self_(settings.identity.self),
       threads_(all),
+      stalls_(stalls),
       work_(asio::make_work_guard(context_)),
       shard_(std::move(settings)),
       disk_(disk, index_, std::move(wal), context_, disk_calls_,
@@ -61,9 +63,11 @@ ShardThread::ShardThread(shard::ShardSettings settings, std::vector<std::unique_
 void ShardThread::start(std::chrono::microseconds poll_time, std::function<void()> ended) {
   thread_ = std::thread([this, poll_time, ended = std::move(ended)] {
     pthread_setname_np(pthread_self(), fmt::format("shard-{}", index_).c_str());
+    stalls_.enter(index_, context_, disk_calls_);
     // Recovered queues have deadlines, and may have records to write.
     run_input(shard::Tick{});
     run_event_loop(context_, poll_time);
+    stalls_.leave(index_);
     ended();
   });
 }
@@ -145,7 +149,9 @@ void ShardThread::run_input(shard::ShardInput input) {
   is_running_input_ = true;
   effects_.clear();
   const auto begin = std::chrono::steady_clock::now();
-  shard_.step(std::move(input), read_clocks(), effects_);
+  const Now now = read_clocks();
+  stalls_.on_progress(index_, now.instant_ms);
+  shard_.step(std::move(input), now, effects_);
   const auto stepped = std::chrono::steady_clock::now();
   apply_effects(effects_);
   last_work = {stepped - begin, std::chrono::steady_clock::now() - stepped};

@@ -24,12 +24,13 @@
 namespace warren::server {
 
 class PeerDriver;
+class StallWatch;
 
 // Unless noted otherwise, functions run on the shard's own thread.
 class ShardThread final : public SessionThread {
  public:
   ShardThread(shard::ShardSettings settings, std::vector<std::unique_ptr<ShardThread>>& all, NodeDisk& disk,
-              persist::WalWriter wal);
+              persist::WalWriter wal, StallWatch& stalls);
 
   // Callable from any thread, down to disk_calls(). `ended` is called on the shard's thread after its loop has ended.
   void start(std::chrono::microseconds poll_time, std::function<void()> ended);
@@ -81,6 +82,7 @@ class ShardThread final : public SessionThread {
   ShardIndex index_;
   NodeId self_;
   std::vector<std::unique_ptr<ShardThread>>& threads_;
+  StallWatch& stalls_;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
   shard::Shard shard_;

@@ -46,6 +46,11 @@ bool has_alarm(const NodeStats& node, std::string_view alarm) {
 
 double sync_latency_s(const NodeStats& node) { return static_cast<double>(node.process.sync_latency_us) / 1'000'000; }
 
+template <auto Part>
+double stall_time_s(const NodeStats& node) {
+  return static_cast<double>(node.process.stalls.times.*Part) / 1000;
+}
+
 double health_level(const NodeStats& node) {
   return static_cast<double>(std::ranges::find(kHealthNames, node.process.health) - std::begin(kHealthNames));
 }
@@ -86,6 +91,14 @@ std::span<const Metric> health_metrics() {
       {"", "node_health", gauge, "0 healthy, 1 partly reachable, 2 slow disk, 3 failed disk", none, health_level},
       {"", "disk_sync_latency_seconds", gauge, "Median time of the recent small syncs of the WAL; 0: there were none",
        none, sync_latency_s},
+      {"", "shard_stalls_total", counter, "Times that a shard stood still for 250 ms or more", none,
+       metric_source<NodeStats>([](const NodeStats& node) { return node.process.stalls.count; })},
+      {"", "shard_stall_step_seconds_total", counter, "Time that shards stood still in long steps", none,
+       stall_time_s<&StallTimes::step_ms>},
+      {"", "shard_stall_file_seconds_total", counter, "Time that shards stood still in file operations", none,
+       stall_time_s<&StallTimes::file_ms>},
+      {"", "shard_stall_unscheduled_seconds_total", counter, "Time that shards stood still without a core, or paused",
+       none, stall_time_s<&StallTimes::unscheduled_ms>},
   };
   return kRows;
 }

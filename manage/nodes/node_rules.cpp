@@ -100,6 +100,19 @@ void examine_certificates(const ProcessStatus& process, ProblemList& problems) {
     });
 }
 
+// Only a notice, because the stall is over. What it has caused has rules of its own.
+void examine_stalls(const ProcessStatus& process, ProblemList& problems) {
+  const std::optional<StallTimes>& stall = process.stalls.last_long;
+  if (!stall) return;
+  problems.add("shard_stalled", Severity::notice, [&] {
+    return Problem{
+        fmt::format("A shard of node {} stood still for {} ms within the last five minutes: it was {}.", process.node,
+                    stall->total_ms(), stall->cause()),
+        {{"If it was not scheduled, look for a CPU limit, an overloaded host or a paused machine. If it was in a file "
+          "operation, look for a busy disk or swapping. A long step is a fault of Warren: please report it."}}};
+  });
+}
+
 // One problem names all settings, so that the limit per rule hides none.
 void examine_settings(const ProcessStatus& process, ProblemList& problems) {
   if (process.setting_notices.empty()) return;
@@ -117,6 +130,7 @@ void find_node_problems(const ProcessStatus& process, const broker::Catalog& cat
   examine_alarms(process, problems);
   examine_limits(process, problems);
   examine_certificates(process, problems);
+  examine_stalls(process, problems);
   examine_settings(process, problems);
   if (process.app_running && catalog.node_count() < process.target_cluster_size)
     problems.add("cluster_too_small", Severity::warning, [&] {

@@ -24,6 +24,30 @@ struct Listener {
 inline constexpr std::string_view kHealthNames[] = {"healthy", "partly_reachable", "slow_disk", "failed_disk"};
 inline constexpr std::string_view kHealthy = kHealthNames[0];
 
+// A time in which the thread of a shard served nobody, divided by what it did instead.
+struct StallTimes {
+  std::int64_t step_ms = 0;         // it computed, or waited for another thread
+  std::int64_t file_ms = 0;         // it waited for a disk
+  std::int64_t unscheduled_ms = 0;  // it had no core, or the process was paused
+
+  std::int64_t total_ms() const { return step_ms + file_ms + unscheduled_ms; }
+  // Names the largest part, in words that follow "it was".
+  std::string_view cause() const {
+    if (unscheduled_ms >= step_ms && unscheduled_ms >= file_ms) return "not scheduled";
+    return file_ms >= step_ms ? "in a file operation" : "in a step";
+  }
+};
+
+// The stalls of all shards of a node.
+struct StallCounts {
+  // With default settings, a stall of this length comes close to a failover.
+  static constexpr std::int64_t kLong_ms = 500;
+
+  std::uint64_t count = 0;  // like the times, since the start
+  StallTimes times = {};
+  std::optional<StallTimes> last_long = {};  // none: there was no long one in the last five minutes
+};
+
 struct MemberStatus {
   std::string name;
   std::string kind;  // "disc", "ram", "witness"
@@ -152,6 +176,7 @@ struct ProcessStatus {
   std::string_view health = kHealthy;           // one of kHealthNames
   std::uint32_t sync_latency_us = 0;            // see cluster::DiskStatus; zero: there was no recent sync
   std::optional<DamageCounts> damage = {};      // none: not every shard has reported
+  StallCounts stalls = {};
 };
 
 JsonValue value_of(const ProcessStatus& status);

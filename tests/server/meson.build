@@ -64,6 +64,7 @@ server_tests = files(
   'settings/settings_test.cpp',
   'settings/values_test.cpp',
   'signals_test.cpp',
+  'stalls/stall_meter_test.cpp',
   'transport/bind_acceptor_test.cpp',
   'transport/byte_stream_test.cpp',
   'transport/networks_test.cpp',
