@@ -128,6 +128,9 @@ void AmqpListeners::on_listening(const AmqpListener& listener) const {
 void AmqpListeners::on_accepted(const AmqpListener& listener, tcp::socket socket) {
   // A rejected client can try another node at once.
   if (!descriptors_.admits(socket.native_handle())) return;
+  // Otherwise a client without heartbeats keeps its unacked messages and exclusive queues when its host vanishes.
+  boost::system::error_code ignored;
+  if (settings_.amqp.has_keepalive) socket.set_option(tcp::socket::keep_alive(true), ignored);
   if (has_handshake(listener.settings()))
     handshakes_.start(std::move(socket), listener.settings().tls ? tls_.get() : nullptr);
   else if (std::optional<AcceptedClient> client = ClientHandshakes::without_handshake(std::move(socket)))

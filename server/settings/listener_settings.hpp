@@ -23,6 +23,7 @@ struct ListenerSettings {
 struct AmqpListenerSettings {
   std::vector<ListenerSettings> listeners;  // empty: Settings::listen_address and amqp_port
   TlsSettings tls;
+  bool has_keepalive = true;                // tcp_listen_options.keepalive
   bool proxy_protocol = false;              // clients send a PROXY header (v1 or v2) first
   std::vector<std::string> proxy_networks;  // from which PROXY headers are trusted: "10.0.0.0/8"; empty: all
   // ssl_cert_login_from: the user name in a client's certificate, for the mechanism EXTERNAL
