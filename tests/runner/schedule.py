@@ -21,6 +21,7 @@ class Step:
     needs: tuple = ()  # names of steps that must have succeeded
     limit_s: int = 900
     tests: int = 0  # what a success counts as if the output has no counts; 0 for builds and checks of the sources
+    avoids: tuple = ()  # lanes whose steps never run at the same time as this one
 
 
 @dataclasses.dataclass
@@ -91,9 +92,15 @@ class Schedule:
                 self.waiting.remove(step)
                 self.results[step.name] = Result(failed=1)
                 print(f"FAIL {step.name} -- not run, because {broken[0]} failed", flush=True)
-            elif sum(other.lane == step.lane for other, *_ in self.running.values()) < self.lanes[step.lane].width:
+            elif self.has_room_for(step):
                 self.waiting.remove(step)
                 self.start(step)
+
+    def has_room_for(self, step):
+        others = [other for other, *_ in self.running.values()]
+        if any(other.lane in step.avoids or step.lane in other.avoids for other in others):
+            return False
+        return sum(other.lane == step.lane for other in others) < self.lanes[step.lane].width
 
     def start(self, step):
         limits = ["nice", "-n", str(self.lanes[step.lane].niceness), "timeout", "--kill-after=10", str(step.limit_s)]

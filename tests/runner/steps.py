@@ -1,5 +1,6 @@
 """The steps of tools/test. Earlier ones start first."""
 
+import dataclasses
 import os
 import subprocess
 import sys
@@ -49,6 +50,11 @@ def scenarios(folder, *needs, jobs=SCENARIO_JOBS, options=""):
     return live(folder, f"{PYTEST} -n {jobs} tests/scenarios/{folder} {options}", *needs)
 
 
+def calm(step):
+    """For tests in which no node may fall silent. A low priority does not keep compilers from the memory and the disk."""
+    return dataclasses.replace(step, avoids=("build", "systems"))
+
+
 def conformance(name, options, *needs, environment=""):
     return live(name, f"{environment}{PYTEST} -n {CONFORMANCE_JOBS} tests/conformance {options}", *needs)
 
@@ -65,8 +71,8 @@ def basic(has_units):
     return [
         build("build", "release", "warren warrenctl"),
         build("build-simulators", "release", SIMULATORS),
-        scenarios("mirror", jobs=5),
-        scenarios("cluster", jobs=5),
+        calm(scenarios("mirror", jobs=5)),
+        calm(scenarios("cluster", jobs=5)),
         conformance("conformance", "--shards 3"),
         live("pika", f"{PYTEST} tests/clients/test_pika.py"),
         seeds("seeds", "release", "build-simulators", options="--chosen"),

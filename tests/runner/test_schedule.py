@@ -7,10 +7,12 @@ import tempfile
 
 from tests.runner.schedule import Lane, Result, Schedule, Step
 
+LANES = {"any": Lane(2, 0), "loud": Lane(1, 0)}
+
 
 def run(*steps, allows_skips=True):
     with tempfile.TemporaryDirectory() as logs, contextlib.redirect_stdout(io.StringIO()):
-        return Schedule(steps, {"any": Lane(2, 0)}, pathlib.Path(logs), allows_skips).run()
+        return Schedule(steps, LANES, pathlib.Path(logs), allows_skips).run()
 
 
 def test_counts_are_added_and_a_build_is_no_test():
@@ -28,3 +30,12 @@ def test_a_skip_can_be_a_failure():
 
 def test_a_step_whose_prerequisite_has_failed_fails_without_running():
     assert run(Step("b", "true", "any", ("a",), tests=1), Step("a", "false", "any")) == Result(0, 2, 0)
+
+
+def test_a_step_never_runs_beside_a_lane_that_it_avoids(tmp_path):
+    calm, loud, other = Step("calm", "true", "any", avoids=("loud",)), Step("loud", "true", "loud"), Step("other", "true", "any")
+    for first, second in ((calm, loud), (loud, calm)):
+        schedule = Schedule([first, second, other], LANES, tmp_path, allows_skips=True)
+        schedule.start_ready()
+        assert schedule.waiting == [second]
+        assert schedule.run() == Result() and len(schedule.results) == 3
