@@ -19,7 +19,7 @@
 #include "server/descriptor_limit.hpp"
 #include "server/log/log_outputs.hpp"
 #include "server/named_files.hpp"
-#include "server/server.hpp"
+#include "server/run_node.hpp"
 #include "server/settings/settings.hpp"
 #include "server/signals.hpp"
 
@@ -104,12 +104,7 @@ int main(int argc, char** argv) {
   ::mallopt(M_MXFAST, 0);
   int code = 0;
   try {
-    using warren::server::Server;
-    bool is_restart = false;
-    do {
-      Server server(*settings, read_settings, is_restart);
-      is_restart = server.run() == Server::StopReason::restart;
-    } while (is_restart);
+    warren::server::run_node(*settings, read_settings);
   } catch (const std::exception& error) { code = report_error(error.what(), kUnavailable); }
   warren::manage::remove_own_pid(settings->pid_file);
   return code;

@@ -287,6 +287,14 @@ manage::ProcessStatus Server::process_status() const {
 
 // ---- run ----
 
+void run_node(const Settings& settings, const ReadSettings& read_settings) {
+  bool is_restart = false;
+  do {
+    Server server(settings, read_settings, is_restart);
+    is_restart = server.run() == Server::StopReason::restart;
+  } while (is_restart);
+}
+
 Server::StopReason Server::run() {
   // A shard that polls must leave a core to the clients and the disk.
   const std::chrono::microseconds poll_time(threads_.size() < cores() ? settings_.poll_time_us : 0);

@@ -26,6 +26,7 @@
 #include "server/peers/secret.hpp"
 #include "server/registry/registry_server.hpp"
 #include "server/resources/resource_monitor.hpp"
+#include "server/run_node.hpp"
 #include "server/settings/settings.hpp"
 #include "server/shard_thread.hpp"
 #include "server/signals.hpp"
@@ -38,9 +39,6 @@ class BackupRunner;
 class Server {
  public:
   enum class StopReason { stopped, restart };
-
-  // Reads the settings again, as at the start of the process. The error is a message for the operator.
-  using ReadSettings = std::function<Result<Settings, std::string>()>;
 
   // Opens the data directory and the ports; a new node finds its cluster. Throws std::runtime_error with a message for
   // the operator if that fails. `is_restart`: an earlier Server of this process has asked for this one. Requires:
