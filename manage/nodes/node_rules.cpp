@@ -100,7 +100,7 @@ void examine_certificates(const ProcessStatus& process, ProblemList& problems) {
     });
 }
 
-// Only a notice, because the stall is over. What it has caused has rules of its own.
+// Only a notice, because the stall is over. Its consequences have rules of their own.
 void examine_stalls(const ProcessStatus& process, ProblemList& problems) {
   const std::optional<StallTimes>& stall = process.stalls.last_long;
   if (!stall) return;

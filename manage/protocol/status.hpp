@@ -24,7 +24,7 @@ struct Listener {
 inline constexpr std::string_view kHealthNames[] = {"healthy", "partly_reachable", "slow_disk", "failed_disk"};
 inline constexpr std::string_view kHealthy = kHealthNames[0];
 
-// A time in which the thread of a shard served nobody, divided by what it did instead.
+// A time in which the thread of a shard took no input, divided by what it did instead.
 struct StallTimes {
   std::int64_t step_ms = 0;         // it computed, or waited for another thread
   std::int64_t file_ms = 0;         // it waited for a disk

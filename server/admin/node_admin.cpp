@@ -304,7 +304,7 @@ void NodeAdmin::step(const cluster::MembershipInput& input) {
 
 void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
   if (effects.may_have_left) {
-    // Other nodes and operators may rely on the flag, so they hear of this step only when it is durable.
+    // Other nodes and operators may rely on the flag, so calls and replies wait until it is durable.
     auto on_stored = [this, calls = std::exchange(effects.calls, {}),
                       replies = std::exchange(effects.replies, {})](const std::string& error) {
       log_identity_error(error);

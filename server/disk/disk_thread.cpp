@@ -1,5 +1,7 @@
 #include "server/disk/disk_thread.hpp"
 
+#include <pthread.h>
+
 #include <utility>
 
 namespace warren::server {
@@ -24,6 +26,8 @@ void DiskThread::post(std::function<void()> work) {
 }
 
 void DiskThread::run() {
+  // It would inherit the name of the shard that has started it.
+  pthread_setname_np(pthread_self(), "disk");
   std::unique_lock lock(mutex_);
   while (true) {
     wake_.wait(lock, [this] { return stopping_ || !work_.empty(); });

@@ -14,7 +14,7 @@
 
 namespace warren::server {
 
-// What the thread of a shard does at one instant.
+// The state of the thread of a shard at one instant.
 struct ThreadSample {
   enum class State : std::uint8_t { runnable, waits_for_file, waits_for_thread };
 

@@ -74,7 +74,7 @@ void ControlPlane::on(ControlReceived& input) {
 
 void ControlPlane::on(DiskMeasured& input) {
   host_.controller().set_disk_status(input.status);
-  // Only time tells a disk that hangs from a busy one.
+  // Only time distinguishes a disk that hangs from a busy one.
   const Instant patience_ms = input.status.has_errors ? 0 : shard_.settings.stalled_after_ms;
   const bool has_failed = input.status.wait_ms >= std::max(patience_ms, kDiskStalledAfter_ms);
   if (std::exchange(shard_.flow.alarms().causes.node_disk, has_failed) != has_failed) shard_.flow.update_alarms();
