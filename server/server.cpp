@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
+#include <future>
 #include <stdexcept>
 #include <utility>
 
@@ -88,6 +89,7 @@ Server::Server(Settings settings, ReadSettings read_settings, bool is_restart)
   ClusterEntry entry(context_, settings_, run_dir_, {settings_.name, current_secrets(), tls}, is_restart);
   shard::RecoveredNode recovered = disk_->recover(shards);
   identity_ = entry.find_identity(recovered.catalog_image->empty() && recovered.raft_state.empty(), *startup);
+  stalls_ = std::make_unique<StallWatch>(shards);
   make_shards(std::move(recovered), shards);
   open_peers(entry.peer_settings(identity_.incarnation));
   make_registry();
@@ -113,6 +115,11 @@ void Server::make_shards(shard::RecoveredNode recovered, ShardIndex shards) {
       if (std::string* hash = settings_.has_slow_password_hashes ? fast_hash_in(command) : nullptr)
         *hash = new_slow_hash(*hash);
   }
+  // Each WAL may have to create a file, so they wait for the disk at the same time.
+  std::vector<std::future<persist::WalWriter>> wals;
+  for (ShardIndex shard = 0; shard < shards; ++shard)
+    wals.push_back(std::async(shard == 0 ? std::launch::deferred : std::launch::async, &NodeDisk::open_wal, disk_.get(),
+                              shard, std::move(recovered.shards[shard].tail)));
   for (ShardIndex shard = 0; shard < shards; ++shard) {
     shard::ShardSettings of_shard = shard_settings(shard, shards);
     shard::RecoveredShard& part = recovered.shards[shard];
@@ -123,8 +130,8 @@ void Server::make_shards(shard::RecoveredNode recovered, ShardIndex shards) {
     of_shard.divergent = std::move(part.divergent);
     of_shard.wal = std::move(part.wal);
     of_shard.bodies = std::move(part.bodies);
-    threads_.push_back(std::make_unique<ShardThread>(std::move(of_shard), threads_, *disk_,
-                                                     disk_->open_wal(shard, std::move(part.tail))));
+    threads_.push_back(
+        std::make_unique<ShardThread>(std::move(of_shard), threads_, *disk_, wals[shard].get(), *stalls_));
   }
 }
 
@@ -177,6 +184,9 @@ ProcessControl Server::process_control() {
       stop_.fatal_error = why;
       stop(StopReason::stopped);
     });
+  };
+  process.post_identity_write = [this](std::function<void()> write) {
+    disk_->identity_thread().post(std::move(write));
   };
   process.process_status = [this] { return process_status(); };
   process.sync_latency_us = [this] { return disk_->monitor().status().sync_us; };
@@ -257,6 +267,7 @@ manage::ProcessStatus Server::process_status() const {
   status.shards = static_cast<ShardIndex>(threads_.size());
   resources_->describe(status);
   status.sync_latency_us = disk_->monitor().status().sync_us;
+  status.stalls = stalls_->counts();
   gateway_->describe(status);
   http_server_->describe(status);
   if (registry_) registry_->describe(status);
@@ -275,6 +286,14 @@ manage::ProcessStatus Server::process_status() const {
 }
 
 // ---- run ----
+
+void run_node(const Settings& settings, const ReadSettings& read_settings) {
+  bool is_restart = false;
+  do {
+    Server server(settings, read_settings, is_restart);
+    is_restart = server.run() == Server::StopReason::restart;
+  } while (is_restart);
+}
 
 Server::StopReason Server::run() {
   // A shard that polls must leave a core to the clients and the disk.

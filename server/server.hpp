@@ -26,9 +26,11 @@
 #include "server/peers/secret.hpp"
 #include "server/registry/registry_server.hpp"
 #include "server/resources/resource_monitor.hpp"
+#include "server/run_node.hpp"
 #include "server/settings/settings.hpp"
 #include "server/shard_thread.hpp"
 #include "server/signals.hpp"
+#include "server/stalls/stall_watch.hpp"
 
 namespace warren::server {
 
@@ -37,9 +39,6 @@ class BackupRunner;
 class Server {
  public:
   enum class StopReason { stopped, restart };
-
-  // Reads the settings again, as at the start of the process. The error is a message for the operator.
-  using ReadSettings = std::function<Result<Settings, std::string>()>;
 
   // Opens the data directory and the ports; a new node finds its cluster. Throws std::runtime_error with a message for
   // the operator if that fails. `is_restart`: an earlier Server of this process has asked for this one. Requires:
@@ -117,6 +116,7 @@ class Server {
   boost::asio::steady_timer shutdown_timer_{context_};
   std::shared_ptr<TlsServer> cluster_tls_;    // null: connections between nodes are in plain text
   std::unique_ptr<RegistryServer> registry_;  // null: it is off. Outlives all that may hold its handlers
+  std::unique_ptr<StallWatch> stalls_;
   std::vector<std::unique_ptr<ShardThread>> threads_;
   std::unique_ptr<AmqpListeners> amqp_listeners_;
   std::unique_ptr<ProcessCommands> process_commands_;

@@ -15,6 +15,7 @@
 #include "server/event_loop.hpp"
 #include "server/log.hpp"
 #include "server/peers/peer_driver.hpp"
+#include "server/stalls/stall_watch.hpp"
 
 namespace warren::server {
 
@@ -47,9 +48,11 @@ std::uint64_t random_first_session() {
 }  // namespace
 
 ShardThread::ShardThread(shard::ShardSettings settings, std::vector<std::unique_ptr<ShardThread>>& all, NodeDisk& disk,
-                         persist::WalWriter wal)
+                         persist::WalWriter wal, StallWatch& stalls)
     : index_(settings.shard),
+      self_(settings.identity.self),
       threads_(all),
+      stalls_(stalls),
       work_(asio::make_work_guard(context_)),
       shard_(std::move(settings)),
       disk_(disk, index_, std::move(wal), context_, disk_calls_,
@@ -60,9 +63,11 @@ ShardThread::ShardThread(shard::ShardSettings settings, std::vector<std::unique_
 void ShardThread::start(std::chrono::microseconds poll_time, std::function<void()> ended) {
   thread_ = std::thread([this, poll_time, ended = std::move(ended)] {
     pthread_setname_np(pthread_self(), fmt::format("shard-{}", index_).c_str());
+    stalls_.enter(index_, context_, disk_calls_);
     // Recovered queues have deadlines, and may have records to write.
     run_input(shard::Tick{});
     run_event_loop(context_, poll_time);
+    stalls_.leave(index_);
     ended();
   });
 }
@@ -144,7 +149,9 @@ void ShardThread::run_input(shard::ShardInput input) {
   is_running_input_ = true;
   effects_.clear();
   const auto begin = std::chrono::steady_clock::now();
-  shard_.step(std::move(input), read_clocks(), effects_);
+  const Now now = read_clocks();
+  stalls_.on_progress(index_, now.instant_ms);
+  shard_.step(std::move(input), now, effects_);
   const auto stepped = std::chrono::steady_clock::now();
   apply_effects(effects_);
   last_work = {stepped - begin, std::chrono::steady_clock::now() - stepped};
@@ -206,16 +213,11 @@ void ShardThread::apply_effects(shard::ShardEffects& effects) {
     flush_log();
     ::_exit(EX_UNAVAILABLE);
   }
+  // A node that is joining does not find itself in its catalog yet.
+  disk_.set_clustered(shard_.catalog().node_count() > 1 || shard_.catalog().node(self_) == nullptr);
   // First, because what a client is sent must be in the WAL.
   for (ByteBuffer& write : effects.wal_writes) disk_.append(std::move(write), effects.wal_needs_sync);
   disk_.apply_effects(effects);
-  // In a cluster, clients must be able to continue with the queues of other nodes while this disk hangs. The exception
-  // is where another thread costs most, and few clients are at stake (decision 12).
-  using InlineSyncs = ShardDisk::InlineSyncs;
-  const bool has_few_clients = threads_.size() == 1 && connections_.size() <= kFewClients;
-  disk_.set_inline_syncs(shard_.catalog().node_count() <= 1 ? InlineSyncs::all
-                         : has_few_clients                  ? InlineSyncs::chained
-                                                            : InlineSyncs::none);
   for (shard::SendToShard& send : effects.shard_batches) threads_[send.to]->post_batch(std::move(send.batch));
   const bool sends_to_peers = !effects.peer_batches.empty() || !effects.control_messages.empty();
   peer_driver_->apply_effects(index_, effects);

@@ -64,7 +64,7 @@ class ShardSender {
   void announce_absent(const cluster::AbsentPeers& absent);
   const cluster::AbsentPeers& announced_absent() const { return announced_absent_; }
   // Returns false without an effect if the nodes are the same as in the last call.
-  bool announce_failed_disks(const std::vector<NodeId>& nodes);
+  bool announce_sick_disks(const SickDisks& disks);
   void send_connections(ShardIndex to, broker::session::ClientTotals counts) {
     batches_[to].connections = std::move(counts);
   }
@@ -125,7 +125,7 @@ class ShardSender {
   Instant now_ms_ = 0;
   std::vector<NodeId> announced_unreachable_;
   cluster::AbsentPeers announced_absent_;
-  std::vector<NodeId> announced_failed_disks_;
+  SickDisks announced_sick_disks_;
   std::vector<NodeId> connection_resets_;
 };
 
