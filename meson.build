@@ -69,6 +69,8 @@ add_project_arguments('-DWARREN_VERSION="' + meson.project_version() + '"', lang
 
 # For code that no message passes through: settings, administration, the controller and tools. It compiles in half the time of -O3.
 lightly_optimised = get_option('optimization') in ['2', '3'] ? ['optimization=1'] : []
+# For a library whose headers take long to read, which each further group would repeat.
+larger_groups = get_option('unity_size') == 32 ? ['unity_size=48'] : []
 
 subdir('base')
 subdir('base/text')
