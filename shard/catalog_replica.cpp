@@ -50,6 +50,12 @@ bool CatalogReplica::is_registered() const {
   return self != nullptr && self->running && self->incarnation == incarnation_;
 }
 
+bool CatalogReplica::is_rejoining() const {
+  const broker::NodeDefinition* self = catalog_.node(self_);
+  return self != nullptr && self->may_return && self->incarnation == incarnation_ && !self->draining &&
+         !refuses_clients_;
+}
+
 bool CatalogReplica::has_ended(NodeId id) const {
   const broker::NodeDefinition* node = catalog_.node(id);
   return node == nullptr || (!node->running && !node->may_return);

@@ -136,6 +136,8 @@ class CatalogReplica {
   bool lists_former_process() const { return lists_former_process_; }
   // Whether this node is up according to the catalog, and neither draining nor stopped by an operator.
   bool is_serving() const { return is_registered() && !refuses_clients_ && !catalog_.node(self_)->draining; }
+  // Whether this node would be serving if the other ones had not taken its silence for a failure.
+  bool is_rejoining() const;
   bool refuses_clients() const { return refuses_clients_; }
   CatalogActions refuse_clients(bool on);
 

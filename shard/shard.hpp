@@ -65,7 +65,7 @@ class Shard final : private CatalogFollower {
   const cluster::Controller* controller() const { return control_->controller(); }
   // Null except on the controller shard.
   const RegistryHost* registry() const { return control_->registry(); }
-  bool serving() const { return control_->is_serving(); }
+  bool serving() const { return control_->is_serving() && !replica_.is_rejoining(); }
   // Whether messages of a discarded generation still have to be sent to their queues' owners.
   bool is_replaying() const { return reconciler_.is_changing_generation() || !reconciler_.replay().idle(); }
   // Other nodes that do not process what this shard sends them.

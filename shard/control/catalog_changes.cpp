@@ -18,6 +18,13 @@ namespace {
 constexpr std::uint64_t kEntryUnits = 300;
 constexpr std::uint64_t kChangeUnits = 300;
 
+constexpr const char* kMarkedDown = "controller: this node was marked down while running; resynchronising its queues";
+
+std::uint64_t down_count_of(const broker::Catalog& catalog, NodeId id) {
+  const broker::NodeDefinition* node = catalog.node(id);
+  return node == nullptr ? 0 : node->down_count;
+}
+
 // Whether the nodes that are connected to this one are a majority of all nodes, and of the members of each queue. They
 // will follow the new generation, and their elections find confirmed messages that this node lacks.
 bool are_majorities_present(const cluster::ClusterView& view) {
@@ -131,7 +138,10 @@ void ControlPlane::apply(const cluster::CommittedSnapshot& item) {
   }
   HeldBatches& held = shard_.pending.held_batches;
   held.set_catalog_number(held.catalog_number() + 1);
+  const std::uint64_t down_count = down_count_of(catalog(), shard_.settings.identity.self);
   shard_.follower.replace_catalog(*image, std::move(of_this_shard));
+  if (is_serving() && down_count_of(catalog(), shard_.settings.identity.self) > down_count)
+    shard_.pending.warn(kMarkedDown);
   host_.replies().limit(catalog().revision());
   host_.on_snapshot_applied(item.snapshot, std::move(content), now_ms());
   shard_.sender.broadcast(std::shared_ptr<const broker::CatalogImage>(std::move(image)));
@@ -173,7 +183,7 @@ void ControlPlane::record_committed(const broker::CatalogChanges& changes) {
     if (std::holds_alternative<broker::PolicySet>(change) || std::holds_alternative<broker::PolicyCleared>(change))
       controller.on_policies_changed(now_ms());
     if (down != nullptr && down->node == self && controller.serves() && !controller.view().is_shutting_down)
-      shard_.pending.warn("controller: this node was marked down while running; resynchronising its queues");
+      shard_.pending.warn(kMarkedDown);
   }
 }
 

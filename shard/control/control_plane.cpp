@@ -203,7 +203,9 @@ bool ControlPlane::report_fatal_error(ShardEffects& effects) const {
 
 void ControlPlane::end_step(ShardEffects& effects) {
   host_.collect_effects(now_ms(), effects);
-  host_.announce(shard_.replica.is_serving(), shard_.replica.refuses_clients(), effects);
+  // A node that was only paused keeps its listeners, and the clients that have connected meanwhile.
+  const bool stays_open = is_serving() && shard_.replica.is_rejoining() && host_.controller().serves();
+  host_.announce(shard_.replica.is_serving() || stays_open, shard_.replica.refuses_clients(), effects);
 }
 
 }  // namespace warren::shard

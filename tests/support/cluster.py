@@ -4,7 +4,6 @@ import contextlib
 import json
 import os
 import pathlib
-import re
 import shutil
 import signal
 import tempfile
@@ -75,9 +74,7 @@ class Node(NodeProcess):
         """
 
         def signs():
-            # The first line is missing if it learns it from a snapshot, the second if it rejoins before its listeners
-            # have been closed.
-            return len(re.findall("this node was marked down while running|Server startup complete", self.log()))
+            return self.log().count("this node was marked down while running")
 
         before = signs()
         self.thaw()

@@ -128,11 +128,12 @@ def test_a_minority_neither_confirms_nor_delivers(cluster):
     b.kill()
     cluster.await_running(a, c)
     assert c.queues(columns=("state",)) == ["minority"]
-    publisher.publish("m", b"refused")
-    assert not confirmed(publisher), "a minority has confirmed"
+    publisher.publish("m", b"waiting")
     consumer.send("basic.ack", delivery_tag=first.delivery_tag)
     consumer.expect_silence(1.5)
+    publisher.expect_silence()
     b.start()
+    assert confirmed(publisher), "the publish that has waited"
     assert consumer.expect("basic.deliver", within=15).body == OLD[1]
     fill(c, [b"new"])
 
