@@ -25,6 +25,16 @@ IoResult make_durable(Folder& folder, const std::vector<SegmentFile>& files) {
   return Done{};
 }
 
+// The system must read a page that it has not cached before it can change a part of it, and on a busy disk that read
+// blocks the writer for up to a second. So a page that the bytes begin but do not fill is first overwritten as a whole.
+IoResult write_without_read(File& file, std::uint64_t offset, std::string_view bytes) {
+  static constexpr std::array<char, kPageBytes> kZeros{};
+  const std::uint64_t end = offset + bytes.size();
+  if (const std::uint64_t last_page = end / kPageBytes * kPageBytes; last_page >= offset && last_page != end)
+    if (IoResult outcome = file.write(last_page, {kZeros.data(), kZeros.size()}); !outcome) return outcome;
+  return file.write(offset, bytes);
+}
+
 }  // namespace
 
 Result<WalWriter, IoError> WalWriter::open(Folder& folder, const WalSettings& settings, WalTail tail) {
@@ -89,7 +99,9 @@ IoResult WalWriter::write(UnsyncedBatch& retained, bool& new_segment) {
   const BatchHeader header{0, static_cast<std::uint32_t>(retained.payload_bytes), retained.first_lsn, durable_lsn_};
   write_batch_header(header_, header, retained.buffer.data());
   if (unsynced_files_.empty() || unsynced_files_.back() != file_) unsynced_files_.push_back(file_);
-  if (IoResult outcome = file_->write(offset_, bytes); !outcome) return outcome;
+  IoResult written =
+      pool_.delegates_files() ? write_without_read(*file_, offset_, bytes) : file_->write(offset_, bytes);
+  if (!written) return written;
   offset_ += bytes.size();
   written_lsn_ = retained.first_lsn + bytes.size();
   return Done{};

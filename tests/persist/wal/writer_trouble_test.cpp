@@ -234,4 +234,19 @@ TEST_CASE("a writer that delegates its files lets a segment grow until the next 
   }
 }
 
+TEST_CASE("a writer that delegates its files needs none of the old bytes of a page") {
+  MemoryFolder folder;
+  WalSettings settings = small_settings(3 * 4096);
+  settings.first_segment_bytes = settings.segment_bytes;
+  WalWriter writer = open_writer(folder, settings);
+  writer.delegate_files(true);
+  std::string& bytes = folder.files.begin()->second->bytes;
+  std::ranges::fill(bytes, '#');
+  for (int i = 0; i < 6; ++i) {
+    append(writer, numbered_payload(i, 600));
+    CHECK(bytes.find("########") % 4096 == 0);
+  }
+  CHECK(read_all(folder).payloads.size() == 6);
+}
+
 }  // namespace warren::writer_trouble_test
