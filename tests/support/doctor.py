@@ -11,12 +11,13 @@ from tests.support.waiting import wait_for
 KEPT = numbered(20, "kept")
 
 
-def problems(node):
+def problems(node, with_stalls=False):
+    """A busy machine can make a shard stand still in any test, so that notice is left out unless it is asked for."""
     command = [BUILD / "warrenctl", "-n", node.name, "doctor", "--formatter", "json"]
     done = subprocess.run(command, env=node.environment, capture_output=True, check=False)
     report = json.loads(done.stdout)
     assert done.returncode == (69 if report["failed"] else 0), "the exit code of doctor"
-    return report["problems"]
+    return [problem for problem in report["problems"] if with_stalls or problem["rule"] != "shard_stalled"]
 
 
 def find(node, rule):

@@ -22,3 +22,14 @@ class SickDisks:
         draft = self.folder / "next_delay"
         draft.write_text(str(delay_ms))
         draft.replace(self.folder / str(pid))
+
+    def delay_next_write_of_a_shard(self):
+        """It takes a second."""
+        (self.folder / "slow_write").touch()
+
+    def start_audit(self):
+        (self.folder / "audit").write_text("")
+
+    def audited(self):
+        """Returns the syncs, allocations and removals since start_audit(), as a set of (thread, function)."""
+        return {tuple(line.split()) for line in (self.folder / "audit").read_text().splitlines()}
