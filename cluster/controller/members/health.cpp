@@ -23,6 +23,8 @@ constexpr Instant kBetterFor_ms = 10'000;
 constexpr Instant kHandOverEach_ms = 2000;
 // For this time, a wait of one disk excuses similar waits of the other ones.
 constexpr Instant kWaitCountsFor_ms = 2000;
+// A busy device may delay only some of the nodes that share it. So several disks that wait get this long to answer.
+constexpr std::uint32_t kSharedWaitMax_ms = 10'000;
 
 struct NodeDisk {
   NodeId node;
@@ -47,7 +49,15 @@ bool stands_out(std::uint64_t value, std::vector<std::uint64_t> others) {
   return !others.empty() && value >= kTimesSlower * others[others.size() / 2];
 }
 
-NodeHealth disk_health(NodeId node, const std::vector<NodeDisk>& disks, const DetectorSettings& settings) {
+// Whether no other disk has had a similar wait, apart from those that count as failed.
+bool waits_alone(const NodeDisk& own, const std::vector<NodeDisk>& disks, const broker::Catalog& catalog) {
+  return std::ranges::none_of(disks, [&](const NodeDisk& other) {
+    return other.node != own.node && catalog.node(other.node)->health != NodeHealth::failed_disk &&
+           kTimesSlower * other.recent_wait_ms > own.status.wait_ms;
+  });
+}
+
+NodeHealth disk_health(NodeId node, const std::vector<NodeDisk>& disks, const ClusterView& view) {
   const auto own = std::ranges::find(disks, node, &NodeDisk::node);
   if (own == disks.end()) return NodeHealth::healthy;
   std::vector<std::uint64_t> waits_us;
@@ -60,7 +70,8 @@ NodeHealth disk_health(NodeId node, const std::vector<NodeDisk>& disks, const De
   }
   const std::uint32_t sync_us = own->status.sync_us;
   const std::uint32_t wait_ms = own->status.wait_ms;
-  if (wait_ms >= settings.give_up_after_ms() && stands_out(std::uint64_t{wait_ms} * 1000, waits_us))
+  if (wait_ms >= view.detector.settings().give_up_after_ms() && stands_out(std::uint64_t{wait_ms} * 1000, waits_us) &&
+      (wait_ms >= kSharedWaitMax_ms || waits_alone(*own, disks, view.catalog)))
     return NodeHealth::failed_disk;
   return sync_us >= kSlowSync_us && stands_out(sync_us, syncs_us) ? NodeHealth::slow_disk : NodeHealth::healthy;
 }
@@ -94,7 +105,7 @@ void HealthMonitor::step(const CheckHealth& input, const ClusterView& view, Inst
       dissents_.erase(node.id);
       return;
     }
-    NodeHealth seen = disk_health(node.id, disks, view.detector.settings());
+    NodeHealth seen = disk_health(node.id, disks, view);
     if (seen == NodeHealth::healthy && has_broken_connection(node.id, view)) seen = NodeHealth::partly_reachable;
     judge(node, seen, view, now, effects);
   });

@@ -19,9 +19,9 @@ constexpr DiskStatus kFast{1000, 0};
 constexpr DiskStatus kSlow{20'000, 0};
 constexpr DiskStatus kHung{1000, 1500};
 
-// The leader of three nodes. Its proposals are applied at once.
+// The leader of a cluster. Its proposals are applied at once.
 struct JudgingLeader : cluster::testing::TestView {
-  JudgingLeader() : TestView(3) {}
+  explicit JudgingLeader(std::uint32_t nodes = 3) : TestView(nodes), disks(nodes, kFast) {}
 
   // Returns the verdicts in that time, as "2:slow 2:healthy".
   std::string run(Instant ms) {
@@ -43,7 +43,7 @@ struct JudgingLeader : cluster::testing::TestView {
   }
   void receive_heartbeats() {
     DetectorEffects ignored;
-    for (const NodeId node : {NodeId(2), NodeId(3)}) {
+    for (NodeId node(2); node.value <= disks.size(); ++node.value) {
       NodeStatus status;
       status.disk = disks[node.value - 1];
       peer_statuses.on_status(node, status);
@@ -54,7 +54,7 @@ struct JudgingLeader : cluster::testing::TestView {
   }
 
   HealthMonitor monitor;
-  std::array<DiskStatus, 3> disks{kFast, kFast, kFast};
+  std::vector<DiskStatus> disks;
   std::vector<NodeId> unreachable_from_second;
   std::size_t hand_overs = 0;
   Instant now = 0;
@@ -129,6 +129,14 @@ TEST_CASE_FIXTURE(JudgingLeader, "a disk does not count as failed just because o
   disks = {kFast, kHung, kFast};
   CHECK(run(1900) == "");
   CHECK(run(100) == "2:failed");
+}
+
+TEST_CASE("two disks of five that wait at once count as failed only after ten seconds") {
+  JudgingLeader leader(5);
+  leader.disks[1] = leader.disks[2] = kHung;
+  CHECK(leader.run(1000) == "");
+  leader.disks[1] = leader.disks[2] = DiskStatus{1000, 10'000};
+  CHECK(leader.run(200) == "2:failed 3:failed");
 }
 
 }  // namespace warren::health_test
