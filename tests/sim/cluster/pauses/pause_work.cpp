@@ -28,6 +28,9 @@ void PauseWork::run() {
   if (!settle()) return;
   const std::size_t clients = 2 + rng_.below(2);
   for (std::size_t number = 0, count = 2 + rng_.below(3); number < count; ++number) declare_queue(number, clients);
+  const broker::Catalog& catalog = world_.members_.front()->shard->catalog();
+  if (!world_.wait_for(kPausedWorkEndsWithin, [&] { return catalog.queue_count() == checks_.queues.size(); }))
+    return world_.sim_.fail("without faults every request gets a reply", "a queue is not declared");
   if (!settle()) return;
   connect_clients(clients);
   for (std::uint64_t left = 1 + rng_.below(2); left > 0; --left) {

@@ -79,6 +79,8 @@ class Balance {
         when(has_delays, fate(delayed_unroutable) | fate(queue_deleted) | fate(queue_gone)) |
         when(history_.has_forked, fate(divergent_discarded) | fate(queue_deleted) | fate(queue_gone)) |
         when(history_.last_node_removal != kNotYet, fate(queue_deleted) | fate(queue_gone) | fate(unsynced_promotion));
+    // The clients use confirms or transactions, but a new binding gets the history of its exchange without either.
+    fates |= when(std::ranges::any_of(history_.exchanges, &ExchangeHistory::keeps_history), fate(queue_unavailable));
     for (const MessageHistory& message : history_.messages) {
       fates |= when(message.has_ttl, fate(expired));
       for (const auto& [queue, receipt] : message.receipts) fates |= when(receipt.is_rejected, fate(rejected));

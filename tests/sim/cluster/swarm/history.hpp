@@ -72,6 +72,7 @@ struct ExchangeHistory {
   bool is_gone = false;  // set at the end of the run
 
   bool is_delayed() const { return kind.type == "x-delayed-message"; }
+  bool keeps_history() const { return kind.type == "x-recent-history"; }
 };
 
 struct BindingHistory {
