@@ -43,6 +43,7 @@ void RestartCheck::crashes(const Member& member, CrashKind kind) {
           host.has(id) ? host.queue(id).messages().positions() : positions_of(*host.mirrors().find(id));
     });
     host.divergent().for_each([&](const shard::HeldMessages& held) {
+      if (host.has(held.queue.definition.ref.id) && host.has_work()) return;
       broker::PositionSet& all = positions_[{member.index, held.queue.definition.ref.id}];
       std::vector<broker::PositionRange> ranges = positions_of(held.messages).ranges();
       ranges.insert(ranges.end(), all.ranges().begin(), all.ranges().end());
