@@ -14,8 +14,8 @@ namespace warren::server {
 class LaneBuffer {
  public:
   // Bytes that may wait for an acknowledgement. One frame alone may be longer. The windows of a shard hold it back long
-  // before.
-  static constexpr std::size_t kUnackedBytesMax = 256 << 20;
+  // before, unless many connections each send a large message while the peer is silent.
+  static constexpr std::size_t kUnackedBytesMax = 512 << 20;
 
   // ---- sending ----
 

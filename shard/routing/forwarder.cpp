@@ -18,7 +18,10 @@ void Forwarder::forward(broker::AddressedCommand& addressed) {
   if (enqueue != nullptr && enqueue->is_numbered())
     return pending_.session_events.push_back(
         {enqueue->publisher, broker::ResendRequested{producer_of(enqueue->channel)}});
-  if (queue->owner != settings_.identity.self && !catalog_.node_available(queue->owner)) {
+  // Neither credit nor the memory alarm holds back the broker's own publishes, such as dead letters.
+  const bool is_surplus = sender_.full() && enqueue != nullptr && !broker::is_client(enqueue->publisher.id) &&
+                          sender_.windows().is_flooded(queue->owner);
+  if (is_surplus || (queue->owner != settings_.identity.self && !catalog_.node_available(queue->owner))) {
     if (enqueue == nullptr)
       return broker::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
     broker::refuse_publish(addressed.to.id, *enqueue, pending_.session_events, removals_);

@@ -40,8 +40,8 @@ inline constexpr std::int64_t kOverloadedWindowBytes = 4 * limits::kPublishWindo
 
 // There is one window per shard of this node, and one per other node. A window is full above
 // limits::kPublishWindowBytes; its publishers wait until it has room. Another node is *stalled* when it has been
-// unreachable, or has processed nothing of what it was sent, for `stalled_after_ms`, or when it has far too much
-// unprocessed. It is stalled until it processes messages again. Publishers do not wait for a stalled node.
+// unreachable, or has processed nothing of what it was sent, for `stalled_after_ms`, or when it processes messages but
+// falls far behind. It is stalled until it processes messages again. Publishers do not wait for a stalled node.
 class PublishWindows {
  public:
   PublishWindows(NodeId self, ShardIndex shards, Instant stalled_after_ms)
@@ -66,6 +66,8 @@ class PublishWindows {
   // Everything on its way to that node is lost.
   void reset(NodeId node);
   bool full(ShardAddress to) const;
+  // Whether so much waits for the node that publishers which cannot be paused must add no more.
+  bool is_flooded(NodeId node) const;
   bool any_full() const { return full_count_ > 0; }
   // Whether a window that was full has got room since the last call.
   bool take_freed();
@@ -105,9 +107,11 @@ class PublishWindows {
   struct Window {
     std::int64_t bytes = 0;
     std::int64_t bulk_bytes = 0;
-    std::int64_t total_bytes = 0;  // ever charged
-    Ring<Run> unconfirmed;         // within `bytes`, oldest first
-    bool is_run_open = false;      // the last run is of this step
+    std::int64_t waited_bytes = 0;  // the part of `bytes` that has piled up while the node was silent
+    bool has_answered = false;      // since the last update()
+    std::int64_t total_bytes = 0;   // ever charged
+    Ring<Run> unconfirmed;          // within `bytes`, oldest first
+    bool is_run_open = false;       // the last run is of this step
     bool unreachable = false;
     bool stalled = false;
     bool progressed = true;  // since the last update() something was processed, or the first bytes were sent

@@ -66,12 +66,24 @@ TEST_CASE("a node that is unreachable for the timeout is stalled, though nothing
 
 TEST_CASE("a node that cannot keep up is stalled until it has caught up") {
   PublishWindows windows(kSelf, 1, kTimeout_ms);
-  windows.charge(kRemoteShard, kStalledWindowBytes + 1);
+  windows.charge(kRemoteShard, kStalledWindowBytes + 2);
+  windows.on_processed(kRemoteShard, 1);
   CHECK(windows.update(1).stalled == Nodes{kOther});
   windows.on_processed(kRemoteShard, kStalledWindowBytes / 2);
   CHECK(windows.update(2).recovered.empty());
   windows.on_processed(kRemoteShard, kStalledWindowBytes / 2);
   CHECK(windows.update(3).recovered == Nodes{kOther});
+}
+
+TEST_CASE("the bytes that pile up during a pause do not stall a node") {
+  PublishWindows windows(kSelf, 1, kTimeout_ms);
+  windows.charge(kRemoteShard, 2 * kStalledWindowBytes);
+  CHECK(windows.update(0).stalled.empty());
+  CHECK(windows.is_flooded(kOther));
+  for (const Instant now : {kTimeout_ms - 1, kTimeout_ms}) {
+    windows.on_processed(kRemoteShard, 1);
+    CHECK(windows.update(now).stalled.empty());
+  }
 }
 
 TEST_CASE("a publish waits for a stalled owner, and for a stalled mirror only if its publisher wants a confirm") {
@@ -82,7 +94,8 @@ TEST_CASE("a publish waits for a stalled owner, and for a stalled mirror only if
   broker::QueueDefinition remote;
   remote.owner = kOther;
   CHECK_FALSE(windows.stalled_for(remote, true));
-  windows.charge(kRemoteShard, kStalledWindowBytes + 1);
+  windows.charge(kRemoteShard, kStalledWindowBytes + 2);
+  windows.on_processed(kRemoteShard, 1);
   windows.update(1);
   CHECK(windows.stalled_for(remote, false) == kOther);
   CHECK(windows.stalled_for(own, true) == kOther);
@@ -95,7 +108,8 @@ TEST_CASE("a publish to a queue with members waits for stalled ones only if the 
   own.type = broker::QueueType::quorum;
   own.owner = kSelf;
   own.mirrors = own.in_sync = {kOther, NodeId(3)};
-  windows.charge(kRemoteShard, kStalledWindowBytes + 1);
+  windows.charge(kRemoteShard, kStalledWindowBytes + 2);
+  windows.on_processed(kRemoteShard, 1);
   windows.update(1);
   CHECK_FALSE(windows.stalled_for(own, true));
   own.group.edit().joining = {NodeId(3)};
