@@ -62,12 +62,13 @@ bool FlowControl::is_full(const Destination& destination) const {
   return parts_.resender.is_full(queue) || parts_.order_barriers.is_full(queue);
 }
 
-void FlowControl::pause_if_full(SessionRef publisher, QueueId id) {
-  if (is_full(id)) parts_.sessions.pause_publisher(publisher, id);
+void FlowControl::pause_if_full(SessionRef publisher, QueueId id, std::int64_t bytes) {
   const broker::QueueDefinition* queue = parts_.windows.any_full() ? parts_.catalog.queue(id) : nullptr;
-  if (queue == nullptr || !parts_.queues.has(id)) return;
-  for (const ShardAddress& window : parts_.windows.full_mirror_windows(*queue, parts_.catalog))
-    parts_.sessions.pause_publisher(publisher, window);
+  std::vector<ShardAddress> windows;
+  if (queue != nullptr && parts_.queues.has(id)) windows = parts_.windows.full_mirror_windows(*queue, parts_.catalog);
+  if ((windows.empty() && !is_full(id)) || parts_.sessions.use_own_credit(publisher, bytes)) return;
+  if (is_full(id)) parts_.sessions.pause_publisher(publisher, id);
+  for (const ShardAddress& window : windows) parts_.sessions.pause_publisher(publisher, window);
 }
 
 void FlowControl::resume_publishers() {

@@ -49,7 +49,8 @@ class FlowControl {
   void resume_publishers();
   // Stops reading the publisher if it has no credit left for the queue, or if the queue is on this node and the window
   // to one of its mirrors is full.
-  void pause_if_full(SessionRef publisher, QueueId queue);
+  // `bytes`: of the message that it has just published.
+  void pause_if_full(SessionRef publisher, QueueId queue, std::int64_t bytes);
   // Resumes the publishers that wait for the window to this node, because their messages may go elsewhere by now. Those
   // that still need the node are paused again by their next publish.
   void on_peer_absent(NodeId node);

@@ -278,6 +278,18 @@ void SessionHost::pause_publisher(SessionRef publisher, Destination destination)
   at->session.pause_input(true);
 }
 
+bool SessionHost::use_own_credit(SessionRef publisher, std::int64_t bytes) {
+  const bool is_here = publisher.node == settings_.identity.self && publisher.shard == settings_.shard;
+  SessionEntry* at = is_here ? find(publisher.id) : nullptr;
+  if (at == nullptr) return false;
+  if (now_.instant_ms >= at->credit_renews_at) {
+    at->own_credit_bytes = limits::kReadBytesMax;
+    at->credit_renews_at = now_.instant_ms + settings_.controller.wait_limit_ms;
+  }
+  at->own_credit_bytes -= bytes;
+  return at->own_credit_bytes >= 0;
+}
+
 void SessionHost::report_waits(const std::function<std::string(const Destination&)>& reason_of) {
   if (now_.instant_ms < next_report_at_) return;
   next_report_at_ = kNever;

@@ -129,6 +129,10 @@ class SessionHost {
   bool publishers_paused() const { return context_.publishers_paused; }
   // Stops reading the publisher until it has credit for the destination. Sessions of other shards are ignored.
   void pause_publisher(SessionRef publisher, Destination destination);
+  // A message of this many bytes has gone to a full destination, which other clients may have filled. So each
+  // connection has a little credit of its own, once per wait limit. Returns false if that is used up, and it must be
+  // paused.
+  bool use_own_credit(SessionRef publisher, std::int64_t bytes);
   // Sends connection.blocked to those that have been paused like that for a second. `reason_of` returns a short string.
   void report_waits(const std::function<std::string(const Destination&)>& reason_of);
   // See Session::wait_for_disk(). Returns false if the session is not here.
@@ -174,7 +178,9 @@ class SessionHost {
     bool closing = false;                        // CloseSocket was emitted
     bool aborting = false;                       // with at_once
     std::vector<Destination> full_destinations;  // to which it has published; it is not read until they have room
-    Instant report_at = kNever;                  // when to notify the client, if it still waits for them
+    std::int64_t own_credit_bytes = 0;           // see use_own_credit()
+    Instant credit_renews_at = 0;
+    Instant report_at = kNever;  // when to notify the client, if it still waits for them
   };
 
   SessionEntry* find(SessionId id) { return id == cached_id_ && cached_id_ ? cached_ : look_up(id); }

@@ -79,6 +79,7 @@ def test_publisher_without_credit_learns_why_it_waits(cluster, missing):
         sending = pool.submit(lambda: [publisher.publish("q", bytes(1_000_000)) for _ in range(20)])
         assert publisher.connection.expect("connection.blocked").reason.startswith(reason)
         bystander = confirming(a.channel())
+        bystander.connection.channel(2).publish("q", b"small")
         for body in BODIES:
             bystander.publish_confirmed("other", body)
         for node in frozen:
@@ -86,7 +87,7 @@ def test_publisher_without_credit_learns_why_it_waits(cluster, missing):
         sending.result()
     publisher.connection.expect("connection.unblocked")
     assert all(publisher.outcomes(20)), "the confirms"
-    assert publisher.ready("q") == 20
+    assert publisher.ready("q") == 21
 
 
 def test_waits_end_at_the_limit(cluster):
