@@ -79,6 +79,7 @@ void Liveness::step(const NodesChanged&, const ClusterView& view, Instant now, S
   });
   update_quorum(view, now, effects);
   find_out_of_step(view, now);
+  find_lost_peers(view, now);
 }
 
 // ---- processes ----
@@ -132,6 +133,7 @@ void Liveness::step(const ProcessStops&, const ClusterView& view, Instant, StepE
 void Liveness::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
   update_quorum(view, now, effects);
   find_out_of_step(view, now);
+  find_lost_peers(view, now);
   review_refusals(view, now);
   for (const broker::NodeDefinition& node : outages_.ended_nodes(view.catalog, now))
     if (view.is_leader() && !view.proposals.has_down_proposal(node.id))
@@ -170,14 +172,26 @@ void Liveness::find_out_of_step(const ClusterView& view, Instant now) {
     const NodeStatus* status = peer_statuses_.find(node.id);
     const bool has_other_catalog = status != nullptr && status->revision && status->revision != view.catalog.revision();
     const bool lacks_leader = has_other_catalog && !view.raft.leader && view.has_registered();
-    if (!node.may_return)
-      excluded_.erase(node.id);
-    else if (view.raft.configuration.find(node.id) == nullptr)
-      excluded_.insert(node.id);
     if (node.id != self_ && (node.may_return || (node.running && (is_marked_down || lacks_leader))))
       out_of_step_since_.try_emplace(node.id, now);
     else
       out_of_step_since_.erase(node.id);
+  });
+}
+
+// Finds nodes that will not return. One that the catalog still lists as running is not given up while its queues may
+// fail over, or the publishes that wait for them would be dropped just before that.
+void Liveness::find_lost_peers(const ClusterView& view, Instant now) {
+  const bool awaits_majority = !view.is_majority_reachable() && view.may_regain_quorum();
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (!node.may_return)
+      excluded_.erase(node.id);
+    else if (view.raft.configuration.find(node.id) == nullptr)
+      excluded_.insert(node.id);
+    if (outages_.seems_ended(node) && !awaits_majority)
+      replaceable_since_.try_emplace(node.id, now);
+    else
+      replaceable_since_.erase(node.id);
   });
 }
 
@@ -193,10 +207,12 @@ AbsentPeers Liveness::absent_peers(const broker::Catalog& catalog, Instant now) 
         absent_ms = std::max(absent_ms, now - found->second);
     const bool is_unreachable =
         node.running && (absent_ms >= Outages::kQuorumGrace_ms || outages_.was_replaced_long_ago(node, now));
-    const bool will_not_return = outages_.seems_ended(node) || excluded_.contains(node.id);
+    const auto replaceable = replaceable_since_.find(node.id);
+    const bool is_failover_overdue = is_unreachable && replaceable != replaceable_since_.end() &&
+                                     now >= replaceable->second + Outages::kQuorumGrace_ms;
+    const bool is_lost = node.running ? is_failover_overdue : outages_.seems_ended(node) || excluded_.contains(node.id);
     if (is_unreachable) absent.unreachable.push_back(node.id);
-    if (absent_ms >= outages_.wait_limit_ms() || ((is_unreachable || !node.running) && will_not_return))
-      absent.given_up.push_back(node.id);
+    if (absent_ms >= outages_.wait_limit_ms() || is_lost) absent.given_up.push_back(node.id);
   });
   return absent;
 }

@@ -98,6 +98,7 @@ class Liveness {
   void report(const DetectorEffects& found, const ClusterView& view, Instant now, StepEffects& effects);
   void update_quorum(const ClusterView& view, Instant now, StepEffects& effects);
   void find_out_of_step(const ClusterView& view, Instant now);
+  void find_lost_peers(const ClusterView& view, Instant now);
   void review_refusals(const ClusterView& view, Instant now);
 
   NodeId self_;
@@ -108,7 +109,9 @@ class Liveness {
   NodeStatus own_status_;
   std::map<NodeId, Instant> unreachable_since_;
   std::map<NodeId, Instant> out_of_step_since_;  // see find_out_of_step()
-  std::set<NodeId> excluded_;                    // down since a forced recovery has continued without them
+  // Nodes that seem to have ended, and since when the cluster has had the chance to mark them as down.
+  std::map<NodeId, Instant> replaceable_since_;
+  std::set<NodeId> excluded_;     // down since a forced recovery has continued without them
   Instant nodes_changed_at_ = 0;  // when the catalog last changed a node, for example by a part of a failover
   bool is_disc_alive_ = false;    // as reported to Raft
 };

@@ -95,6 +95,34 @@ TEST_CASE("the process of an unreachable node counts as ended when that is known
   CHECK_FALSE(may_return(3));
 }
 
+TEST_CASE("a silent node is given up at the wait limit, and until it is back") {
+  ControllerCluster cluster;
+  cluster.settings.wait_limit_ms = 5000;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  const auto given_up = [&] { return cluster.node(1).controller->absent_peers(cluster.now).given_up; };
+  cluster.node(3).disconnected = true;
+  cluster.advance(5000);
+  CHECK(given_up().empty());
+  cluster.advance(1000);
+  CHECK(given_up() == std::vector{NodeId(3)});
+  cluster.node(3).disconnected = false;
+  cluster.advance(4000);
+  CHECK(given_up().empty());
+}
+
+TEST_CASE("a node that has ended is not given up while the majority for its failover is only silent") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  Controller& observer = *cluster.node(1).controller;
+  cluster.node(2).disconnected = cluster.node(3).disconnected = true;
+  observer.on_port_refused(NodeId(3), cluster.node(3).identity.incarnation, cluster.now);
+  cluster.advance(5000);
+  CHECK(observer.absent_peers(cluster.now).given_up.empty());
+  observer.on_port_refused(NodeId(2), cluster.node(2).identity.incarnation, cluster.now);
+  cluster.advance(2500);
+  CHECK(observer.absent_peers(cluster.now).given_up == std::vector{NodeId(2), NodeId(3)});
+}
+
 TEST_CASE("a shorter silence has no effect") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
