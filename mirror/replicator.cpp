@@ -426,6 +426,17 @@ void Replicator::release_events(std::vector<broker::AddressedEvent>& out) {
   events_.clear();
 }
 
+void Replicator::release_doubtful_deliveries(std::vector<broker::AddressedEvent>& out) const {
+  // Later batches have found their mirrors cut off or fenced, so their messages would only come twice.
+  constexpr Instant kInFlight_ms = 1000;
+  for (std::size_t at = 0; at < pending_events_.size(); ++at) {
+    const PendingEvent& one = pending_events_[at];
+    if (one.since > pending_events_.front().since + kInFlight_ms) break;
+    if (std::holds_alternative<broker::Delivery>(one.event.event) && broker::is_client(one.event.to.id))
+      out.push_back(to_uncertain(one.event));
+  }
+}
+
 void Replicator::release_all(std::vector<broker::AddressedEvent>& out) {
   release_events(out);
   while (!pending_confirms_.empty()) out.push_back(pending_confirms_.pop());

@@ -68,6 +68,7 @@ void QueueHost::reconcile_as_mirror(const broker::QueueDefinition& definition, N
                                     HostEffects effects) {
   const QueueId id = definition.ref.id;
   const bool is_mirror = contains(definition.mirrors, self);
+  if (const mirror::Replicator* former = replicator(id)) former->release_doubtful_deliveries(effects.session_events);
   mirror::Mirror* mirror = mirrors_.find(id);
   if (was_owner || (mirror == nullptr && (is_mirror || !is_registered_))) {
     broker::QueueContents contents =

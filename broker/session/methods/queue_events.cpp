@@ -20,8 +20,8 @@ namespace {
 // A window update covers at least this many bytes, so that a queue gets one for many deliveries.
 constexpr std::int64_t kWindowUpdateBytesMin = limits::kConsumerWindowBytes / 4;
 
-// A delivery of an older epoch. The new owner delivers the message again, unless it needed no ack: then it was removed
-// from the mirrors before it left, and this is its last copy. The flag says that it may be out of order.
+// A delivery of an older epoch. The new owner delivers the message again, unless it needed no ack: then the mirrors
+// may have removed it, and this is its last copy. The flag says that it may be a repeat, or out of order.
 void on_late_delivery(MethodContext& ctx, ChannelConsumer& consumer, Delivery& delivery) {
   if (!consumer.no_ack || ctx.channel.pending_consumer() == consumer.id) return;
   delivery.redelivered = true;

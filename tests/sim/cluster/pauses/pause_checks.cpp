@@ -10,8 +10,11 @@ std::size_t PauseChecks::on_published(std::size_t channel, std::size_t queue, bo
 void PauseChecks::on_delivered(std::size_t number, bool is_redelivered) {
   Message& message = messages_[number];
   const PausedQueue& queue = queues[message.queue];
-  const bool is_repeat = std::exchange(message.is_delivered, true);
+  const bool was_delivered = std::exchange(message.is_delivered, true);
   if (is_redelivered && queue.is_replicated) return;
+  // Without acks, it is the former owner's copy that has the flag, and that one may come first.
+  const bool is_repeat = std::exchange(message.has_come_unflagged, true) ||
+                         (was_delivered && queue.reading != PausedQueue::Reading::without_acks);
   if (is_repeat || is_redelivered) return sim_.fail("a pause repeats no message", "m{} of {}", number, queue.name);
   const std::size_t last = std::exchange(last_delivered_[{message.channel, message.queue}], number);
   if (last > number) sim_.fail("a pause keeps the order", "m{} of {} follows m{}", number, queue.name, last);

@@ -42,6 +42,7 @@ class PauseChecks {
     std::size_t queue = 0;
     bool lacks_reply = false;
     bool is_delivered = false;
+    bool has_come_unflagged = false;
   };
 
   SimContext& sim_;

@@ -87,8 +87,7 @@ void PauseWork::declare_queue(std::size_t number, std::size_t clients) {
     propose(broker::SetPolicy{"/", std::move(policy)});
   }
   PausedQueue paused{queue.name, kind != "plain" && kind != "transient", with_acks, rng_.below(clients)};
-  // A failover may lose a delivery without an ack (docs/known-issues.md).
-  if (!paused.is_replicated && rng_.one_in(3)) paused.reading = without_acks;
+  if (rng_.one_in(3)) paused.reading = without_acks;
   if (rng_.one_in(5)) paused.reading = by_get;
   if (kind == "stream") paused.reading = stream;
   world_.sim_.log("{} is on node {}, and p{} reads it", queue.name, queue.owner.value, paused.reader);
