@@ -44,6 +44,14 @@ MethodError check_any_permission(MethodContext& ctx, std::string_view name, Phra
   return check_permission(ctx, Permission::configure, name, phrase);
 }
 
+// Operators and health checks do not wait for a silent node: they want to know, and have time limits of their own.
+bool can_use_node(const MethodContext& ctx, NodeId node) {
+  const SessionState& session = ctx.session;
+  if (session.client.internal && session.client.link == LinkRole::none)
+    return node == session.self.node || ctx.step.catalog.node_reachable(node);
+  return is_available(ctx.step.catalog, node, session.self.node);
+}
+
 }  // namespace
 
 MethodError check_any_exchange_permission(MethodContext& ctx, std::string_view exchange) {
@@ -87,17 +95,15 @@ MethodError check_binding_access(MethodContext& ctx, const Bind& bind) {
 
 MethodError check_owner_up(const MethodContext& ctx, const QueueDefinition& queue) {
   bool is_any_up = false;
-  for_each_partition(ctx.step.catalog, queue, [&](const QueueDefinition& partition) {
-    is_any_up |= is_available(ctx.step.catalog, partition.owner, ctx.session.self.node);
-  });
+  for_each_partition(ctx.step.catalog, queue,
+                     [&](const QueueDefinition& partition) { is_any_up |= can_use_node(ctx, partition.owner); });
   return is_any_up ? MethodError() : owner_down_error(ctx, queue);
 }
 
 MethodError check_all_owners_up(const MethodContext& ctx, const QueueDefinition& queue) {
   MethodError failure;
   for_each_partition(ctx.step.catalog, queue, [&](const QueueDefinition& partition) {
-    if (!failure && !is_available(ctx.step.catalog, partition.owner, ctx.session.self.node))
-      failure = owner_down_error(ctx, partition);
+    if (!failure && !can_use_node(ctx, partition.owner)) failure = owner_down_error(ctx, partition);
   });
   return failure;
 }

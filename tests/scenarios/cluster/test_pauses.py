@@ -33,6 +33,7 @@ def test_clients_wait_for_a_paused_owner(cluster):
     declaring.send("queue.declare", queue="plain", durable=True)
     consumer.send("basic.ack", delivery_tag=delivery.delivery_tag)
     assert plain.ready(plain.queue()) == 0, "another queue of a channel whose publishes wait"
+    a.ctl("purge_queue", "plain", exit_code=69, output="down")
     c.thaw()
     assert all(confirmed.outcomes(len(BODIES))), "the confirms"
     committing.expect("tx.commit-ok")
