@@ -130,6 +130,14 @@ bool Shard::publish_events() {
   return replica_.queues_run() && publishers_.publish_node_events(settings_.identity.name, now_, shard_sender_.full());
 }
 
+std::uint64_t Shard::waiting_publishes() const {
+  std::uint64_t count = resender_.unconfirmed();
+  catalog().for_each_node([&](const broker::NodeDefinition& node) {
+    shard_sender_.windows().for_each_unconfirmed(node.id, [&count](QueueId, std::uint64_t more) { count += more; });
+  });
+  return count;
+}
+
 void Shard::check_invariants() {
   if (std::exchange(checked_catalog_, catalog().version()) != catalog().version()) broker::check_assignments(catalog());
   queues_.check_invariants();

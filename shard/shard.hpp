@@ -54,6 +54,9 @@ class Shard final : private CatalogFollower {
     return sessions_.idle() && !delivery_.interrupted() && is_stored && control_->has_left(now);
   }
 
+  // The publishes without confirms that their queues may not have yet, and that would be lost with this process.
+  std::uint64_t waiting_publishes() const;
+
   // For the driver and the tests.
   std::size_t queue_count() const { return queues_.size(); }
   const broker::Catalog& catalog() const { return replica_.catalog(); }

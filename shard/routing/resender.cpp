@@ -155,11 +155,22 @@ void Resender::start_timeout(Producer& producer, Instant now) {
   deadline_ = std::min(deadline_, producer.expires_at);
 }
 
+std::uint64_t Resender::Producer::unconfirmed() const {
+  std::uint64_t count = 0;
+  for (std::size_t index = 0; index < kept.size(); ++index)
+    if (!kept[index].is_answered && kept[index].sequence == 0) ++count;
+  return count;
+}
+
+std::uint64_t Resender::unconfirmed() const {
+  std::uint64_t count = 0;
+  producers_.for_each([&count](ProducerId, const Producer& producer) { count += producer.unconfirmed(); });
+  return count;
+}
+
 void Resender::reject_producer(ProducerId id) {
   const Producer& producer = *producers_.find(id);
-  std::uint64_t unconfirmed = 0;
-  for (std::size_t index = 0; index < producer.kept.size(); ++index)
-    if (const KeptPublish& publish = producer.kept[index]; !publish.is_answered && publish.sequence == 0) ++unconfirmed;
+  const std::uint64_t unconfirmed = producer.unconfirmed();
   if (unconfirmed != 0) removals_.record(broker::RemovalReason::queue_unavailable, producer.queue.id, unconfirmed);
   answer(id, 0, ~std::uint64_t{0}, false);
 }

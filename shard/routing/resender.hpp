@@ -54,6 +54,8 @@ class Resender {
   // Whether the publishers of this queue must wait. When the credit is used up, they wait only for their own queue's
   // answers, so a queue that cannot serve slows the other ones down, but does not stop them.
   bool is_full(QueueId queue) const { return kept_bytes_ > kKeptBytesMax && producer_ids_.contains(queue); }
+  // The open publishes whose clients want no confirm.
+  std::uint64_t unconfirmed() const;
   bool idle() const { return producers_.empty(); }
   // Whether is_full() may have become false for a queue since the last call.
   bool take_freed() { return std::exchange(has_freed_, false); }
@@ -94,6 +96,8 @@ class Resender {
     std::uint64_t first = 1;      // the number of kept[0]
     Ring<KeptPublish> kept = {};  // not empty; the first one is not answered
     Instant expires_at = kNever;
+
+    std::uint64_t unconfirmed() const;
   };
 
   bool can_answer(const broker::QueueDefinition& queue) const;

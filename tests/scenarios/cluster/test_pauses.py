@@ -105,6 +105,19 @@ def test_waits_end_at_the_limit(cluster):
     wait_for(lambda: line in a.log(), what="the loss is logged")
 
 
+def test_stop_logs_the_publishes_that_still_wait(cluster):
+    """A node that stops while publishes without confirms wait for a silent node logs their number."""
+    a, _, c = cluster.form("disc", "disc", "disc")
+    c.declare(queue="q", durable=True)
+    channel = a.channel()
+    c.freeze()
+    for body in BODIES:
+        channel.publish("q", body)
+    channel.connection.close()
+    a.stop()
+    assert f"this node stops, and loses up to {len(BODIES)} messages" in a.log()
+
+
 def test_purge_needs_a_majority(cluster):
     """A quorum queue without a majority refuses a purge, and keeps its messages."""
     a, b, c = cluster.form("disc", "disc", "disc")
