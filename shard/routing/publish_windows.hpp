@@ -66,7 +66,7 @@ class PublishWindows {
   // Everything on its way to that node is lost.
   void reset(NodeId node);
   bool full(ShardAddress to) const;
-  // Whether so much waits for the node that publishers which cannot be paused must add no more.
+  // Whether the bytes that wait for the node are at their limit. Publishers which cannot be paused must add no more.
   bool is_flooded(NodeId node) const;
   bool any_full() const { return full_count_ > 0; }
   // Whether a window that was full has got room since the last call.
