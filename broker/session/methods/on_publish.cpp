@@ -102,10 +102,12 @@ void dispatch(MethodContext& ctx, const IncomingPublish& publish, MessageRef mes
               Tracked<MessageCounts>& exchange, bool delivered_directly = false) {
   Channel& channel = ctx.channel;
   const bool returnable = !delivered_directly && publish.method.mandatory;
+  // A message for an unavailable queue has a route. It is nacked, or counted as RemovalReason::queue_unavailable.
+  const bool has_other_route = delivered_directly || !targets.unavailable.empty();
   count_publish(ctx, *message, targets.queues.size(),
-                delivered_directly ? nullptr
-                : returnable       ? &MessageCounts::return_unroutable
-                                   : &MessageCounts::drop_unroutable,
+                returnable        ? &MessageCounts::return_unroutable
+                : has_other_route ? nullptr
+                                  : &MessageCounts::drop_unroutable,
                 exchange);
   if (channel.mode == ChannelMode::transactional) {
     channel.transaction->open_bytes +=
