@@ -192,7 +192,7 @@ TEST_CASE("clients do not wait forever when the controller cannot remove an unre
   REQUIRE(pair.last_proposal() != nullptr);
   CHECK_FALSE(pair.last_proposal()->in_sync);
   CHECK(pair.unacked_count() == 0);
-  pair.now.instant_ms = began_ms + 10'000;
+  pair.now.instant_ms = began_ms + broker::timeouts::kDefaultWaitLimit_ms;
   pair.end_batch();
   CHECK(pair.unacked_count() == 1);
 }
@@ -228,14 +228,14 @@ TEST_CASE("clients do not wait for a mirror on an unresponsive node, and publish
   CHECK(pair.has_same_messages());
 }
 
-TEST_CASE("publishes are rejected after ten seconds if a mirror neither acks them nor leaves the in-sync set") {
+TEST_CASE("publishes are rejected at the wait limit if a mirror neither acks them nor leaves the in-sync set") {
   MirroredQueue pair;
   pair.deliver_all();
   pair.publish("a", 1);
   pair.finish_wal_writes();
   pair.events.clear();
   pair.drop_messages();
-  pair.now.instant_ms += 5000;
+  pair.now.instant_ms += broker::timeouts::kDefaultWaitLimit_ms - 5000;
   pair.end_batch();
   CHECK(pair.events.empty());
   pair.now.instant_ms += 5000;

@@ -198,17 +198,17 @@ TEST_CASE_FIXTURE(TwoMirrors, "a mirror is proposed as in sync only when it has 
   }
 }
 
-TEST_CASE_FIXTURE(TwoMirrors, "publishes are rejected after ten seconds without a majority") {
+TEST_CASE_FIXTURE(TwoMirrors, "publishes are rejected at the wait limit without a majority") {
   start(QueueType::quorum, {});
   confirm();
-  advance(5000);
+  advance(broker::timeouts::kDefaultWaitLimit_ms - 5000);
   advance(4999);
   CHECK(events.empty());
   advance(1);
   CHECK(count_events<broker::PublishRejected>() == 1);
 }
 
-TEST_CASE_FIXTURE(TwoMirrors, "after ten seconds without a majority only events that promise nothing are sent") {
+TEST_CASE_FIXTURE(TwoMirrors, "at the wait limit without a majority only events that promise nothing are sent") {
   start(QueueType::quorum, {});
   reply(broker::PauseOk{});
   reply(broker::InspectReply{});
@@ -216,7 +216,7 @@ TEST_CASE_FIXTURE(TwoMirrors, "after ten seconds without a majority only events 
   broker::GetReply with_message;
   with_message.message = broker::testing::message("a");
   reply(std::move(with_message));
-  advance(10'000);
+  advance(broker::timeouts::kDefaultWaitLimit_ms);
   CHECK(count_events<broker::PauseOk>() == 0);
   CHECK(count_events<broker::InspectReply>() == 1);
   CHECK(count_events<broker::GetReply>() == 2);

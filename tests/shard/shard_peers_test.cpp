@@ -103,13 +103,13 @@ TEST_CASE("a node that ended while the catalog was behind is lost") {
   CHECK(lone.sent_methods == "basic.nack");
 }
 
-TEST_CASE("a node that was down and up again while the catalog was behind is lost") {
+TEST_CASE("a publish still waits for a process that was down and up again while the catalog was behind") {
   SingleShard lone;
   continue_as_second_shard(lone);
   lone.publish(lone.connect(), "far", "x");
   lone.step(
       snapshot_after(lone, {broker::NodeDown{kOtherNode, 9, false, true}, broker::NodeUp{kOtherNode, 9, "h", 2}}));
-  CHECK(lone.sent_methods == "basic.nack");
+  CHECK(lone.sent_methods == "");
 }
 
 TEST_CASE("an alarm of another node blocks publishers until it clears, or until the node is unreachable") {

@@ -38,27 +38,6 @@ TEST_CASE("a publish to a queue of another node goes there, and its confirm come
   CHECK(lone.sent_methods == "basic.ack");
 }
 
-TEST_CASE("a publish that has waited without a number gets one on its way to the owner of a mirrored queue") {
-  SingleShard lone;
-  ShardEffects published = lone.publish(lone.connect(), "far", "x");
-  REQUIRE(find_enqueue(published) != nullptr);
-  REQUIRE(!find_enqueue(published)->is_numbered());
-  broker::PolicyDefinition policy;
-  policy.name = "ha";
-  policy.pattern = ".*";
-  policy.definition.set("ha-mode", "all");
-  lone.step(AdminProposal{1, "guest", broker::SetPolicy{"/", policy}});
-  lone.advance(100);
-  REQUIRE(!lone.shard->catalog().find_queue(VhostId(1), "far")->mirrors.empty());
-
-  // The publish comes back from where it has waited.
-  const ShardEffects forwarded =
-      lone.step(PeerBatchReceived{kOtherNode, std::move(published.peer_batches.front().batch)});
-  const broker::Enqueue* enqueue = find_enqueue(forwarded);
-  REQUIRE(enqueue != nullptr);
-  CHECK(enqueue->is_numbered());
-}
-
 TEST_CASE("a confirm for a shard that only the former process of this node had is dropped") {
   SingleShard lone;
   const ShardEffects published = lone.publish(lone.connect(), "far", "x");

@@ -186,8 +186,8 @@ void Transcript::delete_queue(std::string_view rest) {
 }
 
 // "NODE" adds a running node. "NODE down": the controller has committed that it is down. "NODE lost": its process and
-// all messages in transit are lost. "NODE silent": it is down and may return. "NODE returns": the same process runs
-// again. "NODE again": a new process runs.
+// all messages in transit are lost. "NODE silent": it is down and may return. "NODE given up": it has been silent for
+// the wait limit. "NODE returns": the same process runs again. "NODE again": a new process runs.
 bool Transcript::on_node(std::string_view rest) {
   const std::string name(take_word(rest));
   if (rest.empty()) return fixture_.add_node(name), true;
@@ -195,11 +195,13 @@ bool Transcript::on_node(std::string_view rest) {
   if (rest == "down") return apply(NodeDown{node, 1}), true;
   if (rest == "again") return apply(NodeUp{node, 2, "", 0}), true;
   if (rest == "lost") return session_.on_peer_change(NodeLoss{node}, fixture_.context), true;
-  if (rest == "silent") {
-    apply(NodeDown{node, 1, false, true});
+  if (rest == "silent") return apply(NodeDown{node, 1, false, true}), true;
+  if (rest == "given up") {
+    fixture_.catalog.set_given_up({node});
     return session_.on_peer_change(NodeLoss{node, false}, fixture_.context), true;
   }
   if (rest == "returns") {
+    fixture_.catalog.set_given_up({});
     apply(NodeUp{node, 1, "", 0});
     return session_.on_peer_change(NodeResolved{{node, false}}, fixture_.context), true;
   }

@@ -33,6 +33,8 @@ struct ControllerNode {
 class ControllerCluster {
  public:
   static constexpr std::uint64_t kGeneration = 7;
+  // For `settings`, in tests of what follows when a silent node is given up.
+  static constexpr Instant kShortWaitLimit_ms = 1000;
 
   Instant now = 1000;
   ControllerSettings settings;                                      // of nodes that are started later
@@ -60,8 +62,11 @@ class ControllerCluster {
   void advance(Instant ms) {
     for (const Instant until = now + ms; now < until;) {
       now += 10;
-      for (auto& one : nodes_)
-        if (!one->frozen) one->controller->tick(now);
+      for (auto& one : nodes_) {
+        if (one->frozen) continue;
+        one->controller->tick(now);
+        one->catalog->set_given_up(one->controller->absent_peers(now).given_up);
+      }
       run_until_idle();
     }
   }

@@ -27,7 +27,7 @@ struct TestView {
     detector.step(known, 0, ignored);
   }
 
-  // All other nodes have been silent for a long time.
+  // All other nodes have been silent for longer than the wait limit.
   void isolate() {
     cluster::DetectorEffects ignored;
     for (Instant now = 0; now <= 5000; now += 50) detector.step(cluster::DetectorTick{}, now, ignored);
@@ -58,7 +58,7 @@ struct TestView {
   raft::Configuration applied;
   LogGeneration generation{7, {}, {}};
   cluster::FailureDetector detector{NodeId(1), {}, 0};
-  Outages outages{60'000, 1000, 60'000};
+  Outages outages{60'000, 1000, 1000};
   PeerStatuses peer_statuses;
   LocalProposals proposals;
   DefinitionLimits definition_limits;

@@ -13,6 +13,7 @@ using Kinds = broker::NodeKind;
 
 TEST_CASE("one of two disc nodes forces a recovery, and the other one follows when it returns") {
   ControllerCluster cluster;
+  cluster.settings.wait_limit_ms = ControllerCluster::kShortWaitLimit_ms;
   cluster.start({Kinds::disc, Kinds::disc});
   cluster.node(1).disconnected = true;
   cluster.advance(700);
@@ -23,6 +24,16 @@ TEST_CASE("one of two disc nodes forces a recovery, and the other one follows wh
   cluster.advance(4000);
   CHECK(cluster.node(1).controller->generation().id == cluster.node(2).controller->generation().id);
   CHECK(cluster.node(1).catalog->revision() == cluster.node(2).catalog->revision());
+}
+
+TEST_CASE("one of two disc nodes awaits a silent peer for nearly the whole wait limit") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc});
+  cluster.node(1).frozen = true;
+  cluster.advance(cluster.settings.wait_limit_ms - 2000);
+  CHECK(cluster.node(2).controller->generation().id == ControllerCluster::kGeneration);
+  cluster.advance(1500);
+  CHECK(cluster.node(2).controller->generation().id != ControllerCluster::kGeneration);
 }
 
 TEST_CASE("a node that announced its stop and ended needs no timeout before a forced recovery") {
@@ -42,6 +53,7 @@ TEST_CASE("a node that announced its stop and ended needs no timeout before a fo
 
 TEST_CASE("two nodes that refuse each other's connections continue alone no sooner than two silent ones") {
   ControllerCluster cluster;
+  cluster.settings.wait_limit_ms = ControllerCluster::kShortWaitLimit_ms;
   cluster.start({Kinds::disc, Kinds::disc});
   const std::uint64_t generation = cluster.node(1).controller->generation().id;
   cluster.node(1).disconnected = true;
@@ -76,6 +88,7 @@ TEST_CASE("one of two nodes does not continue alone if its own removal may have 
 
 TEST_CASE("if both nodes forced a recovery, the one with the lower name keeps its generation") {
   ControllerCluster cluster;
+  cluster.settings.wait_limit_ms = ControllerCluster::kShortWaitLimit_ms;
   cluster.start({Kinds::disc, Kinds::disc});
   cluster.node(1).disconnected = true;
   cluster.advance(3000);

@@ -18,7 +18,9 @@ namespace {
 constexpr const char* kNoMajority = "no majority of the cluster is reachable: definitions cannot be changed";
 
 struct PartitionedCluster : ControllerCluster {
-  explicit PartitionedCluster(NetsplitHandling handling, std::size_t nodes = 3) {
+  explicit PartitionedCluster(NetsplitHandling handling, std::size_t nodes = 3,
+                              Instant wait_limit_ms = kShortWaitLimit_ms) {
+    settings.wait_limit_ms = wait_limit_ms;
     settings.partition = std::move(handling);
     start(std::vector<Kinds>(nodes, Kinds::disc));
     advance(2000);
@@ -60,6 +62,15 @@ TEST_CASE(
   CHECK(cluster.has_vhost(1, "majority"));
   CHECK(cluster.running(2, 1));
   CHECK(cluster.generation(1) == ControllerCluster::kGeneration);
+}
+
+TEST_CASE("pause_minority: a node awaits its silent peers for nearly the whole wait limit before it pauses") {
+  PartitionedCluster cluster({NetsplitMode::pause_minority}, 3, 10'000);
+  cluster.disconnect(1, {2, 3});
+  cluster.advance(7000);
+  CHECK_FALSE(cluster.controller(1).is_paused());
+  cluster.advance(2500);
+  CHECK(cluster.controller(1).is_paused());
 }
 
 TEST_CASE("pause_minority: of two nodes both pause, and both come back") {

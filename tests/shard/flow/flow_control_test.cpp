@@ -32,7 +32,7 @@ void advance_without_progress(SingleShard& lone, Instant ms) {
 // Publishes to the other node until the client is not read any more.
 void fill_publish_window(SingleShard& lone, SessionId client) {
   const std::string body(kBodyBytes, 'x');
-  constexpr std::size_t kEnough = limits::kPublishWindowBytes / kBodyBytes + 1;
+  constexpr std::size_t kEnough = (limits::kPublishWindowBytes + limits::kReadBytesMax) / kBodyBytes + 1;
   for (std::size_t i = 0; i < kEnough; ++i)
     if (has_paused_reading(lone.publish(client, "far", body), client)) return;
   FAIL("the client is still read");
@@ -99,8 +99,11 @@ TEST_CASE("only the client that fills the window to another node is held back") 
   const SessionId late = lone.connect();
   lone.publish(late, "nowhere", "x");
   CHECK(lone.sent_methods == "basic.ack");
-  // Its publishes to the same node have to wait, too.
-  CHECK(has_paused_reading(lone.publish(other, "far", "x"), other));
+  // Its publishes to the same node have to wait, too, when it has used up its own credit.
+  const std::string body(kBodyBytes, 'x');
+  for (std::size_t i = 0; i < limits::kReadBytesMax / kBodyBytes; ++i)
+    CHECK_FALSE(has_paused_reading(lone.publish(other, "far", body), other));
+  CHECK(has_paused_reading(lone.publish(other, "far", body), other));
 }
 
 TEST_CASE("the largest open transaction is closed if transactions hold the memory alarm") {
@@ -152,11 +155,11 @@ TEST_CASE("a publisher continues when the other node has processed enough") {
   CHECK(effects.readings.front().on);
 }
 
-TEST_CASE("publishes to a node that processes nothing are rejected after a timeout, and then at once") {
+TEST_CASE("publishes to a node that processes nothing are rejected at the wait limit, and then at once") {
   SingleShard lone;
   const SessionId publisher = lone.connect();
   lone.publish(publisher, "far", "x");
-  advance_without_progress(lone, 9900);
+  advance_without_progress(lone, ShardSettings().controller.wait_limit_ms - 100);
   CHECK(lone.sent_methods == "");
   advance_without_progress(lone, 300);
   CHECK(lone.sent_methods == "basic.nack");

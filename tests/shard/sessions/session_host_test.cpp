@@ -75,13 +75,14 @@ TEST_CASE("a publisher is not read while its window is full, and is read again a
   host.open_connection();
   CHECK_FALSE(host.end_step().has_value());
   PublishWindows windows(NodeId(1), 1, 10'000);
+  const auto is_full = [&](const Destination& to) { return windows.full(std::get<ShardAddress>(to)); };
   windows.charge(kWindow, limits::kPublishWindowBytes + 1);
   host.sessions.pause_publisher({kClient, NodeId(1), 0}, kWindow);
   CHECK(host.end_step() == false);
-  host.sessions.resume_publishers(windows);
+  host.sessions.resume_publishers(is_full);
   CHECK_FALSE(host.end_step().has_value());
   windows.on_processed(kWindow, limits::kPublishWindowBytes);
-  host.sessions.resume_publishers(windows);
+  host.sessions.resume_publishers(is_full);
   CHECK(host.end_step() == true);
 }
 

@@ -38,7 +38,7 @@ TEST_CASE("queues of running nodes are available, queues of other nodes are not"
   resolve_targets(around.catalog, kNode, queues, targets);
   CHECK(targets.queues == std::vector{queues[0], queues[2], queues[4]});
   CHECK(targets.remote_nodes == std::vector{three});
-  CHECK(targets.unavailable.size() == 1);
+  CHECK(targets.unavailable == std::vector{queues[1], queues[3]});
   CHECK(is_available(around.catalog, kNode, kNode));
   CHECK_FALSE(is_available(around.catalog, two, kNode));
   CHECK_FALSE(is_available(around.catalog, NodeId(77), kNode));

@@ -55,6 +55,7 @@ TEST_CASE("the end of a connection does not overtake its lost declaration of an 
 
 TEST_CASE("a change of definitions waits while a lost quorum may return") {
   ControllerCluster cluster;
+  cluster.settings.wait_limit_ms = ControllerCluster::kShortWaitLimit_ms;
   cluster.start({Kinds::disc, Kinds::disc});
   cluster.node(1).disconnected = true;
   for (const char* name : {"at once", "later", "later still"}) {
@@ -79,8 +80,24 @@ TEST_CASE("no change is rejected if the majority returns in time") {
   CHECK_FALSE(cluster.node(1).admin_replies.back().error.has_value());
 }
 
+TEST_CASE("the change of a client waits for a silent majority, and that of an operator does not") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  cluster.node(2).disconnected = cluster.node(3).disconnected = true;
+  cluster.advance(3000);
+  cluster.node(1).controller->propose({{SessionId(9), NodeId(1), 0}, {}, broker::AddVhost{"client"}}, cluster.now);
+  CHECK(cluster.add_vhost(1, "operator", 0).starts_with("no majority"));
+  cluster.advance(20'000);
+  CHECK(cluster.node(1).session_messages.empty());
+  cluster.node(2).disconnected = cluster.node(3).disconnected = false;
+  cluster.advance(3000);
+  CHECK(cluster.node(1).session_messages.size() == 1);
+  CHECK(cluster.node(1).catalog->find_vhost("client") != nullptr);
+}
+
 TEST_CASE("definitions are rejected at once when the majority has been lost for two seconds") {
   ControllerCluster cluster;
+  cluster.settings.wait_limit_ms = ControllerCluster::kShortWaitLimit_ms;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
   cluster.node(2).disconnected = cluster.node(3).disconnected = true;
   cluster.advance(3000);
@@ -230,6 +247,7 @@ namespace {
 // Three nodes, of which a follower owns a queue.
 struct OwnedQueueCluster : ControllerCluster {
   explicit OwnedQueueCluster(Kinds others = Kinds::disc) {
+    settings.wait_limit_ms = kShortWaitLimit_ms;
     start({Kinds::disc, others, others});
     owner = leader() == NodeId(2) ? 3 : 2;
     REQUIRE(add_vhost(1, "v") == "");
