@@ -93,7 +93,7 @@ groups:
       - alert: WarrenMessagesLost
         expr: >-
           sum by (job, reason) (increase(
-          rabbitmq_messages_removed_total{job="warren", reason=~"damaged|dead_letter_cycle|dead_letter_unconfirmed"}[10m])) > 0
+          rabbitmq_messages_removed_total{job="warren", reason=~"damaged|dead_letter_cycle|dead_letter_unconfirmed|queue_unavailable"}[10m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "Messages were lost, for the reason {{ $labels.reason }}."
