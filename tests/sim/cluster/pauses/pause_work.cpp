@@ -25,6 +25,10 @@ PauseWork::PauseWork(World& world, std::uint64_t seed) : world_(world), rng_(see
 void PauseWork::run() {
   world_.form_by_operator();
   world_.schedule(0, 0, CheckTimeouts{});
+  // A cluster also counts as converged while the request to add its last node is on its way.
+  const auto has_joined = [](const auto& member) { return member->up(); };
+  if (!world_.wait_for(kPausedWorkEndsWithin, [&] { return std::ranges::all_of(world_.members_, has_joined); }))
+    return world_.sim_.fail("without faults every request gets a reply", "a node has not joined");
   if (!settle()) return;
   const std::size_t clients = 2 + rng_.below(2);
   for (std::size_t number = 0, count = 2 + rng_.below(3); number < count; ++number) declare_queue(number, clients);
