@@ -46,7 +46,7 @@ std::string_view why_stuck(const cluster::LayoutQueue& queue) {
   if (!queue.is_available && queue.kind == cluster::QueueKind::with_members) return "it has no majority";
   if (!queue.is_available) return "its owner is down";
   if (queue.has_fixed_nodes) return "its policy gives it no mirror that could take over";
-  return "the nodes that could take it are down, in maintenance mode, or have an alarm";
+  return "the nodes that could take it are down, sick, in maintenance mode, or have an alarm";
 }
 
 // Reasons why a rebalance or a decommission does not continue.

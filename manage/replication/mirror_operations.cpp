@@ -197,6 +197,9 @@ RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context
     return begin_move(queue, *node, context.catalog);
   if (node->draining)
     return AdminResult(failure(fmt::format("node {} is in maintenance mode", node->name), "draining"));
+  if (node->health == broker::NodeHealth::failed_disk)
+    return AdminResult(
+        failure(fmt::format("the disk of node {} has recently failed or hung", node->name), "cannot_move", kTemporary));
   ShardQuery query{QueryKind::transfers, {}, {}, {{queue.ref.id, node->id}}};
   return ShardQueryStep{std::move(query), false, false, on_transferred, arguments};
 }

@@ -122,7 +122,7 @@ void ControlPlane::watch_disks() {
     const Instant wait_ms = status == nullptr ? 0 : status->disk.wait_ms;
     if (wait_ms >= kDiskStalledAfter_ms) disks.stalled.push_back(node.id);
     const bool is_suspect = wait_ms >= kDiskProbeAfter_ms && node.health != broker::NodeHealth::failed_disk;
-    if (is_suspect && node.id != shard_.settings.identity.self) probe_disk();
+    if (is_suspect && catalog().node_count() > 1) probe_disk();
   });
   if (!shard_.sender.announce_sick_disks(disks)) return;
   shard_.flow.set_sick_disks(disks);
@@ -130,6 +130,7 @@ void ControlPlane::watch_disks() {
 }
 
 // The leader compares the disks. An idle one would look fast, even if it is the same device as that of the peer.
+// If this node is the suspect, the probe shows whether its disk still answers.
 void ControlPlane::probe_disk() {
   if (now_ms() < next_probe_at_ms_ || is_stopping_ || !shard_.replica.queues_run()) return;
   next_probe_at_ms_ = now_ms() + kDiskProbeAfter_ms;

@@ -23,6 +23,8 @@ constexpr Instant kBetterFor_ms = 10'000;
 constexpr Instant kHandOverEach_ms = 2000;
 // For this time, a wait of one disk excuses similar waits of the other ones.
 constexpr Instant kWaitCountsFor_ms = 2000;
+// A commit of the store waits for the device several times, whereas the other nodes may only time one sync of the WAL.
+constexpr std::uint64_t kRequestsPerCommit = 3;
 // A busy device may delay only some of the nodes that share it. So several disks that wait get this long to answer.
 constexpr std::uint32_t kSharedWaitMax_ms = 10'000;
 
@@ -53,7 +55,7 @@ bool stands_out(std::uint64_t value, std::vector<std::uint64_t> others) {
 bool waits_alone(const NodeDisk& own, const std::vector<NodeDisk>& disks, const broker::Catalog& catalog) {
   return std::ranges::none_of(disks, [&](const NodeDisk& other) {
     return other.node != own.node && catalog.node(other.node)->health != NodeHealth::failed_disk &&
-           kTimesSlower * other.recent_wait_ms > own.status.wait_ms;
+           kTimesSlower * kRequestsPerCommit * other.recent_wait_ms > own.status.wait_ms;
   });
 }
 

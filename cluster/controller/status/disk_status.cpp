@@ -12,6 +12,8 @@ constexpr std::uint64_t kSmallSyncBytesMax = 256 << 10;
 constexpr std::uint64_t kBytesPerMicrosecondMin = 10;
 // Without a sync for this time, the speed of the disk is unknown.
 constexpr DiskMeter::Time kSamplesExpireAfter = 3'000'000;
+// An operation that takes this long hangs, even if the disk answers other ones.
+constexpr DiskMeter::Time kOperationMax = 10'000'000;
 
 std::uint32_t to_count(std::int64_t number) {
   return static_cast<std::uint32_t>(std::clamp<std::int64_t>(number, 0, std::numeric_limits<std::uint32_t>::max()));
@@ -41,7 +43,12 @@ DiskStatus DiskMeter::status(Time now) const {
   const auto allowed = static_cast<Time>(bytes / kBytesPerMicrosecondMin);
   Time wait{};
   for (const Operation& operation : writers_) {
-    if (operation.began_at != kNone) wait = std::max(wait, now - operation.began_at - allowed);
+    if (operation.began_at != kNone) {
+      // A commit can need many requests, each of which is late on a busy disk. A sync that overtakes it tells such a
+      // disk from one that hangs.
+      const bool is_overtaken = synced_at_ > operation.began_at && now - operation.began_at < kOperationMax;
+      wait = std::max(wait, now - (is_overtaken ? synced_at_ : operation.began_at) - allowed);
+    }
     if (operation.failing_since != kNone) wait = std::max(wait, now - operation.failing_since);
   }
   DiskStatus status{.wait_ms = to_count(wait / 1000)};

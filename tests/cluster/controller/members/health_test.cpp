@@ -131,6 +131,13 @@ TEST_CASE_FIXTURE(JudgingLeader, "a disk does not count as failed just because o
   CHECK(run(100) == "2:failed");
 }
 
+TEST_CASE_FIXTURE(JudgingLeader, "a commit on a busy device may take several times as long as the syncs of peers") {
+  disks = {DiskStatus{1000, 250}, DiskStatus{1000, 1800}, kFast};
+  CHECK(run(1000) == "");
+  disks[1].wait_ms = 4000;
+  CHECK(run(100) == "2:failed");
+}
+
 TEST_CASE("two disks of five that wait at once count as failed only after ten seconds") {
   JudgingLeader leader(5);
   leader.disks[1] = leader.disks[2] = kHung;

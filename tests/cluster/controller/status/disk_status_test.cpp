@@ -51,10 +51,20 @@ TEST_CASE_FIXTURE(MeteredDisk, "a disk waits once an operation takes longer than
   meter.begin(3, 10'000'000, now);
   CHECK(status_after(kSecond).wait_ms == 0);
   CHECK(status_after(500 * kMs).wait_ms == 500);
-  meter.end(0, true, true, now);
+  meter.end(0, true, false, now);
   CHECK(status_after().wait_ms == 500);
   meter.end(3, true, true, now);
   CHECK(status_after().wait_ms == 0);
+}
+
+TEST_CASE_FIXTURE(MeteredDisk, "a disk that answers syncs during a long commit is only busy, for ten seconds") {
+  meter.begin(1, 0, now);
+  CHECK(status_after(900 * kMs).wait_ms == 900);
+  sync(100 * kMs);
+  CHECK(status_after(300 * kMs).wait_ms == 300);
+  sync(8600 * kMs);
+  CHECK(status_after().wait_ms == 0);
+  CHECK(status_after(100 * kMs).wait_ms == 10'000);
 }
 
 TEST_CASE_FIXTURE(MeteredDisk, "failures count as one wait until the next success") {
