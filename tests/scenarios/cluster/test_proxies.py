@@ -107,8 +107,10 @@ def test_restarting_proxy_costs_nothing(cluster):
     client = c.channel()
     client.call("queue.declare", queue="replies", exclusive=True)
     client.consume("replies", no_ack=True)
+    before = {node.name: len(node.log()) for node in (a, b)}
     restart_proxies(c)
-    assert "rabbit on node" in a.log() + b.log(), "the refusals went unnoticed"
+    line = f"node {c.name} reachable again"
+    wait_for(lambda: all(line in node.log()[before[node.name] :] for node in (a, b)), what="the outage is noticed, and over")
     cluster.await_running(a, b, c)
     publishers = [confirming(node.channel()) for node in (a, b)]
     # Requests to a process that counts as ended fail only after two seconds.
