@@ -21,8 +21,9 @@ constexpr std::uint64_t kSlowSync_us = 10'000;
 constexpr Instant kSlowFor_ms = 3000;
 constexpr Instant kBetterFor_ms = 10'000;
 constexpr Instant kHandOverEach_ms = 2000;
-// For this time, a wait of one disk excuses similar waits of the other ones.
-constexpr Instant kWaitCountsFor_ms = 2000;
+// A wait of one disk excuses waits of the other ones. Its weight falls to zero in this time, which spans the quiet
+// seconds between the bursts of a busy device.
+constexpr Instant kWaitCountsFor_ms = 10'000;
 // A commit of the store waits for the device several times, whereas the other nodes may only time one sync of the WAL.
 constexpr std::uint64_t kRequestsPerCommit = 3;
 // A busy device may delay only some of the nodes that share it. So several disks that wait get this long to answer.
@@ -98,10 +99,15 @@ bool has_broken_connection(NodeId node, const ClusterView& view) {
 }  // namespace
 
 void HealthMonitor::step(const CheckHealth& input, const ClusterView& view, Instant now, StepEffects& effects) {
-  if (!view.is_leader() || view.is_recovering || !view.has_peers) return dissents_.clear();
+  if (!view.has_peers) return dissents_.clear();
+  // A follower notes the waits too, because it may lead in the next moment. A failed disk excuses no later wait.
   std::vector<NodeDisk> disks = known_disks(input.own_disk, view);
-  std::erase_if(longest_waits_, [now](const auto& entry) { return now >= entry.second.seen_at + kWaitCountsFor_ms; });
+  std::erase_if(longest_waits_, [&](const auto& entry) {
+    const broker::NodeDefinition* node = view.catalog.node(entry.first);
+    return node == nullptr || node->health == NodeHealth::failed_disk;
+  });
   for (NodeDisk& disk : disks) disk.recent_wait_ms = note_wait(disk.node, disk.status.wait_ms, now);
+  if (!view.is_leader() || view.is_recovering) return dissents_.clear();
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (!node.running || node.kind == broker::NodeKind::witness) {
       dissents_.erase(node.id);
@@ -116,8 +122,10 @@ void HealthMonitor::step(const CheckHealth& input, const ClusterView& view, Inst
 
 std::uint32_t HealthMonitor::note_wait(NodeId node, std::uint32_t wait_ms, Instant now) {
   Wait& longest = longest_waits_[node];
-  if (wait_ms >= longest.duration_ms) longest = {wait_ms, now};
-  return longest.duration_ms;
+  const Instant left_ms = std::max<Instant>(0, longest.seen_at + kWaitCountsFor_ms - now);
+  const auto weighted_ms = static_cast<std::uint32_t>(longest.duration_ms * left_ms / kWaitCountsFor_ms);
+  if (wait_ms >= weighted_ms) longest = {wait_ms, now};
+  return std::max(wait_ms, weighted_ms);
 }
 
 void HealthMonitor::judge(const broker::NodeDefinition& node, NodeHealth seen, const ClusterView& view, Instant now,

@@ -88,6 +88,16 @@ TEST_CASE("transfer_queue asks the queue's owner") {
   CHECK(std::get<AdminResult>(late).error().code == kTemporary);
 }
 
+TEST_CASE("transfer_queue says that the disk of its target has failed") {
+  MirroredAdminFixture fixture;
+  fixture.declare_on(NodeId(1), "q");
+  const std::uint64_t incarnation = admin_context(fixture).catalog.node(NodeId(2))->incarnation;
+  fixture.apply(broker::SetNodeHealth{NodeId(2), incarnation, broker::NodeHealth::failed_disk});
+  fixture.set_in_sync("q", true);
+  const RequestStep step = request_step(fixture, "transfer_queue", transfer("q", "b@h"));
+  CHECK(std::get<AdminResult>(step).error().message == "the disk of node b@h has recently failed or hung");
+}
+
 TEST_CASE("if the owner does not respond the controller changes it") {
   MirroredAdminFixture fixture;
   const QueueRef queue = fixture.declare_on(NodeId(1), "q");

@@ -124,11 +124,21 @@ TEST_CASE_FIXTURE(JudgingLeader, "a follower judges no node") {
 }
 
 TEST_CASE_FIXTURE(JudgingLeader, "a disk does not count as failed just because other busy ones have answered first") {
+  SUBCASE("on the leader") {}
+  SUBCASE("on a node that leads only afterwards") { raft.role = raft::Role::follower; }
   disks = {kHung, kHung, kHung};
   run(100);
+  raft.role = raft::Role::leader;
   disks = {kFast, kHung, kFast};
-  CHECK(run(1900) == "");
+  CHECK(run(9000) == "");
+  CHECK(run(1000) == "2:failed");
+}
+
+TEST_CASE_FIXTURE(JudgingLeader, "the former wait of a failed disk does not excuse the next disk that hangs") {
+  disks[1] = kHung;
   CHECK(run(100) == "2:failed");
+  disks = {kFast, kFast, kHung};
+  CHECK(run(100) == "3:failed");
 }
 
 TEST_CASE_FIXTURE(JudgingLeader, "a commit on a busy device may take several times as long as the syncs of peers") {
