@@ -432,8 +432,10 @@ void Replicator::release_doubtful_deliveries(std::vector<broker::AddressedEvent>
   for (std::size_t at = 0; at < pending_events_.size(); ++at) {
     const PendingEvent& one = pending_events_[at];
     if (one.since > pending_events_.front().since + kInFlight_ms) break;
-    if (std::holds_alternative<broker::Delivery>(one.event.event) && broker::is_client(one.event.to.id))
-      out.push_back(to_uncertain(one.event));
+    // A new consumer can take its deliveries only after its ConsumeOk.
+    const bool is_for_consumer = std::holds_alternative<broker::Delivery>(one.event.event) ||
+                                 std::holds_alternative<broker::ConsumeOk>(one.event.event);
+    if (is_for_consumer && broker::is_client(one.event.to.id)) out.push_back(to_uncertain(one.event));
   }
 }
 

@@ -260,8 +260,8 @@ void Session::on_peer_change(const PeerChange& change, SessionContext& context) 
 // ---- messages ----
 
 void Session::deliver(QueueEvent& event, SessionContext& context) {
-  if (is_stale(event, context.catalog)) return;
   Channel* channel = channels_.find_open(std::visit([](const auto& any) { return addressed_channel(any); }, event));
+  if (is_stale(event, context.catalog) && (channel == nullptr || !takes_late_reply(*channel, event))) return;
   if (channel == nullptr) {
     reply_undeliverable(event, session_.self, context.queue_commands);
     return;

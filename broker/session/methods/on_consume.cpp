@@ -127,7 +127,10 @@ MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
 }
 
 MethodError on_consume_accepted(MethodContext& ctx, const ConsumeOk& accepted) {
-  if (!on_consume_ok(ctx, accepted)) {
+  // After the reply of a former owner, the consumer awaits the new one like any other that has subscribed again.
+  const ChannelConsumer* consumer = ctx.channel.consumers.find(accepted.consumer);
+  const bool is_late = consumer != nullptr && consumer->queue != accepted.queue;
+  if (!is_late && !on_consume_ok(ctx, accepted)) {
     ctx.send(accepted.queue, Cancel{ctx.session.self, accepted.channel, accepted.consumer, accepted.handle});
     return {};
   }

@@ -103,8 +103,16 @@ MethodError on_proposal_reply(MethodContext& ctx, ProposalReply& reply) {
   return retry_method(ctx);
 }
 
+bool takes_late_reply(const Channel& channel, const QueueEvent& event) {
+  const auto* accepted = std::get_if<ConsumeOk>(&event);
+  if (accepted == nullptr || channel.method_id != amqp::BasicConsume::id) return false;
+  const ChannelConsumer* consumer = channel.consumers.find(accepted->consumer);
+  return consumer != nullptr && consumer->no_ack && channel.pending_consumer() == consumer->id;
+}
+
 bool is_awaited(const Channel& channel, const QueueEvent& event) {
-  return channel.awaiting == ChannelWait::queue_reply && std::visit(IsAwaited{channel}, event);
+  if (channel.awaiting != ChannelWait::queue_reply) return false;
+  return std::visit(IsAwaited{channel}, event) || takes_late_reply(channel, event);
 }
 
 MethodError on_queue_reply(MethodContext& ctx, QueueEvent& event) {

@@ -31,5 +31,8 @@ MethodError on_queue_reply(MethodContext& ctx, QueueEvent& event);
 
 // Whether the event is the reply that the channel waits for.
 bool is_awaited(const Channel& channel, const QueueEvent& event);
+// Whether the event completes the method even if it comes from a former owner. That is so for a new consumer without
+// acks: the deliveries behind the reply may be the last copies of their messages, and must follow basic.consume-ok.
+bool takes_late_reply(const Channel& channel, const QueueEvent& event);
 
 }  // namespace warren::broker::session
