@@ -427,11 +427,9 @@ void Replicator::release_events(std::vector<broker::AddressedEvent>& out) {
 }
 
 void Replicator::release_doubtful_deliveries(std::vector<broker::AddressedEvent>& out) const {
-  // Later batches have found their mirrors cut off or fenced, so their messages would only come twice.
-  constexpr Instant kInFlight_ms = 1000;
+  // Even a batch that no mirror has got may count: the copy here can still win the next election.
   for (std::size_t at = 0; at < pending_events_.size(); ++at) {
     const PendingEvent& one = pending_events_[at];
-    if (one.since > pending_events_.front().since + kInFlight_ms) break;
     // A new consumer can take its deliveries only after its ConsumeOk.
     const bool is_for_consumer = std::holds_alternative<broker::Delivery>(one.event.event) ||
                                  std::holds_alternative<broker::ConsumeOk>(one.event.event);
