@@ -44,8 +44,8 @@ DiskStatus DiskMeter::status(Time now) const {
   Time wait{};
   for (const Operation& operation : writers_) {
     if (operation.began_at != kNone) {
-      // A commit can need many requests, each of which is late on a busy disk. A sync that overtakes it tells such a
-      // disk from one that hangs.
+      // A commit can need many requests, each of which is late on a busy disk. A sync that overtakes it shows that
+      // the disk does not hang.
       const bool is_overtaken = synced_at_ > operation.began_at && now - operation.began_at < kOperationMax;
       wait = std::max(wait, now - (is_overtaken ? synced_at_ : operation.began_at) - allowed);
     }
