@@ -37,7 +37,8 @@ class HealthMonitor {
     Instant seen_at = 0;
   };
 
-  // Returns the longest recent wait of the node. A busy disk answers now and then, and does not wait in that moment.
+  // Returns the longest recent wait of the node, reduced by its age. A busy disk answers now and then, and does not
+  // wait in that moment.
   std::uint32_t note_wait(NodeId node, std::uint32_t wait_ms, Instant now);
   void judge(const broker::NodeDefinition& node, broker::NodeHealth seen, const ClusterView& view, Instant now,
              StepEffects& effects);

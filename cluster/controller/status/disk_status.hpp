@@ -13,6 +13,7 @@ struct DiskStatus {
   // The median of the recent small syncs of the WAL; 0: there were none.
   std::uint32_t sync_us = 0;
   // How long the disk has owed an answer beyond the time that its work should take, or has failed every write.
+  // In the first ten seconds of an operation, a sync of another writer counts as an answer.
   std::uint32_t wait_ms = 0;
   // The last write of some writer has returned an error. Peers do not get this; they see the alarm that follows.
   bool has_errors = false;
