@@ -120,6 +120,13 @@ void discard_transaction(MethodContext& ctx);
 // Sends the window updates that are due, unless the client is slow to read. Returns false if they must wait.
 bool send_window_updates(MethodContext& ctx);
 
+// The request for a basic.get from this queue or partition. A replicated queue is always asked for a message that
+// needs an ack. Otherwise it could replicate the removal and fail over before its reply has left, and the repeated
+// request would get the next message. For a client that sends no ack, on_get_reply() sends it.
+inline Get get_request(const MethodContext& ctx, const QueueDefinition& queue, bool no_ack) {
+  return {ctx.session.self, ctx.channel.ref, no_ack && queue.mirrors.empty()};
+}
+
 // Executes the acks that a transaction has buffered.
 void ack_buffered(MethodContext& ctx, const BufferedAck& buffered);
 

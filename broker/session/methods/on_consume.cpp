@@ -105,6 +105,12 @@ MethodError check_partitioned_consumer(const MethodContext& ctx, const amqp::Bas
                   method.exclusive ? "be exclusive" : "have x-priority"));
 }
 
+// See get_request().
+void ack_for_client(MethodContext& ctx, const GetReply& got) {
+  ctx.send(got.queue, Ack{ctx.session.self, ctx.channel.ref, got.position, got.position, AckOutcome::acked});
+  if (ctx.channel.recent_acks != nullptr) remember_ack(ctx, {got.queue, got.position, got.position});
+}
+
 }  // namespace
 
 MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
@@ -202,31 +208,30 @@ MethodError on(MethodContext& ctx, const amqp::BasicGet& method) {
   if (!queue) return queue.error();
   if (MethodError failure = refuse_for_stream(ctx, **queue, "basic.get")) return failure;
   if (MethodError failure = check_get(ctx, **queue)) return failure;
-  if (!method.no_ack) expect_acks(ctx, **queue, 1);
+  expect_acks(ctx, **queue, 1);
   if ((*queue)->is_partition()) {
     GetReply none;
     return get_from_partitions(ctx, **queue, method.no_ack) ? MethodError() : on_get_reply(ctx, none);
   }
-  ctx.request(**queue, Get{ctx.session.self, ctx.channel.ref, method.no_ack});
+  ctx.request(**queue, get_request(ctx, **queue, method.no_ack));
   return {};
 }
 
 MethodError on_get_reply(MethodContext& ctx, GetReply& answer) {
   Channel& channel = ctx.channel;
-  if (answer.gone) {
-    amqp::BasicGet method;
-    amqp::decode(amqp::method_arguments(channel.method_payload), method);
-    return queue_not_found(method.queue, ctx.session.vhost_name);
-  }
-  if (!answer.message) {
+  if (!answer.gone && !answer.message) {
     ctx.count(&MessageCounts::get_empty);
     ctx.reply(amqp::BasicGetEmpty{});
     return {};
   }
-  ctx.count(answer.no_ack ? &MessageCounts::get_no_ack : &MessageCounts::get);
+  amqp::BasicGet method;
+  amqp::decode(amqp::method_arguments(channel.method_payload), method);
+  if (answer.gone) return queue_not_found(method.queue, ctx.session.vhost_name);
+  ctx.count(method.no_ack ? &MessageCounts::get_no_ack : &MessageCounts::get);
   if (answer.redelivered) ctx.count(&MessageCounts::redeliver);
   const std::uint64_t tag = ++channel.delivery_tag;
-  if (!answer.no_ack)
+  if (method.no_ack && !answer.no_ack) ack_for_client(ctx, answer);
+  if (!method.no_ack)
     channel.unacked.add({.tag = tag,
                          .queue = answer.queue,
                          .position = answer.position,

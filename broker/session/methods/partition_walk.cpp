@@ -9,6 +9,7 @@
 #include "base/check.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/session/checks/route_targets.hpp"
+#include "broker/session/methods/handlers.hpp"
 
 namespace warren::broker::session {
 namespace {
@@ -93,8 +94,9 @@ bool get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool 
   const std::size_t count = first.partitioning->partitions.size();
   for (std::size_t tried = 0; tried < count; ++tried) {
     const std::size_t number = (state.next_get + tried) % count;
-    if (state.walk->ready[number] != 0 && ask(ctx, first, number, Get{ctx.session.self, ctx.channel.ref, no_ack}))
-      return true;
+    const QueueDefinition* partition = ctx.step.catalog.queue(first.partitioning->partitions[number]);
+    if (partition == nullptr || state.walk->ready[number] == 0) continue;
+    if (ask(ctx, first, number, get_request(ctx, *partition, no_ack))) return true;
   }
   if (!state.walk->is_continued) return false;
   // Only fresh counts may show that the queue is empty.

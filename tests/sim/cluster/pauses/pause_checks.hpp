@@ -13,12 +13,15 @@
 namespace warren::sim::multi_node {
 
 struct PausedQueue {
-  enum class Reading : std::uint8_t { with_acks, without_acks, by_get, stream };
+  enum class Reading : std::uint8_t { with_acks, without_acks, by_get, by_get_without_acks, stream };
 
   std::string name;
   bool is_replicated = false;  // it may fail over, and then delivers its unacked messages again
   Reading reading = Reading::with_acks;
   std::size_t reader = 0;  // the only client that reads it
+
+  bool is_polled() const { return reading == Reading::by_get || reading == Reading::by_get_without_acks; }
+  bool needs_acks() const { return reading != Reading::without_acks && reading != Reading::by_get_without_acks; }
 };
 
 class PauseChecks {

@@ -38,7 +38,10 @@ void PauseClient::open_channels() {
     if (queue.reader != number_) continue;
     amqp::BasicConsume consume{.queue = queue.name, .no_ack = queue.reading == without_acks};
     if (queue.reading == stream) consume.arguments.set("x-stream-offset", "first");
-    queue.reading == by_get ? polled_queues_.push_back(index) : wire_->send(kConsuming, consume);
+    if (queue.is_polled())
+      polled_queues_.push_back(index);
+    else
+      wire_->send(kConsuming, consume);
   }
 }
 
@@ -82,8 +85,8 @@ void PauseClient::declare() {
 
 void PauseClient::get() {
   if (polled_queues_.empty() || std::exchange(is_getting_, true)) return;
-  const std::size_t queue = polled_queues_[rng_.below(polled_queues_.size())];
-  wire_->send(kGetting, amqp::BasicGet{.queue = checks_.queues[queue].name});
+  const PausedQueue& queue = checks_.queues[polled_queues_[rng_.below(polled_queues_.size())]];
+  wire_->send(kGetting, amqp::BasicGet{.queue = queue.name, .no_ack = !queue.needs_acks()});
 }
 
 void PauseClient::on_method(ChannelNumber channel, const amqp::Method& method) {
@@ -115,7 +118,7 @@ void PauseClient::on_content(ChannelNumber channel, const amqp::Method& method, 
   const auto take = [&](const auto& delivery) {
     sim_.log("p{} gets m{}{}", number_, message, delivery.redelivered ? " again" : "");
     checks_.on_delivered(message, delivery.redelivered);
-    if (checks_.queue_of(message).reading != PausedQueue::Reading::without_acks)
+    if (checks_.queue_of(message).needs_acks())
       wire_->send(channel, amqp::BasicAck{.delivery_tag = delivery.delivery_tag});
   };
   channel == kGetting ? take(std::get<amqp::BasicGetOk>(method)) : take(std::get<amqp::BasicDeliver>(method));

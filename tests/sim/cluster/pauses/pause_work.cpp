@@ -92,7 +92,7 @@ void PauseWork::declare_queue(std::size_t number, std::size_t clients) {
   }
   PausedQueue paused{queue.name, kind != "plain" && kind != "transient", with_acks, rng_.below(clients)};
   if (rng_.one_in(3)) paused.reading = without_acks;
-  if (rng_.one_in(5)) paused.reading = by_get;
+  if (rng_.one_in(5)) paused.reading = paused.needs_acks() ? by_get : by_get_without_acks;
   if (kind == "stream") paused.reading = stream;
   world_.sim_.log("{} is on node {}, and p{} reads it", queue.name, queue.owner.value, paused.reader);
   checks_.queues.push_back(std::move(paused));
