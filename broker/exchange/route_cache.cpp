@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/check.hpp"
 #include "base/limits.hpp"
 
 namespace warren::broker {
@@ -15,8 +14,8 @@ constexpr std::size_t kQueuesMax = std::size_t{1} << 18;
 }  // namespace
 
 void RouteCache::put(std::uint64_t hash, ExchangeId exchange, std::string_view key, bool any_key, Queues queues) {
-  WARREN_CHECK(key.size() <= limits::kShortStringBytesMax, "a routing key is a short string");
-  if (queues.size() > kQueuesMax) return;
+  // Keys from headers and from stored arguments can be longer than those of basic.publish.
+  if (key.size() > limits::kShortStringBytesMax || queues.size() > kQueuesMax) return;
   if (size_ == limits::kRouteCacheEntriesMax || queues_.size() + queues.size() > kQueuesMax) drop_all();
   if ((size_ + 1) * 2 > slots_.size()) grow();
   insert_slot({.hash = hash,

@@ -37,7 +37,7 @@ class RouteCache {
     return find(hash_number(exchange.value), exchange, {}, true);
   }
 
-  // Requires: not cached yet; a key of at most 255 bytes. Routes to very many queues are not cached.
+  // Requires: not cached yet. Routes to very many queues, and those of keys above 255 bytes, are not cached.
   void put(ExchangeId exchange, std::string_view key, Queues queues) {
     put(hash_text(key, exchange.value), exchange, key, false, queues);
   }

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/limits.hpp"
 #include "broker/queue/argument_table.hpp"
 #include "broker/queue/delayed/delayed_queue.hpp"
 #include "broker/queue/queue_types.hpp"
@@ -108,6 +109,19 @@ bool is_same_without_arguments(const QueueDefinition& a, const QueueDefinition& 
          a.auto_delete == b.auto_delete && a.exclusive_owner == b.exclusive_owner;
 }
 
+// These arguments become the exchange and the routing key of a message. They are not checked in the table of arguments,
+// because version 0.4.0 has stored longer ones, and all nodes must decide alike whether such a queue can be converted.
+std::optional<ClientError> check_dead_letter_names(const QueueDefinition& wanted, std::string_view vhost) {
+  for (const std::string_view name : {"x-dead-letter-exchange", "x-dead-letter-routing-key"}) {
+    const Value* value = wanted.arguments.find(name);
+    if (value == nullptr || value->text() == nullptr || value->text()->size() <= limits::kShortStringBytesMax) continue;
+    return precondition_failed(invalid(name, resource(wanted.name, vhost)) + ": it has " +
+                               std::to_string(value->text()->size()) + " bytes, but at most " +
+                               std::to_string(limits::kShortStringBytesMax) + " are allowed");
+  }
+  return {};
+}
+
 void add_arguments(const QueueDefinition& definition, QueueSettings& settings) {
   for (const ArgumentSpec& row : queue_type_info(definition.type).arguments) {
     const Value* value = definition.arguments.find(row.name);
@@ -146,6 +160,7 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
 std::optional<ClientError> check_new_queue(const QueueDefinition& wanted, std::string_view vhost) {
   if (auto settings = check_arguments(wanted.name, vhost, wanted.arguments, wanted.type); !settings)
     return settings.error();
+  if (std::optional<ClientError> error = check_dead_letter_names(wanted, vhost)) return error;
   if (!wanted.has_members() || (effectively_durable(wanted) && !wanted.auto_delete)) return {};
   const std::string property = wanted.auto_delete   ? "auto-delete"
                                : wanted.exclusive() ? "exclusive-owner"

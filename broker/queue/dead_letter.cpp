@@ -120,7 +120,7 @@ void record_death_summary(Table& headers, std::string_view which, const Message&
   headers.set(prefix + "reason", name_of(reason));
 }
 
-// Queue arguments may be longer than the names in a message can be.
+// Headers, and the arguments that version 0.4.0 has stored, may be longer than the names in a message can be.
 std::string_view as_short_string(std::string_view text) { return text.substr(0, limits::kShortStringBytesMax); }
 
 }  // namespace

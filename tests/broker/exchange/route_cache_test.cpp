@@ -39,6 +39,14 @@ TEST_CASE("the route that all keys share differs from the route of the empty key
   CHECK_FALSE(cache.find(kExchange, ""));
 }
 
+TEST_CASE("the route of a key that is no short string is not cached") {
+  RouteCache cache;
+  const std::string key(limits::kShortStringBytesMax + 1, 'k');
+  cache.put(kExchange, key, some_queues(1, 1));
+  CHECK_FALSE(cache.find(kExchange, key));
+  CHECK_FALSE(cache.find(kExchange, ""));
+}
+
 TEST_CASE("a route without queues is cached too") {
   RouteCache cache;
   cache.put(kExchange, "k", {});

@@ -148,6 +148,22 @@ TEST_CASE("the first error in RabbitMQ's order is reported, arguments of other q
         "invalid arg 'x-queue-type' for queue 'argq' in vhost '/': \"unsupported queue type 'foo'\"");
 }
 
+TEST_CASE("a new queue has a dead-letter exchange and key that fit into a message") {
+  const auto declare = [](std::size_t exchange_bytes, std::size_t key_bytes) {
+    const std::string exchange(exchange_bytes, 'x');
+    const std::string key(key_bytes, 'k');
+    const Table arguments = table(
+        {{"x-dead-letter-exchange", std::string_view(exchange)}, {"x-dead-letter-routing-key", std::string_view(key)}});
+    const auto error = check_new_queue(queue(arguments), "/");
+    return error ? error->text : "fine";
+  };
+  CHECK(declare(255, 255) == "fine");
+  CHECK(declare(256, 255).starts_with("invalid arg 'x-dead-letter-exchange' "));
+  CHECK(declare(255, 256) ==
+        "invalid arg 'x-dead-letter-routing-key' for queue 'q1' in vhost '/': it has 256 bytes, but at most 255 are "
+        "allowed");
+}
+
 TEST_CASE("check_arguments and settings_of return the same settings") {
   QueueDefinition definition = queue(table({{"x-dead-letter-routing-key", "k"},
                                             {"x-dead-letter-exchange", ""},
