@@ -60,11 +60,13 @@ void HttpConnection::read_header() {
   phase_ = Phase::reading;
   parser_.emplace();
   parser_->header_limit(limits_.header_bytes);
+  stream_.begin_header(limits_.header_bytes);
   // The handler checks a declared length, because its other checks may come first.
   parser_->body_limit(boost::none);
   wait_for_client(limits_.header_timeout, &HttpConnection::close);
   http::async_read_header(stream_, input_, *parser_, [self = shared()](Error error, std::size_t) {
     if (self->is_closed()) return;
+    self->stream_.end_header();
     if (error) return self->on_read_error(error);
     self->on_header();
   });

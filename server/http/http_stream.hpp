@@ -5,7 +5,9 @@
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/error.hpp>
+#include <boost/beast/http/error.hpp>
 #include <cstddef>
+#include <limits>
 #include <utility>
 
 #include "server/transport/byte_stream.hpp"
@@ -23,6 +25,11 @@ class HttpStream {
 
   executor_type get_executor() { return bytes_.get_executor(); }
   ByteStream& bytes() { return bytes_; }
+
+  // Until end_header(), reads return at most this many bytes in all, and then fail with http::error::header_limit. The
+  // limit of Beast's parser is not enough: it does not count the fields that the parser has taken from earlier reads.
+  void begin_header(std::size_t bytes_max) { allowed_bytes_ = bytes_max; }
+  void end_header() { allowed_bytes_ = std::numeric_limits<std::size_t>::max(); }
 
   template <class Buffers, class Handler>
   auto async_read_some(const Buffers& buffers, Handler&& handler) {
@@ -43,8 +50,10 @@ class HttpStream {
   template <class Handler>
   void read_later(boost::asio::mutable_buffer to, Handler done) {
     bytes_.wait_readable([this, to, done = std::move(done)](Error error) mutable {
-      const std::size_t arrived = error ? 0 : bytes_.read_some(to, error);
+      if (!error && allowed_bytes_ == 0) error = boost::beast::http::error::header_limit;
+      const std::size_t arrived = error ? 0 : bytes_.read_some(boost::asio::buffer(to, allowed_bytes_), error);
       if (error == boost::asio::error::would_block) return read_later(to, std::move(done));
+      allowed_bytes_ -= arrived;
       done(error, arrived);
     });
   }
@@ -64,6 +73,7 @@ class HttpStream {
   }
 
   ByteStream bytes_;
+  std::size_t allowed_bytes_ = std::numeric_limits<std::size_t>::max();  // that further reads may return
 };
 
 }  // namespace warren::server

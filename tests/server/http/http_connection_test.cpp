@@ -79,6 +79,17 @@ TEST_CASE("a body that is too long or too slow gets a reason") {
   CHECK(has(listener.send_unfinished(request("POST /api/operations", "Content-Length: 10\r\n", "{")), " 408 "));
 }
 
+TEST_CASE("a header of many short fields is refused at the limit, wherever the reads end") {
+  RunningListener listener(echo);
+  // Beast counts again from zero whenever a read ends one byte into a field. With four lengths of the first line, one
+  // request meets that at each read whose size is a multiple of four.
+  for (const char* host : {"h", "hh", "hhh", "hhhh"}) {
+    std::string header = fmt::format("GET /api/whoami HTTP/1.1\r\nHost: {}\r\n", host);
+    while (header.size() < 200'000) header += "a:\r\n";
+    CHECK(listener.send_request(header + "\r\n").starts_with("HTTP/1.1 431 "));
+  }
+}
+
 TEST_CASE("a target may have characters that RFC 3986 wants escaped") {
   RunningListener listener([](const HttpCaller&, const ApiRequestPtr& request, const HttpResultHandler& answer) {
     CHECK(text_of(request->path, "name") == "[a|b]{^}#\xc3\xbc");
