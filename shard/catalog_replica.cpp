@@ -168,10 +168,9 @@ void CatalogReplica::react(const broker::CatalogChanges& applied, bool is_forced
       moves.changes.push_back(*moved);
     } else if (const auto* mirrors = std::get_if<broker::MirrorsChanged>(&change)) {
       reconcile(mirrors->queue);
-    } else if (const auto* vhost = std::get_if<broker::VhostDeleted>(&change)) {
-      actions.push_back(CloseSessions{vhost_deleted_reason(vhost->vhost.name), vhost->vhost.id});
-    } else if (const auto* user = std::get_if<broker::UserDeleted>(&change)) {
-      actions.push_back(CloseSessions{user_deleted_reason(user->name), {}, user->name});
+    } else if (std::holds_alternative<broker::VhostDeleted>(change) ||
+               std::holds_alternative<broker::UserDeleted>(change)) {
+      actions.push_back(ReviewSessions{});
     } else if (std::holds_alternative<broker::PolicySet>(change) ||
                std::holds_alternative<broker::PolicyCleared>(change)) {
       policies_changed = true;
@@ -233,7 +232,7 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
     actions.push_back(ResolvePeer{{ended->node, true}});
   } else if (const auto* removed = std::get_if<broker::NodeRemoved>(&change)) {
     if (removed->node.id != self_) return actions.push_back(DropPeer{{removed->node.id}});
-    actions.push_back(CloseSessions{kNodeRemovedReason});
+    actions.push_back(ReviewSessions{});
   } else if (const auto* health = std::get_if<broker::NodeHealthChanged>(&change)) {
     // The queues here look for a better owner. Some may have waited for this node as their next one.
     const bool has_recovered = catalog_.node(health->node)->health == broker::NodeHealth::healthy;
@@ -241,7 +240,7 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
   } else if (const auto* draining = std::get_if<broker::NodeDraining>(&change)) {
     if (!catalog_.node(draining->node)->draining && queues_run_) actions.push_back(ReconcileQueues{.hosted = true});
     if (draining->node != self_ || is_serving()) return;
-    actions.push_back(CloseSessions{kMaintenanceReason});
+    actions.push_back(ReviewSessions{});
     actions.push_back(TransferQueues{});
   }
 }
@@ -274,10 +273,8 @@ bool CatalogReplica::start_before(const broker::CatalogImage& next) {
 }
 
 CatalogReplica::Former CatalogReplica::describe() const {
-  Former former{ownership_of(catalog_), {}, {}, catalog_.counters().generations.ids};
+  Former former{ownership_of(catalog_), {}, catalog_.counters().generations.ids};
   catalog_.for_each_node([&](const broker::NodeDefinition& node) { former.nodes.push_back(node); });
-  catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) { former.vhosts.push_back(vhost); });
-  std::ranges::sort(former.vhosts, {}, &broker::VhostDefinition::id);
   return former;
 }
 
@@ -299,13 +296,10 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
   lists_former_process_ = self == nullptr || self->incarnation != incarnation_;
   // The queues rest until the cluster has committed that this process is up. Another partition may delay that for any
   // time, and clients that stayed would get no replies.
-  if (lists_former_process_ && queues_run_)
-    actions.push_back(CloseSessions{self == nullptr ? kNodeRemovedReason : kShutdownReason});
+  if (lists_former_process_ && queues_run_ && self != nullptr) actions.push_back(CloseSessions{kShutdownReason});
+  actions.push_back(ReviewSessions{});
   for (const QueueOwnership& queue : former.queues)
     if (same_queue(queue, catalog_) == nullptr) actions.push_back(ReviewMissingQueue{queue});
-  for (const broker::VhostDefinition& vhost : former.vhosts)
-    if (catalog_.vhost(vhost.id) == nullptr)
-      actions.push_back(CloseSessions{vhost_deleted_reason(vhost.name), vhost.id});
   // A process that has not been up yet has nothing to lose, and messages that arrive now are meant for it.
   if (queues_run_) compare_nodes(former, actions);
   if (std::vector<broker::OwnerChanged> moves = owner_changes(former.queues, catalog_); !moves.empty())
@@ -314,6 +308,7 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
     actions.push_back(ReconcileQueues{});
     actions.push_back(ApplyPolicies{.to_all = true});
     if (was_marked_down(former)) actions.push_back(ReconcileQueues{.hosted = true});
+    if (has_begun_draining(former)) actions.push_back(TransferQueues{});
   } else if (is_registered()) {
     queues_run_ = true;
     actions.push_back(StartQueues{});
@@ -357,6 +352,11 @@ bool CatalogReplica::was_marked_down(const Former& former) const {
   const auto self = std::ranges::find(former.nodes, self_, &broker::NodeDefinition::id);
   if (self == former.nodes.end() || self->incarnation != incarnation_ || !is_registered()) return false;
   return !self->running || self->down_count != catalog_.node(self_)->down_count;
+}
+
+bool CatalogReplica::has_begun_draining(const Former& former) const {
+  const auto self = std::ranges::find(former.nodes, self_, &broker::NodeDefinition::id);
+  return self != former.nodes.end() && !self->draining && is_registered() && catalog_.node(self_)->draining;
 }
 
 std::shared_ptr<const broker::CatalogImage> CatalogReplica::image() const {

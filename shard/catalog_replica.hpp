@@ -94,12 +94,12 @@ struct UpdatePartitions {
   std::vector<QueueId> queues;  // their first partitions; some may be deleted
 };
 
-// Closes the connections to the vhost or of the user. If neither is set, closes all.
+// Closes all connections, because this process does not serve.
 struct CloseSessions {
   std::string reason;
-  VhostId vhost = {};
-  std::string user = {};
 };
+// Closes the connections for which the catalog has a close_reason().
+struct ReviewSessions {};
 struct WriteLog {
   LogLine line;
 };
@@ -107,7 +107,7 @@ struct WriteLog {
 using CatalogAction =
     std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, KeepQueues, ApplyPolicies, TransferQueues,
                  CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, AwaitPeer, DropPeer, ResolvePeer,
-                 RestartPeer, ChangeOwners, UpdatePartitions, CloseSessions, WriteLog, ReportUnsyncedPromotion>;
+                 RestartPeer, ChangeOwners, UpdatePartitions, CloseSessions, ReviewSessions, WriteLog, ReportUnsyncedPromotion>;
 // In the order in which the shard must take them, before it applies anything else.
 using CatalogActions = std::vector<CatalogAction>;
 
@@ -170,7 +170,6 @@ class CatalogReplica {
   struct Former {
     std::vector<QueueOwnership> queues;
     std::vector<broker::NodeDefinition> nodes;
-    std::vector<broker::VhostDefinition> vhosts;  // by id
     std::vector<std::uint64_t> generations;
   };
 
@@ -191,6 +190,7 @@ class CatalogReplica {
   Former describe() const;
   void compare_nodes(const Former& former, CatalogActions& actions) const;
   bool was_marked_down(const Former& former) const;
+  bool has_begun_draining(const Former& former) const;
 
   NodeId self_;
   std::uint64_t incarnation_;

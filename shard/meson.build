@@ -66,6 +66,7 @@ shard_control_sources = files(
   'queues/queue_reconciler.cpp',
   'queues/transfer_requests.cpp',
   'queues/verify_requests.cpp',
+  'sessions/close_reasons.cpp',
   'sessions/connection_totals.cpp',
   'status/alarms.cpp',
   'status/count_rows.cpp',

@@ -71,9 +71,9 @@ void Registry::evict_all() {
   for (const auto& [client, user] : registrants_) effects_.outputs.emplace_back(Evict{client});
 }
 
-void Registry::evict_user(const std::string& deleted) {
+void Registry::evict_deleted_users(const broker::Catalog& catalog) {
   for (const auto& [client, user] : registrants_)
-    if (user == deleted) effects_.outputs.emplace_back(Evict{client});
+    if (!user.empty() && catalog.find_user(user) == nullptr) effects_.outputs.emplace_back(Evict{client});
 }
 
 void Registry::evict_from(const std::string& vhost, const Connection& process) {

@@ -47,8 +47,8 @@ class Registry {
   void on_completed(std::uint64_t number, const MaybeError& failure);
   // The leader took this process for lost, and removes the registrations of its clients.
   void evict_all();
-  // The user was deleted.
-  void evict_user(const std::string& user);
+  // Ends the connections that have registered instances as a user whom the catalog does not have.
+  void evict_deleted_users(const broker::Catalog& catalog);
   // The store is about to drop the vhost, with the registrations of this process in it.
   void evict_from(const std::string& vhost, const Connection& process);
   // Clients may have lists from this node whose state the cluster has discarded, and would ignore those with an

@@ -140,6 +140,7 @@ void ControlPlane::apply(const cluster::CommittedSnapshot& item) {
   held.set_catalog_number(held.catalog_number() + 1);
   const std::uint64_t down_count = down_count_of(catalog(), shard_.settings.identity.self);
   shard_.follower.replace_catalog(*image, std::move(of_this_shard));
+  host_.registry().review_clients();
   if (is_serving() && down_count_of(catalog(), shard_.settings.identity.self) > down_count)
     shard_.pending.warn(kMarkedDown);
   host_.replies().limit(catalog().revision());

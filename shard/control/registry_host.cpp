@@ -148,11 +148,15 @@ RegistryHost::Writes RegistryHost::on_catalog_changed(const broker::CatalogChang
       registry_.evict_from(deleted->vhost.name, process());
       store_.drop_vhost(deleted->vhost.name);
       has_dropped = true;
-    } else if (const auto* user = std::get_if<broker::UserDeleted>(&change)) {
-      registry_.evict_user(user->name);
-      is_due_ = true;
+    } else if (std::holds_alternative<broker::UserDeleted>(change)) {
+      review_clients();
     }
   return has_dropped ? take_changes(false) : Writes();
+}
+
+void RegistryHost::review_clients() {
+  registry_.evict_deleted_users(catalog_);
+  is_due_ = true;
 }
 
 RegistryHost::Writes RegistryHost::take_changes(bool are_own) {

@@ -48,6 +48,8 @@ class RegistryHost {
                std::vector<registry::Command> commands);
   Writes on_catalog_changed(const broker::CatalogChanges& applied);
   void replace(registry::RegistryStore next);
+  // Ends the registrations of deleted users. Must be called after a snapshot has replaced the catalog.
+  void review_clients();
 
   // ---- the end of a step ----
 

@@ -1,7 +1,11 @@
-// The texts of connection.close when a node closes its clients (docs/reference/conformance.md, 8.1).
+// Why a node closes its clients, with the texts of connection.close (docs/reference/conformance.md, 8.1).
 #pragma once
 
+#include <optional>
 #include <string>
+
+#include "broker/catalog/catalog.hpp"
+#include "broker/session/session_state.hpp"
 
 namespace warren::shard {
 
@@ -15,7 +19,8 @@ inline constexpr const char* kIncompleteTooSlowReason =
 inline constexpr const char* kOpenTransactionsReason =
     "the open transactions of this connection hold the memory alarm; commit smaller transactions";
 
-inline std::string vhost_deleted_reason(const std::string& vhost) { return "vhost '" + vhost + "' is deleted"; }
-inline std::string user_deleted_reason(const std::string& user) { return "user '" + user + "' is deleted"; }
+// Returns why this catalog does not let the connection stay open; none: it may. The rule reads only the present state.
+// So it gives the same answer after a command, after a snapshot that contains it, and after a move between shards.
+std::optional<std::string> close_reason(const broker::session::SessionState& session, const broker::Catalog& catalog);
 
 }  // namespace warren::shard

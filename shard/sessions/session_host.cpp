@@ -102,7 +102,7 @@ void SessionHost::on(SessionMoved& input) {
   session.on_moved(settings_.shard, context_);
   const SessionState& state = session.session_state();
   connections_.add(state.vhost, state.user);
-  if (const auto reason = refuses_clients_ ? kShutdownReason : missed_close(state, context_.catalog))
+  if (const auto reason = refuses_clients_ ? kShutdownReason : close_reason(state, context_.catalog))
     session.force_close(*reason, context_);
 }
 
@@ -178,9 +178,14 @@ void SessionHost::set_sender(SessionId id) {
   sender_commands_from_ = commands_.size();
 }
 
-void SessionHost::execute(const CloseSessions& action) {
-  close(action.reason, [&](const broker::session::SessionState& state) {
-    return (!action.vhost || state.vhost == action.vhost) && (action.user.empty() || state.user == action.user);
+void SessionHost::execute(const CloseSessions& action) { close_all(action.reason); }
+
+void SessionHost::execute(const ReviewSessions&) {
+  sessions_.for_each([&](SessionId id, std::unique_ptr<SessionEntry>& entry) {
+    const std::optional<std::string> reason = close_reason(entry->session.session_state(), context_.catalog);
+    if (!reason) return;
+    touch(id, *entry);
+    entry->session.force_close(*reason, context_);
   });
 }
 

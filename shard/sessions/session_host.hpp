@@ -29,6 +29,7 @@
 namespace warren::shard {
 
 struct CloseSessions;
+struct ReviewSessions;
 struct UpdatePartitions;
 
 // Sessions append what they send to the pending messages. Requires: all references outlive this.
@@ -84,6 +85,7 @@ class SessionHost {
     for_each([&](Session& session, SessionContext& context) { session.on_peer_change(change, context); });
   }
   void execute(const CloseSessions& action);
+  void execute(const ReviewSessions& action);
   void execute(const UpdatePartitions& action);
   // Lets the sessions use the new owners, and then sends ReclaimsSent to the quorum queues among them.
   // `forwarded`: see broker::OwnersMoved.

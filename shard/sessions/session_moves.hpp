@@ -2,8 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
-#include <string>
 
 #include "broker/catalog/catalog.hpp"
 #include "shard/shard_io.hpp"
@@ -13,8 +11,5 @@ namespace warren::shard {
 // Whether a shard with this catalog and this number of sessions takes the session. Otherwise it sends it back: the
 // client must not see an older catalog than before, and the clients of one queue must not crowd on one shard.
 bool accepts_session(const SessionMoved& moved, const broker::Catalog& catalog, std::size_t sessions);
-
-// The reason why the session would have been closed, had it been on a shard during the latest changes of the catalog.
-std::optional<std::string> missed_close(const broker::session::SessionState& session, const broker::Catalog& catalog);
 
 }  // namespace warren::shard

@@ -79,16 +79,16 @@ TEST_CASE_FIXTURE(ReplicaFixture, "a deleted vhost closes its sessions after its
   go_up();
   CHECK(find<ReconcileQueue>(replica.apply(declare_queue()).actions) != nullptr);
   const CatalogActions actions = replica.apply(broker::DeleteVhost{"v"}).actions;
-  REQUIRE(find<CloseSessions>(actions) != nullptr);
-  CHECK(find<CloseSessions>(actions)->reason == "vhost 'v' is deleted");
   CHECK(find<DropQueue>(actions) != nullptr);
-  CHECK(std::holds_alternative<CloseSessions>(actions.back()));
+  CHECK(std::holds_alternative<ReviewSessions>(actions.back()));
 }
 
 TEST_CASE_FIXTURE(ReplicaFixture, "a node that an operator drains closes its clients and hands its queues over") {
   go_up();
-  const CatalogActions actions = replica.apply(broker::SetDraining{kSelf, true}).actions;
-  CHECK(find<CloseSessions>(actions) != nullptr);
+  CatalogActions actions;
+  SUBCASE("by a command") { actions = replica.apply(broker::SetDraining{kSelf, true}).actions; }
+  SUBCASE("by a snapshot") { actions = replace_after({broker::SetDraining{kSelf, true}}); }
+  CHECK(find<ReviewSessions>(actions) != nullptr);
   CHECK(find<TransferQueues>(actions) != nullptr);
   CHECK_FALSE(replica.is_serving());
   // A move may have waited for this node.
@@ -104,9 +104,6 @@ TEST_CASE_FIXTURE(ReplicaFixture, "a snapshot has the same effect as the command
   REQUIRE(find<DropPeer>(lost) != nullptr);
   CHECK(find<DropPeer>(lost)->lost.node == kOther);
   CHECK(find<DropPeer>(lost)->reset_connection);
-  const CatalogActions deleted = replace_after({broker::DeleteVhost{"v"}});
-  REQUIRE(find<CloseSessions>(deleted) != nullptr);
-  CHECK(find<CloseSessions>(deleted)->reason == "vhost 'v' is deleted");
 }
 
 TEST_CASE_FIXTURE(ReplicaFixture, "a queue that a snapshot lacks is reviewed, because a later entry may declare it") {

@@ -166,6 +166,36 @@ TEST_CASE("a shard that knows that all have its catalog confirms an existing def
   CHECK(node.take_output(client) == "exchange.declare-ok exchange.declare-ok");
 }
 
+TEST_CASE("a snapshot closes the connections that its commands would have closed") {
+  ShardGroup node(2);
+  const SessionId client = node.connect(1);
+  broker::CatalogImage present;
+  REQUIRE(present.read_snapshot(broker::catalog_snapshot(node.shard(0).catalog())));
+  broker::Catalog next;
+  (void)present.restore(next);
+  std::string expected = "connection.close";
+  SUBCASE("nothing has changed") { expected.clear(); }
+  SUBCASE("the user is deleted") { REQUIRE(next.apply(broker::DeleteUser{"guest"}).ok()); }
+  SUBCASE("the vhost is deleted") { REQUIRE(next.apply(broker::DeleteVhost{"/"}).ok()); }
+  SUBCASE("the node is drained") { REQUIRE(next.apply(broker::SetDraining{NodeId(1), true}).ok()); }
+  SUBCASE("the id of the vhost belongs to another one") {
+    const broker::NodeDefinition self = *next.node(NodeId(1));
+    const VhostId id = next.find_vhost("/")->id;
+    next.reset();
+    for (const broker::Command& command : broker::default_definitions("hash", {.vhost = "other"}))
+      REQUIRE(next.apply(command).ok());
+    REQUIRE(next.apply(broker::AddNode{self.name, self.kind, self.host, self.cluster_port}).ok());
+    REQUIRE(next.apply(broker::NodeUp{self.id, self.incarnation, self.host, self.cluster_port}).ok());
+    REQUIRE(next.find_vhost("other")->id == id);
+  }
+  const auto image = std::make_shared<broker::CatalogImage>();
+  REQUIRE(image->read_snapshot(broker::catalog_snapshot(next)));
+  ShardBatch batch;
+  batch.catalog_image = image;
+  node.step(1, BatchReceived{std::move(batch)});
+  CHECK(node.take_output(client) == expected);
+}
+
 TEST_CASE("a forced recovery gives its own epochs and queue ids, on every shard and after a restart") {
   DiskNode node(2);
   const QueueId last = node.shard(0).catalog().counters().queue;

@@ -10,9 +10,12 @@
 namespace warren::broker {
 namespace {
 
-// A new generation skips a random number of queue ids below this bound, so that its ids do not collide with those of
-// other generations. 64 bits leave room for many generations.
+// A new generation skips a random number of queue and exchange ids below this bound, so that its ids do not collide
+// with those of other generations. 64 bits leave room for many generations.
 constexpr std::uint64_t kQueuesSkippedMax = std::uint64_t{1} << 40;
+// The id of a vhost has only 32 bits. This leaves room for half a million generations, but not for certainty, so what
+// grants access to a vhost also compares its name.
+constexpr std::uint64_t kVhostsSkippedMax = 1 << 13;
 
 }  // namespace
 
@@ -45,6 +48,8 @@ CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   generations.suspends_members = true;
   if (generations.ids.size() > kGenerationsMax) generations.ids.erase(generations.ids.begin());
   if (generations.starts.size() > kGenerationsMax) generations.starts.erase(generations.starts.begin());
+  counters_.vhost.value += static_cast<std::uint32_t>(1 + generation.id % kVhostsSkippedMax);
+  counters_.exchange.value += 1 + generation.id % kQueuesSkippedMax;
   counters_.epoch_offset = next_epoch_offset(counters_.epoch_offset, generation.founder);
   counters_.queue.value += 1 + generation.id % kQueuesSkippedMax;
   Assigner(*this, changes).fork_epochs(generation.is_by_operator);

@@ -94,7 +94,7 @@ TEST_CASE("a registry without instances and subscribers needs no timer") {
 TEST_CASE("a client that was sent away keeps its instances, although the node serves again") {
   Rig rig;
   rig.call(registration(1));
-  rig.registry.evict_user("app");
+  rig.registry.evict_deleted_users(broker::Catalog());
   rig.run();
   CHECK(rig.take<Evict>().size() == 1);
   rig.registry.add(ClientGone{1, true});

@@ -69,7 +69,7 @@ TEST_CASE("two members never have the same epoch offset") {
       [&](const NodeDefinition& node) { CHECK(offsets.insert(epoch_offset_of(node.id)).second); });
 }
 
-TEST_CASE("two nodes that both force a recovery never assign the same epoch or queue id") {
+TEST_CASE("two nodes that both force a recovery assign different epochs and ids") {
   MirroredCatalogFixture world("abc");
   world.mirror_to_all();
   world.declare("q", 'a');
@@ -87,6 +87,8 @@ TEST_CASE("two nodes that both force a recovery never assign the same epoch or q
   }
   CHECK(one.counters().queue != other.counters().queue);
   CHECK(one.counters().queue > queue);
+  CHECK(one.counters().exchange != other.counters().exchange);
+  CHECK(one.counters().vhost != other.counters().vhost);
 }
 
 TEST_CASE(
