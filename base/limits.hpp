@@ -85,8 +85,8 @@ inline constexpr std::int64_t kPublishWindowBytes = 8 << 20;
 inline constexpr std::int64_t kBulkWindowBytes = 512 << 10;
 inline constexpr std::int64_t kBulkWindowBytesMax = 16 << 20;
 
-// Bytes of messages that one x-recent-history exchange keeps, whatever their number. The newest message is kept
-// whatever its size.
+// Bytes of messages that one x-recent-history exchange keeps, whatever their number. The newest message may be
+// larger. ShardSettings::history_bytes bounds the sum over all exchanges.
 inline constexpr std::size_t kHistoryBytesMax = 32 << 20;
 
 // Cached routes per shard.

@@ -90,6 +90,7 @@ Shard::Shard(ShardSettings settings)
              .control = *control_}) {
   // Random, because numbers of a former process must not be used again. Half of the range is left.
   queues_.dead_letter_publisher().start(address_of(broker::Service::dead_letters), rng_.next() >> 1);
+  publishers_.history().set_limit(settings_.history_bytes);
   // Must come before the catalog: new writes follow what the WAL holds.
   wal_tracker_.restore(std::exchange(settings_.wal, {}));
   wal_tracker_.ensure_buffer();
@@ -178,6 +179,7 @@ void Shard::on(ResourceUsage& input) {
     settings_.disk_free_limit_bytes = input.limits->disk_free_limit_bytes;
     settings_.divide_memory(input.memory_used_bytes - std::min(input.memory_used_bytes, input.message_bytes));
     wal_tracker_.change_settings(settings_.storage);
+    publishers_.history().set_limit(settings_.history_bytes);
   }
   flow_.alarms().check(input, settings_.memory_high_watermark_bytes, settings_.disk_free_limit_bytes);
   queries_.record_usage(input, sessions_.counts().interval());

@@ -41,6 +41,7 @@ struct ShardSettings {
   std::uint64_t disk_free_limit_bytes = 0;
   std::uint64_t hot_bytes = 32 << 20;                // of ready messages in memory, while the node has enough of it
   std::uint64_t incomplete_bytes = kUnlimitedBytes;  // of messages that clients have begun; see IncompleteMessages
+  std::uint64_t history_bytes = kUnlimitedBytes;  // of the whole node; see ExchangeHistory
   std::int64_t bulk_window_bytes = limits::kBulkWindowBytes;  // see BulkWindow
   std::int64_t step_units = WorkBudget::kStepUnits;           // work per step; less makes clients take turns more often
   // The initial catalog, the same on every shard: the stored image or, if there is none, the result of these commands.
@@ -65,6 +66,8 @@ struct ShardSettings {
     storage.unsynced_bytes_max = std::min(StorageSettings().unsynced_bytes_max, std::max(share / 8, kPartBytesMin));
     // With a watermark of zero, an operator blocks publishers on a node that does not lack memory.
     incomplete_bytes = watermark == 0 ? kUnlimitedBytes : std::max(share / 4, 4 * kPartBytesMin);
+    // Dropped history does not come back, so its limit does not follow the other uses of memory.
+    if (watermark != 0) history_bytes = watermark / 16;
   }
 };
 

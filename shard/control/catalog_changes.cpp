@@ -141,6 +141,7 @@ void ControlPlane::apply(const cluster::CommittedSnapshot& item) {
   const std::uint64_t down_count = down_count_of(catalog(), shard_.settings.identity.self);
   shard_.follower.replace_catalog(*image, std::move(of_this_shard));
   host_.registry().review_clients();
+  shard_.publishers.history().drop_deleted();
   if (is_serving() && down_count_of(catalog(), shard_.settings.identity.self) > down_count)
     shard_.pending.warn(kMarkedDown);
   host_.replies().limit(catalog().revision());

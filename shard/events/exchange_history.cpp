@@ -1,5 +1,6 @@
 #include "shard/events/exchange_history.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -9,15 +10,66 @@
 
 namespace warren::shard {
 
+void ExchangeHistory::set_limit(std::size_t bytes_max) {
+  bytes_max_ = bytes_max;
+  enforce_limit();
+}
+
 void ExchangeHistory::add(broker::HistoryMessage memory) {
   const broker::Exchange* exchange = catalog_.exchange(memory.exchange);
-  if (exchange == nullptr) return;
+  const std::size_t bytes = memory.message->footprint_bytes();
+  // A message that can never be kept must not displace all other ones first.
+  if (exchange == nullptr || bytes > bytes_max_) return;
   History& history = histories_[memory.exchange];
-  history.bytes += memory.message->footprint_bytes();
+  if (history.messages.empty()) {
+    history.vhost = exchange->definition.vhost;
+    std::list<ExchangeId>& exchanges = tenants_[history.vhost].exchanges;
+    history.place = exchanges.insert(exchanges.end(), memory.exchange);
+  }
+  Tenant& tenant = tenants_.at(history.vhost);
+  tenant.exchanges.splice(tenant.exchanges.end(), tenant.exchanges, history.place);
   history.messages.push_back(std::move(memory.message));
-  const auto is_over = [&] { return history.bytes > limits::kHistoryBytesMax && history.messages.size() > 1; };
-  while (history.messages.size() > exchange->type->history_size() || is_over())
-    history.bytes -= history.messages.pop_front()->footprint_bytes();
+  history.bytes += bytes;
+  tenant.bytes += bytes;
+  bytes_ += bytes;
+  const auto is_over = [&] {
+    return history.bytes > limits::kHistoryBytesMax || history.messages.size() > exchange->type->history_size();
+  };
+  while (history.messages.size() > 1 && is_over()) drop_oldest(memory.exchange);
+  enforce_limit();
+}
+
+void ExchangeHistory::drop_oldest(ExchangeId exchange) {
+  History& history = *histories_.find(exchange);
+  Tenant& tenant = tenants_.at(history.vhost);
+  const std::size_t bytes = history.messages.pop_front()->footprint_bytes();
+  history.bytes -= bytes;
+  tenant.bytes -= bytes;
+  bytes_ -= bytes;
+  if (!history.messages.empty()) return;
+  tenant.exchanges.erase(history.place);
+  if (tenant.exchanges.empty()) tenants_.erase(history.vhost);
+  histories_.erase(exchange);
+}
+
+void ExchangeHistory::drop(ExchangeId exchange) {
+  while (histories_.contains(exchange)) drop_oldest(exchange);
+}
+
+void ExchangeHistory::enforce_limit() {
+  while (bytes_ > bytes_max_) {
+    const VhostId largest =
+        std::ranges::max_element(tenants_, {}, [](const auto& entry) { return entry.second.bytes; })->first;
+    while (bytes_ > bytes_max_ && tenants_.contains(largest)) drop_oldest(tenants_.at(largest).exchanges.front());
+  }
+}
+
+void ExchangeHistory::drop_deleted() {
+  std::vector<ExchangeId> deleted;
+  histories_.for_each([&](ExchangeId id, const History&) {
+    if (catalog_.exchange(id) == nullptr) deleted.push_back(id);
+  });
+  for (const ExchangeId id : deleted) drop(id);
 }
 
 void ExchangeHistory::apply_changes(const broker::CatalogChanges& applied) {
@@ -26,7 +78,7 @@ void ExchangeHistory::apply_changes(const broker::CatalogChanges& applied) {
     if (const auto* created = std::get_if<broker::BindingCreated>(&change))
       replay(created->binding);
     else if (const auto* deleted = std::get_if<broker::ExchangeDeleted>(&change))
-      histories_.erase(deleted->exchange.id);
+      drop(deleted->exchange.id);
   }
 }
 

@@ -38,7 +38,8 @@ class HistoryFixture {
   void store(std::string_view exchange, MessageRef kept) {
     history_.add({catalog.exchange_record(exchange).definition.id, std::move(kept)});
   }
-  void store_stale(ExchangeId exchange, MessageRef kept) { history_.add({exchange, std::move(kept)}); }
+  void set_limit(std::size_t bytes) { history_.set_limit(bytes); }
+  void store_by_id(ExchangeId exchange, MessageRef kept) { history_.add({exchange, std::move(kept)}); }
 
   // Queue and routing key of each message sent since the last call.
   Names sent() {
@@ -123,7 +124,7 @@ TEST_CASE("the history is deleted with its exchange, and later messages for it a
   fixture.store("h", message("1"));
   const ExchangeId gone = fixture.catalog.exchange_record("h").definition.id;
   fixture.apply(broker::DeleteExchange{fixture.catalog.vhost(), "h"});
-  fixture.store_stale(gone, message("2"));
+  fixture.store_by_id(gone, message("2"));
   fixture.declare("h", 5);
   fixture.apply(fixture.catalog.queue_binding("h", "q"));
   CHECK(fixture.sent().empty());
@@ -143,6 +144,36 @@ TEST_CASE("a history is limited in bytes: the oldest messages are dropped, but n
   fixture.store("h", message("6", kThird));
   fixture.apply(fixture.catalog.queue_binding("h", "q", "third"));
   CHECK(fixture.sent() == Names{"q 6"});
+}
+
+TEST_CASE("all histories share a limit, and the vhost with the most bytes pays for it") {
+  constexpr std::size_t kBodyBytes = 1000;
+  const std::size_t each = message("1", kBodyBytes)->footprint_bytes();
+  HistoryFixture fixture;
+  fixture.set_limit(4 * each);
+  fixture.declare("h", 100);
+  fixture.catalog.declare_queue("q");
+  fixture.store("h", message("1", kBodyBytes));
+  fixture.apply(broker::AddVhost{"greedy"});
+  for (const char* name : {"a", "b", "c", "d", "e"}) {
+    broker::ExchangeDefinition exchange;
+    exchange.vhost = fixture.catalog.catalog().find_vhost("greedy")->id;
+    exchange.name = name;
+    exchange.type = "x-recent-history";
+    fixture.apply(broker::DeclareExchange{exchange});
+    const ExchangeId id = fixture.catalog.catalog().find_exchange(exchange.vhost, name)->definition.id;
+    fixture.store_by_id(id, message("x", kBodyBytes));
+  }
+  fixture.store("h", message("2", kBodyBytes));
+  fixture.store("h", message("too large", 4 * each));
+  fixture.apply(fixture.catalog.queue_binding("h", "q"));
+  CHECK(fixture.sent() == Names{"q 1", "q 2"});
+  fixture.store("h", message("3", kBodyBytes));
+  fixture.apply(fixture.catalog.queue_binding("h", "q", "another"));
+  CHECK(fixture.sent() == Names{"q 2", "q 3"});
+  fixture.set_limit(0);
+  fixture.apply(fixture.catalog.queue_binding("h", "q", "third"));
+  CHECK(fixture.sent().empty());
 }
 
 }  // namespace warren::shard
