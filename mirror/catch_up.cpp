@@ -90,22 +90,28 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
                           ReplicatorEffects& effects) {
   progress.rate_limiter.pause();
   // A new mirror waits until an operator requests the catch-up or consumers have removed all messages that it lacks.
-  if (!is_catch_up_wanted(progress) && !progress.missing.empty()) return;
+  if (!is_catch_up_wanted(progress) && !progress.missing.empty()) return progress.collected.clear();
   // While publishers wait for confirms, only one batch of catch-up is in flight. A new message would otherwise queue
   // behind up to 8 MiB of older ones.
   const std::size_t window = pending_confirms_.empty() ? kCatchUpWindowBytes : 1;
   while (progress.unacked_bytes < window && !progress.loading) {
-    if (!progress.rate_limiter.try_acquire(catch_up_rate(progress, now.instant_ms), now.instant_ms)) return;
+    const std::uint64_t rate = catch_up_rate(progress, now.instant_ms);
+    if (!progress.rate_limiter.try_acquire(rate, now.instant_ms)) return;
     if (!progress.collected.empty()) {
       send_collected(progress, queue.stored_time(now), effects);
       continue;
     }
+    progress.charge(effects.catch_up_budget);
+    if (!progress.missing.empty() && !effects.catch_up_budget.may_read(queue_.id, progress.node)) return;
     // A message may be paged out to a chunk that the search has already passed, and is then found neither in the later
     // chunks nor in memory. Catch-up therefore ends only after a search that began at the first chunk and found nothing
     // in either place.
     const bool looks_at_all = progress.next_chunk == std::pair<Level, Position>{};
     if (read_next_chunk(progress, queue, effects)) return;
-    collect_missing(progress, queue, queue.stored_time(now));
+    // What is collected blocks a part of the budget until it is sent, so that must not take long.
+    std::size_t bytes_max = std::min(kCollectedBytesMax, effects.catch_up_budget.read_bytes_max());
+    if (rate != 0) bytes_max = std::min<std::uint64_t>(bytes_max, std::max<std::uint64_t>(rate, kCatchUpBatchBytes));
+    collect_missing(progress, queue, bytes_max, queue.stored_time(now));
     if (progress.collected.empty() && looks_at_all) return finish_catch_up(progress, queue, effects);
   }
 }
@@ -131,11 +137,12 @@ void Replicator::finish_catch_up(MirrorProgress& progress, const broker::QueueMe
 }
 
 // A scan of all messages in memory is expensive, so one scan collects messages for many batches.
-void Replicator::collect_missing(MirrorProgress& progress, const broker::QueueMessages& queue, const Now& now) const {
-  std::size_t bytes = 0;
+void Replicator::collect_missing(MirrorProgress& progress, const broker::QueueMessages& queue, std::size_t bytes_max,
+                                 const Now& now) const {
+  progress.read_bytes = 0;
   queue.for_each_in_memory([&](const QueuedMessage& queued, bool) {
-    if (bytes >= kCollectedBytesMax || !progress.missing.contains(queued.position)) return;
-    bytes += queued.message->footprint_bytes();
+    if (progress.read_bytes > bytes_max || !progress.missing.contains(queued.position)) return;
+    progress.read_bytes += queued.message->footprint_bytes();
     progress.collected.push_back(
         {queued.message, queued.position, to_wall(queued.deadline, now), queued.redelivered != 0});
   });
@@ -146,7 +153,7 @@ void Replicator::collect_missing(MirrorProgress& progress, const broker::QueueMe
 void Replicator::send_collected(MirrorProgress& progress, const Now& now, ReplicatorEffects& effects) {
   broker::WalRecordWriter writer;
   ByteBuffer buffer;
-  buffer.extend(kCatchUpBatchBytes);
+  buffer.extend(std::min(kCatchUpBatchBytes, progress.read_bytes));
   buffer.clear();
   writer.begin(std::move(buffer));
   std::vector<PositionRange> sent;
@@ -180,7 +187,10 @@ bool Replicator::read_next_chunk(MirrorProgress& progress, const broker::QueueMe
   const auto has_missing = [&](Level, Position first, const broker::ChunkIndex::Chunk& chunk) {
     if (!chunk.stored || !progress.missing.intersects(first, chunk.last)) return false;
     for (Position position = first; position <= chunk.last; ++position)
-      if (!chunk.removed.test(position - first) && progress.missing.contains(position)) return true;
+      if (!chunk.removed.test(position - first) && progress.missing.contains(position)) {
+        progress.read_bytes = chunk.body_bytes + chunk.messages * sizeof(broker::Message);
+        return true;
+      }
     return false;
   };
   const std::pair<Level, Position> from = std::exchange(progress.next_chunk, {});

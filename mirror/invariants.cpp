@@ -119,8 +119,12 @@ void Mirror::check_invariants() const {
 }
 
 void MirrorHost::check_invariants() const {
-  mirrors_.for_each([this](QueueId id, const std::unique_ptr<LocalMirror>& hosted) {
+  std::size_t deferred_bytes = 0;
+  mirrors_.for_each([&](QueueId id, const std::unique_ptr<LocalMirror>& hosted) {
     hosted->mirror.check_invariants();
+    deferred_bytes += hosted->deferred_bytes;
+    WARREN_CHECK(hosted->mirror.deferred_bytes() <= hosted->deferred_bytes,
+                 "the deferred batches of a mirror are counted");
     WARREN_CHECK(!hosted->ack_due || std::ranges::count(ack_due_, id) != 0, "a mirror whose ack is due is listed");
     WARREN_CHECK(!hosted->is_pending || std::ranges::count(pending_, id) != 0,
                  "a mirror that waits for the WAL is listed");
@@ -128,6 +132,7 @@ void MirrorHost::check_invariants() const {
         !hosted->mirror.has_pending_acks() || hosted->ack_due || hosted->is_pending || catalog_.queue(id) == nullptr,
         "a mirror with unacked batches will be asked for its ack");
   });
+  WARREN_CHECK(deferred_bytes == deferred_bytes_, "the host has the sum of the deferred batches");
 }
 
 }  // namespace warren::mirror

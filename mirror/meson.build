@@ -1,5 +1,6 @@
 mirror_sources = files(
   'catch_up.cpp',
+  'catch_up_budget.cpp',
   'digest_scan.cpp',
   'election.cpp',
   'invariants.cpp',

@@ -119,7 +119,7 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
   wrote_wal_ = false;
   // A deferred batch is acknowledged although it is only in memory. That is safe, because the owner counts no ack
   // before the catch-up is complete; the ack only opens its window for more.
-  if (defer(batch)) return unacked_batches_.push_back({received_batch_, positions_write_});
+  if (effects.may_defer && defer(batch)) return unacked_batches_.push_back({received_batch_, positions_write_});
   // A conflict with a chunk would stop apply() half-way, and cost the table of senders. Found in advance, it restarts
   // replication with the messages still matching the table.
   if (const auto conflicts = find_conflicts(*this, levels_, deferred_); !conflicts.empty()) {

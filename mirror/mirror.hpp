@@ -35,6 +35,8 @@ struct MirrorEffects {
   // The disk does not keep up, so the mirror refuses batches. An owner that does not wait for this mirror would
   // otherwise fill this node's memory with them.
   bool is_disk_behind = false;
+  // The mirrors of this shard have room to keep further batches of a catch-up until it is complete.
+  bool may_defer = true;
 };
 
 // The copy of a queue on a node that does not own it. It has no consumers and decides nothing: it applies the records
@@ -97,6 +99,8 @@ class Mirror final : public broker::QueueMessages {
   bool is_at(ReplicationId replication_id, std::uint64_t number) const {
     return replication_id != 0 && replication_id == replication_id_ && number == received_batch_ && deferred_.empty();
   }
+  // The size of the batches that wait in memory for the end of the catch-up.
+  std::size_t deferred_bytes() const { return deferred_.empty() ? 0 : deferred_bytes_; }
   // Whether a chunk will be dropped; its messages that are still valid are in memory too.
   bool is_stale_chunk(broker::Level level, Position chunk) const { return stale_chunks_.contains({level, chunk}); }
   void check_invariants() const;

@@ -36,6 +36,7 @@ broker::QueueContents MirrorHost::take(QueueId id) {
 
 void MirrorHost::erase(LocalMirror& hosted) {
   paging_.remove(hosted.paged);
+  deferred_bytes_ -= hosted.deferred_bytes;
   mirrors_.erase(hosted.mirror.ref().id);
 }
 
@@ -59,9 +60,13 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
   hosted->owner = from;
   const bool was_damaged = hosted->mirror.copy().trust == broker::Trust::damaged;
   std::vector<ReplicationMessage> replies;
-  MirrorEffects out{
-      effects.wal,           effects.next_write, replies, effects.erased_chunks, reserved.empty() ? nullptr : &reserved,
-      effects.is_disk_behind};
+  MirrorEffects out{.wal = effects.wal,
+                    .next_write = effects.next_write,
+                    .replies = replies,
+                    .erased_chunks = effects.erased_chunks,
+                    .reserved = reserved.empty() ? nullptr : &reserved,
+                    .is_disk_behind = effects.is_disk_behind,
+                    .may_defer = deferred_bytes_ < effects.deferred_bytes_max};
   if (const auto* start = std::get_if<StartReplication>(&message.content))
     hosted->mirror.on(*start, out);
   else if (const auto* batch = std::get_if<ReplicationBatch>(&message.content))
@@ -69,6 +74,8 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
   else if (std::holds_alternative<StampRequest>(message.content))
     replies.push_back(
         {message.queue, StampResponse{hosted->mirror.copy(), has_stopped_in_order_, hosted->mirror.known_end()}});
+  deferred_bytes_ -= std::exchange(hosted->deferred_bytes, hosted->mirror.deferred_bytes());
+  deferred_bytes_ += hosted->deferred_bytes;
   if (was_damaged && hosted->mirror.copy().trust != broker::Trust::damaged) ++repaired_copies_;
   on_verify_request(*hosted, message.content, effects, replies);
   paging_.update(hosted->paged);

@@ -28,6 +28,8 @@ struct MirrorHostEffects {
   std::uint64_t next_write = 1;     // the WAL write that will have the records
   std::uint64_t durable_write = 0;  // WAL writes up to it are durable
   bool is_disk_behind = false;      // see MirrorEffects
+  // The limit for Mirror::deferred_bytes() of all mirrors together. It is exceeded by at most one batch.
+  std::size_t deferred_bytes_max = SIZE_MAX;
 };
 
 // Passes each replication message to its mirror, and sends the acks. A mirror is not asked for its ack after each
@@ -91,6 +93,7 @@ class MirrorHost {
     broker::PagedMessages paged{mirror};
     NodeId owner;                           // the sender of the last message that was accepted
     std::optional<DigestScan> digest_scan;  // requested by its owner
+    std::size_t deferred_bytes = 0;         // of the mirror, after its last message
     // One of these two is set while the mirror has unacked batches, unless its queue is deleted.
     bool ack_due = false;     // is in ack_due_
     bool is_pending = false;  // is in pending_
@@ -112,8 +115,9 @@ class MirrorHost {
   // The queues that still exist, and of which this process has dropped a mirror. The WAL has a removal of their
   // messages, and a later mirror may get the same ones again, so it is no first copy (Mirror::Mirror).
   std::set<QueueId> dropped_;
-  std::vector<QueueId> ack_due_;  // mirrors with input or a sync since the last send_acks()
-  std::vector<QueueId> pending_;  // mirrors with acks that wait for the WAL
+  std::vector<QueueId> ack_due_;    // mirrors with input or a sync since the last send_acks()
+  std::vector<QueueId> pending_;    // mirrors with acks that wait for the WAL
+  std::size_t deferred_bytes_ = 0;  // the sum over mirrors_
   bool has_stopped_in_order_ = false;
   std::uint64_t repaired_copies_ = 0;
 };

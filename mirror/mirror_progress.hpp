@@ -15,6 +15,7 @@
 #include "broker/queue/move_timeouts.hpp"
 #include "broker/queue/storage/position_set.hpp"
 #include "broker/queue/storage/types.hpp"
+#include "mirror/catch_up_budget.hpp"
 #include "mirror/messages.hpp"
 
 namespace warren::mirror {
@@ -105,6 +106,15 @@ struct MirrorProgress {
     loading.reset();
     next_chunk = {};
     collected.clear();
+    read_bytes = 0;
+  }
+  // Must follow each change of the state, of unacked_bytes and of read_bytes within the same batch. A disconnected
+  // mirror frees what was read for it.
+  void charge(CatchUpBudget& budget) {
+    const bool is_connected = state != State::disconnected;
+    if (!is_connected) collected.clear();
+    if (collected.empty() && !loading) read_bytes = 0;
+    budget_share.set(budget, node, is_connected ? unacked_bytes + read_bytes : 0);
   }
   // `catch_up_bytes`: the size of a batch of older messages, or 0 for any other batch.
   void on_batch_sent(std::uint64_t index, std::size_t catch_up_bytes) {
@@ -198,6 +208,8 @@ struct MirrorProgress {
   std::pair<broker::Level, Position> next_chunk = {};  // where the search for missing messages continues
   // Missing messages read from memory or a chunk in catching_up, descending: the next one to send is last.
   std::vector<broker::StoredMessage> collected = {};
+  // The size of the last read, of `loading` or for `collected`. It counts until all of its messages are sent.
+  std::size_t read_bytes = 0;
   // The number of the batch that completes catch-up. Counts only in finishing, which ends when that batch is durable.
   std::uint64_t final_batch = 0;
   RateLimiter rate_limiter = {};  // outlasts a restart of replication
@@ -221,6 +233,7 @@ struct MirrorProgress {
   // The batches that are not durable on the mirror. Their numbers have no gaps and end at last_batch. Unless the
   // mirror is disconnected, the last batch that was sent has the index of the owner's last batch.
   Ring<SentBatch> unacked_batches;
+  CatchUpBudget::Share budget_share;
 };
 
 }  // namespace warren::mirror

@@ -164,6 +164,7 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
   else
     propose_joins(effects);
   propose_removals(now.instant_ms, effects);
+  for (MirrorProgress& progress : mirrors_) progress.charge(effects.catch_up_budget);
 }
 
 // The batches for a frozen member would pile up in this node's memory, because confirms do not wait for it and so

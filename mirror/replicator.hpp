@@ -34,6 +34,7 @@ struct ReplicatorEffects {
   broker::OwnerProposals proposals;
   std::vector<broker::AddressedEvent>& events;  // the confirms and other events that may leave now
   std::vector<broker::ChunkRequest>& loads;     // chunks to read for a catch-up
+  CatchUpBudget& catch_up_budget;               // the same in all calls; it outlives the replicator
   // Nodes that have been unreachable, or have processed nothing, for a long time. Replication to them is not started,
   // and publishes that wait for them are rejected.
   std::span<const NodeId> stalled = {};
@@ -168,7 +169,8 @@ class Replicator {
   void catch_up(MirrorProgress& progress, const broker::QueueMessages& queue, const Now& now,
                 ReplicatorEffects& effects);
   void finish_catch_up(MirrorProgress& progress, const broker::QueueMessages& queue, ReplicatorEffects& effects);
-  void collect_missing(MirrorProgress& progress, const broker::QueueMessages& queue, const Now& now) const;
+  void collect_missing(MirrorProgress& progress, const broker::QueueMessages& queue, std::size_t bytes_max,
+                       const Now& now) const;
   void send_collected(MirrorProgress& progress, const Now& now, ReplicatorEffects& effects);
   bool read_next_chunk(MirrorProgress& progress, const broker::QueueMessages& queue, ReplicatorEffects& effects);
   void send(MirrorProgress& progress, std::shared_ptr<const ByteBuffer> records, bool completes,

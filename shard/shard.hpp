@@ -181,7 +181,8 @@ class Shard final : private CatalogFollower {
             wal_tracker_.durable_write(),
             shard_sender_.windows().stalled(),
             shard_sender_.windows().overloaded(),
-            flow_.is_disk_behind()};
+            flow_.is_disk_behind(),
+            settings_.storage.deferred_bytes};
   }
   RepairEffects repair_effects() {
     return {pending_.outbound_replication, store_scheduler_.chunk_requests(), pending_.log};

@@ -41,7 +41,7 @@ struct ShardSettings {
   std::uint64_t disk_free_limit_bytes = 0;
   std::uint64_t hot_bytes = 32 << 20;                // of ready messages in memory, while the node has enough of it
   std::uint64_t incomplete_bytes = kUnlimitedBytes;  // of messages that clients have begun; see IncompleteMessages
-  std::uint64_t history_bytes = kUnlimitedBytes;  // of the whole node; see ExchangeHistory
+  std::uint64_t history_bytes = kUnlimitedBytes;     // of the whole node; see ExchangeHistory
   std::int64_t bulk_window_bytes = limits::kBulkWindowBytes;  // see BulkWindow
   std::int64_t step_units = WorkBudget::kStepUnits;           // work per step; less makes clients take turns more often
   // The initial catalog, the same on every shard: the stored image or, if there is none, the result of these commands.
@@ -64,6 +64,8 @@ struct ShardSettings {
     storage.ready_bytes = std::min(hot_bytes, std::max(share / 8, kPartBytesMin));
     storage.unacked_bytes = std::max(share / 4, kPartBytesMin);
     storage.unsynced_bytes_max = std::min(StorageSettings().unsynced_bytes_max, std::max(share / 8, kPartBytesMin));
+    storage.catch_up_bytes = std::min(StorageSettings().catch_up_bytes, std::max(share / 8, kPartBytesMin));
+    storage.deferred_bytes = std::min(StorageSettings().deferred_bytes, std::max(share / 16, kPartBytesMin));
     // With a watermark of zero, an operator blocks publishers on a node that does not lack memory.
     incomplete_bytes = watermark == 0 ? kUnlimitedBytes : std::max(share / 4, 4 * kPartBytesMin);
     // Dropped history does not come back, so its limit does not follow the other uses of memory.

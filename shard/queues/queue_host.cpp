@@ -354,6 +354,8 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
   if (!blocked_dead_letters_.empty() && !dead_letter_publisher_.full())
     for (const QueueId id : std::exchange(blocked_dead_letters_, {}))
       if (LocalQueue* hosted = find(id)) mark_dirty(*hosted);
+  for (const QueueId id : catch_up_budget_.take_turns())
+    if (LocalQueue* hosted = find(id)) mark_dirty(*hosted);
   for (const QueueId id : dirty_) {
     const OpenQueue hosted = open(id, effects);
     if (!hosted) continue;

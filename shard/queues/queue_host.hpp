@@ -51,11 +51,12 @@ struct HostEffects {
   // Between owners and mirrors.
   std::vector<mirror::OutboundReplication>& outbound_replication;
   std::vector<broker::ChunkRequest>& loads;
-  std::uint64_t next_write = 1;             // the WAL write that will have the records
-  std::uint64_t durable_write = 0;          // WAL writes up to it are durable
-  std::span<const NodeId> stalled = {};     // nodes that do not process what they are sent
-  std::span<const NodeId> overloaded = {};  // see ReplicatorEffects
-  bool is_disk_behind = false;              // see MirrorEffects
+  std::uint64_t next_write = 1;               // the WAL write that will have the records
+  std::uint64_t durable_write = 0;            // WAL writes up to it are durable
+  std::span<const NodeId> stalled = {};       // nodes that do not process what they are sent
+  std::span<const NodeId> overloaded = {};    // see ReplicatorEffects
+  bool is_disk_behind = false;                // see MirrorEffects
+  std::size_t deferred_bytes_max = SIZE_MAX;  // see MirrorHostEffects
 
   mirror::MirrorHostEffects of_mirrors() const {
     return {.wal = wal,
@@ -64,13 +65,15 @@ struct HostEffects {
             .loads = loads,
             .next_write = next_write,
             .durable_write = durable_write,
-            .is_disk_behind = is_disk_behind};
+            .is_disk_behind = is_disk_behind,
+            .deferred_bytes_max = deferred_bytes_max};
   }
-  mirror::ReplicatorEffects of_replicator() const {
+  mirror::ReplicatorEffects of_replicator(mirror::CatchUpBudget& catch_up_budget) const {
     return {.outbound_replication = outbound_replication,
             .proposals = proposals,
             .events = session_events,
             .loads = loads,
+            .catch_up_budget = catch_up_budget,
             .stalled = stalled,
             .overloaded = overloaded};
   }
@@ -99,6 +102,7 @@ class QueueHost {
         transfers_(catalog),
         deletions_(catalog, self, shard),
         window_reserve_(self),
+        catch_up_budget_(storage.catch_up_bytes),
         streams_{{broker::session_id(broker::Service::stream_commits), self, shard}},
         deferred_consumers_(deferred_consumers),
         removals_(catalog),
@@ -218,7 +222,7 @@ class QueueHost {
   const DivergentMessages& divergent() const { return divergent_; }
 
   // Whether end_batch has work.
-  bool has_work() const { return !dirty_.empty() || mirrors_.has_work(); }
+  bool has_work() const { return !dirty_.empty() || mirrors_.has_work() || catch_up_budget_.has_turns(); }
 
   // Whether messages of purged or deleted queues still have to be freed, or policies and changes of peers applied.
   bool has_background_work() const { return !dropped_.empty() || !sweep_.idle(); }
@@ -380,6 +384,7 @@ class QueueHost {
   mirror::OwnerTransfers transfers_;
   QueueDeletions deletions_;                       // no queue is both here and in transfers_
   broker::WindowReserve window_reserve_;           // outlives the queues
+  mirror::CatchUpBudget catch_up_budget_;          // outlives the queues
   broker::StreamContext streams_;                  // outlives the queues
   broker::DeferredConsumers* deferred_consumers_;  // null: none is deferred
   FlatMap<QueueId, std::unique_ptr<LocalQueue>> queues_;

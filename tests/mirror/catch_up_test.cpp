@@ -35,6 +35,24 @@ TEST_CASE("a new mirror has caught up when consumers have removed all old messag
   CHECK(pair.replicator.mirrors().front().state == MirrorProgress::State::caught_up);
 }
 
+TEST_CASE("a catch-up reads nothing while other ones use up the budget, and returns its share at the end") {
+  MirroredQueue pair(false, true);
+  CatchUpBudget::Share others;
+  others.set(pair.catch_up_budget, kMirror, pair.catch_up_bytes);
+  pair.publish("old", 1);
+  pair.drop_messages();
+  pair.deliver_all();
+  CHECK(pair.mirror->positions().empty());
+  pair.catch_up_bytes = 1;
+  others = {};
+  CHECK(pair.catch_up_budget.take_turns().size() == 1);
+  pair.end_batch();
+  CHECK_FALSE(pair.catch_up_budget.may_read(QueueId(99), kMirror));
+  pair.deliver_all();
+  CHECK(pair.has_same_messages());
+  CHECK(pair.catch_up_budget.has_turns());
+}
+
 TEST_CASE("only messages that a mirror lacks are sent") {
   MirroredQueue pair;
   for (std::uint64_t i = 1; i <= 100; ++i) pair.publish("m", i);

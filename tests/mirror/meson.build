@@ -1,4 +1,5 @@
 mirror_tests = files(
+  'catch_up_budget_test.cpp',
   'catch_up_test.cpp',
   'digest_scan_test.cpp',
   'election_test.cpp',

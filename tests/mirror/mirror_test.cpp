@@ -160,6 +160,14 @@ TEST_CASE("a mirror with a table of senders applies a catch-up as a whole") {
     table.mirror.on(ReplicationBatch{6, 2, senders, true}, table.now, table.effects);
     CHECK(table.mirror.positions().count() == 1);
   }
+  SUBCASE("unless its shard has no room for it") {
+    CHECK(table.mirror.deferred_bytes() != 0);
+    table.effects.may_defer = false;
+    table.mirror.on(MirrorFixture::make_batch(2, MirrorFixture::records(2, "b"), 6), table.now, table.effects);
+    CHECK(table.mirror.positions().count() == 2);
+    CHECK(table.mirror.deferred_bytes() == 0);
+    table.mirror.on(ReplicationBatch{6, 3, senders, true}, table.now, table.effects);
+  }
   SUBCASE("or not at all, if the owner changes") {
     table.mirror.set_epoch({QueueId(7), Epoch(2)});
     CHECK(table.mirror.positions().empty());

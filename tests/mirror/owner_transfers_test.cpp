@@ -93,12 +93,14 @@ TEST_CASE("a transfer is proposed once, and ends as soon as it has become imposs
   const QueueRef ref = f.definition().ref;
   const broker::testing::QueueFixture empty;
   ReplicationId id = 0;
+  const std::size_t catch_up_bytes = 1 << 20;
+  CatchUpBudget catch_up_budget(catch_up_bytes);
   Replicator replicator(ref, id);
   replicator.set_mirrors(f.definition(), true);
   std::vector<OutboundReplication> outbound;
   std::vector<broker::AddressedEvent> events;
   std::vector<broker::ChunkRequest> loads;
-  const ReplicatorEffects effects{outbound, f.proposals, events, loads};
+  const ReplicatorEffects effects{outbound, f.proposals, events, loads, catch_up_budget};
   replicator.end_batch(empty.queue.messages(), 0, 0, f.now, effects);
   MirrorPositions none{id};
   REQUIRE(replicator.on(kPeerNode, none, empty.queue.messages()));

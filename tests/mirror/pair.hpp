@@ -73,6 +73,8 @@ class MirroredQueue {
   Now now{1000, 50};
   broker::FifoQueue queue;
   ReplicationId replication_id = 0;
+  std::size_t catch_up_bytes = 64 << 20;
+  CatchUpBudget catch_up_budget{catch_up_bytes};
   Replicator replicator;
   std::unique_ptr<Mirror> mirror;
   broker::QueueDefinition definition;
@@ -86,7 +88,7 @@ class MirroredQueue {
   std::unique_ptr<Verification> verification;
 
  private:
-  ReplicatorEffects effects() { return {outbound_replication_, proposals, events, loads_, stalled}; }
+  ReplicatorEffects effects() { return {outbound_replication_, proposals, events, loads_, catch_up_budget, stalled}; }
   void collect_messages();
   void read_chunks();
   void on_verification_message(const ReplicationMessage& message, std::vector<ReplicationMessage>& answers);

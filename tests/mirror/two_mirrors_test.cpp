@@ -47,7 +47,7 @@ struct TwoMirrors {
   }
   void end_batch() {
     replicator.end_batch(source.queue.messages(), 0, 0, source.now,
-                         {outbound, proposals, events, loads, stalled, overloaded});
+                         {outbound, proposals, events, loads, catch_up_budget, stalled, overloaded});
     replicator.check_invariants(&definition);
   }
   void advance(Instant ms) {
@@ -101,6 +101,8 @@ struct TwoMirrors {
   broker::testing::QueueFixture source;
   broker::QueueDefinition definition;
   ReplicationId last_replication_id = 0;
+  std::size_t catch_up_bytes = 64 << 20;
+  CatchUpBudget catch_up_budget{catch_up_bytes};
   Replicator replicator{kQueue, last_replication_id};
   std::vector<OutboundReplication> outbound;
   std::vector<broker::CatalogProposal> proposals;
@@ -349,7 +351,7 @@ TEST_CASE_FIXTURE(TwoMirrors, "an owner changes the members only when its own st
   ack(kSlow);
   CHECK(replicator.awaits_stamp());
   CHECK(proposals.empty());
-  replicator.on_wal_durable(5, {outbound, proposals, events, loads});
+  replicator.on_wal_durable(5, {outbound, proposals, events, loads, catch_up_budget});
   end_batch();
   REQUIRE(proposals.size() == 1);
   CHECK(std::get<broker::ChangeMembers>(proposals.front().command).node == kSlow);
