@@ -16,18 +16,52 @@ namespace {
 
 std::uint64_t page_bytes() { return static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)); }
 
+constexpr std::uint64_t kUnlimited = std::numeric_limits<std::uint64_t>::max();
+
+// Returns the limit that one cgroup sets by itself, given its folder; kUnlimited: none.
+using LimitReader = std::uint64_t (*)(const std::string& folder);
+
+// The file holds a number, or "max" or -1 for no limit.
+std::uint64_t read_limit(const std::string& file) {
+  std::int64_t limit = 0;
+  return std::ifstream(file) >> limit && limit >= 0 ? static_cast<std::uint64_t>(limit) : kUnlimited;
+}
+
+// A cgroup may use `quota` microseconds of CPU time in each `period`. Rounds up.
+std::uint64_t cores_of(std::uint64_t quota, std::uint64_t period) {
+  if (quota == kUnlimited || period == 0 || period == kUnlimited) return kUnlimited;
+  return std::max<std::uint64_t>(1, (quota + period - 1) / period);
+}
+
 // Returns the lowest limit of a cgroup and its ancestors. In a container the path may be one of the host; then the root
 // of the mount is the container's own cgroup.
-std::uint64_t least_limit(const std::string& root, std::string path, const char* file) {
-  std::uint64_t least = std::numeric_limits<std::uint64_t>::max();
+std::uint64_t least_limit(const std::string& root, std::string path, LimitReader read) {
+  std::uint64_t least = kUnlimited;
   while (true) {
     if (path == "/") path.clear();
-    // The file holds a number or "max".
-    std::ifstream group(root + path + '/' + file);
-    if (std::uint64_t limit = 0; group >> limit) least = std::min(least, limit);
+    least = std::min(least, read(root + path));
     if (path.empty()) return least;
     path.erase(std::min(path.rfind('/'), path.size()));
   }
+}
+
+// The same over all cgroups of the process, for one controller.
+std::uint64_t cgroup_limit(std::istream& groups, const std::string& mount, const std::string& controller,
+                           LimitReader version_1, LimitReader version_2) {
+  std::uint64_t least = kUnlimited;
+  for (std::string line; std::getline(groups, line);) {
+    // "0::/a/b" in version 2; "9:memory:/a/b", with the names of controllers, in version 1.
+    const std::size_t controllers = line.find(':') + 1;
+    const std::size_t path = line.find(':', controllers) + 1;
+    if (controllers == 0 || path == 0) continue;
+    const std::string names = ',' + line.substr(controllers, path - controllers - 1) + ',';
+    if (names == ",,")
+      for (const char* root : {"", "/unified"})
+        least = std::min(least, least_limit(mount + root, line.substr(path), version_2));
+    else if (names.find(',' + controller + ',') != std::string::npos)
+      least = std::min(least, least_limit(mount + '/' + controller, line.substr(path), version_1));
+  }
+  return least;
 }
 
 }  // namespace
@@ -39,20 +73,21 @@ std::uint64_t memory_total_bytes() {
 }
 
 std::uint64_t cgroup_memory_limit_bytes(std::istream& groups, const std::string& mount) {
-  std::uint64_t least = std::numeric_limits<std::uint64_t>::max();
-  for (std::string line; std::getline(groups, line);) {
-    // "0::/a/b" in version 2; "9:memory:/a/b", with the names of controllers, in version 1.
-    const std::size_t controllers = line.find(':') + 1;
-    const std::size_t path = line.find(':', controllers) + 1;
-    if (controllers == 0 || path == 0) continue;
-    const std::string names = ',' + line.substr(controllers, path - controllers - 1) + ',';
-    if (names == ",,")
-      for (const char* root : {"", "/unified"})
-        least = std::min(least, least_limit(mount + root, line.substr(path), "memory.max"));
-    else if (names.find(",memory,") != std::string::npos)
-      least = std::min(least, least_limit(mount + "/memory", line.substr(path), "memory.limit_in_bytes"));
-  }
-  return least;
+  const auto version_1 = [](const std::string& folder) { return read_limit(folder + "/memory.limit_in_bytes"); };
+  const auto version_2 = [](const std::string& folder) { return read_limit(folder + "/memory.max"); };
+  return cgroup_limit(groups, mount, "memory", version_1, version_2);
+}
+
+std::uint64_t cgroup_cores_limit(std::istream& groups, const std::string& mount) {
+  const auto version_1 = [](const std::string& folder) {
+    return cores_of(read_limit(folder + "/cpu.cfs_quota_us"), read_limit(folder + "/cpu.cfs_period_us"));
+  };
+  const auto version_2 = [](const std::string& folder) {
+    std::uint64_t quota = 0;
+    std::uint64_t period = 0;
+    return std::ifstream(folder + "/cpu.max") >> quota >> period ? cores_of(quota, period) : kUnlimited;
+  };
+  return cgroup_limit(groups, mount, "cpu", version_1, version_2);
 }
 
 std::uint64_t memory_resident_bytes() {
@@ -80,7 +115,9 @@ unsigned cores() {
   cpu_set_t set;
   CPU_ZERO(&set);
   if (::sched_getaffinity(0, sizeof set, &set) != 0) return 1;
-  return std::max(1, CPU_COUNT(&set));
+  std::ifstream groups("/proc/self/cgroup");
+  const std::uint64_t allowed = std::max(1, CPU_COUNT(&set));
+  return static_cast<unsigned>(std::min(allowed, cgroup_cores_limit(groups, "/sys/fs/cgroup")));
 }
 
 }  // namespace warren::server

@@ -51,6 +51,10 @@ class CgroupTree {
     std::istringstream text(groups);
     return cgroup_memory_limit_bytes(text, root_);
   }
+  std::uint64_t cores(const std::string& groups) const {
+    std::istringstream text(groups);
+    return cgroup_cores_limit(text, root_);
+  }
 
  private:
   std::string root_;
@@ -79,6 +83,19 @@ TEST_CASE("memory limits of cgroup v1 count too, even if the path is one of the 
   groups.set("/memory/docker/1/memory.limit_in_bytes", "600");
   CHECK(groups.limit("4:memory:/docker/1\n") == 600);
   CHECK(groups.limit("4:cpu:/docker/1\nnonsense\n") == kNoLimit);
+}
+
+TEST_CASE("a CPU quota counts as whole cores, in both versions of cgroups") {
+  const CgroupTree groups;
+  groups.set("/pod/cpu.max", "max 100000");
+  CHECK(groups.cores("0::/pod/node\n") == kNoLimit);
+  groups.set("/pod/cpu.max", "250000 100000");
+  CHECK(groups.cores("0::/pod/node\n") == 3);
+  groups.set("/cpu/cpu.cfs_period_us", "100000");
+  groups.set("/cpu/cpu.cfs_quota_us", "-1");
+  CHECK(groups.cores("5:cpu,cpuacct:/docker/1\n") == kNoLimit);
+  groups.set("/cpu/cpu.cfs_quota_us", "2000");
+  CHECK(groups.cores("5:cpu,cpuacct:/docker/1\n") == 1);
 }
 
 }  // namespace warren::host_resources_test
