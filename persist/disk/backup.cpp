@@ -174,41 +174,60 @@ Result<BackupDescription, IoError> read_files(const fs::path& folder, const Mani
   return description;
 }
 
-// Root restores for the user of the service.
-IoResult give_to_owner(const fs::path& data_dir) {
+// Root restores for the user of the service. Follows no link in the last part of `path`.
+IoResult give_to_owner_of(const fs::path& data_dir, const fs::path& path) {
   struct stat owner {};
   if (::geteuid() != 0 || ::stat(data_dir.c_str(), &owner) != 0) return Done{};
-  std::error_code error;
-  for (fs::recursive_directory_iterator at(data_dir, error), end; !error && at != end; at.increment(error)) {
-    const std::string name = at->path().filename();
-    const bool is_restored =
-        at.depth() > 0 || name == "lock" || std::ranges::find(kDataParts, name) != std::end(kDataParts);
-    if (!is_restored)
-      at.disable_recursion_pending();
-    else if (::lchown(at->path().c_str(), owner.st_uid, owner.st_gid) != 0)
-      return path_error("change the owner of", at->path());
-  }
-  return error ? path_error("list", data_dir, error.value()) : IoResult(Done{});
+  if (::lchown(path.c_str(), owner.st_uid, owner.st_gid) != 0) return path_error("change the owner of", path);
+  return Done{};
 }
 
-// The only node of a new cluster has no peers whose state could be newer, so it needs no marker.
-IoResult mark_restored(const fs::path& folder, BackupKind kind, const fs::path& data_dir) {
-  const fs::path marker = data_dir / kRestoredMarker;
-  if (kind == BackupKind::node) return write_text(marker, folder.string() + '\n');
-  return ::unlink(marker.c_str()) == 0 || errno == ENOENT ? IoResult(Done{}) : path_error("remove", marker);
-}
-
-Result<BackupDescription, IoError> restore_through(const fs::path& folder, const Manifest& manifest,
-                                                   const fs::path& draft, const fs::path& data_dir) {
-  if (::mkdir(draft.c_str(), 0700) != 0) return path_error("create", draft);
+// Fills the draft, and moves its parts into the data directory. rename() replaces a link instead of following it.
+Result<BackupDescription, IoError> fill_and_move(const fs::path& folder, const Manifest& manifest,
+                                                 const fs::path& draft, const fs::path& data_dir) {
   auto description = read_files(folder, manifest, draft);
   if (!description) return description;
-  if (IoResult marked = mark_restored(folder, manifest.kind, data_dir); !marked) return std::move(marked.error());
+  // The only node of a new cluster has no peers whose state could be newer, so it needs no marker.
+  const fs::path marker = data_dir / kRestoredMarker;
+  if (manifest.kind == BackupKind::node) {
+    if (IoResult marked = write_text(draft / kRestoredMarker, folder.string() + '\n'); !marked) return marked.error();
+  } else if (::unlink(marker.c_str()) != 0 && errno != ENOENT) {
+    return path_error("remove", marker);
+  }
+  std::error_code error;
+  for (fs::recursive_directory_iterator at(draft, error), end; !error && at != end; at.increment(error))
+    if (IoResult given = give_to_owner_of(data_dir, at->path()); !given) return given.error();
+  if (error) return path_error("list", draft, error.value());
+  // The marker must be durable before the data is.
+  if (manifest.kind == BackupKind::node && ::rename((draft / kRestoredMarker).c_str(), marker.c_str()) != 0)
+    return path_error("create", marker);
+  if (IoResult synced = sync_path(data_dir); !synced) return std::move(synced.error());
   for (const char* part : kDataParts)
     if (::rename((draft / part).c_str(), (data_dir / part).c_str()) != 0 && errno != ENOENT)
       return path_error("create", data_dir / part);
   if (IoResult synced = sync_path(data_dir); !synced) return std::move(synced.error());
   return description;
+}
+
+// The owner of the data directory can replace the draft by a link at any time. So it is opened once, must then still
+// be a private folder of this process's user, and is reached only through that descriptor.
+Result<BackupDescription, IoError> restore_through(const fs::path& folder, const Manifest& manifest,
+                                                   const fs::path& draft, const fs::path& data_dir) {
+  if (::mkdir(draft.c_str(), 0700) != 0) return path_error("create", draft);
+  const FileDescriptor opened(::open(draft.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  struct stat about {};
+  if (!opened.is_open() || ::fstat(opened.number(), &about) != 0) return path_error("open", draft);
+  if (::geteuid() == 0 && about.st_uid != 0)
+    return IoError{IoErrorKind::failed,
+                   fmt::format("the new folder {} does not belong to root; restore as the owner of {}", draft.string(),
+                               data_dir.string())};
+  const std::string pinned = fmt::format("/proc/self/fd/{}", opened.number());
+  auto restored = fill_and_move(folder, manifest, pinned, data_dir);
+  if (restored) return restored;
+  IoError error = std::move(restored.error());
+  if (const std::size_t at = error.message.find(pinned); at != std::string::npos)
+    error.message.replace(at, pinned.size(), draft.string());
+  return error;
 }
 
 }  // namespace
@@ -301,6 +320,7 @@ Result<BackupDescription, IoError> restore_backup(const std::string& folder, con
   if (error) return path_error("create", data_dir, error.value());
   const auto lock = FolderLock::take(data_dir);
   if (!lock) return lock.error();
+  if (IoResult given = give_to_owner_of(data_dir, fs::path(data_dir) / "lock"); !given) return given.error();
   for (const char* part : kDataParts)
     if (fs::exists(fs::path(data_dir) / part, error))
       return IoError{IoErrorKind::failed, fmt::format("{} has the data of a node; move it away first", data_dir)};
@@ -308,8 +328,6 @@ Result<BackupDescription, IoError> restore_backup(const std::string& folder, con
   fs::remove_all(draft, error);
   auto restored = restore_through(folder, *manifest, draft, data_dir);
   fs::remove_all(draft, error);
-  const IoResult given = give_to_owner(data_dir);
-  if (restored && !given) return given.error();
   return restored;
 }
 

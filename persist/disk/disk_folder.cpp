@@ -120,7 +120,9 @@ IoResult DiskFolder::sync_names() {
 
 Result<FolderLock, IoError> FolderLock::take(const std::string& folder) {
   const std::string path = folder + "/lock";
-  FileDescriptor file(retry_on_eintr([&] { return ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640); }));
+  // Root takes the lock to restore a backup, and must not create a file where a link of the folder's owner points.
+  constexpr int kFlags = O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC;
+  FileDescriptor file(retry_on_eintr([&] { return ::open(path.c_str(), kFlags, kFileMode); }));
   if (!file.is_open()) return errno_error("open", path, errno);
   if (retry_on_eintr([&] { return ::flock(file.number(), LOCK_EX | LOCK_NB); }) == 0)
     return FolderLock(std::move(file));

@@ -38,6 +38,20 @@ TEST_CASE_FIXTURE(BackupFixture, "neither a backup nor a restore overwrites data
   CHECK_FALSE(restore_backup(backup, data).ok());
 }
 
+TEST_CASE_FIXTURE(BackupFixture, "a restore follows no link that it finds in the data directory") {
+  const std::string outside = temporary.path() + "/outside";
+  std::filesystem::create_directories(target);
+  SUBCASE("in place of the marker or the draft") {
+    for (const char* name : {"/restored", "/restoring"}) std::filesystem::create_symlink(outside, target + name);
+    CHECK(restore_backup(backup, target).ok());
+  }
+  SUBCASE("in place of the lock") {
+    std::filesystem::create_symlink(outside, target + "/lock");
+    CHECK_FALSE(restore_backup(backup, target).ok());
+  }
+  CHECK_FALSE(std::filesystem::exists(outside));
+}
+
 TEST_CASE_FIXTURE(BackupFixture, "nothing of a damaged backup is restored") {
   SUBCASE("a changed file") { std::ofstream(backup + "/journal/0.0") << "abcd"; }
   SUBCASE("a cut manifest") { std::ofstream(backup + "/manifest") << "warren-backup 4\n"; }
