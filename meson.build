@@ -4,6 +4,7 @@ project('warren', 'cpp', version: '0.4.0', meson_version: '>=1.0',
     'warning_level=2',
     'buildtype=release',
     'b_staticpic=false',
+    'b_pie=true',
     # Sources are compiled in groups (decision 22).
     'unity=on',
     'unity_size=32',
@@ -62,6 +63,12 @@ add_project_arguments(cpp.get_supported_arguments('-mstringop-strategy=libcall')
 # Relative relocations in their packed form: the loader reads 0.2 MB less of the program. What mold 1.10 packs, glibc refuses.
 if cpp.get_linker_id() == 'ld.bfd'
   add_project_link_arguments(cpp.get_supported_link_arguments('-Wl,-z,pack-relative-relocs'), language: 'cpp')
+endif
+# The protections that Debian gives its packages. _FORTIFY_SOURCE needs the optimiser, and some compilers define it themselves.
+if get_option('buildtype') == 'release'
+  add_project_arguments(cpp.get_supported_arguments('-fstack-protector-strong', '-fstack-clash-protection'), language: 'cpp')
+  add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=2', language: 'cpp')
+  add_project_link_arguments(cpp.get_supported_link_arguments('-Wl,-z,relro', '-Wl,-z,now'), language: 'cpp')
 endif
 # In a large group of sources GCC reaches its limit for inlining (40 % of growth) before it has inlined what messages pass through.
 message_path_args = cpp.get_id() == 'gcc' and get_option('optimization') == '3' ? ['--param=inline-unit-growth=200'] : []
