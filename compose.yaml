@@ -3,7 +3,7 @@
 #   docker compose up --wait
 #
 # AMQP is on the ports 5672 to 5674 of localhost, the web interface on 15672 to 15674. User and password are guest. Before the
-# first start of a cluster that other machines may reach, set the four WARREN_ variables, for example in a file .env.
+# first start of a cluster that other machines may reach, set the five WARREN_ variables, for example in a file .env.
 name: warren
 
 x-node: &node
@@ -44,5 +44,7 @@ configs:
       cluster_formation.target_cluster_size_hint = 3
       # A durable queue has a copy on each node, unless its client names another type.
       default_queue_type = quorum
+      # A web page that points its own name at this machine must not reach the HTTP API. Addresses and names without a dot always work.
+      management.allowed_hosts.1 = ${WARREN_HOST:-localhost}
 
 volumes: {data1: {}, data2: {}, data3: {}, backups: {}}

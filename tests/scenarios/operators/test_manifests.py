@@ -13,6 +13,7 @@ def test_compose_file_keeps_three_copies(cluster):
     """The nodes of compose.yaml are ready when all have joined, and a queue without a type survives the loss of its
     owner."""
     variables = {"WARREN_COOKIE": SECRET, "WARREN_USER": "admin", "WARREN_PASSWORD": SECRET, "WARREN_ADDRESS": "::1"}
+    variables["WARREN_HOST"] = "broker.example.com"
     text = re.sub(r"\$\{(\w+):-.*?\}", lambda found: variables[found[1]], (ROOT / "compose.yaml").read_text())
     file = yaml.safe_load(text)
     health_check = re.search(r'^HEALTHCHECK .* CMD \["(.*)"\]$', (ROOT / "Dockerfile").read_text(), re.MULTILINE)[1]
