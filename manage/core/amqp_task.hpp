@@ -25,6 +25,12 @@ struct AmqpReply {
 // Why the broker closed the channel or the connection.
 using AmqpFailure = shovel::Failure;
 
+// A task has this long. Its requests wait for a silent node like those of any client, and that can take longer.
+inline constexpr int kTaskTimeout_s = 30;
+// The text of the failure after that time.
+inline constexpr std::string_view kTaskTimedOut =
+    "there is no answer yet, because a node is silent or a majority is missing; the request may still take effect";
+
 // Methods on one channel, in steps: the next step is sent when the broker has replied to the last one.
 class AmqpTask {
  public:

@@ -79,6 +79,7 @@ std::size_t bytes_of(const Row& row) {
 }
 
 AdminError task_error(const AmqpFailure& failure) {
+  if (failure.text == kTaskTimedOut) return {failure.text, kTemporary, "timeout", {}};
   // connection.open has one code for missing permissions and for limits.
   if (failure.text.starts_with("NOT_ALLOWED - access to vhost") && failure.text.ends_with('\''))
     return {failure.text, kUnavailable, "access_refused", {}};

@@ -20,8 +20,6 @@ using boost::system::error_code;
 
 namespace {
 
-constexpr std::chrono::seconds kTimeout{30};
-
 class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
  public:
   using DoneHandler = std::function<void(manage::AmqpTaskResult)>;
@@ -34,9 +32,9 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
         done_(std::move(done)) {}
 
   void start() {
-    timer_.expires_after(kTimeout);
+    timer_.expires_after(std::chrono::seconds(manage::kTaskTimeout_s));
     timer_.async_wait([self = shared_from_this()](error_code error) {
-      if (!error) self->finish();
+      if (!error) self->finish(manage::kTaskTimedOut);
     });
     write();
     read();
@@ -65,9 +63,10 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
                       });
   }
 
-  void finish() {
+  // `why`: the failure of a task that has neither a result nor another failure.
+  void finish(std::string_view why = "the broker closed the connection") {
     if (done_ == nullptr) return;
-    runner_.client().fail({0, "the broker closed the connection"});
+    runner_.client().fail({0, std::string(why)});
     error_code ignored;
     socket_.close(ignored);
     timer_.cancel();
