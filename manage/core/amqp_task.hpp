@@ -25,9 +25,7 @@ struct AmqpReply {
 // Why the broker closed the channel or the connection.
 using AmqpFailure = shovel::Failure;
 
-// A task has this long. Its requests wait for a silent node like those of any client, and that can take longer.
-inline constexpr int kTaskTimeout_s = 30;
-// The text of the failure after that time.
+// The text of the failure after AmqpTask::timeout_ms.
 inline constexpr std::string_view kTaskTimedOut =
     "there is no answer yet, because a node is silent or a majority is missing; the request may still take effect";
 
@@ -67,6 +65,8 @@ class AmqpTask {
 
   NodeId queue_owner;                     // of the queues that it declares; none: their locator decides
   std::size_t body_bytes_max = SIZE_MAX;  // that a reply keeps
+  // For all steps. They wait for a silent node like the requests of any client, and that can take longer.
+  std::int64_t timeout_ms = 30'000;
 
  private:
   std::vector<Step> steps_;

@@ -101,6 +101,8 @@ AdminResult was_received(const AmqpReplies& replies, const JsonMap&) {
 // consumers.
 RequestStep check_aliveness(const JsonMap& arguments, const AdminContext&) {
   AmqpStep step{{}, vhost_in(arguments), was_received};
+  // A health check must answer before its prober gives up, also if a node falls silent just now.
+  step.task.timeout_ms = 5000;
   step.task.step().send(amqp::QueueDeclare{.queue = kAlivenessQueue});
   step.task.step().send(amqp::ConfirmSelect{});
   step.task.step().publish({.routing_key = kAlivenessQueue}, amqp::kNoProperties, "test_message");

@@ -31,8 +31,8 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
         runner_(std::move(task), user, vhost),
         done_(std::move(done)) {}
 
-  void start() {
-    timer_.expires_after(std::chrono::seconds(manage::kTaskTimeout_s));
+  void start(std::chrono::milliseconds timeout) {
+    timer_.expires_after(timeout);
     timer_.async_wait([self = shared_from_this()](error_code error) {
       if (!error) self->finish(manage::kTaskTimedOut);
     });
@@ -92,8 +92,9 @@ void run_task(ShardThread& thread, asio::io_context& context, manage::AmqpTask t
   if (error) return done(manage::AmqpFailure{0, "cannot open a connection: " + error.message()});
   const auto handle = theirs.release(error);
   thread.accept_internal(handle, {"<internal>", true, {}, {}, true, task.queue_owner});
+  const std::chrono::milliseconds timeout(task.timeout_ms);
   std::make_shared<TaskConnection>(std::move(ours), std::move(task), std::move(user), std::move(vhost), std::move(done))
-      ->start();
+      ->start(timeout);
 }
 
 }  // namespace warren::server
