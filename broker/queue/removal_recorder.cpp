@@ -21,7 +21,7 @@ std::string_view cause_of(RemovalReason reason) {
     case RemovalReason::divergent_discarded:
       return "the losing side of a partition has accepted them, and the winning side does not have the queue";
     case RemovalReason::queue_unavailable:
-      return "they were published without confirms while it had no owner or no majority";
+      return "they were published without confirms while its node or its majority was unavailable";
     default: return {};
   }
 }

@@ -30,8 +30,8 @@ constexpr RemovalRule kRemovalRules[] = {
     {RemovalReason::delayed_unroutable, Severity::notice, "Bind a queue, or give the exchange an alternate exchange."},
     {RemovalReason::damaged, Severity::warning, "Check the disk, and publish again what is missing."},
     {RemovalReason::queue_unavailable, Severity::warning,
-     "Publish again what is missing. A publisher with confirms gets a nack instead, and a replicated queue continues "
-     "when its node fails."},
+     "Publish again what is missing. A publisher with confirms gets a nack instead. Publishes wait for a silent node "
+     "for cluster_publish_timeout."},
     {RemovalReason::unsynced_promotion, Severity::notice,
      "Publish again what is missing. With ha-sync-mode automatic, new mirrors get the older messages too."},
     {RemovalReason::divergent_discarded, Severity::notice,

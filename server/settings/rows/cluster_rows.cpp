@@ -79,7 +79,7 @@ constexpr SettingRow kClusterRows[] = {
      [](V v, S s) { return parse_number<std::int64_t>(v.text, 10, 60'000, s.cluster.heartbeat_ms); }},
     {"cluster_down_after", "milliseconds", "without a heartbeat before a node is unreachable (600)",
      [](V v, S s) { return parse_number<std::int64_t>(v.text, 50, 600'000, s.cluster.down_after_ms); }},
-    {"cluster_publish_timeout", "milliseconds",
+    {"cluster_publish_timeout", "milliseconds, at least 1000",
      "for which clients wait for a silent node or a missing majority (as long as net_ticktime)",
      [](V v, S s) { return parse_number<std::int64_t>(v.text, 1000, 86'400'000, s.cluster.publish_timeout_ms); }},
     {"net_ticktime", "seconds", "after which the transient and exclusive queues of a silent node are deleted (60)",
