@@ -108,7 +108,7 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
     // in either place.
     const bool looks_at_all = progress.next_chunk == std::pair<Level, Position>{};
     if (read_next_chunk(progress, queue, effects)) return;
-    // What is collected blocks a part of the budget until it is sent, so that must not take long.
+    // Collected messages block a part of the budget until they are sent, so that must not take long.
     std::size_t bytes_max = std::min(kCollectedBytesMax, effects.catch_up_budget.read_bytes_max());
     if (rate != 0) bytes_max = std::min<std::uint64_t>(bytes_max, std::max<std::uint64_t>(rate, kCatchUpBatchBytes));
     collect_missing(progress, queue, bytes_max, queue.stored_time(now));

@@ -104,10 +104,10 @@ struct WriteLog {
   LogLine line;
 };
 
-using CatalogAction =
-    std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, KeepQueues, ApplyPolicies, TransferQueues,
-                 CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, AwaitPeer, DropPeer, ResolvePeer,
-                 RestartPeer, ChangeOwners, UpdatePartitions, CloseSessions, ReviewSessions, WriteLog, ReportUnsyncedPromotion>;
+using CatalogAction = std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, KeepQueues, ApplyPolicies,
+                                   TransferQueues, CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration,
+                                   AwaitPeer, DropPeer, ResolvePeer, RestartPeer, ChangeOwners, UpdatePartitions,
+                                   CloseSessions, ReviewSessions, WriteLog, ReportUnsyncedPromotion>;
 // In the order in which the shard must take them, before it applies anything else.
 using CatalogActions = std::vector<CatalogAction>;
 

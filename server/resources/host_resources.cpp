@@ -45,7 +45,7 @@ std::uint64_t least_limit(const std::string& root, std::string path, LimitReader
   }
 }
 
-// The same over all cgroups of the process, for one controller.
+// Returns the lowest limit that one controller has in any cgroup of the process.
 std::uint64_t cgroup_limit(std::istream& groups, const std::string& mount, const std::string& controller,
                            LimitReader version_1, LimitReader version_2) {
   std::uint64_t least = kUnlimited;

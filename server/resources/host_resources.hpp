@@ -13,7 +13,7 @@ std::uint64_t memory_total_bytes();
 // Returns the lowest memory limit of the process's cgroups and their ancestors, of version 1 and 2; the maximum if
 // there is none. `groups`: the text of /proc/self/cgroup. `mount`: where cgroups are mounted.
 std::uint64_t cgroup_memory_limit_bytes(std::istream& groups, const std::string& mount);
-// The same for the CPU quota, in whole cores and rounded up.
+// Returns the lowest CPU quota in the same way, in whole cores and rounded up.
 std::uint64_t cgroup_cores_limit(std::istream& groups, const std::string& mount);
 
 std::uint64_t memory_resident_bytes();

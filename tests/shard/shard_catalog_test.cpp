@@ -182,7 +182,7 @@ TEST_CASE("a snapshot closes the connections that its commands would have closed
     const broker::NodeDefinition self = *next.node(NodeId(1));
     const VhostId id = next.find_vhost("/")->id;
     next.reset();
-    for (const broker::Command& command : broker::default_definitions("hash", {.vhost = "other"}))
+    for (const broker::Command& command : broker::default_definitions(hash_password("guest", 1), {.vhost = "other"}))
       REQUIRE(next.apply(command).ok());
     REQUIRE(next.apply(broker::AddNode{self.name, self.kind, self.host, self.cluster_port}).ok());
     REQUIRE(next.apply(broker::NodeUp{self.id, self.incarnation, self.host, self.cluster_port}).ok());
