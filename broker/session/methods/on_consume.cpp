@@ -105,12 +105,6 @@ MethodError check_partitioned_consumer(const MethodContext& ctx, const amqp::Bas
                   method.exclusive ? "be exclusive" : "have x-priority"));
 }
 
-// See get_request().
-void ack_for_client(MethodContext& ctx, const GetReply& got) {
-  ctx.send(got.queue, Ack{ctx.session.self, ctx.channel.ref, got.position, got.position, AckOutcome::acked});
-  if (ctx.channel.recent_acks != nullptr) remember_ack(ctx, {got.queue, got.position, got.position});
-}
-
 }  // namespace
 
 MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
@@ -227,10 +221,10 @@ MethodError on_get_reply(MethodContext& ctx, GetReply& answer) {
   amqp::BasicGet method;
   amqp::decode(amqp::method_arguments(channel.method_payload), method);
   if (answer.gone) return queue_not_found(method.queue, ctx.session.vhost_name);
+  if (method.no_ack && !answer.no_ack && !ack_for_client(ctx, answer)) return retry_method(ctx);
   ctx.count(method.no_ack ? &MessageCounts::get_no_ack : &MessageCounts::get);
   if (answer.redelivered) ctx.count(&MessageCounts::redeliver);
   const std::uint64_t tag = ++channel.delivery_tag;
-  if (method.no_ack && !answer.no_ack) ack_for_client(ctx, answer);
   if (!method.no_ack)
     channel.unacked.add({.tag = tag,
                          .queue = answer.queue,

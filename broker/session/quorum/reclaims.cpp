@@ -21,6 +21,20 @@ bool enter_new_epoch(const MethodContext& ctx, QueueRef& ref) {
   return true;
 }
 
+void append_range(RecentAcks& recent, const RecentAcks::Range& acked) {
+  Ring<RecentAcks::Range>& ranges = recent.ranges;
+  // Consecutive acks share a range. Rejections do not: each may become a dead letter, so their ranges stay short.
+  if (!ranges.empty() && acked.outcome == AckOutcome::acked) {
+    RecentAcks::Range& last = ranges.back();
+    if (last.queue == acked.queue && last.outcome == acked.outcome && last.last + 1 == acked.first) {
+      last.last = acked.last;
+      return;
+    }
+  }
+  if (ranges.size() >= recent.limit) ranges.pop_front();
+  ranges.push_back(acked);
+}
+
 }  // namespace
 
 void expect_acks(MethodContext& ctx, const QueueDefinition& queue, std::uint16_t prefetch) {
@@ -33,18 +47,20 @@ void expect_acks(MethodContext& ctx, const QueueDefinition& queue, std::uint16_t
 
 void remember_ack(MethodContext& ctx, const RecentAcks::Range& acked) {
   const QueueDefinition* queue = ctx.step.catalog.queue(acked.queue.id);
-  if (queue == nullptr || !keeps_deliveries(*queue)) return;
-  Ring<RecentAcks::Range>& ranges = ctx.channel.recent_acks->ranges;
-  // Consecutive acks share a range. Rejections do not: each may become a dead letter, so their ranges stay short.
-  if (!ranges.empty() && acked.outcome == AckOutcome::acked) {
-    RecentAcks::Range& last = ranges.back();
-    if (last.queue == acked.queue && last.outcome == acked.outcome && last.last + 1 == acked.first) {
-      last.last = acked.last;
-      return;
-    }
+  if (queue != nullptr && keeps_deliveries(*queue)) append_range(*ctx.channel.recent_acks, acked);
+}
+
+bool ack_for_client(MethodContext& ctx, const GetReply& got) {
+  ctx.send(got.queue, Ack{ctx.session.self, ctx.channel.ref, got.position, got.position, AckOutcome::acked});
+  std::unique_ptr<RecentAcks>& recent = ctx.channel.recent_acks;
+  if (recent == nullptr) recent = std::make_unique<RecentAcks>();
+  for (std::size_t i = 0; got.redelivered && i < recent->ranges.size(); ++i) {
+    const RecentAcks::Range& acked = recent->ranges[i];
+    const bool is_of_former_owner = acked.queue.id == got.queue.id && acked.queue != got.queue;
+    if (is_of_former_owner && acked.first <= got.position && got.position <= acked.last) return false;
   }
-  if (ranges.size() >= ctx.channel.recent_acks->limit) ranges.pop_front();
-  ranges.push_back(acked);
+  append_range(*recent, {got.queue, got.position, got.position});
+  return true;
 }
 
 void repeat_acks(MethodContext& ctx) {

@@ -20,6 +20,10 @@ inline bool keeps_deliveries(const QueueDefinition& queue) {
 void expect_acks(MethodContext& ctx, const QueueDefinition& queue, std::uint16_t prefetch);
 // Requires: Channel::recent_acks is not null.
 void remember_ack(MethodContext& ctx, const RecentAcks::Range& acked);
+// Acks a message of a replicated queue, of any type, for a client whose basic.get has no-ack (see get_request()).
+// Returns false if the client has the message already: the new owner of a classic queue takes no acks for the former
+// one, and offers it again.
+bool ack_for_client(MethodContext& ctx, const GetReply& got);
 
 // Both send to each new epoch once. The first must precede the new subscriptions, and the second must follow them.
 void repeat_acks(MethodContext& ctx);
