@@ -109,6 +109,18 @@ TEST_CASE("a transfer is proposed once, and ends as soon as it has become imposs
   f.transfers.start(f.queue, kPeerNode, 0, f.now);
   for (int time = 0; time < 2; ++time) f.transfers.step(ref, &replicator, f.now, f.proposals);
   CHECK(f.proposals.size() == 1);
+  SUBCASE("a slow controller is awaited for ten seconds") {
+    for (int period = 1; period < 5; ++period) {
+      f.now.instant_ms += 2000;
+      f.transfers.step(ref, &replicator, f.now, f.proposals);
+      CHECK(f.transfers.has_begun(f.queue));
+    }
+    f.now.instant_ms += 2000;
+  }
+  SUBCASE("a controller that may lack its majority is not") {
+    f.catalog.set_unreachable({kPeerNode});
+    f.now.instant_ms += 2000;
+  }
   SUBCASE("the node drains") { f.apply(broker::SetDraining{kPeerNode, true}); }
   SUBCASE("the queue is deleted") { f.apply(broker::DeleteVhost{"/"}); }
   f.transfers.step(ref, &replicator, f.now, f.proposals);
