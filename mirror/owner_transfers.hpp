@@ -22,6 +22,7 @@ namespace warren::mirror {
 //   4. When that is committed, the host calls end(), and the held commands go to the new owner.
 //
 // Every transfer ends. If the queue has not moved after two seconds, it gets the held commands itself, and continues.
+// A transfer that is proposed waits up to ten seconds, as long as this node reaches all running ones.
 class OwnerTransfers {
  public:
   // Requires: the catalog outlives this.

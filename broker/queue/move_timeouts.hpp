@@ -15,7 +15,8 @@ inline constexpr Instant kDefaultWaitLimit_ms = 60'000;
 
 // How long a batch may take to become durable on a mirror before the owner proposes to take it out of the in-sync set.
 inline constexpr Instant kMirrorLag_ms = 5000;
-// Clients wait during a transfer, so a queue that has not moved after this time stays.
+// Clients wait during a transfer, so a queue that has not moved after this time stays. Only the commit of a
+// slow controller is awaited for longer (mirror/owner_transfers).
 inline constexpr Instant kTransfer_ms = 2000;
 // A stopping node waits this long for its queues to move. The remaining ones wait for its return.
 inline constexpr Instant kTransfersAtStop_ms = 2500;

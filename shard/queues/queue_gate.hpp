@@ -33,7 +33,7 @@ struct GateEffects {
 class QueueGate {
  public:
   // The unnumbered publishes that all queues together may hold, in delivery_window_bytes(). Further ones are refused,
-  // except during the two seconds of a transfer.
+  // except during a transfer, which has a short time limit.
   static constexpr std::int64_t kHeldBytesMax = 16 << 20;
 
   enum class Verdict : std::uint8_t { run, hold, refuse };

@@ -192,7 +192,7 @@ struct Channel {
   std::string last_queue;                         // last declared queue, which an empty queue name stands for
   std::unique_ptr<ChannelPartitions> partitions;  // null: none was used
   std::unique_ptr<ReplyConsumer> reply_consumer;  // null: none
-  std::unique_ptr<RecentAcks> recent_acks;        // null: no quorum queue was used
+  std::unique_ptr<RecentAcks> recent_acks;        // null: none has needed to be kept
 
   std::unique_ptr<Tracked<MessageCounts>> counts;  // null: no message yet
   StatsInterval opened_in = 0;

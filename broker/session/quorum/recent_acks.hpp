@@ -14,6 +14,9 @@ namespace warren::broker::session {
 //
 // An owner delivers a further message in the place of an acked one only when its mirrors have the ack. So a consumer
 // loses at most as many acks as its prefetch limit, and that many ranges are enough.
+//
+// The acks that the session sends for a basic.get with no-ack are kept here too, also those to a mirrored classic
+// queue. They are not repeated there, but show that the client has the message already (ack_for_client()).
 struct RecentAcks {
   static constexpr std::size_t kRangesMin = 16;
   static constexpr std::size_t kRangesMax = 1024;
