@@ -4,7 +4,7 @@ import contextlib
 import json
 import re
 
-from tests.support.amqp.expectations import QUIET, Timeout
+from tests.support.amqp.expectations import QUIET, WITHIN, Timeout
 from tests.support.clients import PERSISTENT, confirming
 from tests.support.speed import measured
 from tests.support.waiting import wait_for
@@ -123,12 +123,12 @@ def declared_quorum(members, queue="m", size=None):
     return members
 
 
-def fill(node, bodies, queue="m"):
+def fill(node, bodies, queue="m", within=WITHIN):
     """Publishes these bodies as persistent messages and checks their confirms."""
     channel = confirming(node.channel())
     for body in bodies:
         channel.publish(queue, body, **PERSISTENT)
-    outcomes = channel.outcomes(len(bodies)) if bodies else []
+    outcomes = channel.outcomes(len(bodies), within) if bodies else []
     assert outcomes == [True] * len(bodies), "the confirms"
     channel.connection.close()
 

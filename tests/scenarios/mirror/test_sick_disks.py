@@ -2,10 +2,13 @@
 
 import pytest
 
+from tests.support.amqp.expectations import WITHIN
 from tests.support.mirrored import await_equal_copies, await_owner, declared_quorum, drained, fill, numbered
 from tests.support.sick_disk import FAILS, HANGS, SickDisks
 
 BEFORE, DURING = numbered(10, "before "), numbered(10, "during ")
+# Seconds. It takes this long only if the other disks are busy, as on a machine that does other work (decision 73).
+HANG_FOUND_WITHIN = 10
 
 
 @pytest.fixture
@@ -33,7 +36,7 @@ def test_an_owner_whose_syncs_hang_is_replaced(cluster, disks):
     fill(b, BEFORE)
     await_equal_copies(a, 3)
     disks.set(a.process.pid, HANGS)
-    fill(b, DURING)
+    fill(b, DURING, within=HANG_FOUND_WITHIN + WITHIN)
     await_owner(b, b, c)
     assert drained(c) == BEFORE + DURING, "the messages"
 
@@ -44,7 +47,7 @@ def test_clients_of_a_leader_whose_syncs_hang_reach_the_next_owner(cluster, disk
     fill(b, BEFORE)
     await_equal_copies(a, 3)
     disks.set(a.process.pid, HANGS)
-    fill(b, DURING)
+    fill(b, DURING, within=HANG_FOUND_WITHIN + WITHIN)
     await_owner(a, b, c)
     after = numbered(10, "after ")
     fill(a, after)

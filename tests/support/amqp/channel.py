@@ -78,11 +78,11 @@ class Channel:
         self.publish(*arguments, **options)
         self.expect("basic.ack")
 
-    def outcomes(self, count):
+    def outcomes(self, count, within=WITHIN):
         """Returns the confirms of publishes 1 to `count`, in that order: True for ack, False for nack."""
         confirmed = {}
         while len(confirmed) < count:
-            method = self.next(waiting_for=f"{count - len(confirmed)} confirms")
+            method = self.next(within, f"{count - len(confirmed)} confirms")
             if method.name not in ("basic.ack", "basic.nack"):
                 raise Failure(f"{method} instead of a confirm")
             first = min(set(range(1, count + 1)) - set(confirmed)) if method.multiple else method.delivery_tag
