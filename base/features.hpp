@@ -15,7 +15,7 @@ using FeatureLevel = std::uint16_t;
 // The level of the first version. It never changes.
 inline constexpr FeatureLevel kFirstFeatureLevel = 1;
 // The level of this version. Code takes it from NodeIdentity, so that tests can run nodes of different levels.
-inline constexpr FeatureLevel kFeatureLevel = 1;
+inline constexpr FeatureLevel kFeatureLevel = 2;
 
 struct Feature {
   std::string_view name;
@@ -23,9 +23,14 @@ struct Feature {
   std::string_view description;
 };
 
+// Without it, each queue has its own copy of a large body in a batch between nodes, and each dead letter in the WAL.
+inline constexpr Feature kSharedBodies = {
+    "shared_bodies", 2, "a large body for several queues is sent between nodes and written to the WAL once"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "everything that the first release of Warren has"},
+    kSharedBodies,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

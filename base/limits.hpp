@@ -1,4 +1,7 @@
 // Limits on input, memory and message sizes. Static assertions check how they relate.
+//
+// A limit on one object protects nothing if a client can have any number of them. So each limit says under "Sum" what
+// bounds all of its objects together. Decision 57 has the parts of the memory watermark.
 #pragma once
 
 #include <cstddef>
@@ -6,27 +9,27 @@
 
 namespace warren::limits {
 
-// AMQP names and short strings (0-9-1 spec 4.2.5.3).
+// AMQP names and short strings (0-9-1 spec 4.2.5.3). Sum: that of the definitions or messages that have them.
 inline constexpr std::size_t kShortStringBytesMax = 255;
 inline constexpr std::size_t kReplyTextBytesMax = 255;
 
-// User names are part of store keys, whose size is limited.
+// User names are part of store keys, whose size is limited. Sum: none, because only administrators add users.
 inline constexpr std::size_t kUserNameBytesMax = 128;
 inline constexpr std::size_t kUserTagsMax = 64;
 
-// Policies. Their names are part of store keys too.
+// Policies. Their names are part of store keys too. Sum: DefinitionLimits::vhost_bytes.
 inline constexpr std::size_t kPolicyNameBytesMax = 128;
 inline constexpr std::size_t kPolicyBytesMax = 64 << 10;  // per definition
 inline constexpr std::size_t kPoliciesMax = 1024;         // per vhost
 
-// Runtime parameters. Component and name are part of store keys.
+// Runtime parameters. Component and name are part of store keys. Sum: DefinitionLimits::vhost_bytes.
 inline constexpr std::size_t kComponentBytesMax = 64;
 inline constexpr std::size_t kParameterNameBytesMax = 128;
 inline constexpr std::size_t kParameterBytesMax = 64 << 10;  // per value
 inline constexpr std::size_t kProgressMarksMax = 10'000;     // per parameter
 inline constexpr std::size_t kParametersMax = 10'000;        // per vhost
 
-// Descriptions and tags of vhosts.
+// Descriptions and tags of vhosts. Sum: DefinitionLimits::vhosts; only administrators add vhosts.
 inline constexpr std::size_t kDescriptionBytesMax = 4096;
 inline constexpr std::size_t kVhostTagsMax = 64;
 
@@ -38,13 +41,14 @@ inline constexpr std::size_t kReassignedPerCommandMax = 500;
 // Nodes in the catalog.
 inline constexpr std::size_t kNodesMax = 64;
 
-// Frames.
+// Frames and channels. Sum: the limits on connections and channels of the node, the vhost and the user.
 inline constexpr std::uint32_t kFrameBytesMin = 4096;
 inline constexpr std::uint32_t kFrameBytesMaxDefault = 131072;
 inline constexpr std::uint16_t kChannelsMaxDefault = 2047;
 inline constexpr std::uint16_t kHeartbeatDefault_s = 60;
 
-// Message bodies.
+// Message bodies. Sum: incomplete, ready and unacked messages each have a part of the watermark, and the memory alarm
+// stops their publishers. A large body counts once, however many queues have it (decision 13).
 inline constexpr std::uint64_t kBodyBytesCeiling = 512ull << 20;
 inline constexpr std::uint64_t kBodyBytesMaxDefault = 128ull << 20;
 
@@ -54,18 +58,21 @@ inline constexpr int kTableDepthMax = 64;
 // Upper bound of TTLs and expiries: ten years.
 inline constexpr std::int64_t kExpiryMsMax = 315'360'000'000;
 
-// A session with more unsent output pauses deliveries to its client.
+// A session with more unsent output pauses deliveries to its client. Sum: the limits on connections.
 inline constexpr std::size_t kOutputHighWaterBytes = 256 << 10;
 
 // A session with more unsent output stops reading from its socket. Far above kOutputHighWaterBytes, because a client
-// may write a lot before it reads, and blocking it would deadlock both.
+// may write a lot before it reads, and blocking it would deadlock both. Sum: the memory alarm, during which the
+// second limit applies, and the send timeout, which ends connections that do not read.
 inline constexpr std::size_t kOutputBytesMax = 16 << 20;
+inline constexpr std::size_t kOutputInAlarmBytesMax = 4 * kOutputHighWaterBytes;
 
 // A consumer of a partitioned queue costs as much as one for each partition. A connection may have this many of those,
-// which take about 15 MB.
+// which take about 15 MB. Sum: only the limits on connections.
 inline constexpr std::size_t kPartitionSubscriptionsMax = 32'768;
 
-// Bytes of deliveries that a queue may have in flight to one consumer.
+// Bytes of deliveries that a queue may have in flight to one consumer. Sum: the consumers of a session that is
+// backlogged get no more (decision 57).
 inline constexpr std::int64_t kConsumerWindowBytes = 256 << 10;
 // A consumer whose deliveries wait for another node may borrow this much more, and a shard lends to this many of them.
 inline constexpr std::int64_t kWindowLoanBytes = 1 << 20;
@@ -74,25 +81,31 @@ inline constexpr int kWindowLoansMax = 12;
 inline constexpr std::int64_t kDeliveryOverheadBytes = 64;
 
 // Bytes of commands that one channel defers while it waits for a response. Beyond it the session stops reading from its
-// socket.
+// socket. Sum: this counts for the whole connection, so the limits on connections.
 inline constexpr std::size_t kDeferredBytesMax = 256 << 10;
 
 // Bytes of publishes that a shard may have in flight to another shard. Beyond it the sessions of publishers stop
-// reading from their sockets.
+// reading from their sockets. Sum: one window for each pair of shards, which each publisher can exceed by a message,
+// and the memory alarm. Dead letters have no publisher, and wait in DeadLetterLines.
 inline constexpr std::int64_t kPublishWindowBytes = 8 << 20;
 
 // Bytes of deliveries and catch-up that a shard may have in flight to another node: at first, and on a fast link.
+// Sum: one window for each shard and node. The reads of catch-ups have a part of the watermark (CatchUpBudget).
 inline constexpr std::int64_t kBulkWindowBytes = 512 << 10;
 inline constexpr std::int64_t kBulkWindowBytesMax = 16 << 20;
 
+// A batch for another node ends at about this size, not counting its first large item. Its receiver reads it as a
+// whole. Sum: the windows above.
+inline constexpr std::size_t kPeerBatchBytes = 4 << 20;
+
 // Bytes of messages that one x-recent-history exchange keeps, whatever their number. The newest message may be
-// larger. ShardSettings::history_bytes bounds the sum over all exchanges.
+// larger. Sum: ShardSettings::history_bytes.
 inline constexpr std::size_t kHistoryBytesMax = 32 << 20;
 
-// Cached routes per shard.
+// Cached routes. Sum: one cache for each shard.
 inline constexpr std::size_t kRouteCacheEntriesMax = 16384;
 
-// Bytes that a session receives in one input.
+// Bytes that a session receives in one input. Sum: a shard takes one input at a time.
 inline constexpr std::size_t kReadBytesMax = 256 << 10;
 
 static_assert(kFrameBytesMin <= kFrameBytesMaxDefault);

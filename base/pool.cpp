@@ -4,6 +4,7 @@
 #include <array>
 #include <atomic>
 #include <cstdlib>
+#include <cstring>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -166,6 +167,18 @@ void release(void* memory, std::size_t bytes) {
   block->next = mine.heads[index];
   mine.heads[index] = block;
   ++mine.counts[index];
+}
+
+void* grow(void* memory, std::size_t bytes, std::size_t new_bytes) {
+  if (bytes <= kPooledBytesMax) {
+    void* const larger = std::memcpy(allocate(new_bytes), memory, bytes);
+    release(memory, bytes);
+    return larger;
+  }
+  count(static_cast<std::int64_t>(new_bytes - bytes));
+  void* const larger = std::realloc(memory, new_bytes);
+  WARREN_CHECK(larger != nullptr, "memory for a message is available");
+  return larger;
 }
 
 std::int64_t live_bytes() {

@@ -14,6 +14,10 @@ void* allocate(std::size_t bytes);
 // keeps a bounded amount per size, all threads share 4 MiB more, and the rest returns to the heap.
 void release(void* memory, std::size_t bytes);
 
+// Returns memory of `new_bytes` with the contents of `memory`, which it releases. Large memory is often not copied.
+// Requires: `bytes` is the size that was allocated, and at most `new_bytes`.
+void* grow(void* memory, std::size_t bytes, std::size_t new_bytes);
+
 // Returns the bytes allocated and not yet released, over all threads. Thread-safe; the value may be slightly out of
 // date.
 std::int64_t live_bytes();

@@ -147,6 +147,7 @@ catalog_sources = files(
   'catalog/codec/definition_writes.cpp',
   'catalog/codec/restore.cpp',
   'catalog/delayed_commands.cpp',
+  'catalog/footprints.cpp',
   'catalog/nodes.cpp',
   'catalog/parameters.cpp',
   'catalog/policies/policy_checks.cpp',

@@ -1,7 +1,7 @@
 #include "broker/message.hpp"
 
 #include <algorithm>
-#include <cstring>
+#include <memory>
 #include <new>
 
 #include "base/bytes.hpp"
@@ -12,27 +12,33 @@
 namespace warren::broker {
 namespace {
 
-// Capacity for a body before its first bytes arrive, and at least this much once it has grown.
-constexpr std::size_t kInitialCapacity = 4 << 10;
+// Capacity for a large body before its first bytes arrive, and at least this much once it has grown.
+constexpr std::size_t kInitialCapacity = Message::kLargeBytes;
 constexpr std::size_t kGrownCapacityMin = 128 << 10;
+
+static_assert(sizeof(SharedBytesRef) % alignof(Message) == 0, "the header is aligned behind the reference");
 
 }  // namespace
 
 MessageBuilder::MessageBuilder(std::string_view exchange, std::string_view routing_key, std::string_view properties,
-                               std::size_t body_bytes, const MessageTraits& traits) {
-  begin(exchange, routing_key, properties, body_bytes, std::min(body_bytes, kInitialCapacity), traits);
+                               std::size_t body_bytes, const MessageTraits& traits)
+    : message_(make_head(exchange, routing_key, properties, body_bytes, traits)) {
+  if (message_->has_large_body()) large_body_ = std::make_shared<SharedBytes>(kInitialCapacity);
 }
 
-void MessageBuilder::begin(std::string_view exchange, std::string_view routing_key, std::string_view properties,
-                           std::size_t body_bytes, std::size_t capacity, const MessageTraits& traits) {
+MessageRef MessageBuilder::make_head(std::string_view exchange, std::string_view routing_key,
+                                     std::string_view properties, std::size_t body_bytes, const MessageTraits& traits) {
   WARREN_CHECK(exchange.size() <= limits::kShortStringBytesMax && routing_key.size() <= limits::kShortStringBytesMax,
                "names in a message fit a short string");
   WARREN_CHECK(body_bytes <= limits::kBodyBytesCeiling, "a body is within the ceiling");
-  const std::size_t bytes = sizeof(Message) + 2 + exchange.size() + routing_key.size() + properties.size() + capacity;
-  auto* message = ::new (pool::allocate(bytes)) Message;
+  const bool is_body_large = body_bytes >= Message::kLargeBytes;
+  const std::size_t head_bytes = sizeof(Message) + 2 + exchange.size() + routing_key.size() + properties.size();
+  void* memory = pool::allocate(head_bytes + (is_body_large ? sizeof(SharedBytesRef) : body_bytes));
+  if (is_body_large) memory = (::new (memory) SharedBytesRef) + 1;
+  auto* message = ::new (memory) Message;
   message->traits_ = traits;
   message->properties_bytes_ = static_cast<std::uint32_t>(properties.size());
-  message->body_bytes_ = static_cast<std::uint32_t>(capacity);
+  message->body_bytes_ = static_cast<std::uint32_t>(body_bytes);
   message->exchange_bytes_ = static_cast<std::uint8_t>(exchange.size());
   message->routing_key_bytes_ = static_cast<std::uint8_t>(routing_key.size());
   char* to = message->text();
@@ -41,52 +47,63 @@ void MessageBuilder::begin(std::string_view exchange, std::string_view routing_k
   *to++ = static_cast<char>(routing_key.size());
   to = write_bytes(to, routing_key);
   write_bytes(to, properties);
-  message_ = MessageRef(message);
-  expected_bytes_ = static_cast<std::uint32_t>(body_bytes);
+  return MessageRef(message);
 }
 
 void MessageBuilder::append(std::string_view part) {
   if (part.empty()) return;
-  WARREN_CHECK(part.size() <= expected_bytes_ - received_bytes_, "a body is not longer than announced");
   const std::size_t needed = received_bytes_ + part.size();
-  if (needed > message_->body_bytes()) grow(needed);
+  WARREN_CHECK(needed <= message_->body_bytes(), "a body is not longer than announced");
+  if (large_body_ != nullptr && needed > large_body_->size()) {
+    const std::size_t wanted = std::max({needed, 2 * large_body_->size(), kGrownCapacityMin});
+    large_body_->grow(std::min<std::size_t>(wanted, message_->body_bytes()));
+  }
   if (char* const to = space().data(); to != part.data()) write_bytes(to, part);
   received_bytes_ = static_cast<std::uint32_t>(needed);
 }
 
-void MessageBuilder::grow(std::size_t needed) {
-  const std::size_t doubled = std::size_t{message_->body_bytes()} * 2;
-  const std::size_t capacity = std::min<std::size_t>(expected_bytes_, std::max({needed, doubled, kGrownCapacityMin}));
-  const Message& old = *message_;
-  const std::size_t bytes = old.footprint_bytes() - old.body_bytes_ + capacity;
-  auto* larger = ::new (pool::allocate(bytes)) Message;
-  larger->traits_ = old.traits_;
-  larger->properties_bytes_ = old.properties_bytes_;
-  larger->body_bytes_ = static_cast<std::uint32_t>(capacity);
-  larger->exchange_bytes_ = old.exchange_bytes_;
-  larger->routing_key_bytes_ = old.routing_key_bytes_;
-  std::memcpy(larger->text(), old.text(), old.names_bytes() + old.properties_bytes_ + received_bytes_);
-  message_ = MessageRef(larger);
-}
-
 MessageRef MessageBuilder::finish() {
-  WARREN_CHECK(received_bytes_ == expected_bytes_ && message_->body_bytes() == expected_bytes_,
-               "a finished message has its whole body");
+  WARREN_CHECK(received_bytes_ == message_->body_bytes(), "a finished message has its whole body");
+  if (large_body_ != nullptr) [[unlikely]] {
+    set_large_body(message_, std::move(large_body_));
+    // The owners of its queues on other nodes will send the body back to their mirrors here.
+    offer_bytes(message_->large_body());
+  }
   return std::move(message_);
 }
 
 MessageRef make_message(std::string_view exchange, std::string_view routing_key, std::string_view properties,
                         std::string_view body, const MessageTraits& traits) {
-  MessageBuilder builder;
-  builder.begin(exchange, routing_key, properties, body.size(), body.size(), traits);
-  builder.append(body);
-  return builder.finish();
+  MessageRef message = MessageBuilder::make_head(exchange, routing_key, properties, body.size(), traits);
+  if (message->has_large_body()) [[unlikely]]
+    MessageBuilder::set_large_body(message, intern_bytes(body));
+  else
+    write_bytes(const_cast<char*>(message->body().data()), body);
+  return message;
+}
+
+MessageRef derive_message(std::string_view exchange, std::string_view routing_key, std::string_view properties,
+                          const Message& original, const MessageTraits& traits) {
+  if (!original.has_large_body()) return make_message(exchange, routing_key, properties, original.body(), traits);
+  MessageRef message = MessageBuilder::make_head(exchange, routing_key, properties, original.body_bytes(), traits);
+  MessageBuilder::set_large_body(message, original.large_body());
+  return message;
+}
+
+MessageRef with_traits(const Message& original, const MessageTraits& traits) {
+  return derive_message(original.exchange(), original.routing_key(), original.properties(), original, traits);
 }
 
 void Message::free_memory() {
-  const std::size_t bytes = footprint_bytes();
+  void* memory = this;
+  std::size_t bytes = footprint_bytes();
+  if (has_large_body()) [[unlikely]] {
+    memory = &large_body_slot();
+    bytes = sizeof(SharedBytesRef) + head_bytes();
+    std::destroy_at(&large_body_slot());
+  }
   this->~Message();
-  pool::release(this, bytes);
+  pool::release(memory, bytes);
 }
 
 }  // namespace warren::broker

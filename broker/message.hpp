@@ -4,10 +4,12 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string_view>
 #include <utility>
 
+#include "base/shared_bytes.hpp"
 #include "base/time.hpp"
 
 namespace warren::broker {
@@ -56,22 +58,46 @@ struct MessageTraits {
   // How many entries at the front of x-death are deaths since a client last published the message. Only these can make
   // a cycle. kAllDeaths: that many or more, so all entries count.
   std::uint8_t recent_deaths = 0;
+
+  friend bool operator==(const MessageTraits&, const MessageTraits&) = default;
 };
 
 // One allocation holds this header, the exchange name and the routing key as AMQP short strings, the properties as in a
-// content header (flags and values), and the body. Deliveries copy these bytes unchanged.
+// content header (flags and values), and a small body. Deliveries copy these bytes unchanged.
+//
+// A large body has an allocation of its own, which the message shares with those that are derived from it, such as its
+// dead letters (decision 13). The reference to it precedes the header.
 class Message {
  public:
+  // From this size on a body is large, and so is a message. Sharing a smaller one would cost more than it saves.
+  static constexpr std::size_t kLargeBytes = 4 << 10;
+
   std::string_view exchange() const { return {text() + 1, exchange_bytes_}; }
   std::string_view routing_key() const { return {text() + 2 + exchange_bytes_, routing_key_bytes_}; }
   // Exchange and routing key with their length octets, as in basic.deliver, get-ok and return.
   std::string_view encoded_names() const { return {text(), names_bytes()}; }
   // Property flags and values, as in a content header.
   std::string_view properties() const { return {text() + names_bytes(), properties_bytes_}; }
-  std::string_view body() const { return {text() + names_bytes() + properties_bytes_, body_bytes_}; }
+  std::string_view body() const {
+    if (has_large_body()) [[unlikely]]
+      return large_body()->view();
+    return {text() + names_bytes() + properties_bytes_, body_bytes_};
+  }
   std::uint32_t body_bytes() const { return body_bytes_; }
-  // Size of the whole allocation.
-  std::size_t footprint_bytes() const { return sizeof(Message) + names_bytes() + properties_bytes_ + body_bytes_; }
+  bool has_large_body() const { return body_bytes_ >= kLargeBytes; }
+  // Requires: has_large_body().
+  const SharedBytesRef& large_body() const { return reinterpret_cast<const SharedBytesRef*>(this)[-1]; }
+  // The memory of everything but the body.
+  std::size_t head_bytes() const { return sizeof(Message) + names_bytes() + properties_bytes_; }
+  // The memory that the message would take if it shared nothing.
+  std::size_t footprint_bytes() const { return head_bytes() + body_bytes_; }
+  // Whether its body or its properties make it worth a reference instead of a copy.
+  bool is_large() const { return footprint_bytes() >= kLargeBytes; }
+  // Equal for two messages exactly if they have the same body in memory. Valid while the message is.
+  std::uintptr_t body_address() const {
+    return has_large_body() ? reinterpret_cast<std::uintptr_t>(large_body().get())
+                            : reinterpret_cast<std::uintptr_t>(this);
+  }
   // For message_slot(), so that a long key is hashed once for all queues. Zero at first.
   std::atomic<std::uint16_t>& slot_cache() const { return slot_cache_; }
 
@@ -79,6 +105,8 @@ class Message {
   // Returns whether more than one reference exists. True can be out of date, because other threads may drop theirs;
   // false is exact.
   bool shared() const { return references_.load(std::memory_order_relaxed) > 1; }
+  // Like shared(), but the references of other messages to the body count too.
+  bool is_body_shared() const { return shared() || (has_large_body() && large_body().use_count() > 1); }
 
  private:
   friend class MessageRef;
@@ -88,6 +116,7 @@ class Message {
   const char* text() const { return reinterpret_cast<const char*>(this + 1); }
   char* text() { return reinterpret_cast<char*>(this + 1); }
   std::size_t names_bytes() const { return 2u + exchange_bytes_ + routing_key_bytes_; }
+  SharedBytesRef& large_body_slot() { return reinterpret_cast<SharedBytesRef*>(this)[-1]; }
   void release_reference() {
     // If this is the only reference, no other thread can add one, and the read-modify-write is unnecessary.
     if (references_.load(std::memory_order_acquire) == 1 || references_.fetch_sub(1, std::memory_order_acq_rel) == 1)
@@ -104,9 +133,15 @@ class Message {
   MessageTraits traits_;
 };
 
-// Builds a message in one step. Requires: as for MessageBuilder.
+// Builds a message in one step. A large body that is in memory already is not copied (intern_bytes). Requires: as for
+// MessageBuilder.
 MessageRef make_message(std::string_view exchange, std::string_view routing_key, std::string_view properties,
                         std::string_view body, const MessageTraits& traits);
+// Builds a message with the body of `original`. Requires: as for MessageBuilder.
+MessageRef derive_message(std::string_view exchange, std::string_view routing_key, std::string_view properties,
+                          const Message& original, const MessageTraits& traits);
+// Builds a message that differs from `original` only in its traits.
+MessageRef with_traits(const Message& original, const MessageTraits& traits);
 
 // Builds a message while its body arrives. Memory grows with the bytes received, not with the size announced.
 class MessageBuilder {
@@ -121,7 +156,8 @@ class MessageBuilder {
   void append(std::string_view part);
   // The allocated memory for the next bytes of the body. append() does not copy bytes that are already there.
   std::span<char> space() const {
-    return std::span(const_cast<char*>(message_->body().data()), message_->body_bytes()).subspan(received_bytes_);
+    const std::string_view room = large_body_ == nullptr ? message_->body() : large_body_->view();
+    return std::span(const_cast<char*>(room.data()), room.size()).subspan(received_bytes_);
   }
   // Returns the message and leaves the builder empty. Requires: the whole body was appended.
   MessageRef finish();
@@ -129,12 +165,17 @@ class MessageBuilder {
  private:
   friend MessageRef make_message(std::string_view, std::string_view, std::string_view, std::string_view,
                                  const MessageTraits&);
-  void begin(std::string_view exchange, std::string_view routing_key, std::string_view properties,
-             std::size_t body_bytes, std::size_t capacity, const MessageTraits& traits);
-  void grow(std::size_t needed);
+  friend MessageRef derive_message(std::string_view, std::string_view, std::string_view, const Message&,
+                                   const MessageTraits&);
+  // Returns a message whose body is missing: a small one is uninitialised, and the reference to a large one is null.
+  static MessageRef make_head(std::string_view exchange, std::string_view routing_key, std::string_view properties,
+                              std::size_t body_bytes, const MessageTraits& traits);
+  static void set_large_body(MessageRef& head, SharedBytesRef body) {
+    head.message_->large_body_slot() = std::move(body);
+  }
 
-  MessageRef message_;  // until finish(), its body_bytes() is the capacity
-  std::uint32_t expected_bytes_ = 0;
+  MessageRef message_;                       // from make_head()
+  std::shared_ptr<SharedBytes> large_body_;  // null: the body is small; it grows up to the size of the message's body
   std::uint32_t received_bytes_ = 0;
 };
 

@@ -83,6 +83,7 @@ manage_sources = files(
   'nodes/node_cells.cpp',
   'nodes/node_check_operations.cpp',
   'nodes/node_metrics.cpp',
+  'nodes/memory_holders.cpp',
   'nodes/node_rules.cpp',
   'nodes/process_operations.cpp',
   'nodes/process_rules.cpp',

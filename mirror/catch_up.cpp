@@ -39,7 +39,7 @@ Position last_position_of(const broker::ChunkIndex& chunks, const broker::ChunkR
 
 // Encodes the state that a mirror needs beside the messages, and has missed the changes of: the positions up to which
 // the queue has delivered, its offsets or delivery counts, the nodes of its consumers, and the table of senders.
-std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queue) {
+broker::PeerRecordsRef encode_state(const broker::QueueMessages& queue) {
   const broker::QueueMeta meta = queue.meta();
   const std::vector<Position>& marks = meta.delivered;
   broker::WalRecordWriter writer;
@@ -56,7 +56,7 @@ std::shared_ptr<const ByteBuffer> encode_state(const broker::QueueMessages& queu
   // A queue without a table sends an empty one, which knows nothing from before this epoch.
   const broker::SenderTable none(queue.ref().epoch);
   writer.senders(queue.ref().id, queue.senders() == nullptr ? none : *queue.senders());
-  return std::make_shared<const ByteBuffer>(writer.take());
+  return writer.take_for_peers();
 }
 
 }  // namespace
@@ -151,19 +151,21 @@ void Replicator::collect_missing(MirrorProgress& progress, const broker::QueueMe
 
 // Sends collected messages, up to the size of one batch.
 void Replicator::send_collected(MirrorProgress& progress, const Now& now, ReplicatorEffects& effects) {
-  broker::WalRecordWriter writer;
+  broker::WalRecordWriter writer(broker::WalRecordWriter::LargeMessages::referred);
   ByteBuffer buffer;
   buffer.extend(std::min(kCatchUpBatchBytes, progress.read_bytes));
   buffer.clear();
   writer.begin(std::move(buffer));
   std::vector<PositionRange> sent;
-  while (!progress.collected.empty() && writer.bytes() < kCatchUpBatchBytes) {
+  std::size_t referred_bytes = 0;
+  while (!progress.collected.empty() && writer.bytes() + referred_bytes < kCatchUpBatchBytes) {
     const StoredMessage& one = progress.collected.back();
     // A message that was removed since it was collected is no longer missing, and must not return on the mirror.
     if (progress.missing.contains(one.position)) {
       // The clocks of two nodes may differ, so the mirror gets the time that is left (decision 37).
       const Instant deadline = to_instant(one.deadline, now);
       writer.enqueue(queue_.id, one.position, one.message, to_wall(deadline, broker::time_left_at(now)));
+      if (one.message->is_large()) referred_bytes += one.message->footprint_bytes();
       sent.push_back({one.position, one.position});
     }
     progress.collected.pop_back();
@@ -171,10 +173,10 @@ void Replicator::send_collected(MirrorProgress& progress, const Now& now, Replic
   if (sent.empty()) return;
   progress.missing_sent += sent.size();
   progress.missing = progress.missing.without(PositionSet::from_ranges(std::move(sent)));
-  const std::size_t bytes = writer.bytes();
+  const std::size_t bytes = writer.bytes() + referred_bytes;
   progress.unacked_bytes += bytes;
   progress.rate_limiter.consume(bytes);
-  send(progress, std::make_shared<const ByteBuffer>(writer.take()), false, effects);
+  send(progress, writer.take_for_peers(), false, effects);
   effects.outbound_replication.back().is_catch_up = true;
   progress.on_batch_sent(batch_index_, bytes);
 }

@@ -31,14 +31,13 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <variant>
 #include <vector>
 
-#include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "broker/queue/storage/position_set.hpp"
 #include "broker/queue/storage/stamp.hpp"
+#include "broker/queue/storage/wal_records.hpp"
 
 namespace warren::mirror {
 
@@ -56,7 +55,7 @@ struct ReplicationBatch {
   ReplicationId replication_id = 0;
   std::uint64_t number = 0;  // from 1 under each replication id, without gaps
   // Encoded as in the WAL (broker/queue/storage/wal_records.hpp); null: none.
-  std::shared_ptr<const ByteBuffer> records;
+  broker::PeerRecordsRef records;
   bool completes = false;  // catch-up ends with this batch: from here on the mirror lacks nothing
   // How many of the owner's messages the mirror still lacks after this batch, as far as the owner knows. If the mirror
   // is promoted before it is in sync, this many are counted as lost.
@@ -105,8 +104,8 @@ struct RepairRequest {
 
 struct RepairResponse {
   std::uint64_t repair_id = 0;
-  // Enqueue records of the requested messages that the copy has and can read; null: none.
-  std::shared_ptr<const ByteBuffer> records;
+  // Enqueue records of the requested messages that the copy has and can read; null: none. They refer to no message.
+  broker::PeerRecordsRef records;
 };
 
 // Names one verification; unique while the owner's process runs.

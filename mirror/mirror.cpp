@@ -22,15 +22,14 @@ constexpr std::size_t kBacklogChunksMin = 16;
 
 // Returns the chunks that are not stale yet, and mark a message of these batches as removed.
 std::set<std::pair<Level, Position>> find_conflicts(const Mirror& mirror, std::size_t levels,
-                                                    const std::vector<std::shared_ptr<const ByteBuffer>>& batches) {
+                                                    const std::vector<broker::PeerRecordsRef>& batches) {
   std::set<std::pair<Level, Position>> conflicts;
   for (const auto& records : batches) {
-    broker::WalRecordReader reader(records == nullptr ? std::string_view() : records->view());
+    if (records == nullptr) continue;
+    broker::WalRecordReader reader(*records);
     while (const broker::WalRecord* record = reader.next()) {
-      if (record->tag != broker::RecordTag::enqueue && record->tag != broker::RecordTag::enqueue_same) continue;
-      broker::VarintReader bytes(record->message);
-      const broker::MessageRef message = broker::read_message(bytes);
-      const Level level = message ? broker::level_of(*message, levels) : Level{};
+      if (!record->has_message()) continue;
+      const Level level = broker::level_of(*record->message.build(), levels);
       const auto chunk = mirror.chunks()->find_spanning(level, record->first);
       if (chunk && !mirror.is_stale_chunk(level, *chunk) && !mirror.chunks()->find_holding(level, record->first))
         conflicts.emplace(level, *chunk);
@@ -129,9 +128,7 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
   // From here on the messages change. The last batch of the catch-up brings the table that matches them.
   if (!has_caught_up_ && storage_ != nullptr) storage_->forget_senders();
   has_caught_up_ |= batch.completes;
-  const auto is_applied = [&](const auto& records) {
-    return records == nullptr || apply(records->view(), now, effects);
-  };
+  const auto is_applied = [&](const auto& records) { return records == nullptr || apply(*records, now, effects); };
   if (!std::ranges::all_of(std::exchange(deferred_, {}), is_applied) || !is_applied(batch.records)) {
     // A part of the records was applied, so the table may match no more.
     storage().forget_senders();
@@ -173,7 +170,7 @@ Position Mirror::known_end() const {
 
 bool Mirror::defer(const ReplicationBatch& batch) {
   if (has_caught_up_ || batch.completes || senders() == nullptr) return false;
-  deferred_bytes_ += sizeof(ReplicationBatch) + (batch.records == nullptr ? 0 : batch.records->size());
+  deferred_bytes_ += sizeof(ReplicationBatch) + (batch.records == nullptr ? 0 : batch.records->whole_bytes());
   if (deferred_bytes_ > kDeferredBytesMax) return false;
   deferred_.push_back(batch.records);
   return true;
@@ -197,9 +194,8 @@ void Mirror::ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& r
   replies.push_back({ref_, ReplicationAck{replication_id_, number, received_batch_}});
 }
 
-bool Mirror::apply(std::string_view records, const Now& now, MirrorEffects& effects) {
+bool Mirror::apply(const broker::PeerRecords& records, const Now& now, MirrorEffects& effects) {
   broker::WalRecordReader reader(records);
-  last_bytes_ = {};
   while (const broker::WalRecord* record = reader.next()) {
     if (record->queue != ref_.id) return false;
     switch (record->tag) {
@@ -231,22 +227,16 @@ bool Mirror::apply(std::string_view records, const Now& now, MirrorEffects& effe
       default: return false;
     }
   }
-  last_message_ = {};
   return reader.ok();
 }
 
 bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffects& effects) {
-  if (record.tag == broker::RecordTag::enqueue || last_bytes_.data() != record.message.data()) {
-    broker::VarintReader reader(record.message);
-    last_message_ = broker::read_message(reader);
-    last_bytes_ = record.message;
-  }
-  if (!last_message_) return false;
+  const broker::MessageRef message = record.message.build();
   const Position position = record.first;
   // The disk can have a position only once, and a divergent message still occupies this one. Replication fails and
   // restarts until that message is republished.
   if (effects.reserved != nullptr && effects.reserved->contains(position)) return false;
-  const Level level = broker::level_of(*last_message_, levels_);
+  const Level level = broker::level_of(*message, levels_);
   next_position_ = std::max(next_position_, position + 1);
   const auto chunk = storage().chunks().find_spanning(level, position);
   const bool stale = chunk && stale_chunks_.contains({level, *chunk});
@@ -257,12 +247,12 @@ bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffe
     mark_stale({level, *chunk});
     return false;
   }
-  QueuedMessage queued{last_message_, position, 0, to_instant(record.deadline, broker::time_left_at(now))};
+  QueuedMessage queued{message, position, 0, to_instant(record.deadline, broker::time_left_at(now))};
   const auto [entry, inserted] = messages_.try_emplace(position, std::move(queued));
   if (inserted) memory_bytes_ += entry->second.message->footprint_bytes();
   // The replacement of a stale chunk reaches the WAL later, in log_chunk_replacement().
   if (!inserted || stale) return true;
-  if (!durable_ || !last_message_->traits().persistent) return true;
+  if (!durable_ || !message->traits().persistent) return true;
   const WallMs deadline = to_wall(entry->second.deadline, stored_time(now));
   if (gets_new_positions_ && (storage().chunks().size() >= kBacklogChunksMin || storage().offsets() != nullptr))
     effects.wal.enqueue_backlog(ref_.id, position, entry->second.message, deadline);

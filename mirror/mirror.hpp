@@ -76,6 +76,8 @@ class Mirror final : public broker::QueueMessages {
   void ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& replies);
   // Whether an ack waits for a WAL sync.
   bool has_pending_acks() const { return !unacked_batches_.empty(); }
+  // Whether the last batch of the present catch-up has arrived.
+  bool has_caught_up() const { return has_caught_up_; }
   // Whether an owner has started replication in this epoch, and no gap has ended it.
   bool is_replicating() const { return replication_id_ != 0; }
 
@@ -141,7 +143,7 @@ class Mirror final : public broker::QueueMessages {
   };
 
   // Returns false if the records do not fit the contents: the owner must restart replication.
-  bool apply(std::string_view records, const Now& now, MirrorEffects& effects);
+  bool apply(const broker::PeerRecords& records, const Now& now, MirrorEffects& effects);
   // Keeps the batch for later and returns true, or returns false: then the caller applies the deferred batches and this
   // one.
   bool defer(const ReplicationBatch& batch);
@@ -169,9 +171,9 @@ class Mirror final : public broker::QueueMessages {
   // The stamp stays while a catch-up runs, because only a complete copy may claim the owner's batches. The one on disk
   // may be lower, by batches without persistent messages.
   broker::CopyState copy_;
-  bool has_started_ = false;                                 // an owner has started replication at least once
-  bool has_caught_up_ = false;                               // under the present replication id
-  std::vector<std::shared_ptr<const ByteBuffer>> deferred_;  // only during catch-up, and with a table of senders
+  bool has_started_ = false;                      // an owner has started replication at least once
+  bool has_caught_up_ = false;                    // under the present replication id
+  std::vector<broker::PeerRecordsRef> deferred_;  // only during catch-up, and with a table of senders
   std::size_t deferred_bytes_ = 0;    // deferred under the present replication id, with an overhead for each batch
   ReplicationId replication_id_ = 0;  // 0: no replication
   std::uint64_t received_batch_ = 0;  // the last batch received
@@ -187,9 +189,7 @@ class Mirror final : public broker::QueueMessages {
   // be the only durable copy of confirmed ones here. The new copies wait in memory, and reach the WAL together with the
   // end of the chunk. None is left when catch-up ends.
   std::map<ChunkStart, Position> stale_chunks_;
-  broker::MessageRef last_message_;  // the last message of the current batch; enqueue_same records refer to it
-  std::string_view last_bytes_;      // its encoding, to recognise it without decoding it again
-  bool wrote_wal_ = false;           // the current batch wrote to the WAL
+  bool wrote_wal_ = false;  // the current batch wrote to the WAL
   // The WAL write with the contents that MirrorPositions reported. The owner does not send those messages again, and
   // takes the first ack as proof that they are durable too. So no batch is acknowledged before this write is.
   std::uint64_t positions_write_ = 0;

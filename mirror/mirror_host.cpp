@@ -90,13 +90,20 @@ void MirrorHost::send_acks(MirrorHostEffects effects) {
     hosted->ack_due = false;
     if (catalog_.queue(id) == nullptr) continue;
     std::vector<ReplicationMessage> replies;
-    hosted->mirror.ack(effects.durable_write, replies);
+    const bool waits_for_paging = is_paging_behind_ && !hosted->mirror.has_caught_up();
+    hosted->mirror.ack(waits_for_paging ? 0 : effects.durable_write, replies);
     for (ReplicationMessage& reply : replies) effects.outbound_replication.push_back({hosted->owner, std::move(reply)});
     if (hosted->mirror.has_pending_acks() && !std::exchange(hosted->is_pending, true)) pending_.push_back(id);
   }
 }
 
-void MirrorHost::on_wal_durable() {
+void MirrorHost::on_wal_durable() { request_pending_acks(); }
+
+void MirrorHost::set_paging_behind(bool is_behind) {
+  if (std::exchange(is_paging_behind_, is_behind) && !is_behind) request_pending_acks();
+}
+
+void MirrorHost::request_pending_acks() {
   for (const QueueId id : std::exchange(pending_, {}))
     if (LocalMirror* hosted = find_local(id)) {
       hosted->is_pending = false;

@@ -81,6 +81,9 @@ class MirrorHost {
   void send_acks(MirrorHostEffects effects);
   // More WAL writes are durable. send_acks() must follow.
   void on_wal_durable();
+  // While messages arrive faster than paging moves them out of memory, mirrors that are catching up report no batch as
+  // durable. That stops their owners, which no alarm does. send_acks() must follow if has_work().
+  void set_paging_behind(bool is_behind);
 
   void check_invariants() const;
 
@@ -105,6 +108,7 @@ class MirrorHost {
   }
   void erase(LocalMirror& hosted);
   void request_ack(LocalMirror& hosted);
+  void request_pending_acks();
   void on_verify_request(LocalMirror& hosted, const ReplicationBody& content, MirrorHostEffects effects,
                          std::vector<ReplicationMessage>& replies);
   void continue_digest(LocalMirror& hosted, MirrorHostEffects effects, std::vector<ReplicationMessage>& replies);
@@ -116,8 +120,9 @@ class MirrorHost {
   // messages, and a later mirror may get the same ones again, so it is no first copy (Mirror::Mirror).
   std::set<QueueId> dropped_;
   std::vector<QueueId> ack_due_;    // mirrors with input or a sync since the last send_acks()
-  std::vector<QueueId> pending_;    // mirrors with acks that wait for the WAL
+  std::vector<QueueId> pending_;    // mirrors with acks that wait for the WAL or for paging
   std::size_t deferred_bytes_ = 0;  // the sum over mirrors_
+  bool is_paging_behind_ = false;
   bool has_stopped_in_order_ = false;
   std::uint64_t repaired_copies_ = 0;
 };

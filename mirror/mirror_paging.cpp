@@ -38,7 +38,7 @@ bool Mirror::flush_to_chunks(Position first, Position last, std::size_t bytes_ma
     }
     bytes += queued.message->footprint_bytes();
     // Read before this call makes the body shared.
-    const bool shared = queued.message->shared();
+    const bool shared = queued.message->is_body_shared();
     by_level[level].push_back(
         {queued.message, queued.position, to_wall(queued.deadline, stored_time(now)), false, shared});
   }

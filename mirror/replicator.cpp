@@ -208,10 +208,10 @@ bool Replicator::replicate(ReplicatorEffects& effects) {
   if (std::ranges::any_of(mirrors_,
                           [](const MirrorProgress& one) { return one.state == MirrorProgress::State::catching_up; }))
     drop_removed();
-  const auto bytes = std::make_shared<const ByteBuffer>(records_.take());
+  const broker::PeerRecordsRef records = records_.take_for_peers();
   for (MirrorProgress& progress : mirrors_)
     if (progress.state != MirrorProgress::State::disconnected) {
-      send(progress, bytes, false, effects);
+      send(progress, records, false, effects);
       progress.on_batch_sent(batch_index_, 0);
     }
   return true;
@@ -233,7 +233,7 @@ void Replicator::hold_events(bool replicated, Instant now, ReplicatorEffects& ef
 // such a message later, it would stay on the mirror for good.
 void Replicator::drop_removed() {
   std::vector<broker::PositionRange> removed;
-  broker::WalRecordReader reader(records_.view());
+  broker::WalRecordReader reader(records_.view(), records_.referred());
   while (const broker::WalRecord* record = reader.next())
     if (record->tag == broker::RecordTag::removed) removed.push_back({record->first, record->last});
   if (removed.empty()) return;
@@ -242,7 +242,7 @@ void Replicator::drop_removed() {
     if (progress.state == MirrorProgress::State::catching_up) progress.missing = progress.missing.without(ranges);
 }
 
-void Replicator::send(MirrorProgress& progress, std::shared_ptr<const ByteBuffer> records, bool completes,
+void Replicator::send(MirrorProgress& progress, broker::PeerRecordsRef records, bool completes,
                       ReplicatorEffects& effects) {
   effects.outbound_replication.push_back(
       {progress.node,

@@ -173,8 +173,7 @@ class Replicator {
                        const Now& now) const;
   void send_collected(MirrorProgress& progress, const Now& now, ReplicatorEffects& effects);
   bool read_next_chunk(MirrorProgress& progress, const broker::QueueMessages& queue, ReplicatorEffects& effects);
-  void send(MirrorProgress& progress, std::shared_ptr<const ByteBuffer> records, bool completes,
-            ReplicatorEffects& effects);
+  void send(MirrorProgress& progress, broker::PeerRecordsRef records, bool completes, ReplicatorEffects& effects);
   void release_acked(ReplicatorEffects& effects);
   void release_stalled(ReplicatorEffects& effects);
   // Sends the events that have waited since `until` or longer, without the acks of the mirrors.
@@ -202,7 +201,7 @@ class Replicator {
   std::vector<MirrorProgress> mirrors_;  // those of the definition with mirrors_version_
   std::vector<NodeId> ever_caught_up_;   // nodes whose mirror had caught up in this epoch, each once
   // The output of the queue in the open batch. end_batch() empties all three.
-  broker::WalRecordWriter records_;
+  broker::WalRecordWriter records_{broker::WalRecordWriter::LargeMessages::referred};
   std::vector<broker::AddressedEvent> confirms_;
   std::vector<broker::AddressedEvent> events_;
   broker::PendingConfirms pending_confirms_;

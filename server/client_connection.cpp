@@ -29,16 +29,7 @@ asio::mutable_buffer read_buffer() {
 
 WriteBuffers next_buffers(const broker::session::Output& output, std::size_t sent) {
   WriteBuffers buffers(sent);
-  const char* bytes = output.bytes().data();
-  std::size_t at = 0;
-  for (const broker::session::BodySlice& slice : output.slices()) {
-    if (buffers.full()) return buffers;
-    buffers.add(bytes + at, slice.offset - at);
-    at = slice.offset;
-    if (buffers.full()) return buffers;
-    buffers.add(slice.message->body().data() + slice.first, slice.bytes);
-  }
-  if (!buffers.full()) buffers.add(bytes + at, output.bytes().size() - at);
+  buffers.add_pieces(output);
   return buffers;
 }
 

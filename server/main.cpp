@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "manage/local/run_directory.hpp"
+#include "server/abort_report.hpp"
 #include "server/descriptor_limit.hpp"
 #include "server/log/log_outputs.hpp"
 #include "server/named_files.hpp"
@@ -98,6 +99,7 @@ int main(int argc, char** argv) {
   // A closed log pipe or terminal must not end the broker.
   std::signal(SIGPIPE, SIG_IGN);
   warren::server::block_signals();
+  warren::server::report_aborts();
   warren::server::reserve_descriptors();
   // glibc merges all blocks of its fast bins in one later malloc(). After another thread has freed a long list, that
   // would occupy a shard for more than 100 ms.

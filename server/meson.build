@@ -48,6 +48,7 @@ server_control_sources = files(
   'links/link_socket.cpp',
   'admin/offload.cpp',
   'admin/admin_gateway.cpp',
+  'abort_report.cpp',
   'admin/change_log.cpp',
   'admin/control_connection.cpp',
   'admin/control_socket.cpp',

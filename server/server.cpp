@@ -157,6 +157,9 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.controller.partition = settings_.cluster.partition;
   of_shard.controller.placement = settings_.cluster.placement;
   of_shard.controller.definition_limits = settings_.definition_limits;
+  of_shard.controller.definition_limits.vhost_bytes = settings_.definition_limits.vhost_bytes.value_or(
+      cluster::default_vhost_bytes(limits.memory_high_watermark_bytes, shards));
+  of_shard.suspended_queues = settings_.suspended_queues;
   of_shard.controller.wait_limit_ms = settings_.cluster.wait_limit_ms();
   of_shard.storage = disk_->storage_settings(shards);
   of_shard.hot_bytes = of_shard.storage.ready_bytes;

@@ -80,7 +80,7 @@ class Server {
   void open_metrics();
   void make_registry();
   // See RunAdminTask.
-  void run_admin_task(registry::nacos::AdminTask task, std::string user,
+  void run_admin_task(registry::nacos::AdminTask task, std::string user, std::string address,
                       std::function<void(registry::nacos::HttpReply)> done);
 
   // the cluster secret: server_secrets.cpp

@@ -1,6 +1,7 @@
 // Reads the cluster secret, and passes its changes to the parts that use it (decision 78).
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <stdexcept>
 #include <utility>
@@ -35,6 +36,10 @@ manage::SecretStatus Server::secret_status() const {
   manage::SecretStatus status;
   status.first = fingerprint_of(in_use.front(), identity_.generation);
   if (in_use.size() > 1) status.second = fingerprint_of(in_use.back(), identity_.generation);
+  // The length of the cookie that Erlang generates.
+  constexpr std::size_t kSecretBytesMin = 20;
+  status.is_short =
+      std::ranges::any_of(in_use, [](const Secret& one) { return one.reveal().size() < kSecretBytesMin; });
   if (const Result<ClusterSecrets, std::string> on_disk = secret_file_->read())
     status.is_file_changed = *on_disk != in_use;
   else

@@ -59,20 +59,21 @@ void Server::open_metrics() {
     log(fault_line(LastingFault::listener_failed, std::move(error)));
 }
 
-void Server::run_admin_task(registry::nacos::AdminTask task, std::string user,
+void Server::run_admin_task(registry::nacos::AdminTask task, std::string user, std::string address,
                             std::function<void(registry::nacos::HttpReply)> done) {
-  asio::post(threads_.front()->context(), [this, task = std::move(task), user = std::move(user), done] {
-    if (user == settings_.registry.anonymous_user && !is_open_to_anonymous(task, user, admin_->catalog()))
-      return done({403, {"the anonymous user needs all permissions in the vhost for this"}});
-    std::random_device device;
-    const auto request = operation_for(task, user, admin_->catalog(), admin_->node_registry().store(),
-                                       std::uint64_t{device()} << 32 | device());
-    if (!request) return done(request.error());
-    gateway_->on_request(*request, fmt::format("user '{}'", user),
-                         [done, operation = request->operation](const manage::AdminResult& result) {
-                           done(nacos_reply_to(operation, result));
-                         });
-  });
+  asio::post(threads_.front()->context(),
+             [this, task = std::move(task), user = std::move(user), address = std::move(address), done] {
+               if (user == settings_.registry.anonymous_user && !is_open_to_anonymous(task, user, admin_->catalog()))
+                 return done({403, {"the anonymous user needs all permissions in the vhost for this"}});
+               std::random_device device;
+               const auto request = operation_for(task, user, admin_->catalog(), admin_->node_registry().store(),
+                                                  std::uint64_t{device()} << 32 | device());
+               if (!request) return done(request.error());
+               gateway_->on_request(*request, author_of(user, address),
+                                    [done, operation = request->operation](const manage::AdminResult& result) {
+                                      done(nacos_reply_to(operation, result));
+                                    });
+             });
 }
 
 void Server::make_registry() {

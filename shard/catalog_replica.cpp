@@ -1,6 +1,7 @@
 #include "shard/catalog_replica.hpp"
 
 #include <algorithm>
+#include <concepts>
 #include <iterator>
 #include <set>
 #include <utility>
@@ -151,6 +152,62 @@ AppliedCommand CatalogReplica::start_generation(const broker::Catalog::NewGenera
   return {std::move(changes), std::move(actions)};
 }
 
+namespace {
+
+template <class Change, class... Kinds>
+constexpr bool kIsOneOf = (std::same_as<Change, Kinds> || ...);
+
+// A node that gets a snapshot sees no changes. So each kind must say here what covers it then, or this does not
+// compile.
+enum class Reaction : std::uint8_t {
+  none,      // its readers look at the catalog's present state
+  queues,    // after a snapshot, all queues are reconciled and their owners compared
+  sessions,  // after a snapshot, all sessions are reviewed
+  policies,  // after a snapshot, all queues get their policies
+  nodes,     // after a snapshot, compare_nodes() derives the same changes
+};
+
+template <class Change>
+constexpr Reaction reaction_to() {
+  using namespace broker;
+  if constexpr (kIsOneOf<Change, QueueCreated, QueueDeleted, OwnerChanged, MirrorsChanged, PartitionsChanged>) {
+    return Reaction::queues;
+  } else if constexpr (kIsOneOf<Change, VhostDeleted, UserDeleted>) {
+    return Reaction::sessions;
+  } else if constexpr (kIsOneOf<Change, PolicySet, PolicyCleared>) {
+    return Reaction::policies;
+  } else if constexpr (kIsOneOf<Change, NodeWentUp, NodeWentDown, NodeEnded, NodeRemoved, NodeDraining,
+                                NodeHealthChanged>) {
+    return Reaction::nodes;
+  } else {
+    static_assert(
+        kIsOneOf<Change, ExchangeCreated, ExchangeDeleted, BindingCreated, BindingDeleted, VhostCreated, UserChanged,
+                 PermissionSet, PermissionCleared, NodeAdded, ClusterNameChanged, TopicPermissionSet,
+                 TopicPermissionCleared, VhostLimitsChanged, VhostMetadataChanged, UserLimitsChanged, ParameterSet,
+                 ParameterCleared, ReassignmentChanged, NodeLeaving, NodeDecommissioning, RebalanceChanged>);
+    return Reaction::none;
+  }
+}
+
+}  // namespace
+
+void CatalogReplica::react_to_queue(const broker::Change& change, ChangeOwners& moves, CatalogActions& actions) const {
+  const auto reconcile = [&](QueueId queue) {
+    if (queues_run_) actions.push_back(ReconcileQueue{queue});
+  };
+  if (const auto* created = std::get_if<broker::QueueCreated>(&change)) {
+    reconcile(created->queue);
+  } else if (const auto* deleted = std::get_if<broker::QueueDeleted>(&change)) {
+    actions.push_back(DropQueue{deleted->queue.ref.id});
+  } else if (const auto* moved = std::get_if<broker::OwnerChanged>(&change)) {
+    if (moved->is_unsynced && moved->to == self_) actions.push_back(ReportUnsyncedPromotion{moved->queue});
+    reconcile(moved->queue);
+    moves.changes.push_back(*moved);
+  } else if (const auto* mirrors = std::get_if<broker::MirrorsChanged>(&change)) {
+    reconcile(mirrors->queue);
+  }
+}
+
 void CatalogReplica::react(const broker::CatalogChanges& applied, bool is_forced, CatalogActions& actions) {
   const auto reconcile = [&](QueueId queue) {
     if (queues_run_) actions.push_back(ReconcileQueue{queue});
@@ -158,26 +215,18 @@ void CatalogReplica::react(const broker::CatalogChanges& applied, bool is_forced
   bool policies_changed = false;
   ChangeOwners moves;
   for (const broker::Change& change : applied.changes) {
-    if (const auto* created = std::get_if<broker::QueueCreated>(&change)) {
-      reconcile(created->queue);
-    } else if (const auto* deleted = std::get_if<broker::QueueDeleted>(&change)) {
-      actions.push_back(DropQueue{deleted->queue.ref.id});
-    } else if (const auto* moved = std::get_if<broker::OwnerChanged>(&change)) {
-      if (moved->is_unsynced && moved->to == self_) actions.push_back(ReportUnsyncedPromotion{moved->queue});
-      reconcile(moved->queue);
-      moves.changes.push_back(*moved);
-    } else if (const auto* mirrors = std::get_if<broker::MirrorsChanged>(&change)) {
-      reconcile(mirrors->queue);
-    } else if (std::holds_alternative<broker::VhostDeleted>(change) ||
-               std::holds_alternative<broker::UserDeleted>(change)) {
-      actions.push_back(ReviewSessions{});
-    } else if (std::holds_alternative<broker::PolicySet>(change) ||
-               std::holds_alternative<broker::PolicyCleared>(change)) {
-      policies_changed = true;
-    } else if (const auto* down = std::get_if<broker::NodeWentDown>(&change)) {
-      react_to_loss(down->node, is_forced, actions);
-    } else {
-      react_to_node(change, actions);
+    const broker::ChangeVariant& any = change;
+    switch (std::visit([]<class Kind>(const Kind&) { return reaction_to<Kind>(); }, any)) {
+      case Reaction::none: break;
+      case Reaction::queues: react_to_queue(change, moves, actions); break;
+      case Reaction::sessions: actions.push_back(ReviewSessions{}); break;
+      case Reaction::policies: policies_changed = true; break;
+      case Reaction::nodes:
+        if (const auto* down = std::get_if<broker::NodeWentDown>(&change))
+          react_to_loss(down->node, is_forced, actions);
+        else
+          react_to_node(change, actions);
+        break;
     }
   }
   if (!moves.changes.empty()) actions.push_back(std::move(moves));

@@ -185,6 +185,7 @@ class CatalogReplica {
   void guard_kept_queues(CatalogActions& actions);
   // `is_forced`: the changes are those of a forced recovery.
   void react(const broker::CatalogChanges& applied, bool is_forced, CatalogActions& actions);
+  void react_to_queue(const broker::Change& change, ChangeOwners& moves, CatalogActions& actions) const;
   void react_to_loss(NodeId node, bool is_forced, CatalogActions& actions) const;
   void react_to_node(const broker::Change& change, CatalogActions& actions);
   Former describe() const;

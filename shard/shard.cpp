@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/features.hpp"
 #include "broker/catalog/assignment/invariants.hpp"
 #include "broker/queue/partitioned/partition.hpp"
 #include "shard/sessions/close_reasons.hpp"
@@ -32,6 +33,16 @@ std::size_t spare_capacity(const QueueHost& queues, QueueId id, Instant now) {
   return partition == nullptr ? 0 : partition->spare_capacity(now);
 }
 
+// A new copy passes through the WAL, whose files stay. And a disk that the planner has filled to the brim would raise
+// its alarm with the next publishes. So the limit of free space counts twice, or once with all of the WALs if that is
+// more.
+std::uint64_t room_for_copies(std::uint64_t free_bytes, const ShardSettings& settings) {
+  const std::uint64_t wal_bytes =
+      settings.storage.segment_bytes * (settings.storage.segments_kept + 3) * settings.shards;
+  const std::uint64_t reserve = settings.disk_free_limit_bytes + std::max(settings.disk_free_limit_bytes, wal_bytes);
+  return free_bytes - std::min(free_bytes, reserve);
+}
+
 bool has_unverified_member(const QueueHost& queues, const broker::Catalog& catalog) {
   bool is_found = false;
   queues.for_each([&](QueueId id) {
@@ -51,7 +62,7 @@ Shard::Shard(ShardSettings settings)
               [this](QueueId partition) { return spare_capacity(queues_, partition, now_.instant_ms); }),
       rng_(settings_.seed),
       shard_sender_(settings_.identity.self, settings_.shard, settings_.shards, settings_.controller.wait_limit_ms,
-                    settings_.bulk_window_bytes),
+                    settings_.bulk_window_bytes, settings_.peer_batch_bytes),
       wal_tracker_(settings_.storage),
       queues_(catalog(), router_, timers_, settings_.storage, settings_.shard, settings_.identity.self,
               &deferred_consumers_, settings_.controller.wait_limit_ms),
@@ -90,6 +101,7 @@ Shard::Shard(ShardSettings settings)
              .control = *control_}) {
   // Random, because numbers of a former process must not be used again. Half of the range is left.
   queues_.dead_letter_publisher().start(address_of(broker::Service::dead_letters), rng_.next() >> 1);
+  queues_.suspend(settings_.suspended_queues);
   publishers_.history().set_limit(settings_.history_bytes);
   // Must come before the catalog: new writes follow what the WAL holds.
   wal_tracker_.restore(std::exchange(settings_.wal, {}));
@@ -102,10 +114,12 @@ Shard::Shard(ShardSettings settings)
 void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   now_ = now;
   router_.begin_step();
-  shard_sender_.begin_step(now.instant_ms);
+  const bool shares_bodies = catalog().feature_level() >= kSharedBodies.level;
+  shard_sender_.begin_step(now.instant_ms, shares_bodies);
   queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()));
   wal_tracker_.ensure_buffer();
   wal_tracker_.allow_direct_writes(own_alarms() == 0);
+  wal_tracker_.share_bodies(shares_bodies);
   control_->begin_step();
   std::visit([this](auto& any) { on(any); }, input);
   // After the input, whose searches for regular expressions would leave nothing to the queues.
@@ -115,6 +129,9 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
     resender_.on_peer_lost(node, now_.instant_ms);
     flow_.check_paused_publishers();
   }
+  queues_.allow_dead_letters({.allowance_bytes = settings_.storage.job_bytes,
+                              .is_congested = flow_.is_overwhelmed(),
+                              .shares_bodies = shares_bodies});
   // A session that ends its step may send messages, and these may give other sessions more to do.
   do {
     while (publish_events() || route_all() || control_->run()) {}
@@ -183,6 +200,7 @@ void Shard::on(ResourceUsage& input) {
   }
   flow_.alarms().check(input, settings_.memory_high_watermark_bytes, settings_.disk_free_limit_bytes);
   queries_.record_usage(input, sessions_.counts().interval());
+  control_->report_space(queues_.measure_sizes(), room_for_copies(input.disk_free_bytes, settings_));
   flow_.update_alarms();
   sessions_.limit_transactions(flow_.alarms().causes.memory);
 }
@@ -273,12 +291,15 @@ void Shard::collect_storage_effects(ShardEffects& effects) {
   // Until the queues run, it is unknown which WAL segments they need.
   if (std::optional<StoreJob> job = replica_.queues_run() ? store_scheduler_.next(now_) : std::nullopt)
     effects.jobs.push_back(*std::move(job));
+  // An idle store means that nothing more can be paged out, so waiting would not help.
+  queues_.pace_catch_ups(store_scheduler_.is_busy() && queues_.paging().is_overfull());
   effects.free_before_segment = wal_tracker_.take_released();
 }
 
 Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
   if (!sessions_.idle() || delivery_.interrupted() || queues_.has_background_work()) return now;
+  if (queues_.has_later_work() && may_queues_serve()) return now;
   Instant next = std::min(
       {timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
        reconciler_.clocks().deadline(), order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),

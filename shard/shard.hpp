@@ -108,6 +108,8 @@ class Shard final : private CatalogFollower {
   // ---- the event loop (shard.cpp, shard_routing.cpp) ----
 
   bool route_all();
+  // The queues process nothing while this node may not be their owner any more.
+  bool may_queues_serve() const;
   void on_batch(ShardAddress from, ShardBatch& batch);
   auto accept_batches() {
     return [this](ShardAddress from, ShardBatch& batch) {

@@ -14,6 +14,7 @@
 #include "broker/session/connection_counts.hpp"
 #include "broker/session/session_messages.hpp"
 #include "cluster/controller/members/absent_peers.hpp"
+#include "cluster/controller/status/space_status.hpp"
 #include "mirror/messages.hpp"
 #include "shard/divergent/divergent_queue.hpp"
 
@@ -54,18 +55,22 @@ struct ShardBatch {
   // Connections to vhosts with a limit: the sender's or, if the controller shard sends them, all but the receiver's.
   // Only within a node.
   std::optional<broker::session::ClientTotals> connections = {};
+  // The sizes of the sender's queues, if they have changed. Only for the controller shard of the same node.
+  std::optional<cluster::QueueSizes> queue_sizes = {};
   // Queues of the receiver that may have divergent messages. Only together with `catalog_image`.
   std::vector<DivergentQueue> divergent_queues = {};
   // Keys of DivergentQueue records that the controller shard may erase. Only within a node.
   std::vector<std::string> replayed_keys = {};
   // HeldBatches::catalog_number() of the sender. Only within a node; zero between nodes.
   std::uint64_t catalog_number = 0;
+  // Between nodes: its encoding may have each large body once (kSharedBodies). False in a decoded batch.
+  bool shares_bodies = false;
 
   bool empty() const {
     return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&
            session_events.empty() && history.empty() && session_messages.empty() && proposals.empty() &&
            credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !absent_peers && !sick_disks &&
-           !connections && replayed_keys.empty();
+           !connections && !queue_sizes && replayed_keys.empty();
   }
 };
 

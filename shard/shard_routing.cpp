@@ -35,9 +35,12 @@ void Shard::on_batch(ShardAddress from, ShardBatch& batch) {
 
 // ---- routing ----
 
+bool Shard::may_queues_serve() const {
+  return replica_.queues_run() && !replica_.lists_former_process() && !control_->may_have_lost_queues();
+}
+
 bool Shard::route_all() {
-  // The queues process nothing while this node may not be their owner any more.
-  const bool may_serve = replica_.queues_run() && !replica_.lists_former_process() && !control_->may_have_lost_queues();
+  const bool may_serve = may_queues_serve();
   if (may_serve) {
     shard_sender_.return_credit();
     for (auto& [from, message] : std::exchange(pending_.inbound_replication, {}))

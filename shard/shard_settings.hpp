@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -43,11 +44,13 @@ struct ShardSettings {
   std::uint64_t incomplete_bytes = kUnlimitedBytes;  // of messages that clients have begun; see IncompleteMessages
   std::uint64_t history_bytes = kUnlimitedBytes;     // of the whole node; see ExchangeHistory
   std::int64_t bulk_window_bytes = limits::kBulkWindowBytes;  // see BulkWindow
+  std::size_t peer_batch_bytes = limits::kPeerBatchBytes;     // see ShardSender
   std::int64_t step_units = WorkBudget::kStepUnits;           // work per step; less makes clients take turns more often
   // The initial catalog, the same on every shard: the stored image or, if there is none, the result of these commands.
   std::shared_ptr<const broker::CatalogImage> catalog_image;
   std::vector<broker::Command> initial_commands;
   StorageSettings storage;
+  std::set<QueueId> suspended_queues;          // see QueuePhase
   bool keeps_history = true;                   // of counters, for rates
   std::vector<broker::RecoveredQueue> queues;  // of this shard
   std::vector<DivergentQueue> divergent;       // of this shard

@@ -156,6 +156,8 @@ class Catalog {
   std::size_t queue_count(VhostId vhost) const { return topology_.queue_count(vhost); }
   // The count for the vhost's limit: each partition and each delayed exchange costs as much as a queue.
   std::size_t limited_queue_count(VhostId vhost) const { return topology_.record_count(vhost); }
+  // The memory of the vhost's exchanges, queues and bindings in this copy of the catalog, about.
+  std::size_t topology_bytes(VhostId vhost) const { return topology_.footprint_bytes(vhost); }
   // Queues and partitions that the node owns.
   std::size_t queues_of(NodeId node) const { return topology_.queue_count(node); }
   std::size_t exchange_count() const { return topology_.exchange_count(); }

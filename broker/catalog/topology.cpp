@@ -8,6 +8,7 @@
 #include "base/work_budget.hpp"
 #include "broker/catalog/binding_identity.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/footprints.hpp"
 #include "broker/exchange/types.hpp"
 #include "broker/exchange/types/delayed_exchange.hpp"
 
@@ -124,6 +125,11 @@ std::size_t Topology::record_count(VhostId vhost) const {
   return names == nullptr ? 0 : names->queues.size() + names->hidden.size();
 }
 
+std::size_t Topology::footprint_bytes(VhostId vhost) const {
+  const Names* names = names_of(vhost);
+  return names == nullptr ? 0 : names->footprint_bytes;
+}
+
 std::size_t Topology::queue_count(NodeId owner) const {
   const auto found = queue_counts_.find(owner);
   return found == queue_counts_.end() ? 0 : found->second;
@@ -153,7 +159,9 @@ void Topology::insert(ExchangeDefinition definition) {
   const bool valid = arguments.empty() || !declared.check_arguments(arguments);
   exchange->type_info = valid ? routing_type_of(exchange->definition) : &declared;
   exchange->type = declared.make(valid ? arguments : amqp::Table{});
-  add_names(exchange->definition.vhost).exchanges.insert(hash_text(exchange->definition.name), exchange.get());
+  Names& names = add_names(exchange->definition.vhost);
+  names.footprint_bytes += broker::footprint_bytes(exchange->definition);
+  names.exchanges.insert(hash_text(exchange->definition.name), exchange.get());
   const std::uint64_t hash = hash_number(exchange->definition.id.value);
   exchanges_.insert(hash, std::move(exchange));
 }
@@ -170,7 +178,9 @@ void Topology::remove(Exchange& exchange, Changes& changes) {
   while (!exchange.outgoing.empty()) remove(exchange.outgoing.front(), changes);
   while (!exchange.incoming.empty()) remove(exchange.incoming.front(), changes);
   if (exchange.delayed_queue != nullptr) remove(*exchange.delayed_queue, changes);
-  names_of(exchange.definition.vhost)->exchanges.erase(hash_text(exchange.definition.name), exchange);
+  Names& names = *names_of(exchange.definition.vhost);
+  names.footprint_bytes -= broker::footprint_bytes(exchange.definition);
+  names.exchanges.erase(hash_text(exchange.definition.name), exchange);
   const auto last_hold = exchanges_.erase(hash_number(exchange.definition.id.value), exchange);
   changes.push_back(ExchangeDeleted{std::move(exchange.definition)});
 }
@@ -243,6 +253,7 @@ Binding& Topology::insert(const Endpoints& ends, BindingDefinition definition, s
   binding.has_effect = !source.type_info->check_binding(fields.routing_key, fields.arguments, fields.kind);
   source.outgoing.push_back(binding);
   ++source.outgoing_count;
+  names_of(source.definition.vhost)->footprint_bytes += binding_footprint_bytes(fields.routing_key, fields.arguments);
   if (binding.has_effect) source.type->add(binding);
   if (binding.queue != nullptr) {
     binding.queue->incoming.push_back(binding);
@@ -258,6 +269,8 @@ void Topology::remove(Binding& binding, Changes& changes) {
   Exchange& source = *binding.source;
   source.outgoing.erase(source.outgoing.iterator_to(binding));
   --source.outgoing_count;
+  names_of(source.definition.vhost)->footprint_bytes -=
+      binding_footprint_bytes(binding.definition.routing_key, binding.definition.arguments);
   if (binding.queue != nullptr) {
     binding.queue->incoming.erase(binding.queue->incoming.iterator_to(binding));
   } else {
@@ -282,6 +295,7 @@ void Topology::insert(QueueDefinition definition, PolicyList::Match policy) {
   ++queue_counts_[queue->definition.owner];
   const std::uint64_t hash = hash_number(queue->definition.ref.id.value);
   Names& names = add_names(queue->definition.vhost);
+  names.footprint_bytes += broker::footprint_bytes(queue->definition);
   if (queue->definition.is_hidden()) {
     names.hidden.insert(hash, queue.get());
     ++hidden_count_;
@@ -293,6 +307,13 @@ void Topology::insert(QueueDefinition definition, PolicyList::Match policy) {
     if (queue->definition.is_partition()) mark_partitioned(queue->definition.ref.id);
   }
   queues_.insert(hash, std::move(queue));
+}
+
+void Topology::set_arguments(QueueRecord& queue, amqp::Table arguments) {
+  std::size_t& counted = names_of(queue.definition.vhost)->footprint_bytes;
+  counted -= broker::footprint_bytes(queue.definition);
+  queue.definition.arguments = std::move(arguments);
+  counted += broker::footprint_bytes(queue.definition);
 }
 
 NodeId Topology::set_owner(QueueRecord& queue, NodeId owner) {
@@ -337,11 +358,13 @@ void Topology::remove(QueueRecord& queue, Changes& changes) {
   if (queue.definition.exclusive()) remove_exclusive(queue);
   if (const auto owned = queue_counts_.find(queue.definition.owner); --owned->second == 0) queue_counts_.erase(owned);
   const std::uint64_t hash = hash_number(queue.definition.ref.id.value);
+  Names& names = *names_of(queue.definition.vhost);
+  names.footprint_bytes -= broker::footprint_bytes(queue.definition);
   if (queue.definition.is_hidden()) {
-    names_of(queue.definition.vhost)->hidden.erase(hash, queue);
+    names.hidden.erase(hash, queue);
     --hidden_count_;
   } else {
-    names_of(queue.definition.vhost)->queues.erase(hash_text(queue.definition.name), queue);
+    names.queues.erase(hash_text(queue.definition.name), queue);
     partitioned_.erase(queue.definition.ref.id);
   }
   const auto last_hold = queues_.erase(hash, queue);

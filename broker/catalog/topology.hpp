@@ -56,6 +56,8 @@ class Topology {
   // With further partitions, and the queues of delayed exchanges.
   std::size_t record_count(VhostId vhost) const;
   std::size_t queue_count(NodeId owner) const;
+  // The footprints of the vhost's exchanges, queues and bindings (footprints.hpp).
+  std::size_t footprint_bytes(VhostId vhost) const;
   std::size_t binding_count() const { return bindings_.size(); }
   const std::set<QueueId>& partitioned_queues() const { return partitioned_; }
   // Each function calls visit(record) for all, in unspecified order.
@@ -89,6 +91,7 @@ class Topology {
 
   // The queue has become partition 0.
   void mark_partitioned(QueueId queue) { partitioned_.insert(queue); }
+  void set_arguments(QueueRecord& queue, amqp::Table arguments);
   // Returns the former owner.
   NodeId set_owner(QueueRecord& queue, NodeId owner);
 
@@ -121,7 +124,8 @@ class Topology {
     VhostId vhost;
     HashIndex<Exchange*> exchanges;
     HashIndex<QueueRecord*> queues;
-    HashIndex<QueueRecord*> hidden;  // partitions and delayed queues, by identity
+    HashIndex<QueueRecord*> hidden;   // partitions and delayed queues, by identity
+    std::size_t footprint_bytes = 0;  // of these and of their bindings
   };
   struct ExclusiveOwner {
     SessionRef session;

@@ -160,10 +160,7 @@ MessageRef make_dead_letter(const Message& message, std::string_view queue, Deat
   ByteBuffer encoded;
   amqp::encode_properties(properties, encoded);
   const std::string_view key = target.routing_key ? std::string_view(*target.routing_key) : message.routing_key();
-  MessageBuilder builder(as_short_string(target.exchange), as_short_string(key), encoded.view(), message.body_bytes(),
-                         traits);
-  builder.append(message.body());
-  return builder.finish();
+  return derive_message(as_short_string(target.exchange), as_short_string(key), encoded.view(), message, traits);
 }
 
 bool is_dead_letter_cycle(const Message& dead_letter, std::string_view queue) {
@@ -181,7 +178,7 @@ bool is_dead_letter_cycle(const Message& dead_letter, std::string_view queue) {
 MessageRef without_recent_deaths(MessageRef message) {
   MessageTraits traits = message->traits();
   if (std::exchange(traits.recent_deaths, 0) == 0) return message;
-  return make_message(message->exchange(), message->routing_key(), message->properties(), message->body(), traits);
+  return with_traits(*message, traits);
 }
 
 std::optional<RedrivenMessage> make_redriven(const Message& dead_letter) {
@@ -198,9 +195,8 @@ std::optional<RedrivenMessage> make_redriven(const Message& dead_letter) {
   MessageTraits traits = dead_letter.traits();
   traits.dead_lettered = false;
   traits.recent_deaths = 0;
-  return RedrivenMessage{*death.find("queue")->text(),
-                         make_message(as_short_string(exchange), as_short_string(key), dead_letter.properties(),
-                                      dead_letter.body(), traits)};
+  return RedrivenMessage{*death.find("queue")->text(), derive_message(as_short_string(exchange), as_short_string(key),
+                                                                      dead_letter.properties(), dead_letter, traits)};
 }
 
 }  // namespace warren::broker

@@ -231,6 +231,14 @@ inline std::int64_t delivery_window_bytes(const Message& message) {
   return static_cast<std::int64_t>(message.body_bytes()) + limits::kDeliveryOverheadBytes;
 }
 
+// The work that each queue of a fanout may spend on its copy of the message for the WAL and for other nodes, in units
+// of WorkBudget. It limits a step to about 10 MB of such copies; after that, flow control can stop the publisher. A
+// large message is not copied.
+inline std::uint64_t copy_units(const Message& message) {
+  constexpr std::size_t kBytesPerUnit = 32;
+  return message.is_large() ? 0 : message.footprint_bytes() / kBytesPerUnit;
+}
+
 // The header in which the session writes the counter of a delivery.
 enum class CounterKind : std::uint8_t { none, delivery_count, stream_offset };
 

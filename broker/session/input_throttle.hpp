@@ -30,7 +30,9 @@ class InputThrottle {
   // Whether the next frame must wait, whatever it is. A connection that is closing waits only for its output, so that
   // it receives the end of the close.
   bool must_pause(ConnectionState state, const SessionState& session, const SessionContext& context) const {
-    if (session.pending_output_bytes() > limits::kOutputBytesMax) return true;
+    const bool is_memory_short = (context.alarms & kMemoryAlarm) != 0;
+    if (session.pending_output_bytes() > (is_memory_short ? limits::kOutputInAlarmBytesMax : limits::kOutputBytesMax))
+      return true;
     if (state != ConnectionState::running) return false;
     if (is_window_full_ || holds_bodies_ || session.wanted_shard) return true;
     return (holds_publish_ && (alarms_of(session, context) != kNoAlarm || context.publishers_paused)) ||

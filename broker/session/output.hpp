@@ -1,8 +1,9 @@
-// Output for a client's socket: copies short data and refers to large message bodies.
+// Output for the socket of a client or of another node: copies short data and refers to large message bodies.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -19,7 +20,7 @@ struct BodySlice {
   std::uint32_t bytes = 0;
 };
 
-// Filled by a session during one step, then taken by the driver. Keeps the order.
+// Filled during one step, then taken by the driver. Keeps the order.
 class Output {
  public:
   Output() = default;
@@ -42,6 +43,18 @@ class Output {
   void append_body(const MessageRef& message, std::uint32_t first, std::uint32_t bytes) {
     slices_.push_back({bytes_.size(), message, first, bytes});
     slice_bytes_ += bytes;
+  }
+
+  // Calls visit(std::string_view) for the pieces in their order, until it returns false. A piece may be empty.
+  template <class Visit>
+  void for_each_piece(const Visit& visit) const {
+    std::size_t at = 0;
+    for (const BodySlice& slice : slices_) {
+      if (!visit(bytes_.view().substr(at, slice.offset - at))) return;
+      if (!visit(slice.message->body().substr(slice.first, slice.bytes))) return;
+      at = slice.offset;
+    }
+    visit(bytes_.view().substr(at));
   }
 
   bool empty() const { return bytes_.empty() && slices_.empty(); }

@@ -94,6 +94,13 @@ class Session {
   std::size_t incomplete_bytes() const {
     return running() && !session_.client.internal ? channels_.incomplete_bytes() : 0;
   }
+  // The memory of the publishes in open transactions. Visits all channels.
+  std::uint64_t transaction_bytes() const {
+    std::uint64_t bytes = 0;
+    channels_.for_each(
+        [&bytes](const Channel& channel) { bytes += channel.transaction ? channel.transaction->open_bytes : 0; });
+    return bytes;
+  }
   // An alarm blocks the publishes of this connection.
   bool blocked() const { return throttle_.is_blocked(); }
   // Null: there is none with this number.

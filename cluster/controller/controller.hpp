@@ -49,6 +49,7 @@ class Controller {
   // This node's alarms (a set of broker::session::Alarm).
   void set_alarms(std::uint8_t alarms) { parts_.liveness.set_alarms(alarms); }
   void set_disk_status(DiskStatus disk) { parts_.liveness.set_disk_status(disk); }
+  void set_space(SpaceStatus space) { parts_.liveness.set_space(std::move(space)); }
   // Whether this node's disk has divergent messages that it has not republished yet.
   void set_replaying(bool on) { parts_.liveness.set_replaying(on); }
   void set_listeners(std::vector<ListenerInfo> listeners) { parts_.liveness.set_listeners(std::move(listeners)); }

@@ -28,7 +28,7 @@ bool other_voters_ended(const ClusterView& view) {
 // then both would continue alone because of a short interruption. So a forced recovery, which cannot be undone, also
 // waits until the voter's last message is old enough.
 //
-// A voter that is only silent is probably paused, and gets nearly the whole wait limit. The rest of it lets mirrored
+// A voter that is only silent is probably paused, and gets nine tenths of the wait limit. The rest of it lets mirrored
 // queues fail over before their clients are refused.
 bool are_other_voters_given_up(const ClusterView& view, Instant isolated_since, Instant now) {
   const DetectorSettings& settings = view.detector.settings();
@@ -36,7 +36,8 @@ bool are_other_voters_given_up(const ClusterView& view, Instant isolated_since, 
   return std::ranges::all_of(view.raft.configuration.members(), [&](const raft::Member& member) {
     if (member.id == view.identity.self || !member.voter) return true;
     const Instant least_ms = settings.give_up_after_ms();
-    const Instant silence_ms = view.awaits(member.id) ? view.outages.wait_limit_ms() - least_ms : 0;
+    const Instant limit_ms = view.outages.wait_limit_ms();
+    const Instant silence_ms = view.awaits(member.id) ? limit_ms - std::max(least_ms, limit_ms / 10) : 0;
     return view.detector.is_silent_since(member.id, now - std::max(least_ms, silence_ms));
   });
 }

@@ -55,6 +55,11 @@ bool is_moving(const broker::Catalog& catalog, const broker::QueueDefinition& qu
   return !group.leaving.empty() && 2 * static_cast<std::size_t>(staying) > broker::seats_of(queue) - 1;
 }
 
+NodeId receiving_node(const broker::QueueDefinition& queue) {
+  if (!queue.group->joining.empty()) return queue.group->joining.front();
+  return contains(queue.in_sync, queue.move.to) || queue.move.to == queue.owner ? NodeId() : queue.move.to;
+}
+
 std::size_t target_members(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                            std::size_t target_group_size) {
   const std::size_t wanted = broker::wanted_members(queue);
@@ -89,6 +94,8 @@ void LayoutReader::read_node(const broker::Catalog& catalog, const broker::NodeD
   read.takes_copies = read.takes_part && !contains(request_.without_new_copies, node.id);
   read.takes_owners = read.takes_part && !contains(request_.without_new_owners, node.id);
   read.is_lost = !node.running && contains(request_.lost, node.id);
+  if (const auto space = request_.space.find(node.id); space != request_.space.end())
+    read.room_bytes = space->second.room_bytes;
   layout_.nodes.push_back(read);
 }
 
@@ -118,6 +125,11 @@ void LayoutReader::read_queue(const broker::Catalog& catalog, const broker::Queu
   read.is_selected = !read.is_temporary && is_selected(catalog, queue);
   if (queue.has_members() && (request_.restores_members || (read.is_selected && !layout_.keeps_copies)))
     read.wanted_copies = target_members(catalog, queue, request_.target_group_size);
+  if (const auto space = request_.space.find(queue.owner); space != request_.space.end())
+    read.bytes = space->second.queues.bytes_of(read.id);
+  // The part that has arrived already counts twice, which is safe.
+  if (const NodeIndex to = index_of(receiving_node(queue)); to != kNoNode)
+    layout_.nodes[to].room_bytes -= std::min(layout_.nodes[to].room_bytes, read.bytes);
   by_kind_[static_cast<std::size_t>(read.kind)].push_back(read);
 }
 

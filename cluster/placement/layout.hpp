@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "base/regex.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "cluster/controller/status/space_status.hpp"
 
 namespace warren::cluster {
 
@@ -36,6 +38,8 @@ struct LayoutNode {
   bool is_decommissioning = false;
   bool is_lost = false;    // it has been down for so long that its members are replaced
   bool is_needed = false;  // by a queue, as the catalog is now (broker::needs_node); only if `is_decommissioning`
+  // For further copies on its disk, beside those that are arriving.
+  std::uint64_t room_bytes = std::numeric_limits<std::uint64_t>::max();
 };
 
 // Copies of different kinds cost different work, so each kind is spread by itself.
@@ -58,6 +62,7 @@ struct LayoutQueue {
   bool is_moving = false;         // see is_moving(); the next move must wait
   bool is_blocked = false;        // a change of its members waits for a node that is down
   bool is_selected = false;       // it counts for the shares that are made even, and may move for them
+  std::uint64_t bytes = 0;        // of one copy, about
 };
 
 struct Layout {
@@ -79,11 +84,15 @@ struct LayoutRequest {
   bool restores_members = false;  // of all queues; a rebalance that moves copies restores those of its own
   bool evens_owners = false;      // of queues with members; ignored with `rebalance`
   std::optional<broker::RebalanceScope> rebalance = {};
-  std::vector<QueueId> large_queues = {};  // see broker::RebalanceDefinition
+  std::vector<QueueId> large_queues = {};    // see broker::RebalanceDefinition
+  std::map<NodeId, SpaceStatus> space = {};  // a node that is missing has unlimited room and empty queues
 };
 
 // Whether copies or the owner of the queue are changing, and no node that this needs is down.
 bool is_moving(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
+
+// The node that gets messages because of a change in progress; none: no node does.
+NodeId receiving_node(const broker::QueueDefinition& queue);
 
 // The number of members that the planner gives a queue, if there are enough nodes. The policy key `target-group-size`
 // and the setting of that name can raise it for a quorum queue. Requires: QueueDefinition::has_members().

@@ -26,6 +26,7 @@ bool NodeWatch::observe(const ClusterView& view, const NodeStatus& own, Instant 
       if (status != nullptr) state.version = status->version;
     }
     const auto [watched, is_new] = nodes_.try_emplace(node.id);
+    if (status != nullptr) watched->second.space = status->space;
     if (!is_new && watched->second.state == state) return;
     watched->second.state = std::move(state);
     watched->second.since = now;
@@ -35,6 +36,16 @@ bool NodeWatch::observe(const ClusterView& view, const NodeStatus& own, Instant 
 }
 
 void NodeWatch::avoid(NodeId node, Instant now) { nodes_.at(node).avoided_until = now + settings_.replace_after_ms; }
+
+void NodeWatch::on_arrived(NodeId node, std::uint64_t bytes, Instant now) {
+  // A node measures its disk every second.
+  constexpr Instant kMeasuredAfter_ms = 2500;
+  const auto found = nodes_.find(node);
+  if (found == nodes_.end()) return;
+  Watched& watched = found->second;
+  watched.arrived_bytes = bytes + (now < watched.measured_at ? watched.arrived_bytes : 0);
+  watched.measured_at = now + kMeasuredAfter_ms;
+}
 
 bool NodeWatch::has_disk_alarm(NodeId node) const {
   return (nodes_.at(node).state.alarms & broker::session::kDiskAlarm) != 0;
@@ -69,6 +80,10 @@ LayoutRequest NodeWatch::request(const broker::Catalog& catalog, Instant now) co
   for (const auto& [id, node] : nodes_) {
     const Instant unchanged_ms = now - node.since;
     if (!node.state.runs) request.unreachable.push_back(id);
+    if (node.space.is_measured) {
+      std::uint64_t& room_bytes = (request.space[id] = node.space).room_bytes;
+      if (now < node.measured_at) room_bytes -= std::min(room_bytes, node.arrived_bytes);
+    }
     if (node.state.alarms != 0 || now < node.avoided_until ||
         (!is_asked && unchanged_ms < settings_.trigger_interval_ms))
       request.without_new_copies.push_back(id);

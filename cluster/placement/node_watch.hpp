@@ -22,6 +22,9 @@ class NodeWatch {
   // The node's disk has filled while it got copies. It gets none for a while, or it would fill again at once.
   void avoid(NodeId node, Instant now);
 
+  // A copy of this size has arrived. It counts against the node's room until the node has surely measured that again.
+  void on_arrived(NodeId node, std::uint64_t bytes, Instant now);
+
   // Returns what the planner shall do now, by the requests in the catalog and by the settings.
   LayoutRequest request(const broker::Catalog& catalog, Instant now) const;
   // The next time at which request() changes although no node does; kNever: none.
@@ -48,6 +51,9 @@ class NodeWatch {
     State state;
     Instant since = 0;
     Instant avoided_until = 0;
+    SpaceStatus space = {};
+    std::uint64_t arrived_bytes = 0;  // see on_arrived(); they count until `measured_at`
+    Instant measured_at = 0;
   };
 
   bool is_lost(const Watched& node, Instant now) const;

@@ -94,13 +94,23 @@ void Planner::count(const LayoutQueue& queue, std::int32_t amount) {
   if (queue.partition_of) partitions_[queue.partition_of][queue.owner] += amount;
 }
 
+bool Planner::may_get_copy(const LayoutQueue& queue, NodeIndex node) {
+  if (!layout_.nodes[node].takes_copies || queue.copies[node]) return false;
+  const bool fits = queue.bytes <= layout_.nodes[node].room_bytes;
+  if (!fits) without_room_.set(node);
+  return fits;
+}
+
 void Planner::carry_out(LayoutQueue& queue, Candidate candidate, Aim aim) {
   const auto id_of = [this](NodeIndex node) { return node == kNoNode ? NodeId() : layout_.nodes[node].id; };
   wave_.push_back({.queue = queue.id,
                    .mirrors_version = queue.mirrors_version,
                    .move = {id_of(candidate.to), id_of(candidate.from), candidate.takes_over},
                    .adds_copy = candidate.to != kNoNode && !queue.copies[candidate.to],
-                   .aim = aim});
+                   .aim = aim,
+                   .bytes = queue.bytes});
+  // A copy that leaves frees nothing yet: it may go last.
+  if (wave_.back().adds_copy) layout_.nodes[candidate.to].room_bytes -= queue.bytes;
   count(queue, -1);
   if (candidate.to != kNoNode) queue.copies.set(candidate.to);
   if (candidate.from != kNoNode) queue.copies.reset(candidate.from);
@@ -125,7 +135,7 @@ void Planner::repair(LayoutQueue& queue) {
     carry_out(queue, {.to = to}, Aim::missing_member);
 }
 
-std::optional<Planner::Candidate> Planner::evacuation(const LayoutQueue& queue, NodeIndex from) const {
+std::optional<Planner::Candidate> Planner::evacuation(const LayoutQueue& queue, NodeIndex from) {
   const bool is_owner = from == queue.owner;
   if (!queue.has_fixed_nodes) {
     if (const NodeIndex to = best_destination(queue, from); to != kNoNode) return Candidate{to, from, is_owner};
@@ -142,8 +152,8 @@ std::optional<Planner::Candidate> Planner::evacuation(const LayoutQueue& queue, 
   return is_owner ? std::optional(Candidate{successor, kNoNode, true}) : std::nullopt;
 }
 
-NodeIndex Planner::best_destination(const LayoutQueue& queue, NodeIndex from) const {
-  const auto may_get_it = [&](NodeIndex node) { return layout_.nodes[node].takes_copies && !queue.copies[node]; };
+NodeIndex Planner::best_destination(const LayoutQueue& queue, NodeIndex from) {
+  const auto may_get_it = [&](NodeIndex node) { return may_get_copy(queue, node); };
   return best_node(layout_, may_get_it, [&](NodeIndex node) {
     const std::int32_t partitions = from == queue.owner ? partitions_on(queue, node) : 0;
     return std::tuple(copies_in_zone(queue, node, from), partitions, every_copy_[node]);
@@ -177,7 +187,7 @@ void Planner::improve(LayoutQueue& queue, Pass pass) {
   for (NodeIndex to = 0; to < nodes.size(); ++to) {
     if (queue.copies[to]) {
       if (to != queue.owner && nodes[to].takes_owners && nodes[queue.owner].takes_part) consider({to, kNoNode, true});
-    } else if (may_copy && nodes[to].takes_copies) {
+    } else if (may_copy && may_get_copy(queue, to)) {
       for (NodeIndex from = 0; from < nodes.size(); ++from)
         if (queue.copies[from] && nodes[from].takes_part) consider({to, from, from == queue.owner});
     }

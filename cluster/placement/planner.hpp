@@ -44,6 +44,7 @@ struct PlannedMove {
   broker::QueueMove move;
   bool adds_copy = false;  // `move.to` must catch up first
   Aim aim = Aim::decommission;
+  std::uint64_t bytes = 0;  // of that copy, about
 };
 
 // Plans one *wave*: moves for the most important aim that needs any, at most one per queue. The next wave is planned
@@ -57,6 +58,8 @@ class Planner {
   // These two require that. The wave is empty if no aim can be brought closer now.
   const std::vector<PlannedMove>& wave() const { return wave_; }
   const Layout& layout() const { return layout_; }  // after the wave
+  // The nodes that would have got a copy of some queue if their disks had room for it.
+  const NodeSet& nodes_without_room() const { return without_room_; }
 
  private:
   // A number for each node.
@@ -81,14 +84,16 @@ class Planner {
   static const Pass kPasses[];
 
   void count(const LayoutQueue& queue, std::int32_t amount);
+  // The only rule for the destination of a new copy, whatever the aim is.
+  bool may_get_copy(const LayoutQueue& queue, NodeIndex node);
   void carry_out(LayoutQueue& queue, Candidate candidate, Aim aim);
 
   // ---- the first three aims ----
 
   void repair(LayoutQueue& queue);
-  std::optional<Candidate> evacuation(const LayoutQueue& queue, NodeIndex from) const;
+  std::optional<Candidate> evacuation(const LayoutQueue& queue, NodeIndex from);
   // The node for a new copy, which replaces that on `from` if that is a node.
-  NodeIndex best_destination(const LayoutQueue& queue, NodeIndex from) const;
+  NodeIndex best_destination(const LayoutQueue& queue, NodeIndex from);
   NodeIndex best_successor(const LayoutQueue& queue) const;
 
   // ---- the other aims ----
@@ -104,6 +109,7 @@ class Planner {
 
   Layout layout_;
   std::vector<PlannedMove> wave_;
+  NodeSet without_room_;
   std::size_t counted_ = 0;  // queues that the counts below include
   std::size_t pass_ = 0;     // in kPasses
   std::size_t visited_ = 0;  // queues in that pass

@@ -44,12 +44,6 @@ bool has_any_disk_alarm(const broker::Catalog& catalog, const NodeWatch& watch) 
   return found;
 }
 
-// The node that gets messages because of a change in progress; none: no node does.
-NodeId receiving_node(const broker::QueueDefinition& queue) {
-  if (!queue.group->joining.empty()) return queue.group->joining.front();
-  return contains(queue.in_sync, queue.move.to) || queue.move.to == queue.owner ? NodeId() : queue.move.to;
-}
-
 std::string move_log_line(const ClusterView& view, const broker::QueueDefinition& queue, const PlannedMove& planned) {
   const broker::QueueMove& move = planned.move;
   std::string subject = broker::describe_queue(queue.name, view.catalog.vhost(queue.vhost)->name);
@@ -109,7 +103,7 @@ void MoveScheduler::continue_round(const ClusterView& view, Instant now, StepEff
   if (round_->reader && round_->reader->read_some(view.catalog, work)) {
     Layout layout = round_->reader->take();
     for (const LayoutQueue& queue : layout.queues)
-      if (queue.is_moving) moving_.try_emplace(queue.id, 0);
+      if (queue.is_moving) moving_.try_emplace(queue.id);
     round_->reader.reset();
     round_->planner.emplace(std::move(layout));
   }
@@ -138,6 +132,23 @@ void MoveScheduler::end_round(const ClusterView& view, Instant now, StepEffects&
   });
   const bool is_unfinished = is_any_moving || view.catalog.rebalance().is_running();
   plan_by(std::min(now + (is_unfinished ? kRoundEach_ms : settings_.interval_ms), watch_.next_change(now)));
+  report_lack_of_room(*round.planner, view, effects);
+  // Room that becomes free is no change of a node, and would otherwise be found only in the next periodic round.
+  if (!without_room_.empty()) plan_by(now + settings_.trigger_interval_ms);
+}
+
+void MoveScheduler::report_lack_of_room(const Planner& planner, const ClusterView& view, StepEffects& effects) {
+  const std::set<NodeId> reported = std::exchange(without_room_, {});
+  for (NodeIndex index = 0; index < planner.layout().nodes.size(); ++index) {
+    const NodeId node = planner.layout().nodes[index].id;
+    if (!planner.nodes_without_room()[index] || view.catalog.node(node) == nullptr) continue;
+    without_room_.insert(node);
+    if (reported.contains(node)) continue;
+    effects.output.log_lines.push_back(
+        {fmt::format("placement: node {} gets no copies of some queues, because its disk has no room for them",
+                     view.name_of(node)),
+         LogLevel::warning, LogCategory::mirroring});
+  }
 }
 
 void MoveScheduler::finish_decommission(const broker::NodeDefinition& node, const ClusterView& view, Instant now,
@@ -160,9 +171,10 @@ void MoveScheduler::finish_decommission(const broker::NodeDefinition& node, cons
 void MoveScheduler::review_moves(const ClusterView& view, Instant now, StepEffects& effects) {
   for (auto next = moving_.begin(); next != moving_.end();) {
     const auto one = next++;
-    if (view.proposals.is_unapplied(one->second)) continue;
+    if (view.proposals.is_unapplied(one->second.proposal)) continue;
     const broker::QueueDefinition* queue = view.catalog.queue(one->first);
     if (queue == nullptr || !is_moving(view.catalog, *queue)) {
+      watch_.on_arrived(one->second.copy_to, one->second.bytes, now);
       moving_.erase(one);
       plan_by(now);
       continue;
@@ -173,7 +185,8 @@ void MoveScheduler::review_moves(const ClusterView& view, Instant now, StepEffec
     const broker::NodeDefinition& node = *view.catalog.node(to);
     if (!fills_disk && !node.draining && node.health == broker::NodeHealth::healthy) continue;
     if (fills_disk) watch_.avoid(to, now);
-    one->second = last_proposal_ = effects.propose({broker::MoveQueue{one->first, {}, queue->mirrors_version}});
+    one->second.proposal = last_proposal_ =
+        effects.propose({broker::MoveQueue{one->first, {}, queue->mirrors_version}});
   }
 }
 
@@ -181,7 +194,7 @@ void MoveScheduler::begin_moves(const ClusterView& view, StepEffects& effects) {
   // Until the earlier proposals are applied, the catalog does not show where copies are arriving.
   if (waiting_.empty() || view.proposals.is_unapplied(last_proposal_)) return;
   std::map<NodeId, std::size_t> arrivals;
-  for (const auto& [id, proposal] : moving_)
+  for (const auto& [id, move] : moving_)
     if (const broker::QueueDefinition* queue = view.catalog.queue(id)) ++arrivals[receiving_node(*queue)];
   // Returns whether the move needs no further attempt. The next round finds another one for a queue that has changed.
   const auto try_to_begin = [&](const PlannedMove& planned) {
@@ -193,7 +206,7 @@ void MoveScheduler::begin_moves(const ClusterView& view, StepEffects& effects) {
     if (planned.adds_copy) ++arrivals[planned.move.to];
     effects.output.log_lines.push_back({move_log_line(view, *queue, planned), LogLevel::info, LogCategory::mirroring});
     last_proposal_ = effects.propose({broker::MoveQueue{planned.queue, planned.move, planned.mirrors_version}});
-    moving_[planned.queue] = last_proposal_;
+    moving_[planned.queue] = {last_proposal_, planned.adds_copy ? planned.move.to : NodeId(), planned.bytes};
     return true;
   };
   const auto end = waiting_.begin() + static_cast<std::ptrdiff_t>(std::min(waiting_.size(), kWaitingLookedAtMax));

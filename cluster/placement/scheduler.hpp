@@ -12,6 +12,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "cluster/controller/cluster_view.hpp"
 #include "cluster/controller/controller_effects.hpp"
@@ -43,11 +44,18 @@ class MoveScheduler {
     Revision rebalance = {};  // RebalanceDefinition::begun_at, if this round plans for it
   };
 
+  struct Moving {
+    ProposalSeq proposal = 0;  // that has begun or cancelled the move; zero: not one of this leader
+    NodeId copy_to = {};       // none: it adds no copy, or this leader has not begun it
+    std::uint64_t bytes = 0;   // of that copy
+  };
+
   void plan_by(Instant time) { next_round_at_ = std::min(next_round_at_, time); }
   // Drops the plan, which is outdated. Moves that have begun continue.
   void drop_plan();
   void continue_round(const ClusterView& view, Instant now, StepEffects& effects);
   void end_round(const ClusterView& view, Instant now, StepEffects& effects);
+  void report_lack_of_room(const Planner& planner, const ClusterView& view, StepEffects& effects);
   void review_moves(const ClusterView& view, Instant now, StepEffects& effects);
   void begin_moves(const ClusterView& view, StepEffects& effects);
   // Drains and then removes a node that no queue needs any more.
@@ -62,9 +70,9 @@ class MoveScheduler {
 
   // The rest is empty unless this node leads.
   std::optional<Round> round_;
-  std::deque<PlannedMove> waiting_;  // the moves of the last wave that have not been proposed yet
-  // The queues that are moving or about to, with the proposal that has begun that; zero: not one of this leader.
-  std::map<QueueId, ProposalSeq> moving_;
+  std::deque<PlannedMove> waiting_;   // the moves of the last wave that have not been proposed yet
+  std::map<QueueId, Moving> moving_;  // the queues that are moving or about to
+  std::set<NodeId> without_room_;     // in the last round
   ProposalSeq last_proposal_ = 0;
   std::map<NodeId, Instant> removable_at_;  // decommissioned nodes whose clients are leaving
 };

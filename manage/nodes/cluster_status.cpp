@@ -55,6 +55,14 @@ MemberStatus status_of(const cluster::MembershipView& view, const broker::NodeDe
   return member;
 }
 
+// Scripts take it for a promise that this node works alone when the other one of two is no longer listed as running. So
+// a silent peer stays listed until this node has given it up, as in RabbitMQ.
+bool is_awaited_partner(const cluster::MembershipView& view, const broker::NodeDefinition& node) {
+  const cluster::ClusterView cluster = view.controller().view();
+  const bool are_disc_nodes = node.kind == broker::NodeKind::disc && view.kind() == broker::NodeKind::disc;
+  return view.catalog().node_count() == 2 && are_disc_nodes && !cluster.is_paused && cluster.awaits(node.id);
+}
+
 }  // namespace
 
 std::string_view health_of(const broker::NodeDefinition* node) {
@@ -78,7 +86,7 @@ ClusterStatus cluster_status(const cluster::MembershipView& view, bool lost_majo
   const std::vector<NodeId> missing = lost_majority ? view.unreachable_peers() : std::vector<NodeId>{};
   view.catalog().for_each_node([&](const broker::NodeDefinition& node) {
     MemberStatus member = status_of(view, node);
-    if (std::ranges::find(missing, node.id) != missing.end()) member.running = false;
+    if (contains(missing, node.id) && !is_awaited_partner(view, node)) member.running = false;
     status.members.push_back(std::move(member));
   });
   return status;

@@ -45,7 +45,8 @@ void examine_alarms(const ProcessStatus& process, ProblemList& problems) {
                       process.memory_used_bytes / kMegabyte),
           {{"If the host has free memory, raise the limit. Also set vm_memory_high_watermark in the configuration.",
             {ctl_command({"-n", node, "set_vm_memory_high_watermark", "absolute", limit})}},
-           {"Or delete queues and close connections that are not needed, such as those with large transactions."}}};
+           {"Or delete queues and close connections that are not needed. The notices memory_holder name the "
+            "largest."}}};
     });
   if (std::ranges::count(process.alarms, "disk") != 0)
     problems.add("disk_alarm", Severity::critical, [&] {

@@ -88,6 +88,15 @@ void examine_secrets(const ProcessStatus& process, const SecretStatus& secrets, 
                      {{"Finish the change (docs/guides/security.md). The listing shows how far each node is.",
                        {ctl_command({"list_cluster_secrets"})}}}};
     });
+  if (secrets.is_short)
+    problems.add("secret_short", Severity::warning, [&] {
+      return confidential(
+          fmt::format(
+              "The cluster secret of node {} has fewer than 20 characters. Guessing it gives control of the cluster.",
+              node),
+          {"Change it to a long random one (docs/guides/security.md). The nodes keep running.",
+           {ctl_command({"list_cluster_secrets"})}});
+    });
   if (!secrets.is_file_changed && secrets.file_error.empty()) return;
   problems.add("secret_not_reloaded", Severity::warning, [&] {
     const std::string why = secrets.is_file_changed ? "the file has changed" : secrets.file_error;
@@ -108,6 +117,32 @@ void examine_seeds(const ProcessStatus& process, const ProcessFindings& findings
                                   "the definitions and messages that only this node has"});
       return problem;
     });
+}
+
+void examine_definition_bytes(const ProcessStatus& process, std::uint64_t limit, const broker::Catalog& catalog,
+                              ProblemList& problems) {
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    if (!is_near_limit(catalog.topology_bytes(vhost.id), limit)) return;
+    problems.add("vhost_definitions_limit", Severity::warning, [&] {
+      return Problem{
+          fmt::format("The definitions of vhost '{}' take {} of the {} bytes that node {} allows.", vhost.name,
+                      catalog.topology_bytes(vhost.id), limit, process.node),
+          {{"Delete queues, exchanges and bindings that are not needed, or raise vhost_definitions_max for the "
+            "next start."}},
+          vhost.name};
+    });
+  });
+}
+
+void examine_suspended(const ProcessStatus& process, QueueId id, const broker::Catalog& catalog,
+                       ProblemList& problems) {
+  const broker::QueueDefinition* queue = catalog.queue(id);
+  if (queue == nullptr || !queue->has_copy_on(catalog.find_node(process.node)->id)) return;
+  problems.add("queue_suspended", Severity::critical, [&] {
+    return about_queue(catalog, *queue,
+                       {fmt::format("is suspended on node {}, and serves no clients there.", process.node),
+                        {{"Inspect or delete it, and start the node again without --suspend-queue."}}});
+  });
 }
 
 bool accepts_remote_clients(const ProcessStatus& process) {
@@ -140,6 +175,9 @@ void find_process_problems(const ProcessStatus& process, const ProcessFindings& 
   examine_files(process, findings, problems);
   examine_secrets(process, findings.secrets, problems);
   examine_seeds(process, findings, problems);
+  examine_definition_bytes(process, findings.vhost_definition_bytes_max, catalog, problems);
+  if (catalog.find_node(process.node) != nullptr)
+    for (const QueueId id : findings.suspended_queues) examine_suspended(process, id, catalog, problems);
   if (process.app_running && accepts_remote_clients(process)) examine_passwords(findings, catalog, problems);
   for (const std::string& peer : findings.stalled_peers)
     problems.add("peer_stalled", Severity::critical, [&] {

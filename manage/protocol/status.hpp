@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/ids.hpp"
 #include "base/log_line.hpp"
 #include "base/text/json.hpp"
 
@@ -110,6 +111,7 @@ struct SecretStatus {
   std::string second = {};       // empty: it has only one
   bool is_file_changed = false;  // the file is valid, and differs from these secrets
   std::string file_error = {};   // empty: the file is valid
+  bool is_short = false;         // one of them has so few characters that it can be guessed
 };
 
 // Facts about a process that only `doctor` needs.
@@ -120,6 +122,8 @@ struct ProcessFindings {
   std::vector<std::string> stalled_peers = {};    // reachable nodes that do not process what this one sends
   std::vector<std::string> seeds_elsewhere = {};  // seed nodes that are in another cluster
   SecretStatus secrets = {};
+  std::uint64_t vhost_definition_bytes_max = 0;  // see cluster::DefinitionLimits; zero: no limit
+  std::vector<QueueId> suspended_queues = {};
 };
 
 // Damage to the stored messages of a shard or a node. All but the first count since the start of the process.

@@ -186,6 +186,7 @@ JsonValue state(const QueueListing& listing) {
   if (!broker::is_supported(listing.definition.type)) return "unavailable";
   if (listing.definition.ref.epoch > broker::kLastEpochWithPositions) return "exhausted";
   if (listing.phase == broker::QueuePhase::candidate) return "electing";
+  if (listing.phase == broker::QueuePhase::suspended) return "suspended";
   if (listing.phase == broker::QueuePhase::deleting) return "deleting";
   if (listing.phase == broker::QueuePhase::transferring) return "transferring";
   return listing.synced_messages && !listing.definition.has_members()

@@ -1,5 +1,5 @@
 // Checks each kind of request, and answers it or proposes its command.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 
@@ -8,6 +8,28 @@
 #include "registry/node/registry.hpp"
 
 namespace warren::registry {
+
+namespace {
+
+// The operation and its object, for a command of which is_definition() is true.
+std::pair<std::string_view, const Name*> subject_of(const Command& command) {
+  if (const auto* set = std::get_if<SetValue>(&command)) return {"set_config", &set->value.name};
+  if (const auto* removal = std::get_if<RemoveValue>(&command)) return {"delete_config", &removal->name};
+  if (const auto* set = std::get_if<SetService>(&command)) return {"set_service", &set->settings.service};
+  if (const auto* removal = std::get_if<DeleteService>(&command)) return {"delete_service", &removal->service};
+  if (const auto* set = std::get_if<SetOverride>(&command)) return {"update_instance", &set->values.service};
+  if (const auto* added = std::get_if<Register>(&command)) return {"register_instance", &added->registration.service};
+  return {"deregister_instance", &std::get<Deregister>(command).service};
+}
+
+// In the form of the broker's audit log. The line does not wait for the result, which may never be known.
+std::string audit_line(const Command& command, std::string_view user, std::string_view address) {
+  const auto [operation, name] = subject_of(command);
+  return fmt::format("admin: {}: name {:?}, group {:?}, vhost {:?}: requested by user {:?} from {}", operation,
+                     name->name, name->group, name->vhost, user, address);
+}
+
+}  // namespace
 
 // Lives for one request. A call returns none if its response follows later.
 class Registry::Handler {
@@ -76,8 +98,12 @@ MaybeError Registry::Handler::check_write(Subject subject, const Name& name) {
 
 Registry::Handler::Reply Registry::Handler::propose(const Command& command, Answer answer) {
   Outbox& outbox = is_definition(command) ? registry_.definitions_ : registry_.ephemeral_;
-  if (outbox.add(command, Outbox::Requester{request_.client, request_.id, std::move(answer)})) return std::nullopt;
-  return Error{Status::unavailable, "too many changes of the registry are pending; try again later"};
+  if (!outbox.add(command, Outbox::Requester{request_.client, request_.id, std::move(answer)}))
+    return Error{Status::unavailable, "too many changes of the registry are pending; try again later"};
+  // Requests without a client come from operations of the broker, which log themselves.
+  if (is_definition(command) && request_.client != 0)
+    registry_.effects_.audit_lines.push_back(audit_line(command, user_, request_.address));
+  return std::nullopt;
 }
 
 Registry::Handler::Reply Registry::Handler::propose_unless_alarm(const Command& command, Answer answer) {

@@ -26,7 +26,8 @@ struct Proposal {
 struct Effects {
   std::vector<Output> outputs;
   std::vector<Proposal> proposals;
-  std::vector<RecordId> beats;  // for the leader
+  std::vector<RecordId> beats;           // for the leader
+  std::vector<std::string> audit_lines;  // for the log: the lasting changes that clients have requested
 };
 
 class Registry {

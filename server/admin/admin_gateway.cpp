@@ -123,13 +123,15 @@ void AdminGateway::run_http(const HttpCaller& caller, const ApiRequestPtr& reque
   if (const HttpAuth access = authorize(name, *request); access != HttpAuth::authenticated) return answer({access});
   request->now_s = read_clocks().wall_s;
   const std::optional<manage::OperationRequest> command = manage::forwarded_command(*request, node_);
-  if (!command) return run(manage::first_step(*request, context(name)), name, change_of(*request), answer);
-  admin_.forward(*command, [request, answer, node = command->node](manage::AdminResult result) {
-    Change change = change_of(*request);
-    change.object = fmt::format("node '{}'", node);
-    if (request->route->method != "GET") log(describe_change(change, result.ok()));
-    answer({.result = std::move(result)});
-  });
+  if (!command)
+    return run(manage::first_step(*request, context(name)), name, change_of(*request, caller.origin.address), answer);
+  admin_.forward(*command,
+                 [request, answer, node = command->node, address = caller.origin.address](manage::AdminResult result) {
+                   Change change = change_of(*request, address);
+                   change.object = fmt::format("node '{}'", node);
+                   if (request->route->method != "GET") log(describe_change(change, result.ok()));
+                   answer({.result = std::move(result)});
+                 });
 }
 
 void AdminGateway::run(manage::RequestStep step, std::string user, Change change, HttpResultHandler answer) {
@@ -157,7 +159,8 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   const auto found = pending_.find(id);
   if (found == pending_.end()) return;
   if (auto* result = std::get_if<manage::AdminResult>(&step)) {
-    if (found->second.changes_something) log(describe_change(found->second.change, result->ok()));
+    if (found->second.changes_something || found->second.change.is_always_logged)
+      log(describe_change(found->second.change, result->ok()));
     const PendingRequest request = std::move(found->second);
     pending_.erase(found);
     return request.answer(
@@ -171,6 +174,7 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
       if (request == pending_.end()) return;
       request->second.unanswered = text->unanswered;
       if (is_last) return run_step(id, manage::AdminResult(JsonValue(*part)));
+      if (request->second.change.is_always_logged) log(describe_change(request->second.change, true));
       const HttpResultHandler answer = std::move(request->second.answer);
       pending_.erase(request);
       answer({.result = JsonValue(*part),

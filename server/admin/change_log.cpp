@@ -20,6 +20,14 @@ constexpr std::string_view kLoggedArguments[] = {
     "configure", "write",  "read",        "ackmode",     "count",          "global",        "group", "service",
     "ip",        "port",   "cluster",     "weight",      "enabled",        "entry"};
 
+// Operations that change nothing, but give their user the contents of messages, the hashes of passwords or secrets.
+constexpr std::string_view kDisclosingOperations[] = {
+    "export_definitions", "export_configs", "backup", "browse_queue", "browse_delayed", "peek", "get_messages"};
+
+bool discloses(std::string_view operation) {
+  return std::ranges::find(kDisclosingOperations, operation) != std::end(kDisclosingOperations);
+}
+
 // A name cannot end its quotes, so it cannot pass for another object or author.
 std::string quoted_name(std::string_view name) {
   constexpr std::size_t kBytesMax = 300;
@@ -54,18 +62,22 @@ Change change_of_command(std::string_view name, const JsonMap& arguments, std::s
   const manage::Operation* operation = manage::find_operation(name);
   if (operation == nullptr) return {};
   const auto find = [&arguments](std::string_view argument) { return arguments.if_contains(argument); };
-  return {std::string(name), describe_object(*operation, find), std::move(author)};
+  return {std::string(name), describe_object(*operation, find), std::move(author), discloses(name)};
 }
 
 }  // namespace
+
+std::string author_of(std::string_view user, std::string_view address) {
+  return fmt::format("user {} from {}", quoted_name(user), address);
+}
 
 Change change_of(const manage::OperationRequest& request, std::string_view author) {
   return change_of_command(request.operation, request.arguments, std::string(author));
 }
 
-Change change_of(const manage::ApiRequest& request) {
+Change change_of(const manage::ApiRequest& request, std::string_view address) {
   const manage::Operation& operation = *request.route->operation;
-  std::string author = "user " + quoted_name(request.caller.user);
+  std::string author = author_of(request.caller.user, address);
   if (request.route->path == manage::kOperationsPath) {
     const auto arguments = manage::arguments_of(request);
     if (!arguments) return {};
@@ -76,7 +88,8 @@ Change change_of(const manage::ApiRequest& request) {
     const JsonValue* in_path = request.path.if_contains(argument);
     return in_path != nullptr ? in_path : request.body.if_contains(argument);
   };
-  return {std::string(operation.name), describe_object(operation, find), std::move(author)};
+  return {std::string(operation.name), describe_object(operation, find), std::move(author),
+          discloses(operation.name) || request.route->issues_token};
 }
 
 bool changes_something(const manage::ShardQuery& query) {

@@ -1,4 +1,5 @@
-// The audit log: a line for each administrative request that changes something.
+// The audit log: a line for each administrative request that changes something, logs in to the web interface, or
+// takes definitions or messages out of the broker.
 #pragma once
 
 #include <string>
@@ -17,17 +18,22 @@ inline constexpr std::string_view kFileAuthor = "load_definitions";
 
 struct Change {
   std::string operation;
-  std::string object;  // "queue 'q', vhost '/'"; only arguments that cannot be secret
-  std::string author;  // "user 'guest'", or one of those above
+  std::string object;             // "queue 'q', vhost '/'"; only arguments that cannot be secret
+  std::string author;             // of author_of(), or one of those above
+  bool is_always_logged = false;  // even if the request changes nothing
 };
+
+// "user 'guest' from 127.0.0.1"
+std::string author_of(std::string_view user, std::string_view address);
 
 Change change_of(const manage::OperationRequest& request, std::string_view author);
 // A command of warrenctl over HTTP counts as that command. Requires: authorize() permits the request.
-Change change_of(const manage::ApiRequest& request);
+Change change_of(const manage::ApiRequest& request, std::string_view address);
 
 bool changes_something(const manage::ShardQuery& query);
 
-// "admin: delete_queue: queue 'q', vhost '/': done by user 'guest'". A request that failed may have changed a part.
+// "admin: delete_queue: queue 'q', vhost '/': done by user 'guest' from 127.0.0.1". A request that failed may have
+// changed a part.
 std::string describe_change(const Change& change, bool has_succeeded);
 
 }  // namespace warren::server

@@ -125,6 +125,8 @@ void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
     const manage::ProcessStatus status = process_status();
     manage::ProcessFindings findings = process_.findings();
     findings.seeds_elsewhere = membership_check_.seeds_elsewhere(view());
+    findings.vhost_definition_bytes_max = view().controller().view().definition_limits.vhost_bytes.value_or(0);
+    findings.suspended_queues.assign(settings_.suspended_queues.begin(), settings_.suspended_queues.end());
     for (const NodeId id : shard().stalled_nodes())
       if (const broker::NodeDefinition* node = catalog().node(id);
           node != nullptr && !view().controller().detector().is_unreachable(id))

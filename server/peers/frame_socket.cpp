@@ -42,9 +42,9 @@ std::chrono::nanoseconds thread_cpu_time() {
 }
 
 FrameBytes shared_bytes(std::string_view bytes) {
-  ByteBuffer buffer;
-  buffer.append(bytes);
-  return std::make_shared<const ByteBuffer>(std::move(buffer));
+  auto output = std::make_shared<broker::session::Output>();
+  output->bytes().append(bytes);
+  return output;
 }
 
 }  // namespace
@@ -52,10 +52,10 @@ FrameBytes shared_bytes(std::string_view bytes) {
 FrameBytes make_frame(PeerFrame kind, std::string_view payload) {
   std::string header;
   cluster::append_frame_header(header, kind, payload.size());
-  ByteBuffer buffer;
-  buffer.append(header);
-  buffer.append(payload);
-  return std::make_shared<const ByteBuffer>(std::move(buffer));
+  auto frame = std::make_shared<broker::session::Output>();
+  frame->bytes().append(header);
+  frame->bytes().append(payload);
+  return frame;
 }
 
 FrameSocket::FrameSocket(ByteStream stream)
@@ -202,8 +202,7 @@ void FrameSocket::flush() {
 
 std::size_t FrameSocket::write_some(error_code& error) {
   WriteBuffers buffers(front_bytes_sent_);
-  for (std::size_t i = 0; i < output_.size() && !buffers.full(); ++i)
-    buffers.add(output_[i]->data(), output_[i]->size());
+  for (std::size_t i = 0; i < output_.size() && !buffers.full(); ++i) buffers.add_pieces(*output_[i]);
   const std::size_t bytes = stream_.write_some(buffers, error);
   unsent_bytes_ -= bytes;
   for (front_bytes_sent_ += bytes; !output_.empty() && front_bytes_sent_ >= output_.front()->size();

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/bytes.hpp"
+#include "broker/session/output.hpp"
 #include "cluster/peer_protocol.hpp"
 #include "server/peers/secret.hpp"
 #include "server/transport/byte_stream.hpp"
@@ -20,7 +21,7 @@
 namespace warren::server {
 
 // One or more whole frames to be sent. Reference-counted, because they may have to be sent again.
-using FrameBytes = std::shared_ptr<const ByteBuffer>;
+using FrameBytes = std::shared_ptr<const broker::session::Output>;
 
 FrameBytes make_frame(cluster::PeerFrame kind, std::string_view payload);
 

@@ -21,14 +21,14 @@ constexpr std::chrono::milliseconds kAckDelay{10};
 
 // A batch frame holds the receiver's shard and the batch.
 FrameBytes batch_frame(ShardIndex to_shard, const shard::ShardBatch& batch) {
-  ByteBuffer bytes;
-  bytes.extend(cluster::kPeerFrameHeaderBytes);
-  store_big(bytes.extend(sizeof to_shard), to_shard);
-  shard::encode(batch, bytes);
+  auto frame = std::make_shared<broker::session::Output>();
+  frame->bytes().extend(cluster::kPeerFrameHeaderBytes);
+  store_big(frame->bytes().extend(sizeof to_shard), to_shard);
+  shard::encode(batch, *frame);
   std::string header;
-  cluster::append_frame_header(header, PeerFrame::batch, bytes.size() - cluster::kPeerFrameHeaderBytes);
-  std::memcpy(bytes.data(), header.data(), header.size());
-  return std::make_shared<const ByteBuffer>(std::move(bytes));
+  cluster::append_frame_header(header, PeerFrame::batch, frame->size() - cluster::kPeerFrameHeaderBytes);
+  std::memcpy(frame->bytes().data(), header.data(), header.size());
+  return frame;
 }
 
 }  // namespace

@@ -14,7 +14,7 @@ namespace warren::server {
 class LaneBuffer {
  public:
   // Bytes that may wait for an acknowledgement. One frame alone may be longer. The windows of a shard hold it back long
-  // before, unless many connections each send a large message while the peer is silent.
+  // before. Large bodies do not count: a frame only refers to them, and many frames may refer to the same one.
   static constexpr std::size_t kUnackedBytesMax = 512 << 20;
 
   // ---- sending ----
@@ -42,7 +42,7 @@ class LaneBuffer {
 
  private:
   std::deque<FrameBytes> unacked_frames_;
-  std::size_t unacked_bytes_ = 0;  // of these frames
+  std::size_t unacked_bytes_ = 0;  // that these frames have copied
   std::uint64_t acked_ = 0;        // frames before the first of them
   std::uint64_t received_ = 0;
   std::uint64_t last_ack_sent_ = 0;  // at most received_

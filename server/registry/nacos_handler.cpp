@@ -164,7 +164,7 @@ void NacosHandler::run_admin_task(const registry::Token& caller) {
       if (const auto self = weak.lock(); self && !self->connection_.is_closed()) self->reply(std::move(result));
     });
   };
-  context_.run_admin_task(*std::move(call_.admin_task), caller.user, on_done);
+  context_.run_admin_task(*std::move(call_.admin_task), caller.user, connection_.client_address(), on_done);
 }
 
 // ---- long polls ----

@@ -23,8 +23,8 @@ struct RegistryLogin {
 using CheckRegistryLogin = std::function<void(HttpCaller, std::function<void(RegistryLogin)>)>;
 
 // Does the task for an administrator. Callable from any thread; calls the handler once, on any thread.
-using RunAdminTask =
-    std::function<void(registry::nacos::AdminTask, std::string user, std::function<void(registry::nacos::HttpReply)>)>;
+using RunAdminTask = std::function<void(registry::nacos::AdminTask, std::string user, std::string address,
+                                        std::function<void(registry::nacos::HttpReply)>)>;
 
 // All of it lives on the thread of the RegistryServer.
 struct RegistryContext {

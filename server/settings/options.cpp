@@ -70,6 +70,13 @@ constexpr OptionRow kOptionRows[] = {
        s.compact = v == "yes";
        return v == "yes" || v == "no";
      }},
+    {"--suspend-queue", "ID", "keeps the queue that the report of an abort names at rest; may be repeated",
+     [](OptionText v, OptionTarget s) {
+       QueueId queue;
+       if (!parse_number<std::uint64_t>(v, 1, UINT64_MAX, queue.value)) return false;
+       s.suspended_queues.insert(queue);
+       return true;
+     }},
     {"--config", "FILE", "settings in the format of rabbitmq.conf; also reads conf.d/*.conf beside it",
      [](OptionText v, OptionTarget s) { return parse_text(v, s.config_file); }},
     {"--check-config", "FILE", "reports all errors in the configuration, and does not start the node",

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -50,6 +51,7 @@ struct Settings {
   std::int64_t scrub_interval_ms = 86'400'000;  // between two passes over the stored messages; zero: none
   std::uint64_t scrub_bytes_per_s = 4 << 20;    // of all shards together; not zero
   bool compact = false;                         // shrink the store at start
+  std::set<QueueId> suspended_queues;           // serve no clients, and change nothing by themselves
   AmqpListenerSettings amqp;
   shovel::TlsOptions link_tls;  // amqp_client.ssl_options: the defaults of shovels, federation and migrations
   HttpListenerSettings management;

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "server/transport/tls_session.hpp"
@@ -27,6 +28,13 @@ class WriteBuffers {
     const std::size_t skipped = std::min(skip_, bytes);
     skip_ -= skipped;
     if (bytes > skipped) pieces_.emplace_back(data + skipped, bytes - skipped);
+  }
+  // Adds as many pieces of a broker::session::Output as fit. Requires: !full().
+  void add_pieces(const auto& output) {
+    output.for_each_piece([this](std::string_view piece) {
+      add(piece.data(), piece.size());
+      return !full();
+    });
   }
   bool full() const { return pieces_.size() == pieces_.capacity(); }
   const auto& pieces() const { return pieces_; }

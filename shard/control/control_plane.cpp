@@ -48,12 +48,18 @@ void ControlPlane::store_history(broker::HistoryMessage message) {
 // The totals of shard 0 are in ConnectionTotals already, because that object counts them.
 void ControlPlane::report_clients(broker::session::ClientTotals) { share_clients(); }
 
+void ControlPlane::report_space(cluster::QueueSizes sizes, std::uint64_t room_bytes) {
+  for (const auto& [shard, more] : sizes_of_shards_) sizes.add(more);
+  host_.controller().set_space({.is_measured = true, .room_bytes = room_bytes, .queues = std::move(sizes)});
+}
+
 void ControlPlane::warn_once(std::string text) { shard_.pending.warn(std::move(text)); }
 
 void ControlPlane::on_batch(ShardBatch& batch) {
   host_.replies().on_report(batch.from, batch.catalog_revision);
   host_.replies().release(shard_.pending.session_messages);
   host_.erase_divergent(batch.replayed_keys);
+  if (batch.queue_sizes) sizes_of_shards_[batch.from] = *std::move(batch.queue_sizes);
   if (!batch.connections) return;
   shard_.sessions.totals().set_shard(batch.from, std::move(*batch.connections));
   share_clients();
@@ -190,7 +196,8 @@ bool ControlPlane::run_registry() {
   host_.registry().step({.now = shard_.now,
                          .is_serving = is_serving() && shard_.replica.is_serving() && !is_stopping_,
                          .has_alarm = shard_.flow.alarms().blocking() != 0,
-                         .events = may_publish ? &shard_.publishers.events() : nullptr},
+                         .events = may_publish ? &shard_.publishers.events() : nullptr,
+                         .log = &shard_.pending.log},
                         host_.controller());
   return true;
 }

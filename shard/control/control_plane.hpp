@@ -11,6 +11,7 @@
 // reachability, and numbers of clients. share_node_states() passes each change on.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,6 +30,7 @@ class ControlPlane final : public ControlPort {
   void propose(broker::CatalogProposal proposal) override;
   void store_history(broker::HistoryMessage message) override;
   void report_clients(broker::session::ClientTotals totals) override;
+  void report_space(cluster::QueueSizes sizes, std::uint64_t room_bytes) override;
   void report_replayed(std::vector<std::string> keys) override { host_.erase_divergent(keys); }
   void warn_once(std::string text) override;
 
@@ -96,6 +98,7 @@ class ControlPlane final : public ControlPort {
   void publish(const broker::CatalogChanges& changes, const std::optional<std::string>& user);
 
   ShardParts shard_;
+  std::map<ShardIndex, cluster::QueueSizes> sizes_of_shards_;  // of the other ones
   ControllerHost host_;
   Instant last_step_ms_ = 0;
   Instant next_probe_at_ms_ = 0;

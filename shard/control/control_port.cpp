@@ -27,6 +27,10 @@ class ControlProxy final : public ControlPort {
   void report_clients(broker::session::ClientTotals totals) override {
     shard_.sender.send_connections(kControllerShard, std::move(totals));
   }
+  void report_space(cluster::QueueSizes sizes, std::uint64_t) override {
+    if (std::exchange(reported_sizes_, sizes) != sizes)
+      shard_.sender.send_queue_sizes(kControllerShard, std::move(sizes));
+  }
   void report_replayed(std::vector<std::string> keys) override {
     for (std::string& key : keys) shard_.sender.report_replayed(kControllerShard, std::move(key));
   }
@@ -41,6 +45,7 @@ class ControlProxy final : public ControlPort {
   void apply_node_states(const ShardBatch& batch);
 
   ShardParts shard_;
+  cluster::QueueSizes reported_sizes_;
 };
 
 // The message counts as a publish to shard 0, so its publisher waits while the window to that shard is full.

@@ -92,6 +92,8 @@ class ControlPort {
   virtual void store_history(broker::HistoryMessage message) = 0;
   // The clients of this shard that count against a limit have changed.
   virtual void report_clients(broker::session::ClientTotals totals) = 0;
+  // After each measurement of the node's disk: the sizes of this shard's queues, and the room for further copies.
+  virtual void report_space(cluster::QueueSizes sizes, std::uint64_t room_bytes) = 0;
   // The divergent messages with these keys have been replayed, so their records may be erased.
   virtual void report_replayed(std::vector<std::string> keys) = 0;
   // Logs an event that every shard notices, once for the node.

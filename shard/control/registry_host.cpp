@@ -194,6 +194,8 @@ void RegistryHost::step(const Conditions& conditions, cluster::Controller& contr
   is_due_ = false;
   deadline_ = registry_.deadline();
   std::ranges::move(effects.outputs, std::back_inserter(outputs_));
+  if (conditions.log != nullptr)
+    for (std::string& line : effects.audit_lines) conditions.log->emplace_back(std::move(line));
   send_beats(std::move(effects.beats), view.leader, controller);
   for (registry::Proposal& proposal : effects.proposals)
     controller.propose(

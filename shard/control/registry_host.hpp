@@ -24,6 +24,7 @@ class RegistryHost {
     bool is_serving = false;
     bool has_alarm = false;
     EventPublisher* events = nullptr;  // null: events are left out, because clients' publishes go first
+    LogLines* log = nullptr;           // null: nothing is logged
   };
 
   RegistryHost(const ShardSettings& settings, const broker::Catalog& catalog)

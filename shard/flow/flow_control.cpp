@@ -163,6 +163,12 @@ bool FlowControl::is_congested() const {
   return is_disk_busy && !blocks_selectively;
 }
 
+bool FlowControl::is_overwhelmed() const {
+  constexpr std::size_t kPendingCommandsMax = 50'000;
+  return is_congested() || parts_.windows.is_any_overwhelmed() ||
+         parts_.pending.queue_commands.size() > kPendingCommandsMax;
+}
+
 void FlowControl::update_alarms() {
   alarms_.causes.store = parts_.store_scheduler.is_failing();
   const NodeId self = parts_.settings.identity.self;

@@ -102,7 +102,10 @@ void DeadLetterPublisher::record_unconfirmed(const ConfirmedPublisher::EndedPubl
 
 void DeadLetterPublisher::publish_at_most_once(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target,
                                                const Now& now, Rng& rng, DeadLetterEffects effects) {
-  const Route found = route(letter, target, now, rng, effects);
+  Route found = route(letter, target, now, rng, effects);
+  // A cycle ends only when a letter returns to a queue in which it has died. Among n queues that takes n! letters.
+  if (effects.is_overflowing && letter.message->traits().recent_deaths != 0 && found.queues.size() > 1)
+    found.cycles += std::exchange(found.queues, {}).size();
   record_undelivered(letter.queue, found);
   for (const QueueDefinition* to : found.queues)
     once_publisher_.publish_once(self_, *to, {found.message}, now.instant_ms, effects.queue_commands);

@@ -27,6 +27,8 @@ namespace warren::shard {
 struct DeadLetterEffects {
   std::vector<broker::AddressedCommand>& queue_commands;
   std::vector<broker::HistoryMessage>& history;
+  // Dead letters that die again have used up their memory. Those that would multiply once more count as a cycle.
+  bool is_overflowing = false;
 };
 
 // The session of kDeadLetterSession. A dead letter whose source queue keeps the message is published until every

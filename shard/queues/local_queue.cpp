@@ -17,7 +17,7 @@ LocalQueue::LocalQueue(const broker::QueueDefinition& definition, const broker::
 }
 
 void LocalQueue::set_dead_letter_target(const std::optional<broker::DeadLetterTarget>& target) {
-  dead_letter_target = target ? std::make_unique<broker::DeadLetterTarget>(*target) : nullptr;
+  dead_letter_target = target ? std::make_shared<const broker::DeadLetterTarget>(*target) : nullptr;
 }
 
 void LocalQueue::load(broker::QueueContents contents, Epoch contested) {

@@ -29,24 +29,26 @@ struct LocalQueue {
   QueueRef ref;
   std::unique_ptr<broker::Queue> queue;
   broker::PagedMessages paged;
-  broker::PolicyList::EffectivePolicyPtr policy;                 // null: none
-  std::unique_ptr<broker::DeadLetterTarget> dead_letter_target;  // null: dead messages are dropped
-  std::unique_ptr<mirror::Replicator> replicator;                // null: it has no mirrors
-  std::unique_ptr<mirror::Election> election;                    // null: it is over, or none was needed
-  std::unique_ptr<mirror::Verification> verification;            // null: none
-  std::unique_ptr<broker::QueueTraffic> traffic;                 // null: no message yet
+  broker::PolicyList::EffectivePolicyPtr policy;                       // null: none
+  std::shared_ptr<const broker::DeadLetterTarget> dead_letter_target;  // null: dead messages are dropped
+  std::unique_ptr<mirror::Replicator> replicator;                      // null: it has no mirrors
+  std::unique_ptr<mirror::Election> election;                          // null: it is over, or none was needed
+  std::unique_ptr<mirror::Verification> verification;                  // null: none
+  std::unique_ptr<broker::QueueTraffic> traffic;                       // null: no message yet
   Instant transfer_retry_ms = kNever;  // when to try again to move to the owner that a policy wants
   Instant scheduled_ms = kNever;       // of its timer; after end_batch, no deadline of its parts is earlier
   // During the election, the state from before this epoch. Afterwards the stamp has the replicator's last batch. It is
   // zero if the queue was never replicated.
   broker::CopyState copy;
   Position copied_end = 0;
-  std::uint32_t movable_at_s = 0;  // the earliest time of its next transfer
-  std::uint32_t seen_changes = 0;  // see QueueSweep::changes_after()
+  std::uint64_t counted_bytes = 0;  // see QueueSizeTracker
+  std::uint32_t movable_at_s = 0;   // the earliest time of its next transfer
+  std::uint32_t seen_changes = 0;   // see QueueSweep::changes_after()
   broker::StatsInterval last_used = 0;
   bool dirty = false;           // has had input in this batch, and is in QueueHost::dirty_
   bool lacks_settings = false;  // until it has those of its definition and policy, it must do nothing
   bool is_pending = false;      // is in QueueHost::pending_; set by end_batch if its replicator holds confirms
+  bool is_resized = false;      // is in QueueHost::resized_
   bool has_members;
   // When the queue is deleted, the catalog no longer says these.
   bool is_exclusive;

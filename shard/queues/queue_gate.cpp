@@ -36,9 +36,10 @@ enum class GateRule : std::uint8_t {
 GateRule rule_for(QueuePhase phase, GateInput input) {
   using enum GateRule;
   // clang-format off
-  constexpr GateRule kRules[5][7] = {
+  constexpr GateRule kRules[6][7] = {
       // message consume inspect removal deletion marker  feedback
       {  wait,   delay,  delay,  wait,   run,     delay,  delay},  // candidate
+      {  refuse, refuse, run,    refuse, run,     run,    run},    // suspended
       {  wait,   wait,   wait,   wait,   delay,   follow, run},    // deleting
       {  delay,  delay,  delay,  delay,  delay,   delay,  delay},  // transferring
       {  wait,   run,    follow, refuse, run,     follow, run},    // no_majority
@@ -146,9 +147,12 @@ bool QueueGate::refuse(broker::AddressedCommand& addressed, QueuePhase phase, Ga
   if (const auto* request = std::get_if<broker::Delete>(&addressed.command)) {
     broker::DeleteReply reply{addressed.to, request->channel, broker::DeleteReply::DeleteStatus::failed};
     reply.failure = is_deleting ? "an earlier deletion of the queue is not committed yet; it may still be applied"
-                                : "the queue cannot check the condition without a majority of its copies";
+                    : phase == QueuePhase::suspended
+                        ? "the queue is suspended, and can be deleted only without a condition"
+                        : "the queue cannot check the condition without a majority of its copies";
     effects.events.push_back({request->session, std::move(reply)});
-  } else if (const auto* get = std::get_if<broker::Get>(&addressed.command); get != nullptr && !is_deleting) {
+  } else if (const auto* get = std::get_if<broker::Get>(&addressed.command);
+             get != nullptr && !is_deleting && phase != QueuePhase::suspended) {
     effects.events.push_back(
         {get->session, broker::GetReply{.message = {}, .queue = addressed.to, .channel = get->channel}});
   } else {

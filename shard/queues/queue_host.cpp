@@ -37,19 +37,6 @@ broker::Majority majority_state(const broker::Catalog& catalog, const LocalQueue
   return queue != nullptr && has_majority(catalog, *queue) ? broker::Majority::online : broker::Majority::lost;
 }
 
-// A queue with members stores every message. Clients see the properties, which keep their delivery mode.
-void make_persistent(std::span<broker::AddressedCommand> commands) {
-  for (broker::AddressedCommand& addressed : commands) {
-    auto* publish = std::get_if<broker::Enqueue>(&addressed.command);
-    if (publish == nullptr || publish->message->traits().persistent) continue;
-    const broker::Message& message = *publish->message;
-    broker::MessageTraits traits = message.traits();
-    traits.persistent = true;
-    publish->message =
-        broker::make_message(message.exchange(), message.routing_key(), message.properties(), message.body(), traits);
-  }
-}
-
 // Returns those of the commands for a former epoch that the queue should get.
 std::span<broker::AddressedCommand> carry_over(std::span<broker::AddressedCommand> commands,
                                                const broker::Catalog& catalog) {
@@ -114,6 +101,7 @@ broker::QueueSettings hosted_settings(const broker::Catalog& catalog, const Stor
 
 void QueueHost::create(const broker::QueueDefinition& definition, const Now& now,
                        std::optional<broker::QueueContents> contents) {
+  const ServedQueue served(catalog_, definition.ref.id);
   // The policies of a tenant may be expensive to search, and a node starts all its queues in one step.
   const bool defers_policy = sweep_.work().spent() && !contents && definition.mirrors.empty();
   broker::PolicyList::EffectivePolicyPtr policy = defers_policy ? nullptr : catalog_.policy_of(definition.ref.id);
@@ -152,7 +140,7 @@ QueueHost::OpenQueue QueueHost::open(QueueId id, const HostEffects& effects) {
   LocalQueue* hosted = find(id);
   if (hosted != nullptr && !sweep_.idle()) [[unlikely]]
     apply_peer_changes(*hosted, effects);
-  return {*this, hosted, effects};
+  return {*this, id, hosted, effects};
 }
 
 QueueHost::OpenQueue QueueHost::open_with_policy(QueueId id, const Now& now, const HostEffects& effects) {
@@ -162,6 +150,7 @@ QueueHost::OpenQueue QueueHost::open_with_policy(QueueId id, const Now& now, con
 }
 
 void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects effects) {
+  const ServedQueue served(catalog_, hosted.ref.id);
   broker::PolicyList::EffectivePolicyPtr policy = catalog_.policy_of(hosted.ref.id);
   if (!std::exchange(hosted.lacks_settings, false) && policy == hosted.policy) return;
   mark_dirty(hosted);
@@ -209,6 +198,7 @@ void QueueHost::start_deletions(HostEffects effects) {
     // asks again.
     if (transfers_.has_begun(request.queue.id)) continue;
     transfers_.end(request.queue.id);
+    ending_sources_.push_back(request.queue.id);
     deletions_.start(std::move(request), effects.of_deletions());
   }
 }
@@ -249,6 +239,7 @@ void QueueHost::erase(LocalQueue& hosted, const HostEffects& effects) {
   gate_.end(hosted.ref.id, effects.of_gate());
   paging_.lists().remove(hosted.paged);
   statistics_.remove(hosted.traffic.get());
+  sizes_.set(hosted.ref.id, hosted.counted_bytes, 0);
   last_found_ = nullptr;
   queues_.erase(hosted.ref.id);
 }
@@ -267,6 +258,7 @@ broker::QueuePhase QueueHost::phase_of(const LocalQueue& hosted) const {
 broker::QueuePhase QueueHost::phase_of(const LocalQueue& hosted, broker::Majority majority) const {
   using enum broker::QueuePhase;
   if (hosted.election != nullptr) return candidate;
+  if (suspended_.contains(hosted.ref.id)) return suspended;
   if (deletions_.contains(hosted.ref.id)) return deleting;
   if (transfers_.has_begun(hosted.ref.id)) return transferring;
   return majority == broker::Majority::lost ? no_majority : serving;
@@ -338,6 +330,23 @@ void QueueHost::run_commands(const OpenQueue& hosted, std::span<broker::Addresse
   if (!deletion_requests_.empty()) start_deletions(effects);
 }
 
+// A queue with members stores every message. Clients see the properties, which keep their delivery mode. The queues of
+// a fanout get the same replacement.
+void QueueHost::make_persistent(std::span<broker::AddressedCommand> commands) {
+  for (broker::AddressedCommand& addressed : commands) {
+    auto* publish = std::get_if<broker::Enqueue>(&addressed.command);
+    if (publish == nullptr || publish->message->traits().persistent) continue;
+    auto& [original, replacement] = made_persistent_;
+    if (original.get() != publish->message.get()) {
+      broker::MessageTraits traits = publish->message->traits();
+      traits.persistent = true;
+      replacement = broker::with_traits(*publish->message, traits);
+      original = std::move(publish->message);
+    }
+    publish->message = replacement;
+  }
+}
+
 std::size_t QueueHost::remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals,
                                     const Now& now, HostEffects effects) {
   const OpenQueue hosted = open_with_policy(id, now, effects);
@@ -379,17 +388,14 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     }
     schedule(*hosted);
     paging_.lists().update(hosted->paged);
+    if (!std::exchange(hosted->is_resized, true)) resized_.push_back(id);
     const broker::ChunkIndex* chunks = hosted->paged.messages.chunks();
     if (chunks != nullptr && !chunks->empty()) may_need_chunks_.push_back(id);
   }
   dirty_.clear();
   mirrors_.send_acks(effects.of_mirrors());
-  for (const broker::DeadLetter& letter : std::exchange(at_most_once_dead_letters_, {}))
-    if (const LocalQueue* hosted = find(letter.queue); hosted != nullptr && hosted->dead_letter_target)
-      dead_letter_publisher_.publish_at_most_once(letter, *hosted->dead_letter_target, now, rng,
-                                                  {effects.queue_commands, effects.history});
-    else
-      removals_.record(removal_reason(letter.reason), letter.queue);
+  made_persistent_ = {};
+  publish_dead_letters(now, rng, effects);
 }
 
 void QueueHost::tick(QueueId id, const Now& now, HostEffects effects) {
@@ -455,18 +461,11 @@ void QueueHost::schedule(LocalQueue& hosted) {
   timers_.schedule(deadline, Timers::Kind::queue, hosted.ref.id.value);
 }
 
-void QueueHost::publish_dead_letter(const broker::Delivery& dead, const Now& now, Rng& rng, HostEffects effects) {
-  const LocalQueue* hosted = find(dead.queue.id);
-  // A queue that has a new owner or a new epoch sends it again.
-  if (hosted == nullptr || hosted->ref != dead.queue) return;
-  dead_letter_publisher_.publish_at_least_once(dead, hosted->dead_letter_target.get(), now, rng,
-                                               {effects.queue_commands, effects.history});
-}
-
 void QueueHost::check_invariants() const {
   mirrors_.check_invariants();
   transfers_.check_invariants();
   gate_.check_invariants();
+  dead_letter_lines_.check_invariants();
   std::size_t in_transfer = 0;
   std::size_t elections = 0;
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -25,13 +26,16 @@
 #include "mirror/replicator.hpp"
 #include "mirror/verification.hpp"
 #include "shard/divergent/divergent_messages.hpp"
+#include "shard/queues/dead_letter_lines.hpp"
 #include "shard/queues/dead_letter_publisher.hpp"
 #include "shard/queues/local_queue.hpp"
 #include "shard/queues/queue_deletions.hpp"
 #include "shard/queues/queue_gate.hpp"
 #include "shard/queues/queue_paging.hpp"
+#include "shard/queues/queue_size_tracker.hpp"
 #include "shard/queues/queue_statistics.hpp"
 #include "shard/queues/queue_sweep.hpp"
+#include "shard/queues/served_queue.hpp"
 #include "shard/queues/timers.hpp"
 #include "shard/storage/store_jobs.hpp"
 
@@ -123,6 +127,8 @@ class QueueHost {
     mirrors_.set_stopped_in_order(has_stopped_in_order);
     absences_.start(now.instant_ms);
   }
+  // These queues rest, and their mirrors here take nothing. Must precede start().
+  void suspend(std::set<QueueId> queues) { suspended_ = std::move(queues); }
   // Whether the catalog lists this process. Until then its epochs may be those of a former one, which no queue may
   // continue.
   void set_registered(bool is_registered) { is_registered_ = is_registered; }
@@ -156,7 +162,9 @@ class QueueHost {
   // Ends the batch for every queue with input since the last call, and routes dead letters.
   void end_batch(const Now& now, Rng& rng, HostEffects effects);
   void tick(QueueId id, const Now& now, HostEffects effects);
-  // Publishes the dead letter of a message that a queue here keeps until it is confirmed.
+  // Must be called once per step, before the queues get commands.
+  void allow_dead_letters(const DeadLetterLines::Conditions& conditions) { dead_letter_lines_.begin_step(conditions); }
+  // Publishes the dead letter of a message that a queue here keeps until it is confirmed, now or in its turn.
   void publish_dead_letter(const broker::Delivery& dead, const Now& now, Rng& rng, HostEffects effects);
   DeadLetterPublisher& dead_letter_publisher() { return dead_letter_publisher_; }
   const DeadLetterPublisher& dead_letter_publisher() const { return dead_letter_publisher_; }
@@ -222,7 +230,12 @@ class QueueHost {
   const DivergentMessages& divergent() const { return divergent_; }
 
   // Whether end_batch has work.
-  bool has_work() const { return !dirty_.empty() || mirrors_.has_work() || catch_up_budget_.has_turns(); }
+  bool has_work() const {
+    return !dirty_.empty() || mirrors_.has_work() || catch_up_budget_.has_turns() || dead_letter_lines_.has_work();
+  }
+
+  // Whether end_batch will have work in the next step, even without input.
+  bool has_later_work() const { return dead_letter_lines_.has_turns() || mirrors_.has_work(); }
 
   // Whether messages of purged or deleted queues still have to be freed, or policies and changes of peers applied.
   bool has_background_work() const { return !dropped_.empty() || !sweep_.idle(); }
@@ -243,6 +256,8 @@ class QueueHost {
 
   // ---- storage (queue_host_storage.cpp) ----
 
+  // The sizes of the queues that this shard owns. Visits those that had input since the last call.
+  cluster::QueueSizes measure_sizes();
   QueuePaging& paging() { return paging_; }
   const QueuePaging& paging() const { return paging_; }
   // Calls visit(PagedMessages&) for the divergent messages of a queue, and then for the queue or mirror here.
@@ -256,8 +271,11 @@ class QueueHost {
   bool flush_range(QueueId id, const SegmentRange& span, std::size_t bytes_max, const Now& now, StoreJob& job);
   // The store has committed the job.
   void on_job_committed(const StoreJob& job);
-  // Requests the chunks that queues with input since the last call will need soon. While paging is behind, chunks are
-  // not read only to dead-letter their messages, which would fill the memory of other queues.
+  // See MirrorHost::set_paging_behind().
+  void pace_catch_ups(bool is_paging_behind) { mirrors_.set_paging_behind(is_paging_behind); }
+  // Requests the chunks that queues with input since the last call will need soon. While paging is behind, or dead
+  // messages of the queue wait for their turn, chunks are not read only to dead-letter their messages, which would fill
+  // the memory of other queues.
   void request_chunks(std::vector<broker::ChunkRequest>& loads, bool paging_is_behind = false);
   // The messages of the queue or mirror here; null: neither is.
   const broker::QueueMessages* messages_of(QueueId id) const {
@@ -318,9 +336,10 @@ class QueueHost {
 
    private:
     friend class QueueHost;
-    OpenQueue(QueueHost& host, LocalQueue* hosted, const HostEffects& effects)
-        : host_(host), hosted_(hosted), effects_(effects) {}
+    OpenQueue(QueueHost& host, QueueId id, LocalQueue* hosted, const HostEffects& effects)
+        : served_(host.catalog_, id), host_(host), hosted_(hosted), effects_(effects) {}
 
+    ServedQueue served_;  // also if only its mirror is here
     QueueHost& host_;
     LocalQueue* hosted_;
     const HostEffects& effects_;
@@ -348,6 +367,14 @@ class QueueHost {
   void run_commands(const OpenQueue& hosted, std::span<broker::AddressedCommand> commands, const Now& now,
                     HostEffects effects);
   void start_deletions(HostEffects effects);
+  void make_persistent(std::span<broker::AddressedCommand> commands);
+
+  // ---- dead letters (queue_host_dead_letters.cpp) ----
+
+  // Publishes those of this batch and those that have waited, as far as the step allows.
+  void publish_dead_letters(const Now& now, Rng& rng, const HostEffects& effects);
+  void publish_now(const DeadLetterLines::Dead& dead, const Now& now, Rng& rng, const HostEffects& effects);
+
   // The nodes whose consumers cannot subscribe here at present, but may do so later.
   std::span<const NodeId> away_nodes();
   std::span<const NodeId> running_nodes();
@@ -398,6 +425,11 @@ class QueueHost {
   QueueGate gate_;
   DeadLetterPublisher dead_letter_publisher_;
   std::vector<broker::DeadLetter> at_most_once_dead_letters_;  // in this batch
+  DeadLetterLines dead_letter_lines_;
+  std::vector<QueueId>
+      ending_sources_;  // queues whose deletion has begun in this batch; their dead letters cannot wait
+  // The last message of this batch that make_persistent() has replaced, and its replacement.
+  std::pair<broker::MessageRef, broker::MessageRef> made_persistent_;
   std::vector<QueueId> blocked_dead_letters_;  // queues that could not send because dead_letter_publisher_ was full
   std::vector<broker::DeletionRequest> deletion_requests_;  // of the last call to a queue
   std::vector<NodeId> away_nodes_;                          // as of the catalog in nodes_version_
@@ -410,6 +442,9 @@ class QueueHost {
   LogLines log_;
   broker::DroppedMessages dropped_;
   QueueStatistics statistics_;
+  QueueSizeTracker sizes_;
+  std::vector<QueueId> resized_;  // had input since the last measure_sizes()
+  std::set<QueueId> suspended_;
   QueueSweep sweep_;
 };
 

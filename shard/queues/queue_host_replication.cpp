@@ -255,6 +255,7 @@ void QueueHost::restart_replication(NodeId node) { sweep_.add(PeerEvent{PeerEven
 
 void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects) {
   const OpenQueue hosted = open(message.queue.id, effects);
+  if (!hosted && suspended_.contains(message.queue.id)) return;
   if (!hosted)
     return mirrors_.on_replication(from, message, now, effects.of_mirrors(), divergent_.reserved(message.queue.id));
   // Drops messages of an epoch that is over or has not started here.
@@ -297,7 +298,7 @@ bool QueueHost::transfer_all(const Now& now, HostEffects) {
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
     const broker::QueueDefinition* definition = catalog_.queue(id);
     if (definition == nullptr || transfers_.contains(id) || deletions_.contains(id)) return;
-    if (hosted->election != nullptr) return;
+    if (hosted->election != nullptr || suspended_.contains(id)) return;
     const auto is_possible = [&](NodeId node) { return transfers_.is_possible(*definition, node); };
     auto at = std::ranges::find_if(definition->mirrors, [&](NodeId node) {
       return is_possible(node) && catalog_.node(node)->health == broker::NodeHealth::healthy;
@@ -314,7 +315,7 @@ bool QueueHost::transfer(QueueId id, NodeId to, const Now& now) {
   LocalQueue* hosted = find(id);
   const broker::QueueDefinition* definition = catalog_.queue(id);
   if (hosted == nullptr || definition == nullptr || !transfers_.is_possible(*definition, to)) return false;
-  if (deletions_.contains(id) || hosted->election != nullptr) return false;
+  if (deletions_.contains(id) || hosted->election != nullptr || suspended_.contains(id)) return false;
   if (transfers_.contains(id)) return transfers_.target(id) == to;
   transfers_.start(id, to, Instant{hosted->movable_at_s} * 1000, now);
   mark_dirty(*hosted);

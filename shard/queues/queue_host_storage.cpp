@@ -8,6 +8,7 @@ namespace warren::shard {
 
 void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   const QueueId id = recovered.meta.queue;
+  const ServedQueue served(catalog_, id);
   for (const broker::ChunkMeta& meta : recovered.chunks) paging_.bodies().restore(meta);
   if (!has_any(id)) {
     const broker::QueueDefinition& queue = *catalog_.queue(id);
@@ -54,6 +55,15 @@ HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
   return divergent_.add(std::move(queue), settings, std::move(divergent));
 }
 
+cluster::QueueSizes QueueHost::measure_sizes() {
+  for (const QueueId id : std::exchange(resized_, {})) {
+    LocalQueue* hosted = find(id);
+    if (hosted == nullptr || !std::exchange(hosted->is_resized, false)) continue;
+    sizes_.set(id, hosted->counted_bytes, QueueSizeTracker::bytes_of(hosted->queue->stats()));
+  }
+  return sizes_.report(queues_.size());
+}
+
 broker::PagedMessages* QueueHost::find_paged(QueueId id) {
   LocalQueue* hosted = find(id);
   return hosted == nullptr ? mirrors_.find_paged(id) : &hosted->paged;
@@ -75,7 +85,6 @@ bool QueueHost::flush_range(QueueId id, const SegmentRange& span, std::size_t by
 }
 
 void QueueHost::on_job_committed(const StoreJob& job) {
-  paging_.bodies().evict();
   may_need_chunks_.insert(may_need_chunks_.end(), recheck_chunks_.begin(), recheck_chunks_.end());
   recheck_chunks_.clear();
   for (const broker::ChunkWrite& write : job.writes) {
@@ -97,10 +106,12 @@ void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool pa
   const std::size_t ahead = paging_.ready_bytes() > storage_.ready_bytes
                                 ? std::min(storage_.chunk_bytes, storage_.read_ahead_bytes)
                                 : storage_.read_ahead_bytes;
-  for (const QueueId id : may_need_chunks_)
-    if (LocalQueue* hosted = find(id);
-        hosted != nullptr && hosted->queue->take_chunk_requests(ahead, loads, !paging_is_behind))
+  for (const QueueId id : may_need_chunks_) {
+    LocalQueue* hosted = find(id);
+    const bool may_read_dead = !paging_is_behind && !dead_letter_lines_.has_line(id);
+    if (hosted != nullptr && hosted->queue->take_chunk_requests(ahead, loads, may_read_dead) && paging_is_behind)
       recheck_chunks_.push_back(id);
+  }
   may_need_chunks_.clear();
   streams_.cache.trim(storage_.ready_bytes / 2);
 }

@@ -23,18 +23,21 @@ void QueuePaging::page_out_largest(broker::PagingList& list, PageOut page_out, s
     broker::QueueMessages& messages = entry->owner->messages;
     const std::size_t first_write = job.writes.size();
     const std::size_t first_meta = job.chunk_metas.size();
+    const std::size_t repeated_before = job.repeated_bytes;
     const std::size_t more = (messages.*page_out)(bytes - taken, settings_.chunk_bytes, now, job.writes);
     erase_empty_chunks(messages, job);
     add_chunk_metas(messages, first_write, first_meta, job);
     lists_.update(*entry->owner);
     if (more == 0) list.skip(*entry);
-    taken += more;
+    // A shared body leaves memory only with its last queue, and the other ones do not write it.
+    const std::size_t repeated = job.repeated_bytes - repeated_before;
+    taken += repeated == 0 ? more : std::max(more - std::min(more, repeated), worth + 1);
   }
 }
 
 void QueuePaging::add_chunk_metas(const broker::QueueMessages& messages, std::size_t first_write,
                                   std::size_t first_meta, StoreJob& job) {
-  bodies_.assign_bodies(job, first_write, settings_.shared_body_bytes);
+  bodies_.assign_bodies(job, first_write);
   for (std::size_t i = first_write; i < job.writes.size(); ++i)
     job.chunk_metas.push_back(messages.chunks()->meta(job.writes[i].key));
   for (std::size_t i = first_meta; i < job.chunk_metas.size(); ++i) bodies_.set_bodies(job.chunk_metas[i]);

@@ -6,12 +6,6 @@
 #include "broker/catalog/assignment/members.hpp"
 
 namespace warren::shard {
-namespace {
-
-// A node that has processed nothing for this time was silent, and not merely slow.
-constexpr Instant kSilentAfter_ms = 300;
-
-}  // namespace
 
 template <class Change>
 void PublishWindows::change(Window& window, const Change& change) {
@@ -33,7 +27,7 @@ void PublishWindows::charge(ShardAddress to, std::int64_t bytes) {
 void PublishWindows::on_processed(ShardAddress from, std::int64_t bytes) {
   if (bytes == 0) return;
   change(window(from), [&](Window& window) {
-    window.progressed = window.has_answered = true;
+    window.progressed = true;
     // Another node may still return bytes from before reset().
     window.bytes = from.node == self_ ? window.bytes - bytes : std::max<std::int64_t>(0, window.bytes - bytes);
     Ring<Run>& runs = window.unconfirmed;
@@ -79,7 +73,16 @@ bool PublishWindows::full(ShardAddress to) const {
 
 bool PublishWindows::is_flooded(NodeId node) const {
   const auto found = remote_.find(node);
-  return found != remote_.end() && found->second.bytes > kStalledWindowBytes;
+  return found != remote_.end() && found->second.bytes > kFloodedWindowBytes;
+}
+
+bool PublishWindows::is_any_overwhelmed() const {
+  const auto is_overwhelmed = [](const Window& window) {
+    return !window.stalled && window.bytes > (window.unreachable ? kFloodedWindowBytes : kOverloadedWindowBytes);
+  };
+  return any_full() && (std::ranges::any_of(local_, is_overwhelmed) ||
+                        std::ranges::any_of(remote_, is_overwhelmed,
+                                            [](const auto& entry) -> const Window& { return entry.second; }));
 }
 
 bool PublishWindows::take_freed() { return std::exchange(freed_, false); }
@@ -101,15 +104,10 @@ PublishWindows::Changes PublishWindows::update(Instant now_ms) {
     if (one.bytes <= limits::kPublishWindowBytes && std::erase(overloaded_, node) != 0)
       changes.relieved.push_back(node);
     const bool moved = std::exchange(one.progressed, false) || !one.is_busy();
-    // Each publisher may exceed the window by a message, so a pause can leave much more behind than that.
-    const bool has_answered = std::exchange(one.has_answered, false);
-    const bool was_silent = has_answered && now_ms - one.since_ms >= kSilentAfter_ms;
-    one.waited_bytes = was_silent ? one.bytes : std::min(one.waited_bytes, one.bytes);
-    const bool falls_behind = has_answered && one.bytes - one.waited_bytes > kStalledWindowBytes;
     if (moved) one.since_ms = now_ms;
     const bool timed_out = now_ms - one.since_ms >= stalled_after_ms_;
     const bool recovered = moved && !one.unreachable && one.bytes <= limits::kPublishWindowBytes;
-    const bool stalled = one.stalled ? !recovered : timed_out || falls_behind;
+    const bool stalled = one.stalled ? !recovered : timed_out;
     if (stalled == one.stalled) continue;
     change(one, [stalled](Window& window) { window.stalled = stalled; });
     (stalled ? changes.stalled : changes.recovered).push_back(node);

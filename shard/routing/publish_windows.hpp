@@ -30,9 +30,9 @@ struct ShardAddress {
 // own shard (Resender, OrderBarriers).
 using Destination = std::variant<ShardAddress, QueueId>;
 
-// Far more than a full window has: the destination cannot keep up, and its publishers cannot be held back.
-inline constexpr std::int64_t kStalledWindowBytes = 128 << 20;
-static_assert(kStalledWindowBytes > 4 * limits::kPublishWindowBytes);
+// Far more than a full window has. The broker's own publishes, which no credit holds back, end here.
+inline constexpr std::int64_t kFloodedWindowBytes = 128 << 20;
+static_assert(kFloodedWindowBytes > 4 * limits::kPublishWindowBytes);
 
 // A node with this much unprocessed is *overloaded*, until it has room in its window again. That takes a frozen member
 // of a queue at full speed about half a second.
@@ -40,8 +40,8 @@ inline constexpr std::int64_t kOverloadedWindowBytes = 4 * limits::kPublishWindo
 
 // There is one window per shard of this node, and one per other node. A window is full above
 // limits::kPublishWindowBytes; its publishers wait until it has room. Another node is *stalled* when it has been
-// unreachable, or has processed nothing of what it was sent, for `stalled_after_ms`, or when it processes messages but
-// falls far behind. It is stalled until it processes messages again. Publishers do not wait for a stalled node.
+// unreachable, or has processed nothing of what it was sent, for `stalled_after_ms`; the amount in flight does
+// not matter. It is stalled until it processes messages again. Publishers do not wait for a stalled node.
 class PublishWindows {
  public:
   PublishWindows(NodeId self, ShardIndex shards, Instant stalled_after_ms)
@@ -68,6 +68,9 @@ class PublishWindows {
   bool full(ShardAddress to) const;
   // Whether the bytes that wait for the node are at their limit. Publishers which cannot be paused must add no more.
   bool is_flooded(NodeId node) const;
+  // Whether a destination that is not stalled is overloaded, or flooded if it is unreachable. Work that multiplies
+  // messages should wait then. A node that is only paused must not hold up the work for the other ones so early.
+  bool is_any_overwhelmed() const;
   bool any_full() const { return full_count_ > 0; }
   // Whether a window that was full has got room since the last call.
   bool take_freed();
@@ -107,11 +110,9 @@ class PublishWindows {
   struct Window {
     std::int64_t bytes = 0;
     std::int64_t bulk_bytes = 0;
-    std::int64_t waited_bytes = 0;  // the part of `bytes` that has piled up while the node was silent
-    bool has_answered = false;      // since the last update()
-    std::int64_t total_bytes = 0;   // ever charged
-    Ring<Run> unconfirmed;          // within `bytes`, oldest first
-    bool is_run_open = false;       // the last run is of this step
+    std::int64_t total_bytes = 0;  // ever charged
+    Ring<Run> unconfirmed;         // within `bytes`, oldest first
+    bool is_run_open = false;      // the last run is of this step
     bool unreachable = false;
     bool stalled = false;
     bool progressed = true;  // since the last update() something was processed, or the first bytes were sent

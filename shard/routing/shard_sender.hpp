@@ -1,4 +1,5 @@
-// Collects what one step sends to other shards: one batch for each shard of this node and of other nodes.
+// Collects what one step sends to other shards: one batch for each shard of this node, and for one of another node
+// as many as their size needs.
 #pragma once
 
 #include <cstdint>
@@ -14,23 +15,30 @@
 #include "shard/routing/publish_windows.hpp"
 #include "shard/shard_batch.hpp"
 #include "shard/shard_io.hpp"
+#include "shard/wire/batch_size.hpp"
 
 namespace warren::shard {
 
 // Also counts the bytes of publishes in their windows, and holds back bulk for other nodes while their links are full.
 class ShardSender {
  public:
-  // `stalled_after_ms`: see PublishWindows. `bulk_window_bytes`: see BulkWindow.
+  // `stalled_after_ms`: see PublishWindows. `bulk_window_bytes`: see BulkWindow. `peer_batch_bytes`: see
+  // limits::kPeerBatchBytes.
   ShardSender(NodeId node, ShardIndex self, ShardIndex shards, Instant stalled_after_ms = 10'000,
-              std::int64_t bulk_window_bytes = limits::kBulkWindowBytes)
+              std::int64_t bulk_window_bytes = limits::kBulkWindowBytes,
+              std::size_t peer_batch_bytes = limits::kPeerBatchBytes)
       : node_(node),
         self_(self),
         batches_(shards),
         windows_(node, shards, stalled_after_ms),
-        bulk_window_bytes_(bulk_window_bytes) {}
+        bulk_window_bytes_(bulk_window_bytes),
+        peer_batch_bytes_(peer_batch_bytes) {}
 
-  // Must be called at the start of a step of the shard.
-  void begin_step(Instant now) { now_ms_ = now; }
+  // Must be called at the start of a step of the shard. `shares_bodies`: the cluster has the feature kSharedBodies.
+  void begin_step(Instant now, bool shares_bodies = false) {
+    now_ms_ = now;
+    shares_bodies_ = shares_bodies;
+  }
 
   // The shard that has the queue within its node. All shards compute the same. For a queue of another node, the
   // receiver takes `declared_on` modulo the number of its shards.
@@ -69,6 +77,9 @@ class ShardSender {
     batches_[to].connections = std::move(counts);
   }
 
+  void send_queue_sizes(ShardIndex controller, cluster::QueueSizes sizes) {
+    batches_[controller].queue_sizes = std::move(sizes);
+  }
   // Reports the revision of this shard's catalog to the controller shard.
   void report_catalog_applied(ShardIndex controller) { batches_[controller].catalog_applied = true; }
   // Reports that the stored DivergentQueue with this key is obsolete.
@@ -100,9 +111,23 @@ class ShardSender {
   void flush(Revision revision, std::uint64_t catalog_number, ShardEffects& effects);
 
  private:
-  using RemoteBatches = std::map<ShardAddress, ShardBatch>;
+  struct RemoteBatch {
+    ShardBatch batch;
+    BatchSize size;
+  };
+  using RemoteBatches = std::map<ShardAddress, RemoteBatch>;
 
-  ShardBatch& batch(ShardAddress to);
+  ShardBatch& batch(ShardAddress to) { return to.node == node_ ? batches_[to.shard] : remote_batch(to).batch; }
+  RemoteBatch& remote_batch(ShardAddress to);
+  // Returns the bytes that a large message or records will add to the batch for another node, and begins a new batch
+  // if that one is full. Requires: the caller adds the item next.
+  template <class Item>
+  std::int64_t make_room(ShardAddress to, const Item& item);
+  void make_room(ShardAddress to, const broker::AddressedEvent& addressed);
+  // Returns the bytes that count against a window.
+  std::int64_t make_room(ShardAddress to, const mirror::ReplicationMessage& message);
+  // Charges a publish of this message, which the caller adds to the batch next.
+  void charge_publish(ShardAddress to, const broker::Message& message);
   template <class Item>
   void append_item(std::vector<Item>& list, std::type_identity_t<Item>&& item);
   // Charges bytes of publishes to the window. Their publisher may have to wait for the destination.
@@ -116,11 +141,14 @@ class ShardSender {
   ShardIndex self_;
   std::vector<ShardBatch> batches_;
   RemoteBatches remote_batches_;
-  RemoteBatches::value_type* last_remote_ = nullptr;  // the one that was used last, or null
-  std::size_t usual_items_ = 0;                       // of the longest lists lately for other nodes; fades
+  std::vector<std::pair<ShardAddress, ShardBatch>> full_batches_;  // of this step; they precede remote_batches_
+  RemoteBatches::value_type* last_remote_ = nullptr;               // the one that was used last, or null
+  std::size_t usual_items_ = 0;                                    // of the longest lists lately for other nodes; fades
   std::vector<std::pair<ShardAddress, std::int64_t>> owed_credit_;
   PublishWindows windows_;
   std::int64_t bulk_window_bytes_;
+  std::size_t peer_batch_bytes_;
+  bool shares_bodies_ = false;
   std::map<NodeId, BulkWindow> bulk_windows_;
   Instant now_ms_ = 0;
   std::vector<NodeId> announced_unreachable_;

@@ -354,10 +354,7 @@ void SessionHost::limit_transactions(bool has_alarm) {
   std::vector<std::pair<std::uint64_t, SessionId>> by_size;
   std::uint64_t total_bytes = 0;
   inspect([&](const Session& session) {
-    std::uint64_t bytes = 0;
-    session.for_each_channel([&](const broker::session::Channel& channel) {
-      if (channel.transaction) bytes += channel.transaction->open_bytes;
-    });
+    const std::uint64_t bytes = session.transaction_bytes();
     if (bytes != 0) by_size.emplace_back(bytes, session.session_state().self.id);
     total_bytes += bytes;
   });

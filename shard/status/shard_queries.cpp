@@ -154,6 +154,9 @@ bool ShardQueries::visit_next(Listing& listing, const broker::Catalog& catalog, 
       examine_queue(catalog, listing.queues.back(), queues, sessions.counts().interval(), listing.started.wall_s,
                     listing.problems);
       examine_copy(catalog, listing.queues.back(), queues, sessions.node_name(), listing.problems);
+      const broker::QueueDefinition* queue = catalog.queue(listing.queues.back());
+      if (const broker::QueueMessages* messages = queue == nullptr ? nullptr : queues.messages_of(queue->ref.id))
+        listing.holders.add_queue(*queue, messages->memory().ready_bytes + messages->memory().unacked_bytes);
     } else {
       add_queue_row(query, catalog, listing.queues.back(), queues, listing.rows);
     }
@@ -204,11 +207,25 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
       manage::find_client_problems(sessions.counts(), catalog, listing.problems);
       examine_replays(queues, sessions.node_name(), listing.problems);
       manage::find_removal_problems(queues.removals(), sessions.node_name(), listing.problems);
+      report_memory_holders(listing, catalog, sessions);
     }
     listing.problems.append_rows(listing.rows);
     results_.push_back({listing.query_id, std::move(listing.rows)});
     listings_.pop_front();
   }
+}
+
+void ShardQueries::report_memory_holders(Listing& listing, const broker::Catalog& catalog,
+                                         const SessionHost& sessions) const {
+  constexpr std::uint64_t kHolderBytesMin = 1'000'000;
+  if (!manage::is_near_limit(usage_.now.memory_bytes, watermark_bytes_)) return;
+  sessions.inspect([&](const broker::session::Session& session) {
+    const broker::session::SessionState& state = session.session_state();
+    listing.holders.add_connection(state.vhost, state.client.name,
+                                   session.incomplete_bytes() + session.transaction_bytes());
+  });
+  listing.holders.report(catalog, sessions.node_name(), std::max(watermark_bytes_ / 50, kHolderBytesMin),
+                         listing.problems);
 }
 
 // ---- other queries ----

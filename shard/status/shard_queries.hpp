@@ -8,6 +8,7 @@
 #include "broker/catalog/catalog.hpp"
 #include "manage/clients/session_rows.hpp"
 #include "manage/core/problem.hpp"
+#include "manage/nodes/memory_holders.hpp"
 #include "manage/nodes/node_cells.hpp"
 #include "shard/events/timeline.hpp"
 #include "shard/messages/message_inspector.hpp"
@@ -25,6 +26,7 @@ class ShardQueries {
   void record_usage(const ResourceUsage& usage, broker::StatsInterval interval) {
     usage_.enter(interval, {});
     usage_.now = {usage.memory_used_bytes, usage.disk_free_bytes, usage.connections + manage::kListeningSockets};
+    watermark_bytes_ = usage.limits ? usage.limits->memory_high_watermark_bytes : watermark_bytes_;
   }
   // Long listings, transfers and comparisons take several steps. end_batch of the queues must follow.
   void start(const RunQuery& query, const broker::Catalog& catalog, QueueHost& queues, SessionHost& sessions,
@@ -52,6 +54,7 @@ class ShardQueries {
     std::vector<ExchangeId> exchanges = {};
     manage::SessionRows of_session = {};  // the last of `sessions`
     Now started = {};
+    manage::MemoryHolders holders = {};
   };
 
   void start_listing(Listing started, const broker::Catalog& catalog, const QueueHost& queues,
@@ -60,12 +63,14 @@ class ShardQueries {
   static bool visit_next(Listing& listing, const broker::Catalog& catalog, const QueueHost& queues,
                          const SessionHost& sessions, const WorkBudget& work);
   void continue_listings(const broker::Catalog& catalog, const QueueHost& queues, const SessionHost& sessions);
+  void report_memory_holders(Listing& listing, const broker::Catalog& catalog, const SessionHost& sessions) const;
   manage::Rows rows_of(const manage::ShardQuery& query, const broker::Catalog& catalog, const QueueHost& queues,
                        SessionHost& sessions, const Now& now);
 
   std::deque<Listing> listings_;
   std::vector<QueryResult> results_;
   broker::Tracked<NodeUsage> usage_;
+  std::uint64_t watermark_bytes_ = 0;
   broker::StatsInterval history_start_ = 0;  // earlier values of counters are not shown
   TransferRequests transfer_requests_;
   VerifyRequests verify_requests_;

@@ -160,12 +160,12 @@ void ChunkRepairs::on(NodeId from, QueueId queue, const mirror::RepairResponse& 
   if (at == repairs_.end() || messages == nullptr) return;
   Repair& repair = at->second;
   if (!contains(repair.answered, from)) repair.answered.push_back(from);
-  broker::WalRecordReader reader(response.records == nullptr ? std::string_view() : response.records->view());
+  if (response.records == nullptr) return;
+  broker::WalRecordReader reader(*response.records);
   while (const broker::WalRecord* record = reader.next()) {
-    if (record->tag != broker::RecordTag::enqueue && record->tag != broker::RecordTag::enqueue_same) continue;
-    broker::VarintReader bytes(record->message);
-    broker::MessageRef message = broker::read_message(bytes);
-    if (!message || broker::level_of(*message, messages->levels()) != at->first.level) continue;
+    if (!record->has_message()) continue;
+    broker::MessageRef message = record->message.build();
+    if (broker::level_of(*message, messages->levels()) != at->first.level) continue;
     const Instant deadline = to_instant(record->deadline, broker::time_left_at(now));
     repair.found.emplace(record->first, broker::StoredMessage{std::move(message), record->first,
                                                               to_wall(deadline, messages->stored_time(now))});
@@ -215,7 +215,7 @@ void ChunkRepairs::on_chunk_loaded(const ChunkReply& reply, const Now& now, Repa
 }
 
 void ChunkRepairs::send_supply(const SupplyKey& key, Supply& supply, RepairEffects& effects) {
-  const auto records = supply.records.empty() ? nullptr : std::make_shared<const ByteBuffer>(supply.records.take());
+  const auto records = supply.records.empty() ? nullptr : supply.records.take_for_peers();
   effects.outbound_replication.push_back({key.first, {supply.queue, mirror::RepairResponse{key.second, records}}});
 }
 

@@ -81,7 +81,7 @@ class ChunkRepairs {
     QueueRef queue;
     broker::PositionSet wanted;
     std::size_t reads = 0;  // open ones; not 0
-    broker::WalRecordWriter records = {};
+    broker::WalRecordWriter records{};
   };
   using SupplyKey = std::pair<NodeId, std::uint64_t>;  // the node and the id of its repair
 

@@ -67,10 +67,10 @@ void RecoveredQueues::sort_chunks() {
 
 bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
   Queue& queue = this->queue(record.queue);
-  bool valid = true;
   switch (record.tag) {
     case broker::RecordTag::enqueue:
-    case broker::RecordTag::enqueue_same: enqueue(queue, record, valid); break;
+    case broker::RecordTag::enqueue_same:
+    case broker::RecordTag::enqueue_same_body: enqueue(queue, record); break;
     case broker::RecordTag::clock: queue.meta.clock = record.clock; break;
     case broker::RecordTag::removed: remove_range(queue, record.first, record.last); break;
     case broker::RecordTag::delivered: {
@@ -102,7 +102,7 @@ bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
     case broker::RecordTag::queue:
     case broker::RecordTag::definition: break;
   }
-  return valid;
+  return true;
 }
 
 // A mirror has replaced a stale chunk by messages in the WAL. The store may by now have a newer chunk that begins at
@@ -131,28 +131,16 @@ bool RecoveredQueues::chunk_has(ChunkMeta& chunk, Position position) {
   return true;
 }
 
-void RecoveredQueues::enqueue(Queue& queue, const broker::WalRecord& record, bool& valid) {
-  if (record.tag == broker::RecordTag::enqueue) last_message_ = {};
+void RecoveredQueues::enqueue(Queue& queue, const broker::WalRecord& record) {
   const Position position = record.first;
   queue.meta.next_position = std::max(queue.meta.next_position, position + 1);
   bool cold = false;
   for_each_overlapping(queue.chunks, position, position,
                        [&](ChunkMeta& chunk) { cold |= !chunk.gone && chunk_has(chunk, position); });
   if (cold) return;
-  StoredMessage one{message_of(record), position, record.deadline, false};
-  valid = static_cast<bool>(one.message);
-  if (!valid) return;
+  StoredMessage one{record.message.build(), position, record.deadline, false};
   queue.ascending &= queue.messages.empty() || queue.messages.back().position < position;
   queue.messages.push_back(std::move(one));
-}
-
-// A message that went to several queues is decoded once and shared.
-broker::MessageRef RecoveredQueues::message_of(const broker::WalRecord& record) {
-  if (last_message_ && last_bytes_.data() == record.message.data()) return last_message_;
-  broker::VarintReader reader(record.message);
-  last_message_ = broker::read_message(reader);
-  last_bytes_ = record.message;
-  return last_message_;
 }
 
 void RecoveredQueues::remove_range(Queue& queue, Position first, Position last) {

@@ -26,7 +26,7 @@ class RecoveredQueues {
   // Must be called after the last chunk is added.
   void sort_chunks();
   // Applies a record of a queue. `is_stored`: the store has got the messages that bypassed its batch. Returns false for
-  // an undecodable message.
+  // undecodable offsets.
   bool apply(const broker::WalRecord& record, bool is_stored = true);
   // Whether messages have bypassed the WAL and never reached the store. That is no damage: the process has ended
   // between the two writes, and no confirm or ack was sent for them.
@@ -59,8 +59,7 @@ class RecoveredQueues {
 
   Queue& queue(QueueId id);
   static bool chunk_has(broker::ChunkMeta& chunk, Position position);
-  void enqueue(Queue& queue, const broker::WalRecord& record, bool& valid);
-  broker::MessageRef message_of(const broker::WalRecord& record);
+  static void enqueue(Queue& queue, const broker::WalRecord& record);
   static void remove_range(Queue& queue, Position first, Position last);
   static void drop_chunk(Queue& queue, const broker::WalRecord& record);
   static broker::RecoveredQueue finish(QueueId id, Queue& queue);
@@ -70,8 +69,6 @@ class RecoveredQueues {
   bool has_void_stamps_ = false;
   Queue* cached_queue_ = nullptr;
   QueueId cached_id_;
-  broker::MessageRef last_message_;  // of the last `enqueue`, for `enqueue_same`
-  std::string_view last_bytes_;      // its record, which is recognised by its address
 };
 
 }  // namespace warren::shard

@@ -529,7 +529,7 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
     else
       job.chunk_metas.push_back(std::move(meta));
   }
-  bodies.assign_bodies(job, first, settings_.shared_body_bytes);
+  bodies.assign_bodies(job, first);
   for (std::size_t i = first; i < job.writes.size(); ++i) {
     job.chunk_metas.push_back(messages.chunks()->meta(job.writes[i].key));
     bodies.set_bodies(job.chunk_metas.back());

@@ -6,11 +6,6 @@
 #include "base/check.hpp"
 
 namespace warren::shard {
-namespace {
-
-std::uintptr_t address(const broker::MessageRef& message) { return reinterpret_cast<std::uintptr_t>(message.get()); }
-
-}  // namespace
 
 void SharedBodies::restore(const RecoveredBodies& recovered) {
   last_id_ = std::max(last_id_, recovered.last_id);
@@ -28,13 +23,13 @@ void SharedBodies::restore(const broker::ChunkMeta& meta) {
   WARREN_CHECK(added, "a chunk is restored once");
 }
 
-void SharedBodies::assign_bodies(StoreJob& job, std::size_t first, std::size_t body_bytes_min) {
+void SharedBodies::assign_bodies(StoreJob& job, std::size_t first) {
   for (std::size_t i = first; i < job.writes.size(); ++i) {
     broker::ChunkWrite& write = job.writes[i];
     std::vector<BodyId> bodies;
     for (broker::StoredMessage& one : write.messages) {
-      if (one.message->body_bytes() < body_bytes_min) continue;
-      one.shared_body = assign_bodies(one, job);
+      if (!one.message->has_large_body()) continue;
+      one.shared_body = assign_body(one, job);
       if (one.shared_body) bodies.push_back(one.shared_body);
     }
     std::ranges::sort(bodies);
@@ -46,18 +41,20 @@ void SharedBodies::assign_bodies(StoreJob& job, std::size_t first, std::size_t b
     const bool added = chunks_.emplace(write.key, std::move(bodies)).second;
     WARREN_CHECK(added, "a chunk is written once");
   }
-  evict();
+  if (remembered_.size() >= forget_at_) forget_freed();
 }
 
-BodyId SharedBodies::assign_bodies(const broker::StoredMessage& one, StoreJob& job) {
-  if (const BodyId* placed = by_message_.find(address(one.message))) return *placed;
+BodyId SharedBodies::assign_body(const broker::StoredMessage& one, StoreJob& job) {
+  const std::uintptr_t address = one.message->body_address();
+  if (const Remembered* stored = remembered_.find(address)) {
+    job.repeated_bytes += one.message->body_bytes();
+    return stored->body;
+  }
   if (!one.shared) return {};
   const BodyId body(++last_id_);
   job.bodies.push_back({body, one.message});
-  body_uses_[body].message = address(one.message);
-  by_message_.insert(address(one.message), body);
-  remembered_bytes_ += one.message->body_bytes();
-  remembered_.push_back({one.message, body});
+  body_uses_[body].address = address;
+  remembered_.insert(address, {one.message->large_body(), body});
   return body;
 }
 
@@ -82,31 +79,22 @@ void SharedBodies::release(const broker::ChunkKey& key, StoreJob& job) {
     BodyUse& counted = *body_uses_.find(body);
     if (--counted.chunks != 0) continue;
     job.erased_bodies.push_back(body);
-    // A queue that pages the message out later must write the body again. evict() drops the reference.
-    if (counted.message != 0) by_message_.erase(counted.message);
+    // A queue that pages the message out later must write the body again.
+    if (counted.address != 0) remembered_.erase(counted.address);
     body_uses_.erase(body);
   }
   chunks_.erase(found);
 }
 
-void SharedBodies::evict() {
-  std::size_t surplus = remembered_bytes_ > kRememberedBodyBytesMax ? remembered_bytes_ - kRememberedBodyBytesMax : 0;
-  std::erase_if(remembered_, [&](const Remembered& one) {
-    const std::size_t bytes = one.message->body_bytes();
-    if (surplus == 0 && one.message->shared() && body_uses_.contains(one.body)) return false;
-    surplus -= std::min(surplus, bytes);
-    forget(one);
-    return true;
+// Runs whenever the number has doubled, so a body costs a constant amount of work.
+void SharedBodies::forget_freed() {
+  constexpr std::size_t kRememberedMin = 16;
+  std::vector<std::uintptr_t> freed;
+  remembered_.for_each([&](std::uintptr_t address, const Remembered& one) {
+    if (one.bytes.expired()) freed.push_back(address);
   });
-  if (remembered_.empty()) remembered_ = std::vector<Remembered>();
-}
-
-void SharedBodies::forget(const Remembered& one) {
-  remembered_bytes_ -= one.message->body_bytes();
-  BodyUse* counted = body_uses_.find(one.body);
-  if (counted == nullptr) return;
-  by_message_.erase(counted->message);
-  counted->message = 0;
+  for (const std::uintptr_t address : freed) body_uses_.find(remembered_.take(address).body)->address = 0;
+  forget_at_ = std::max(2 * remembered_.size(), kRememberedMin);
 }
 
 }  // namespace warren::shard

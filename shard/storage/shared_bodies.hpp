@@ -1,12 +1,14 @@
 // Stores the bodies that chunks of several queues share: each once, for as long as a chunk refers to it.
 //
-// The first queue that pages the message out writes the body. It is remembered while another queue has the message, up
-// to a size limit. A queue that pages the message out later than that stores the body in its own chunk.
+// The first queue that pages a large body out writes it. The body is remembered for as long as it is in memory, so
+// that the other queues find its record. A queue that reads it from the store later, and pages it out again, writes
+// another copy.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "base/flat_map.hpp"
@@ -14,9 +16,6 @@
 #include "shard/storage/store_jobs.hpp"
 
 namespace warren::shard {
-
-// Limit for the remembered bodies; beyond it the oldest are forgotten.
-inline constexpr std::size_t kRememberedBodyBytesMax = 16 << 20;
 
 // The upper bits of a body's id hold the shard that gave it.
 inline constexpr unsigned kBodyShardShift = 48;
@@ -38,16 +37,14 @@ class SharedBodies {
   void restore(const broker::ChunkMeta& meta);
 
   // Decides where the bodies of job.writes[first...] are stored. A body gets a record of its own if the store has it
-  // already, or if it has at least `body_bytes_min` and another queue has the message. New bodies are added to the job.
+  // already, or if it is large and another queue has it. New bodies are added to the job.
   // A chunk may replace an erased one with the same key, which the same job erases first.
-  void assign_bodies(StoreJob& job, std::size_t first, std::size_t body_bytes_min);
+  void assign_bodies(StoreJob& job, std::size_t first);
   // Sets the bodies to which the chunk refers.
   void set_bodies(broker::ChunkMeta& meta) const;
   // Releases the references of chunks that the job erases and does not write again. Bodies without references are
   // erased with them.
   void release(StoreJob& job);
-  // Forgets messages that no queue has any more, and the oldest ones beyond the limit.
-  void evict();
 
   std::size_t bodies() const { return body_uses_.size(); }
   std::size_t remembered() const { return remembered_.size(); }
@@ -55,24 +52,23 @@ class SharedBodies {
  private:
   struct BodyUse {
     std::uint32_t chunks = 0;
-    std::uintptr_t message = 0;  // zero: not remembered
+    std::uintptr_t address = 0;  // its key in remembered_; zero: it has none
   };
   struct Remembered {
-    broker::MessageRef message;
+    std::weak_ptr<const SharedBytes> bytes;  // keeps no contents in memory, but the address from being used again
     BodyId body;
   };
 
-  BodyId assign_bodies(const broker::StoredMessage& one, StoreJob& job);
+  BodyId assign_body(const broker::StoredMessage& one, StoreJob& job);
   void release(const broker::ChunkKey& key, StoreJob& job);
-  void forget(const Remembered& one);
+  void forget_freed();
 
   std::uint64_t last_id_;
   ShardIndex shard_;
   FlatMap<BodyId, BodyUse> body_uses_;                      // by the number of chunks that refer to them
   std::map<broker::ChunkKey, std::vector<BodyId>> chunks_;  // those that refer to any
-  FlatMap<std::uintptr_t, BodyId> by_message_;              // of remembered_
-  std::vector<Remembered> remembered_;                      // the oldest first
-  std::size_t remembered_bytes_ = 0;
+  FlatMap<std::uintptr_t, Remembered> remembered_;          // by Message::body_address(); all are in body_uses_
+  std::size_t forget_at_ = 0;                               // with this many remembered, the freed ones are forgotten
 };
 
 }  // namespace warren::shard

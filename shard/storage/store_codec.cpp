@@ -319,8 +319,7 @@ bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>&
     }
     if (filter != nullptr && !filter->matches(parts.routing_key, parts.properties, parts.body)) continue;
     messages.push_back(
-        {broker::make_message(parts.exchange, parts.routing_key, parts.properties, parts.body, parts.traits),
-         one.position, one.deadline, one.redelivered, false, parts.shared_body});
+        {broker::make_message(parts), one.position, one.deadline, one.redelivered, false, parts.shared_body});
   }
   return complete;
 }

@@ -1,6 +1,7 @@
 // Requests of a shard to the store, and their results. Plain values.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -59,6 +60,7 @@ struct StoreJob {
   std::vector<broker::ChunkWrite> rewrites;
   // Only in recovery. Replicated queues up to this id that have no record on this disk may have lost them all.
   QueueId damaged_through;
+  std::size_t repeated_bytes = 0;  // of the bodies in `writes` that need no write, because another chunk has them
 
   bool empty() const {
     return writes.empty() && chunk_metas.empty() && erased_chunks.empty() && queue_metas.empty() &&

@@ -99,10 +99,12 @@ void StoreScheduler::flush_oldest_segment(const Now& now, StoreJob& job) {
   std::size_t bytes = 0;
   for (std::size_t left = kQueuesPerJobMax; left > 0 && !unflushed_ranges_.empty() && bytes < bytes_max; --left) {
     const std::size_t first = job.writes.size();
+    const std::size_t repeated_before = job.repeated_bytes;
     const bool all =
         host_.flush_range(unflushed_ranges_.back().first, unflushed_ranges_.back().second, bytes_max - bytes, now, job);
     for (std::size_t i = first; i < job.writes.size(); ++i)
       for (const broker::StoredMessage& one : job.writes[i].messages) bytes += one.message->footprint_bytes();
+    bytes -= job.repeated_bytes - repeated_before;
     if (!all) return;
     unflushed_ranges_.pop_back();
   }

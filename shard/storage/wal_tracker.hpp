@@ -88,6 +88,11 @@ class WalTracker {
   std::optional<ByteBuffer> take_write();
   // Takes the buffer of a finished write back, for reuse.
   void return_buffer(ByteBuffer buffer) { buffers_.push_back(std::move(buffer)); }
+  // Whether the cluster has the feature kSharedBodies.
+  void share_bodies(bool on) {
+    using enum broker::WalRecordWriter::LargeMessages;
+    records_.set_large_messages(on ? shared : copied);
+  }
   // Must precede writing to records().
   void ensure_buffer();
 

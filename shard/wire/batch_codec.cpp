@@ -46,6 +46,12 @@ void write(BatchWriter& writer, const broker::AddressedEvent& addressed) {
 }
 
 void write(BatchWriter& writer, const mirror::ReplicationMessage& message) {
+  const auto* batch = std::get_if<mirror::ReplicationBatch>(&message.content);
+  if (batch != nullptr && writer.refers_to_messages(batch->records)) {
+    writer.choice(WireTag::replication_batch_referring, WireTag::none);
+    writer.queue(message.queue);
+    return message_fields(*batch, writer);
+  }
   std::visit([&](const auto& content) { write_content(writer, content, [&] { writer.queue(message.queue); }); },
              message.content);
 }
@@ -77,7 +83,7 @@ const broker::Message* message_of(const auto&) { return nullptr; }
 void preload(const broker::Message* message) {
   constexpr std::size_t kCacheLineBytes = 64;
   constexpr std::size_t kPreloadedBytesMax = 2048;
-  if (message == nullptr) return;
+  if (message == nullptr || message->has_large_body()) return;
   const std::string_view body = message->body().substr(0, kPreloadedBytesMax);
   for (std::size_t at = 0; at < body.size(); at += kCacheLineBytes) __builtin_prefetch(body.data() + at);
 }
@@ -160,6 +166,7 @@ bool read_item(BatchReader& reader, std::vector<mirror::ReplicationMessage>& ite
   reader.queue(queue);
   switch (tag) {
     case WireTag::start_replication: return read_as<mirror::StartReplication>(reader, queue, items);
+    case WireTag::replication_batch_referring: reader.expect_referred_messages(); [[fallthrough]];
     case WireTag::replication_batch: return read_as<mirror::ReplicationBatch>(reader, queue, items);
     case WireTag::mirror_positions: return read_as<mirror::MirrorPositions>(reader, queue, items);
     case WireTag::replication_ack: return read_as<mirror::ReplicationAck>(reader, queue, items);
@@ -215,24 +222,25 @@ std::size_t expected_bytes(const ShardBatch& batch) {
       kRoomBytes + kItemBytes * (batch.queue_commands.size() + batch.session_events.size() + batch.replication.size());
   const auto add_messages = [&](const auto& items) {
     for (const auto& item : items)
-      if (const broker::Message* message = message_of(item)) bytes += broker::message_record_bytes_max(*message);
+      if (const broker::Message* message = message_of(item))
+        bytes += message->has_large_body() ? message->head_bytes() : broker::message_record_bytes_max(*message);
   };
   add_messages(batch.queue_commands);
   add_messages(batch.session_events);
   for (const mirror::ReplicationMessage& message : batch.replication)
     if (const auto* sent = std::get_if<mirror::ReplicationBatch>(&message.content); sent != nullptr && sent->records)
-      bytes += sent->records->size();
+      bytes += sent->records->bytes.size();
   return std::min(bytes, kBytesMax);
 }
 
 }  // namespace
 
-void encode(const ShardBatch& batch, ByteBuffer& out) {
+void encode(const ShardBatch& batch, broker::session::Output& out) {
   check_may_leave_node(batch);
-  const std::size_t begin = out.size();
-  out.extend(expected_bytes(batch));
-  out.truncate(begin);
-  BatchWriter writer(out);
+  const std::size_t begin = out.bytes().size();
+  out.bytes().extend(expected_bytes(batch));
+  out.bytes().truncate(begin);
+  BatchWriter writer(out, batch.shares_bodies);
   writer.begin_item();
   writer.number(batch.from);
   writer.number(batch.catalog_revision.value);
@@ -246,9 +254,12 @@ void encode(const ShardBatch& batch, ByteBuffer& out) {
 }
 
 void encode(const ShardBatch& batch, std::string& out) {
-  ByteBuffer bytes;
-  encode(batch, bytes);
-  out.append(bytes.view());
+  broker::session::Output output;
+  encode(batch, output);
+  output.for_each_piece([&out](std::string_view piece) {
+    out.append(piece);
+    return true;
+  });
 }
 
 bool decode(std::string_view bytes, ShardBatch& batch) {

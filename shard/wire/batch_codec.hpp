@@ -6,8 +6,13 @@
 //   queue    id, epoch
 //   session  id rotated left by 16 bits, since its upper ones hold the shard; node, shard
 //   message  0: none; 1: the message follows (message_codec.hpp); 2: it follows, and later items may refer to it;
-//            n > 2: the (n - 2)th last message that was sent with 2
-//   text     length, bytes; WAL records the same, with length 0 for none; a table as AMQP encodes it
+//            3 to 10: the (n - 2)th last message that was sent with 2
+//            with kSharedBodies, for large messages, which are numbered from 0 in their batch:
+//            11: it follows; 12: the number of an earlier one; 13: the number of one with the same body, and the head
+//   records  a text, of length 0 for none; after the tag replication_batch_referring without their large messages,
+//   which follow: their
+//            count, and for each the distance from the offset of the one before, and the message
+//   text     length, bytes; a table as AMQP encodes it
 //   ranges   count; for each the distance from the end of the one before, and its length less one
 //   digests  count; for each the distance from the position of the one before, and the digest
 //
@@ -17,14 +22,14 @@
 #include <string>
 #include <string_view>
 
-#include "base/bytes.hpp"
+#include "broker/session/output.hpp"
 #include "shard/shard_batch.hpp"
 
 namespace warren::shard {
 
-// Appends to `out`. Requires: the batch has nothing that must not leave its node: no catalog commands, history,
-// proposals or replies to proposals.
-void encode(const ShardBatch& batch, ByteBuffer& out);
+// Appends to `out`; an Output refers to the large bodies. Requires: the batch has nothing that must not leave its node:
+// no catalog commands, history, proposals or replies to proposals.
+void encode(const ShardBatch& batch, broker::session::Output& out);
 void encode(const ShardBatch& batch, std::string& out);
 
 // Adds the items and the bytes in flight to those of `batch`. False: the bytes are invalid; `batch` may have some of

@@ -88,14 +88,18 @@ class BatchReader {
     if (bytes > limits::kShortStringBytesMax) return reader_.mark_invalid();
     text = reader_.bytes(bytes);
   }
-  // WAL records of a replication batch. They are checked when they are decoded.
-  void bytes_or_none(std::shared_ptr<const ByteBuffer>& bytes) {
+  // The next records() are followed by their large messages.
+  void expect_referred_messages() { has_referred_messages_ = true; }
+  // The bytes are checked when they are decoded.
+  void records(broker::PeerRecordsRef& records) {
     const std::uint64_t size = reader_.varint();
     if (!reader_.ok() || size > remaining()) return reader_.mark_invalid();
-    if (size == 0) return;
-    auto buffer = std::make_shared<ByteBuffer>();
-    buffer->append(reader_.bytes(size));
-    bytes = std::move(buffer);
+    const bool has_messages = std::exchange(has_referred_messages_, false);
+    if (size == 0 && !has_messages) return;
+    auto read = std::make_shared<broker::PeerRecords>();
+    read->bytes.append(reader_.bytes(size));
+    if (has_messages) read_referred_messages(*read);
+    records = std::move(read);
   }
   // Ascending, without overlap.
   void ranges(std::vector<broker::PositionRange>& ranges) {
@@ -144,7 +148,11 @@ class BatchReader {
       return;
     }
     const std::uint64_t back = mark - kKept;
-    if (back > kMessagesRemembered || back > remembered_count_) return reader_.mark_invalid();
+    if (back > kMessagesRemembered) {
+      message = read_large(mark);
+      return;
+    }
+    if (back > remembered_count_) return reader_.mark_invalid();
     message = remembered_[(remembered_count_ - back) % kMessagesRemembered];
   }
 
@@ -156,8 +164,11 @@ class BatchReader {
       reader_.mark_invalid();
       return {};
     }
-    return broker::make_message(parts.exchange, parts.routing_key, parts.properties, parts.body, parts.traits);
+    return broker::make_message(parts);
   }
+  broker::MessageRef read_large(std::uint64_t mark);
+  broker::MessageRef read_head_for(const broker::Message& with_same_body);
+  void read_referred_messages(broker::PeerRecords& records);
 
   // Properties must be valid, because later readers do not check them. Most messages have none.
   static bool are_valid_properties(std::string_view properties) {
@@ -170,6 +181,8 @@ class BatchReader {
   std::size_t bytes_;
   std::array<broker::MessageRef, kMessagesRemembered> remembered_;
   std::size_t remembered_count_ = 0;
+  std::vector<broker::MessageRef> large_messages_;  // by their numbers
+  bool has_referred_messages_ = false;
 };
 
 }  // namespace warren::shard

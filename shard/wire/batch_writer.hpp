@@ -14,9 +14,11 @@
 #include "amqp/table.hpp"
 #include "base/bytes.hpp"
 #include "base/check.hpp"
+#include "base/flat_map.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/storage/message_codec.hpp"
 #include "broker/queue/storage/position_set.hpp"
+#include "broker/session/output.hpp"
 #include "mirror/messages.hpp"
 
 namespace warren::shard {
@@ -27,12 +29,29 @@ inline constexpr int kSessionRotation = 16;
 // Later items can refer to this many messages. Writer and reader remember the same ones.
 inline constexpr std::size_t kMessagesRemembered = 8;
 
-enum class MessageEncoding : std::uint8_t { none = 0, follows = 1, follows_and_is_kept = 2 };
+// The values between follows_and_is_kept and large_follows name a remembered message.
+enum class MessageEncoding : std::uint8_t {
+  none = 0,
+  follows = 1,
+  follows_and_is_kept = 2,
+  large_follows = 11,
+  same_large = 12,
+  same_large_body = 13,
+};
+static_assert(static_cast<std::size_t>(MessageEncoding::large_follows) ==
+              static_cast<std::size_t>(MessageEncoding::follows_and_is_kept) + kMessagesRemembered + 1);
 
 // Reserves memory per item, not per number. Between end() and the next begin() the buffer ends with the last item.
 class BatchWriter {
  public:
-  explicit BatchWriter(ByteBuffer& out) : out_(out) {}
+  // `shares_bodies`: see ShardBatch.
+  BatchWriter(broker::session::Output& output, bool shares_bodies)
+      : output_(output), out_(output.bytes()), shares_bodies_(shares_bodies) {}
+
+  // Whether records() writes the form that needs the tag replication_batch_referring.
+  bool refers_to_messages(const broker::PeerRecordsRef& records) const {
+    return shares_bodies_ && records != nullptr && !records->messages.empty();
+  }
 
   void begin_item() { at_ = out_.extend(kItemBytesMax); }
   void end_item() {
@@ -82,8 +101,13 @@ class BatchWriter {
     out_.append(text);
     begin_item();
   }
-  void bytes_or_none(const std::shared_ptr<const ByteBuffer>& bytes) {
-    text(bytes == nullptr ? std::string_view() : bytes->view());
+  void records(const broker::PeerRecordsRef& records) {
+    if (records == nullptr || records->messages.empty())
+      text(records == nullptr ? std::string_view() : records->bytes.view());
+    else if (refers_to_messages(records))
+      write_referring(*records);
+    else
+      write_whole(*records);
   }
   void ranges(const std::vector<broker::PositionRange>& ranges) {
     number(ranges.size());
@@ -114,13 +138,15 @@ class BatchWriter {
   }
   void message(const broker::MessageRef& message) {
     WARREN_CHECK(message, "a sent item has a message");
+    if (shares_bodies_ && message->is_large()) [[unlikely]]
+      return write_large(message);
     // This is the only reference, so no other item of the batch has the message.
-    if (!message->shared()) return write(*message, MessageEncoding::follows);
+    if (!message->shared()) return write(message, MessageEncoding::follows);
     for (std::size_t back = 1; back <= kMessagesRemembered && back <= remembered_count_; ++back)
       if (remembered_[(remembered_count_ - back) % kMessagesRemembered] == message.get())
         return number(back + static_cast<std::size_t>(MessageEncoding::follows_and_is_kept));
     remembered_[remembered_count_++ % kMessagesRemembered] = message.get();
-    write(*message, MessageEncoding::follows_and_is_kept);
+    write(message, MessageEncoding::follows_and_is_kept);
   }
   void message_or_none(const broker::MessageRef& reference) {
     if (reference) return message(reference);
@@ -131,14 +157,28 @@ class BatchWriter {
   // More numbers than any item has between two texts.
   static constexpr std::size_t kItemBytesMax = 16 * broker::kVarintBytesMax;
 
-  void write(const broker::Message& message, MessageEncoding mark) {
+  void write(const broker::MessageRef& message, MessageEncoding mark) {
     *at_++ = static_cast<char>(mark);
     end_item();
-    broker::append_message(out_, message);
+    append(message);
     begin_item();
   }
+  // Requires: no item is begun.
+  void append(const broker::MessageRef& message) {
+    if (!message->has_large_body()) return broker::append_message(out_, *message);
+    broker::append_message_head(out_, *message);
+    output_.append_body(message, 0, message->body_bytes());
+  }
+  void write_large(const broker::MessageRef& message);
+  void write_referring(const broker::PeerRecords& records);
+  void write_whole(const broker::PeerRecords& records);
 
-  ByteBuffer& out_;
+  broker::session::Output& output_;
+  ByteBuffer& out_;  // of output_
+  const bool shares_bodies_;
+  // The numbers of the large messages so far, by their addresses and by those of their bodies.
+  FlatMap<std::uintptr_t, std::size_t> large_messages_;
+  FlatMap<std::uintptr_t, std::size_t> large_bodies_;
   char* at_ = nullptr;
   std::array<const broker::Message*, kMessagesRemembered> remembered_{};  // the batch keeps them alive
   std::size_t remembered_count_ = 0;

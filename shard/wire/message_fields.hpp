@@ -57,6 +57,7 @@ enum class WireTag : std::uint8_t {
   stamp_response = 106,
   repair_request = 107,
   repair_response = 108,
+  replication_batch_referring = 109,  // only with kSharedBodies
   direct_reply = 64,
   reply_consumer_check = 65,
   reply_consumer_status = 66,
@@ -325,7 +326,7 @@ void message_fields(Of<mirror::ReplicationBatch> auto& item, auto& visit) {
   visit.flag(item.completes);
   visit.number(item.missing);
   visit.number(item.index);
-  visit.bytes_or_none(item.records);
+  visit.records(item.records);
 }
 
 constexpr WireTag tag_of(const mirror::MirrorPositions&) { return WireTag::mirror_positions; }
@@ -369,7 +370,7 @@ void message_fields(Of<mirror::RepairRequest> auto& item, auto& visit) {
 constexpr WireTag tag_of(const mirror::RepairResponse&) { return WireTag::repair_response; }
 void message_fields(Of<mirror::RepairResponse> auto& item, auto& visit) {
   visit.number(item.repair_id);
-  visit.bytes_or_none(item.records);
+  visit.records(item.records);
 }
 
 constexpr WireTag tag_of(const mirror::PositionsRequest&) { return WireTag::positions_request; }

@@ -11,6 +11,7 @@ base_tests = files(
   'regex_test.cpp',
   'result_test.cpp',
   'ring_test.cpp',
+  'shared_bytes_test.cpp',
   'rng_test.cpp',
   'secret_test.cpp',
   'text/json_test.cpp',

@@ -102,4 +102,23 @@ TEST_CASE("references may be taken and dropped on several threads") {
   CHECK(message->body() == "body");
 }
 
+TEST_CASE("a derived message shares a large body, which outlives the original, and copies a small one") {
+  const std::string_view no_properties("\0\0", 2);
+  for (const std::size_t bytes : {Message::kLargeBytes - 1, Message::kLargeBytes, std::size_t{1} << 20}) {
+    const std::string body(bytes, 'm');
+    MessageBuilder builder("e", "k", no_properties, bytes, {});
+    for (std::size_t at = 0; at < bytes; at += 1000) builder.append(std::string_view(body).substr(at, 1000));
+    MessageRef original = builder.finish();
+    CHECK_FALSE(original->is_body_shared());
+    const MessageRef derived = derive_message("other", "key", no_properties, *original, {.persistent = true});
+    const bool is_large = bytes >= Message::kLargeBytes;
+    CHECK((derived->body_address() == original->body_address()) == is_large);
+    CHECK(derived->is_body_shared() == is_large);
+    CHECK((make_message("", "", no_properties, body, {})->body_address() == original->body_address()) == is_large);
+    original = {};
+    CHECK(derived->body() == body);
+    CHECK(derived->exchange() == "other");
+  }
+}
+
 }  // namespace warren::message_test

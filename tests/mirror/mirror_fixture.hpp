@@ -12,6 +12,7 @@
 #include "mirror/mirror.hpp"
 #include "shard/storage/recovered_queues.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
+#include "tests/broker/queue/storage/recorded.hpp"
 
 namespace warren::mirror::testing {
 
@@ -23,9 +24,7 @@ struct MirrorFixture {
     wal.begin(std::move(buffer));
   }
   static ReplicationBatch make_batch(std::uint64_t number, std::string_view bytes, ReplicationId serial = 5) {
-    auto records = std::make_shared<ByteBuffer>();
-    records->append(bytes);
-    return {serial, number, std::move(records), false};
+    return {serial, number, broker::testing::peer_records(bytes), false};
   }
   static std::string records(Position position, std::string_view key, bool persistent = true) {
     ByteBuffer buffer;

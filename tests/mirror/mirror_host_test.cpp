@@ -98,6 +98,37 @@ TEST_CASE("only the first mirror of a stream on a disk leaves its first messages
   }
 }
 
+TEST_CASE("while paging is behind, only a mirror that has caught up reports batches as durable") {
+  using mirror::testing::MirrorFixture;
+  MirrorHostFixture f;
+  broker::QueueSettings settings;
+  settings.durable = true;
+  f.mirrors.add(f.definition, settings, {});
+  f.receive(StartReplication{7}, f.definition.ref.epoch);
+  f.effects.durable_write = f.effects.next_write;
+  const auto send_batch = [&f](std::uint64_t number, bool completes) {
+    broker::WalRecordWriter writer;
+    writer.begin({});
+    writer.enqueue(f.queue, number, broker::testing::message("a", 1, {.persistent = true}), kNever);
+    ReplicationBatch batch = MirrorFixture::make_batch(number, writer.view(), 7);
+    batch.completes = completes;
+    f.receive(batch, f.definition.ref.epoch);
+  };
+  const auto durable = [&f] { return std::get<ReplicationAck>(f.outbound_replication.back().message.content).durable; };
+
+  f.mirrors.set_paging_behind(true);
+  send_batch(1, false);
+  CHECK(durable() == 0);
+  f.mirrors.set_paging_behind(false);
+  REQUIRE(f.mirrors.has_work());
+  f.mirrors.send_acks(f.effects);
+  CHECK(durable() == 1);
+
+  f.mirrors.set_paging_behind(true);
+  send_batch(2, true);
+  CHECK(durable() == 2);
+}
+
 TEST_CASE("a mirror answers a request for digests when it has read their chunk") {
   MirrorHostFixture f;
   broker::QueueContents contents;

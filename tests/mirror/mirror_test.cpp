@@ -149,7 +149,7 @@ TEST_CASE("a mirror with a table of senders applies a catch-up as a whole") {
   broker::WalRecordWriter writer;
   writer.begin({});
   writer.senders(QueueId(7), broker::SenderTable(Epoch(1)));
-  const auto senders = std::make_shared<const ByteBuffer>(writer.take());
+  const auto senders = writer.take_for_peers();
   table.mirror.on(StartReplication{5}, table.effects);
   table.mirror.on(ReplicationBatch{5, 1, senders, true}, table.now, table.effects);
   REQUIRE(table.mirror.senders() != nullptr);
@@ -183,7 +183,7 @@ struct ReturningMirror : MirrorFixture {
   ReturningMirror() {
     writer.begin({});
     writer.senders(QueueId(7), broker::SenderTable(Epoch(1)));
-    senders = std::make_shared<const ByteBuffer>(writer.take());
+    senders = writer.take_for_peers();
     writer.begin({});
     mirror.on(StartReplication{5}, effects);
     mirror.on(make_batch(1, records(1, "a") + records(3, "c")), now, effects);
@@ -205,7 +205,7 @@ struct ReturningMirror : MirrorFixture {
   void complete() { mirror.on(ReplicationBatch{stream, ++batches, senders, true}, now, effects); }
 
   broker::WalRecordWriter writer;
-  std::shared_ptr<const ByteBuffer> senders;
+  broker::PeerRecordsRef senders;
   ReplicationId stream = 0;
   std::uint64_t batches = 0;
 };

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "tests/broker/queue/storage/recorded.hpp"
 #include "tests/mirror/pair.hpp"
 
 namespace warren::mirror::testing {
@@ -29,15 +30,13 @@ void corrupt_last_batch(MirroredQueue& pair, const std::optional<std::string>& k
   REQUIRE_FALSE(pair.to_mirror.empty());
   auto& batch = std::get<ReplicationBatch>(pair.to_mirror.back().content);
   REQUIRE(batch.records != nullptr);
-  std::string records(batch.records->view());
+  std::string records(batch.records->bytes.view());
   batch.records.reset();
   if (!key) return;
   const std::size_t at = records.find(*key);
   REQUIRE(at != std::string::npos);
   records[at] = '?';
-  auto corrupt = std::make_shared<ByteBuffer>();
-  corrupt->append(records);
-  batch.records = std::move(corrupt);
+  batch.records = broker::testing::peer_records(records);
 }
 
 // Does one random action.

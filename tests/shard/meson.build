@@ -24,6 +24,8 @@ shard_tests = files(
   'queues/queue_gate_test.cpp',
   'queues/queue_host_replication_test.cpp',
   'queues/queue_host_storage_test.cpp',
+  'queues/dead_letter_lines_test.cpp',
+  'queues/queue_size_tracker_test.cpp',
   'queues/queue_host_test.cpp',
   'queues/queue_host_verify_test.cpp',
   'queues/queue_paging_test.cpp',

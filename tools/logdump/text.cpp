@@ -76,13 +76,13 @@ std::string record_text(const broker::WalRecord& record, std::size_t quote_max) 
     case RecordTag::stamp: return fmt::format("{} {}", queue, copy_state_text(record.copy));
     case RecordTag::enqueue_direct: return fmt::format("{} position {}: written to the store", queue, record.first);
     case RecordTag::enqueue:
-    case RecordTag::enqueue_same: {
-      broker::VarintReader reader(record.message);
-      broker::MessageParts message;
-      if (!broker::read_message_parts(reader, message)) return queue + ": an undecodable message";
-      return fmt::format("{} position {}{}: {}{}", queue, record.first,
-                         record.tag == RecordTag::enqueue_same ? ", the same message" : "",
-                         message_text(message, quote_max), deadline_text(record.deadline));
+    case RecordTag::enqueue_same:
+    case RecordTag::enqueue_same_body: {
+      const char* const repeats = record.tag == RecordTag::enqueue_same        ? ", the same message"
+                                  : record.tag == RecordTag::enqueue_same_body ? ", the same body"
+                                                                               : "";
+      return fmt::format("{} position {}{}: {}{}", queue, record.first, repeats,
+                         message_text(record.message.parts(), quote_max), deadline_text(record.deadline));
     }
     default: return queue;
   }

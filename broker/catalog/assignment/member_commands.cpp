@@ -149,7 +149,7 @@ void Catalog::MemberCommands::convert(QueueRecord& queue, QueueType type) {
   const std::size_t first = changes_.size();
   QueueDefinition& definition = queue.definition;
   definition.type = type;
-  definition.arguments = converted_arguments(std::move(definition.arguments), type);
+  catalog_.topology_.set_arguments(queue, converted_arguments(definition.arguments, type));
   definition.group.edit() = {.is_converted = true};
   queue.policy = {};
   MemberRoles roles(definition);

@@ -51,7 +51,7 @@ MessageRef with_changed_headers(const Message& message, const Change& change) {
   amqp::encode_properties(properties, encoded);
   MessageTraits traits = message.traits();
   traits.persistent = properties.delivery_mode == amqp::kPersistent;
-  return make_message(message.exchange(), message.routing_key(), encoded.view(), message.body(), traits);
+  return derive_message(message.exchange(), message.routing_key(), encoded.view(), message, traits);
 }
 
 }  // namespace

@@ -20,7 +20,7 @@ bool spanned(const std::vector<ChunkMeta>& chunks, Level level, Position positio
 
 StoredMessage to_stored_message(const QueuedMessage& queued, const Now& now) {
   // Read before the result adds a reference.
-  const bool shared = queued.message->shared();
+  const bool shared = queued.message->is_body_shared();
   return {queued.message, queued.position, to_wall(queued.deadline, now), queued.redelivered != 0, shared};
 }
 

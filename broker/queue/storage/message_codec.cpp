@@ -1,5 +1,6 @@
 #include "broker/queue/storage/message_codec.hpp"
 
+#include <array>
 #include <cstring>
 
 #include "base/limits.hpp"
@@ -13,21 +14,12 @@ constexpr std::uint8_t kExpires = 4;
 constexpr std::uint8_t kSharedBody = 8;
 constexpr std::uint8_t kRecentDeaths = 16;
 
-// Reads the parts of a message whose body is in the record.
-bool read_whole(VarintReader& reader, MessageParts& parts) {
-  if (!read_message_parts(reader, parts)) return false;
-  if (parts.shared_body) reader.mark_invalid();
-  return reader.ok();
-}
+constexpr std::size_t kNumbersBytesMax = 3 + 4 * kVarintBytesMax;
 
-}  // namespace
-
-void append_message(ByteBuffer& out, const Message& message, BodyId shared_body) {
+// Writes the fields before the names, and returns their end.
+char* put_numbers(char* to, const Message& message, BodyId shared_body) {
   const MessageTraits& traits = message.traits();
   const bool expires = traits.expiration_ms >= 0;
-  const std::size_t most = message_record_bytes_max(message) - (shared_body ? message.body_bytes() : 0);
-  char* const begin = out.extend(most);
-  char* to = begin;
   *to++ = static_cast<char>((traits.persistent ? kPersistent : 0) | (traits.dead_lettered ? kDeadLettered : 0) |
                             (expires ? kExpires : 0) | (shared_body ? kSharedBody : 0) |
                             (traits.recent_deaths != 0 ? kRecentDeaths : 0));
@@ -36,16 +28,18 @@ void append_message(ByteBuffer& out, const Message& message, BodyId shared_body)
   if (expires) to = put_varint(to, static_cast<std::uint64_t>(traits.expiration_ms));
   to = put_varint(to, message.properties().size());
   to = put_varint(to, message.body_bytes());
-  if (shared_body) to = put_varint(to, shared_body.value);
-  // The message has names, properties and body in one piece of memory.
-  const std::size_t head_bytes = message.encoded_names().size() + message.properties().size();
-  const std::string_view rest(message.encoded_names().data(), head_bytes + (shared_body ? 0 : message.body_bytes()));
-  std::memcpy(to, rest.data(), rest.size());
-  to += rest.size();
-  out.truncate(out.size() - (most - static_cast<std::size_t>(to - begin)));
+  return shared_body ? put_varint(to, shared_body.value) : to;
 }
 
-bool read_message_parts(VarintReader& reader, MessageParts& parts) {
+// Appends the head, and this much of a small body, which follows the names and properties in memory.
+inline void append_own_memory(ByteBuffer& out, const Message& message, BodyId shared_body, std::size_t body_bytes) {
+  const std::size_t bytes = message.encoded_names().size() + message.properties().size() + body_bytes;
+  char* const to = put_numbers(out.extend(kNumbersBytesMax + bytes), message, shared_body);
+  std::memcpy(to, message.encoded_names().data(), bytes);
+  out.truncate(static_cast<std::size_t>(to - out.data()) + bytes);
+}
+
+inline void read_head(VarintReader& reader, MessageParts& parts) {
   const std::uint8_t flags = reader.octet();
   parts = {};
   parts.traits.persistent = (flags & kPersistent) != 0;
@@ -62,22 +56,40 @@ bool read_message_parts(VarintReader& reader, MessageParts& parts) {
   parts.exchange = reader.bytes(reader.octet());
   parts.routing_key = reader.bytes(reader.octet());
   parts.properties = reader.bytes(properties_bytes);
-  if (!parts.shared_body) parts.body = reader.bytes(parts.body_bytes);
   if (parts.body_bytes > limits::kBodyBytesCeiling) reader.mark_invalid();
+}
+
+}  // namespace
+
+void append_message(ByteBuffer& out, const Message& message, BodyId shared_body) {
+  const bool is_body_apart = shared_body || message.has_large_body();
+  append_own_memory(out, message, shared_body, is_body_apart ? 0 : message.body_bytes());
+  if (is_body_apart && !shared_body) out.append(message.body());
+}
+
+void append_message_head(ByteBuffer& out, const Message& message) { append_own_memory(out, message, {}, 0); }
+
+std::size_t message_record_bytes(const Message& message) {
+  std::array<char, kNumbersBytesMax> numbers;
+  const auto number_bytes = static_cast<std::size_t>(put_numbers(numbers.data(), message, {}) - numbers.data());
+  return number_bytes + message.encoded_names().size() + message.properties().size() + message.body_bytes();
+}
+
+bool read_message_parts(VarintReader& reader, MessageParts& parts) {
+  read_head(reader, parts);
+  if (!parts.shared_body) parts.body = reader.bytes(parts.body_bytes);
   return reader.ok();
 }
 
-MessageRef read_message(VarintReader& reader) {
-  MessageParts parts;
-  if (!read_whole(reader, parts)) return {};
-  return make_message(parts.exchange, parts.routing_key, parts.properties, parts.body, parts.traits);
+bool read_message_head(VarintReader& reader, MessageParts& parts) {
+  read_head(reader, parts);
+  if (parts.shared_body) reader.mark_invalid();
+  return reader.ok();
 }
 
-bool skip_message(VarintReader& reader, MessageSummary& summary) {
-  MessageParts parts;
-  if (!read_whole(reader, parts)) return false;
-  summary = {parts.traits.priority, static_cast<std::uint32_t>(parts.body.size())};
-  return true;
+bool read_whole_message(VarintReader& reader, MessageParts& parts) {
+  if (read_message_head(reader, parts)) parts.body = reader.bytes(parts.body_bytes);
+  return reader.ok();
 }
 
 }  // namespace warren::broker

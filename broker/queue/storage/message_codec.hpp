@@ -10,6 +10,8 @@
 //   shared_body    varint: id of the body in the store, if the flag is set; only in chunks
 //   names          exchange and routing key, each with a length octet
 //   properties, and the body unless it is shared
+//
+// The *head* of a message is all of this up to its body.
 #pragma once
 
 #include <cstddef>
@@ -34,7 +36,11 @@ inline WallMs decode_deadline(std::uint64_t number) {
 
 // Appends a message. With `shared_body` the record has the id of the body instead of its bytes.
 void append_message(ByteBuffer& out, const Message& message, BodyId shared_body = {});
+// Appends the head. With the body after it, that is what append_message() appends.
+void append_message_head(ByteBuffer& out, const Message& message);
 
+// Returns the bytes that append_message() adds without a shared body.
+std::size_t message_record_bytes(const Message& message);
 // Returns an upper bound of the bytes that append_message() adds.
 inline std::size_t message_record_bytes_max(const Message& message) {
   return 3 + 4 * kVarintBytesMax + message.encoded_names().size() + message.properties().size() + message.body_bytes();
@@ -53,16 +59,14 @@ struct MessageParts {
 
 // Decodes a message without building it. If the bytes are invalid, returns false and marks the reader as invalid.
 bool read_message_parts(VarintReader& reader, MessageParts& parts);
+// Does the same for a head whose body is elsewhere, but not in the store. `parts.body` stays empty.
+bool read_message_head(VarintReader& reader, MessageParts& parts);
+// Does the same for a message whose body is in the record.
+bool read_whole_message(VarintReader& reader, MessageParts& parts);
 
-// Decodes and builds a message whose body is in the record. If the bytes are invalid, returns null and marks the reader
-// as invalid.
-MessageRef read_message(VarintReader& reader);
-
-struct MessageSummary {
-  std::uint8_t priority = 0;
-  std::uint32_t body_bytes = 0;
-  // Skips a message whose body is in the record. Fails like read_message_parts().
-};
-bool skip_message(VarintReader& reader, MessageSummary& summary);
+// Builds the message. Requires: `parts.body` is set.
+inline MessageRef make_message(const MessageParts& parts) {
+  return make_message(parts.exchange, parts.routing_key, parts.properties, parts.body, parts.traits);
+}
 
 }  // namespace warren::broker

@@ -25,7 +25,7 @@ struct StoredMessage {
   Position position = 0;
   WallMs deadline = kNever;
   bool redelivered = false;
-  bool shared = false;      // other references to the message existed when its queue wrote it
+  bool shared = false;      // other references to its body existed when its queue wrote it
   BodyId shared_body = {};  // its shared body in the store; none: the body is in the record
 };
 

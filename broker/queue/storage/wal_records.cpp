@@ -6,12 +6,36 @@
 #include "base/limits.hpp"
 
 namespace warren::broker {
+namespace {
+
+bool have_equal_heads(const Message& one, const Message& other) {
+  return &one == &other || (one.traits() == other.traits() && one.encoded_names() == other.encoded_names() &&
+                            one.properties() == other.properties());
+}
+
+}  // namespace
+
+std::size_t PeerRecords::whole_bytes() const {
+  std::size_t sum = bytes.size();
+  for (const ReferredMessage& one : messages) sum += message_record_bytes(*one.message);
+  return sum;
+}
 
 ByteBuffer WalRecordWriter::take() {
+  WARREN_CHECK(referred_.empty(), "records are taken with the messages that they refer to");
   queue_ = {};
   last_message_ = {};
+  if (!shared_large_.empty()) shared_large_ = {};
   begin_ = 0;
   return std::move(out_);
+}
+
+PeerRecordsRef WalRecordWriter::take_for_peers() {
+  WARREN_CHECK(begin_ == 0, "records for peers begin with their buffer");
+  auto records = std::make_shared<PeerRecords>();
+  records->messages = std::exchange(referred_, {});
+  records->bytes = take();
+  return records;
 }
 
 void WalRecordWriter::select_queue(QueueId queue, Position next_position) {
@@ -31,6 +55,8 @@ void WalRecordWriter::enqueue(QueueId queue, Position position, const MessageRef
   // Positions may go backwards while a mirror catches up.
   touched.first = touched.first == 0 ? position : std::min(touched.first, position);
   touched.last = std::max(touched.last, position);
+  if (message->is_large()) [[unlikely]]
+    return write_large(message, deadline);
   const std::size_t at = out_.size();
   if (last_message_.get() == message.get()) {
     tag(RecordTag::enqueue_same);
@@ -46,6 +72,27 @@ void WalRecordWriter::enqueue(QueueId queue, Position position, const MessageRef
   append_message(out_, *message);
 }
 
+void WalRecordWriter::write_large(const MessageRef& message, WallMs deadline) {
+  // A distance back to a small message must not span a message that is left out.
+  last_message_ = {};
+  const std::size_t at = out_.size();
+  const LargeMessage* earlier = shared_large_.find(message->body_address());
+  const bool is_written = earlier != nullptr && earlier->offset != 0;
+  const bool is_same = is_written && have_equal_heads(*earlier->message, *message);
+  if (is_same || (is_written && large_messages_ == LargeMessages::shared)) {
+    tag(is_same ? RecordTag::enqueue_same : RecordTag::enqueue_same_body);
+    append_varint(out_, encode_deadline(deadline));
+    append_varint(out_, at - earlier->offset);
+    if (!is_same) append_message_head(out_, *message);
+    return;
+  }
+  tag(RecordTag::enqueue);
+  append_varint(out_, encode_deadline(deadline));
+  if (large_messages_ == LargeMessages::referred) return referred_.push_back({out_.size(), message});
+  if (message->is_body_shared()) shared_large_[message->body_address()] = {message, out_.size()};
+  append_message(out_, *message);
+}
+
 // A chunk that spans the gap would have to be written again when a mirror gets the messages in it.
 bool WalRecordWriter::DirectRun::extend(const DirectRun& later) {
   constexpr Position kGapMax = 256;
@@ -57,12 +104,15 @@ bool WalRecordWriter::DirectRun::extend(const DirectRun& later) {
 
 void WalRecordWriter::enqueue_backlog(QueueId queue, Position position, const MessageRef& message, WallMs deadline) {
   if (std::exchange(backlog_queue_, queue) != queue) backlog_bytes_ = 0;
-  const DirectRun run{queue, position, position, message->footprint_bytes()};
+  DirectRun run{queue, position, position, message->footprint_bytes()};
   if (std::exchange(backlog_bytes_, backlog_bytes_ + run.bytes) < direct_after_bytes_)
     return enqueue(queue, position, message, deadline);
   select_queue(queue, position);
   ++next_position_;
   tag(RecordTag::enqueue_direct);
+  // The store writes a large body once for all queues.
+  const bool is_shared = message->has_large_body() && message->is_body_shared();
+  if (is_shared && !shared_large_.insert(message->body_address(), {message}).second) run.bytes = message->head_bytes();
   if (direct_runs_.empty() || !direct_runs_.back().extend(run)) direct_runs_.push_back(run);
 }
 
@@ -149,6 +199,17 @@ void WalRecordWriter::definition(std::string_view key, std::string_view value, b
   out_.append(value);
 }
 
+MessageRef RecordedMessage::build() const {
+  if (built_ && parts_.properties.data() == built_properties_) return built_;
+  if (built_ && parts_.body.data() == built_body_)
+    built_ = derive_message(parts_.exchange, parts_.routing_key, parts_.properties, *built_, parts_.traits);
+  else
+    built_ = make_message(parts_);
+  built_properties_ = parts_.properties.data();
+  built_body_ = parts_.body.data();
+  return built_;
+}
+
 const WalRecord* WalRecordReader::next() {
   while (ok_ && !reader_.at_end()) {
     const std::size_t at = reader_.offset();
@@ -168,6 +229,7 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
       return true;
     case RecordTag::enqueue: return read_enqueue();
     case RecordTag::enqueue_same: return read_enqueue_same(at);
+    case RecordTag::enqueue_same_body: return read_enqueue_same_body(at);
     case RecordTag::chunk_dropped: record_.level = reader_.octet(); return read_range();
     case RecordTag::delivery_count: record_.count = static_cast<std::uint32_t>(reader_.varint()); return read_range();
     case RecordTag::removed: return read_range();
@@ -177,9 +239,7 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
       return static_cast<bool>(record_.queue);
     case RecordTag::clock: record_.clock = read_reading(reader_); return static_cast<bool>(record_.queue);
     case RecordTag::stamp: record_.copy = read_copy_state(reader_); return static_cast<bool>(record_.queue);
-    case RecordTag::enqueue_direct:
-      record_.first = record_.last = next_position_++;
-      return record_.queue && record_.first != 0;
+    case RecordTag::enqueue_direct: return take_position();
     case RecordTag::senders: {
       const std::size_t high = reader_.octet();
       record_.value = reader_.bytes(high << 8 | reader_.octet());
@@ -208,13 +268,29 @@ bool WalRecordReader::read_range() {
   return record_.queue && record_.first != 0 && record_.last >= record_.first;
 }
 
-bool WalRecordReader::read_enqueue() {
-  record_.deadline = decode_deadline(reader_.varint());
-  const std::size_t begin = reader_.offset();
-  if (!reader_.ok() || !skip_message(reader_, record_.summary)) return false;
-  record_.message = batch_.substr(begin, reader_.offset() - begin);
+bool WalRecordReader::take_position() {
   record_.first = record_.last = next_position_++;
   return record_.queue && record_.first != 0;
+}
+
+bool WalRecordReader::read_enqueue() {
+  record_.deadline = decode_deadline(reader_.varint());
+  RecordedMessage& recorded = record_.message;
+  if (referred_.empty() || referred_.front().offset != reader_.offset())
+    return read_whole_message(reader_, recorded.parts_) && take_position();
+  const Message& message = *referred_.front().message;
+  recorded.parts_ = {.traits = message.traits(),
+                     .exchange = message.exchange(),
+                     .routing_key = message.routing_key(),
+                     .properties = message.properties(),
+                     .body = message.body(),
+                     .body_bytes = message.body_bytes(),
+                     .shared_body = {}};
+  recorded.built_ = referred_.front().message;
+  recorded.built_properties_ = message.properties().data();
+  recorded.built_body_ = message.body().data();
+  referred_ = referred_.subspan(1);
+  return take_position();
 }
 
 bool WalRecordReader::read_enqueue_same(std::size_t at) {
@@ -222,10 +298,16 @@ bool WalRecordReader::read_enqueue_same(std::size_t at) {
   const std::uint64_t back = reader_.varint();
   if (!reader_.ok() || back > at) return false;
   VarintReader earlier(batch_.substr(at - back, back));
-  if (!skip_message(earlier, record_.summary)) return false;
-  record_.message = batch_.substr(at - back, earlier.offset());
-  record_.first = record_.last = next_position_++;
-  return record_.queue && record_.first != 0;
+  return read_whole_message(earlier, record_.message.parts_) && take_position();
+}
+
+bool WalRecordReader::read_enqueue_same_body(std::size_t at) {
+  if (!read_enqueue_same(at)) return false;
+  MessageParts& parts = record_.message.parts_;
+  const std::string_view body = parts.body;
+  if (!read_message_head(reader_, parts) || parts.body_bytes != body.size()) return false;
+  parts.body = body;
+  return true;
 }
 
 }  // namespace warren::broker

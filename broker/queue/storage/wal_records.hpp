@@ -17,21 +17,25 @@
 //  14 clock          a ClockReading: the time of the queue's deadlines, and that of the wall clock (only on disk)
 //  15 consumer_nodes their number, and the id of each (only for other nodes)
 //  16 stamp          a CopyState, which covers the queue's records before it (only on disk)
+//  17 enqueue_same_body  as enqueue_same, and then the head of a message that has only its body in common with the
+//                    earlier one (only on disk, and with the feature kSharedBodies)
 //
 // Records for other nodes have the same form, but a deadline is the time left (time_left_at), because clocks differ
-// between nodes.
+// between nodes. While they are in memory, they refer to large messages (PeerRecords).
 //
 // Each enqueue takes the next position. A reader stops at an unknown tag; data of a newer schema is rejected earlier.
 #pragma once
 
 #include <cstdint>
 #include <limits>
+#include <memory>
 #include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.hpp"
+#include "base/flat_map.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/message.hpp"
@@ -57,14 +61,36 @@ enum class RecordTag : std::uint8_t {
   clock = 14,
   consumer_nodes = 15,
   stamp = 16,
+  enqueue_same_body = 17,
 };
 
 // The clock for to_wall() and to_instant() in records between nodes: a deadline is the time left, in milliseconds.
 constexpr Now time_left_at(const Now& now) { return {now.instant_ms}; }
 
+// A large message of an enqueue record, which is left out of the bytes.
+struct ReferredMessage {
+  std::size_t offset = 0;  // in the bytes; the encoded message belongs there
+  MessageRef message;
+};
+
+// Records for other nodes. They refer to large messages, so a fanout to many replicated queues copies none.
+struct PeerRecords {
+  ByteBuffer bytes;
+  std::vector<ReferredMessage> messages;  // strictly ascending by offset, which is at most the size of the bytes
+
+  // The size with all messages in their places.
+  std::size_t whole_bytes() const;
+};
+using PeerRecordsRef = std::shared_ptr<const PeerRecords>;
+
 // Writes the records of one step.
 class WalRecordWriter {
  public:
+  enum class LargeMessages : std::uint8_t {
+    copied,    // each once for all its queues
+    shared,    // like `copied`, and each body once for all messages that have it (kSharedBodies)
+    referred,  // for take_for_peers()
+  };
   // A queue with records, and the positions that they enqueue (first 0: none).
   struct TouchedQueue {
     QueueId queue;
@@ -77,12 +103,16 @@ class WalRecordWriter {
     QueueId queue;
     Position first = 0;
     Position last = 0;
-    std::size_t bytes = 0;  // their footprints
+    std::size_t bytes = 0;  // their footprints, without the large bodies that are earlier in the batch
 
     // Appends a later run of the same queue, unless many positions are between them.
     bool extend(const DirectRun& later);
   };
   static constexpr std::size_t kNeverDirect = std::numeric_limits<std::size_t>::max();
+
+  explicit WalRecordWriter(LargeMessages large_messages = LargeMessages::copied) : large_messages_(large_messages) {}
+  // Requires: neither the former nor the new value is `referred`.
+  void set_large_messages(LargeMessages large_messages) { large_messages_ = large_messages; }
 
   // Appends the following records to the contents of the buffer.
   void begin(ByteBuffer buffer) {
@@ -97,8 +127,13 @@ class WalRecordWriter {
   std::size_t bytes() const { return out_.size() - begin_; }
   // Returns the records since the last begin().
   std::string_view view() const { return out_.view().substr(begin_); }
-  // Returns the buffer. Requires: begin() precedes the next record.
+  // The messages that view() lacks.
+  std::span<const ReferredMessage> referred() const { return referred_; }
+  // Returns the buffer. Requires: no message is referred to, and begin() precedes the next record.
   ByteBuffer take();
+  // Returns the buffer and the messages that it lacks. Requires: it was empty at begin(), which precedes the next
+  // record.
+  PeerRecordsRef take_for_peers();
   // Returns the queues of the records since the last begin(). A queue may occur more than once.
   const std::vector<TouchedQueue>& touched() const { return touched_; }
   // The runs since the last begin(). The records are durable only when the store has the messages that are left of
@@ -132,21 +167,49 @@ class WalRecordWriter {
   void touch(QueueId queue) { select_queue(queue, 0); }
 
  private:
+  // The last message of this batch with a certain large body.
+  struct LargeMessage {
+    MessageRef message;      // keeps the address of the body from being used again
+    std::size_t offset = 0;  // of its encoding in out_; 0: it has bypassed the WAL
+  };
+
+  void write_large(const MessageRef& message, WallMs deadline);
   void select_queue(QueueId queue, Position next_position);
   void tag(RecordTag tag) { *out_.extend(1) = static_cast<char>(tag); }
 
+  LargeMessages large_messages_;
   ByteBuffer out_;
   std::size_t begin_ = 0;
   QueueId queue_;
   Position next_position_ = 0;
   std::vector<TouchedQueue> touched_;
-  MessageRef last_message_;  // the last message written, if other queues may need it too
+  MessageRef last_message_;  // the last message written, if it is small and other queues may need it too
   std::size_t last_message_offset_ = 0;
+  FlatMap<std::uintptr_t, LargeMessage> shared_large_;  // by Message::body_address(); other queues may need them too
+  std::vector<ReferredMessage> referred_;
   std::vector<DirectRun> direct_runs_;
   std::vector<std::pair<QueueId, CopyState>> stamps_;
   std::size_t direct_after_bytes_ = kNeverDirect;
   QueueId backlog_queue_;          // of the last enqueue_backlog()
   std::size_t backlog_bytes_ = 0;  // of the calls for it since one for another queue
+};
+
+// The message of an enqueue record. Views point into the batch.
+class RecordedMessage {
+ public:
+  const MessageParts& parts() const { return parts_; }
+  // Consecutive records of a batch that repeat a message get the same object, and those that repeat a large body share
+  // it.
+  MessageRef build() const;
+
+ private:
+  friend class WalRecordReader;
+
+  MessageParts parts_;
+  // The last message that was built, and its parts, which are recognised by their addresses.
+  mutable MessageRef built_;
+  mutable const char* built_properties_ = nullptr;
+  mutable const char* built_body_ = nullptr;
 };
 
 // A decoded record. Views point into the batch.
@@ -159,19 +222,25 @@ struct WalRecord {
   Level level = 0;
   WallMs deadline = kNever;
   ClockReading clock;
-  CopyState copy;  // of stamp
-  MessageSummary summary;
-  std::string_view message;  // the encoded message of enqueue and enqueue_same
+  CopyState copy;           // of stamp
+  RecordedMessage message;  // valid if has_message()
   bool erased = false;
   std::string_view key;
   std::string_view value;  // of definition, senders and offsets
   std::vector<NodeId> consumer_nodes;
+
+  bool has_message() const {
+    return tag == RecordTag::enqueue || tag == RecordTag::enqueue_same || tag == RecordTag::enqueue_same_body;
+  }
 };
 
 // Reads the records of one batch.
 class WalRecordReader {
  public:
-  explicit WalRecordReader(std::string_view batch) : batch_(batch), reader_(batch) {}
+  // Requires: the arguments outlive this.
+  explicit WalRecordReader(std::string_view batch, std::span<const ReferredMessage> referred = {})
+      : batch_(batch), reader_(batch), referred_(referred) {}
+  explicit WalRecordReader(const PeerRecords& records) : WalRecordReader(records.bytes.view(), records.messages) {}
 
   // Returns the next record other than `queue`. Null at the end or if the bytes are invalid; then ok() is false.
   const WalRecord* next();
@@ -182,9 +251,12 @@ class WalRecordReader {
   bool read_range();
   bool read_enqueue();
   bool read_enqueue_same(std::size_t at);
+  bool read_enqueue_same_body(std::size_t at);
+  bool take_position();
 
   std::string_view batch_;
   VarintReader reader_;
+  std::span<const ReferredMessage> referred_;  // those of the records that are not read yet
   WalRecord record_;
   Position next_position_ = 0;
   bool ok_ = true;

@@ -14,15 +14,20 @@
 namespace warren::broker::session {
 
 struct BufferedPublish {
-  // Cost of committing one publish, in units of WorkBudget, including the work of the queue.
-  static constexpr std::uint64_t kCommitUnits = 50;
-  // Cost of discarding one, which releases the message.
+  // Cost of discarding one publish, which releases the message, in units of WorkBudget.
   static constexpr std::uint64_t kDiscardUnits = 10;
 
   MessageRef message;
   std::vector<QueueRef> queues;
   std::vector<ExchangeId> history_exchanges = {};  // exchanges that store the message for later bindings
   bool is_returnable = false;                      // mandatory: returned at commit if no queue gets it
+
+  // Cost of committing it, including the work of a queue. Its size counts, because all that a step commits becomes one
+  // batch of the WAL.
+  std::uint64_t commit_units() const {
+    constexpr std::uint64_t kFixedUnits = 50, kBytesPerUnit = 64;
+    return kFixedUnits + message->footprint_bytes() / kBytesPerUnit;
+  }
 };
 
 struct BufferedAck {

@@ -170,7 +170,7 @@ MessageRef with_trusted_deaths(MessageRef message) {
     return message;
   MessageTraits traits = message->traits();
   traits.dead_lettered = true;
-  return make_message(message->exchange(), message->routing_key(), message->properties(), message->body(), traits);
+  return with_traits(*message, traits);
 }
 
 // See LinkRole::migration. Only operators run migrations, so there is no permission to check.
@@ -255,6 +255,7 @@ void enqueue(MethodContext& ctx, MessageRef message, std::span<const QueueRef> q
   // With many queues, hardly any is in the CPU cache.
   constexpr std::size_t kFewQueues = 64;
   ctx.step.work.spend(queues.size() * (queues.size() <= kFewQueues ? 5 : 20));
+  if (queues.size() > 1) ctx.step.work.spend(queues.size() * copy_units(*message));
   // Growing step by step would move the commands several times.
   if (auto& commands = ctx.step.queue_commands; queues.size() > std::max(kFewQueues, commands.capacity())) [[unlikely]]
     commands.reserve(commands.size() + queues.size());

@@ -17,7 +17,7 @@ MethodError check_transactional(const MethodContext& ctx) {
 }
 
 void publish_buffered(MethodContext& ctx, BufferedPublish publish) {
-  ctx.step.work.spend(BufferedPublish::kCommitUnits);
+  ctx.step.work.spend(publish.commit_units());
   // Nodes may be down by now.
   RouteTargets& targets = ctx.step.route_targets;
   resolve_buffered(ctx.step.catalog, ctx.session.self.node, *publish.message, publish.queues, targets);

@@ -80,7 +80,7 @@ void publish_copy(MethodContext& ctx, const Exchange& exchange, std::string key,
   resolve_targets(ctx.step.catalog, ctx.session.self.node,
                   ctx.step.router.route(exchange, key, {{}, &view}, ctx.step.rng), targets);
   if (targets.queues.empty()) return;
-  enqueue(ctx, make_message(kTraceExchange, key, encoded.view(), message.body(), {}), targets.queues, 0);
+  enqueue(ctx, derive_message(kTraceExchange, key, encoded.view(), message, {}), targets.queues, 0);
 }
 
 }  // namespace

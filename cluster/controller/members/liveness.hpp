@@ -71,6 +71,7 @@ class Liveness {
   // The next heartbeat sends them.
   void set_alarms(std::uint8_t alarms) { own_status_.alarms = alarms; }
   void set_replaying(bool on) { own_status_.is_replaying = on; }
+  void set_space(SpaceStatus space) { own_status_.space = std::move(space); }
   void set_disk_status(DiskStatus disk) { own_status_.disk = disk; }
   void set_listeners(std::vector<ListenerInfo> listeners) {
     listeners.resize(std::min(listeners.size(), kListenersMax));  // peers decode no more

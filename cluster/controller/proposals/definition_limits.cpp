@@ -2,11 +2,13 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <variant>
 
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/footprints.hpp"
 
 namespace warren::cluster {
 namespace {
@@ -15,10 +17,79 @@ std::optional<broker::ClientError> limit_error(std::string text) {
   return broker::ClientError{amqp::ReplyCode::precondition_failed, std::move(text)};
 }
 
+// The memory that a command adds to a vhost.
+struct Growth {
+  const broker::VhostDefinition* vhost = nullptr;  // null: it adds none
+  std::size_t bytes = 0;
+  // The memory of the present policies and parameters. Summing it takes long, so only a command that adds one does.
+  std::size_t other_bytes = 0;
+};
+
+std::size_t rule_bytes(const broker::Catalog& catalog, VhostId vhost) {
+  std::size_t bytes = 0;
+  catalog.for_each_policy(vhost, [&](const broker::PolicyDefinition& policy) { bytes += footprint_bytes(policy); });
+  for (const auto& [key, parameter] : catalog.parameters(vhost))
+    bytes += broker::parameter_footprint_bytes(parameter.value);
+  return bytes;
+}
+
+Growth growth_of_rule(const broker::Catalog& catalog, const broker::VhostDefinition& vhost, std::size_t former_bytes,
+                      std::size_t bytes) {
+  return bytes <= former_bytes ? Growth() : Growth{&vhost, bytes - former_bytes, rule_bytes(catalog, vhost.id)};
+}
+
+// A declaration of what exists adds nothing, so clients of a full vhost can still start.
+Growth growth_of(const broker::Command& command, const broker::Catalog& catalog) {
+  if (const auto* declare = std::get_if<broker::DeclareQueue>(&command)) {
+    const broker::QueueDefinition& queue = declare->queue;
+    if (catalog.find_queue(queue.vhost, queue.name) != nullptr) return {};
+    return {catalog.vhost(queue.vhost), footprint_bytes(queue)};
+  }
+  if (const auto* declare = std::get_if<broker::DeclareExchange>(&command)) {
+    const broker::ExchangeDefinition& exchange = declare->exchange;
+    if (catalog.find_exchange(exchange.vhost, exchange.name) != nullptr) return {};
+    return {catalog.vhost(exchange.vhost), footprint_bytes(exchange)};
+  }
+  if (const auto* bind = std::get_if<broker::Bind>(&command); bind != nullptr && catalog.find_binding(*bind) == nullptr)
+    return {catalog.vhost(bind->vhost), broker::binding_footprint_bytes(bind->routing_key, bind->arguments)};
+  if (const auto* set = std::get_if<broker::SetPolicy>(&command)) {
+    const broker::VhostDefinition* vhost = catalog.find_vhost(set->vhost);
+    // An operator must be able to restrict a vhost that is full.
+    if (vhost == nullptr || set->policy.kind != broker::PolicyKind::user) return {};
+    const broker::PolicyDefinition* former = catalog.find_policy(vhost->id, set->policy.kind, set->policy.name);
+    return growth_of_rule(catalog, *vhost, former == nullptr ? 0 : footprint_bytes(*former),
+                          footprint_bytes(set->policy));
+  }
+  const auto* set = std::get_if<broker::SetParameter>(&command);
+  const broker::VhostDefinition* vhost = set == nullptr ? nullptr : catalog.find_vhost(set->vhost);
+  if (vhost == nullptr) return {};
+  const auto* former = broker::find_parameter(catalog.parameters(vhost->id), set->component, set->name);
+  return growth_of_rule(catalog, *vhost, former == nullptr ? 0 : broker::parameter_footprint_bytes(former->value),
+                        broker::parameter_footprint_bytes(set->value));
+}
+
+std::optional<broker::ClientError> check_vhost_bytes(std::uint64_t limit, const broker::Command& command,
+                                                     const broker::Catalog& catalog) {
+  const Growth growth = growth_of(command, catalog);
+  if (growth.vhost == nullptr || catalog.topology_bytes(growth.vhost->id) + growth.other_bytes + growth.bytes <= limit)
+    return std::nullopt;
+  return limit_error(
+      fmt::format("the definitions of vhost '{}' would exceed their limit of {} bytes (vhost_definitions_max)",
+                  growth.vhost->name, limit));
+}
+
 }  // namespace
+
+std::uint64_t default_vhost_bytes(std::uint64_t watermark_bytes, std::size_t shards) {
+  // An operator may set a very low watermark to block publishers. Consumers must still be able to declare.
+  constexpr std::uint64_t kBytesMin = 8 << 20;
+  return std::max(watermark_bytes / 2 / (shards + 1), kBytesMin);
+}
 
 std::optional<broker::ClientError> check_limits(const DefinitionLimits& limits, const broker::Command& command,
                                                 const broker::Catalog& catalog) {
+  if (limits.vhost_bytes)
+    if (auto error = check_vhost_bytes(*limits.vhost_bytes, command, catalog)) return error;
   if (const auto* add = std::get_if<broker::AddVhost>(&command); add != nullptr && limits.vhosts) {
     if (catalog.find_vhost(add->name) != nullptr || catalog.vhost_count() < *limits.vhosts) return std::nullopt;
     return limit_error(

@@ -8,6 +8,7 @@
 #include "broker/session/connection_counts.hpp"
 #include "cluster/controller/status/client_totals.hpp"
 #include "cluster/controller/status/disk_status.hpp"
+#include "cluster/controller/status/space_status.hpp"
 #include "cluster/raft/types.hpp"
 
 namespace warren::cluster {
@@ -42,6 +43,7 @@ struct NodeStatus {
   DiskStatus disk = {};
   std::uint64_t generation = 0;  // of its log
   bool is_replaying = false;     // its disk has divergent messages that it has not republished yet
+  SpaceStatus space = {};
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -56,6 +58,7 @@ struct NodeStatus {
     visit.record(9, self.disk);
     visit.number(10, self.generation);
     visit.flag(11, self.is_replaying);
+    visit.record(12, self.space);
   }
 };
 

@@ -6,6 +6,7 @@
 
 #include "amqp/properties.hpp"
 #include "broker/queue/storage/message_codec.hpp"
+#include "tests/broker/queue/storage/recorded.hpp"
 
 namespace warren::dead_letter_test {
 
@@ -241,7 +242,7 @@ TEST_CASE("deaths from before a client's publish make no cycle, but their counts
   ByteBuffer stored;
   append_message(stored, *retried);
   VarintReader reader(stored.view());
-  const MessageRef loaded = read_message(reader);
+  const MessageRef loaded = broker::testing::read_message(reader);
   CHECK_FALSE(is_dead_letter_cycle(*loaded, "short"));
   CHECK(is_dead_letter_cycle(*expire(loaded, "short"), "long"));
 }

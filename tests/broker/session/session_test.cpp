@@ -8,6 +8,7 @@
 #include <string>
 
 #include "amqp/frame_writer.hpp"
+#include "base/limits.hpp"
 #include "tests/broker/session/method_reader.hpp"
 #include "tests/broker/session/transcript.hpp"
 
@@ -18,17 +19,23 @@ using namespace warren::broker::session::testing;
 
 namespace {
 
-// Whether a memory alarm blocks a publish of this client, who logs in with this response.
-bool is_blocked_by_alarm(const ClientAddress& client, const std::string& response) {
-  SessionFixture fixture;
-  Session session(kSelf, client, fixture.settings, fixture.now);
-  fixture.context.alarms = kMemoryAlarm;
+// The bytes of a client until its channel 1 is open. It logs in with this response.
+ByteBuffer opening(const std::string& response) {
   ByteBuffer bytes;
   bytes.append(amqp::kProtocolHeader);
   append_method_text(bytes, 0, "connection.start-ok mechanism='PLAIN' response='" + response + "' locale='en_US'");
   append_method_text(bytes, 0, "connection.tune-ok channel-max=100 frame-max=131072 heartbeat=0");
   append_method_text(bytes, 0, "connection.open virtual-host='/'");
   append_method_text(bytes, 1, "channel.open");
+  return bytes;
+}
+
+// Whether a memory alarm blocks a publish of this client, who logs in with this response.
+bool is_blocked_by_alarm(const ClientAddress& client, const std::string& response) {
+  SessionFixture fixture;
+  Session session(kSelf, client, fixture.settings, fixture.now);
+  fixture.context.alarms = kMemoryAlarm;
+  ByteBuffer bytes = opening(response);
   append_method_text(bytes, 1, "basic.publish routing-key='q'");
   session.receive(bytes.view(), fixture.context);
   REQUIRE(session.running());
@@ -63,6 +70,24 @@ TEST_CASE("a transcript with a wrong expectation is reported") {
 TEST_CASE("alarms block publishes of clients, but not those of operators") {
   CHECK(is_blocked_by_alarm({"client", true, {}}, "\\x00guest\\x00guest"));
   CHECK(!is_blocked_by_alarm({"operator", true, {}, {}, true}, ""));
+}
+
+TEST_CASE("during a memory alarm, a client with much unread output is not read") {
+  SessionFixture fixture;
+  Session session(kSelf, {"client", true, {}}, fixture.settings, fixture.now);
+  session.output().bytes().append(std::string(limits::kOutputInAlarmBytesMax, ' '));
+  session.receive(opening("\\x00guest\\x00guest").view(), fixture.context);
+  CHECK(session.wants_reading());
+
+  fixture.context.alarms = kMemoryAlarm;
+  ByteBuffer request;
+  append_method_text(request, 2, "channel.open");
+  session.receive(request.view(), fixture.context);
+  CHECK_FALSE(session.wants_reading());
+
+  fixture.context.alarms = kNoAlarm;
+  session.update_reading(fixture.context);
+  CHECK(session.wants_reading());
 }
 
 }  // namespace warren::session_test

@@ -21,7 +21,7 @@ TEST_CASE("an unfinished commit publishes in order, within the budget and withou
   const QueueRef queue = around.declare_queue("q");
   UnfinishedCommit commit{kSelf, {3, 1}, {}};
   for (std::size_t i = 0; i < kPublishes; ++i) commit.publishes.push_back({message(std::to_string(i)), {queue}});
-  around.context.work.refill(BufferedPublish::kCommitUnits * 4);
+  around.context.work.refill(commit.publishes[0].commit_units() * 4);
   continue_commit(commit, around.context);
   CHECK(around.queue_commands.size() == 4);
   around.context.work.refill();
@@ -33,6 +33,17 @@ TEST_CASE("an unfinished commit publishes in order, within the budget and withou
     CHECK(enqueue.message->routing_key() == std::to_string(i));
     CHECK(enqueue.sequence == 0);
   }
+}
+
+TEST_CASE("one step commits only a few large messages") {
+  SessionFixture around;
+  const QueueRef queue = around.declare_queue("q");
+  const MessageRef large = message("large", 8 << 20);
+  UnfinishedCommit commit{kSelf, {3, 1}, {}};
+  for (int i = 0; i < 300; ++i) commit.publishes.push_back({large, {queue}});
+  around.context.work.refill();
+  continue_commit(commit, around.context);
+  CHECK(around.queue_commands.size() == 3);
 }
 
 TEST_CASE("a rollback discards its messages within the budget and publishes none") {

@@ -26,11 +26,11 @@ TEST_CASE("one of two disc nodes forces a recovery, and the other one follows wh
   CHECK(cluster.node(1).catalog->revision() == cluster.node(2).catalog->revision());
 }
 
-TEST_CASE("one of two disc nodes awaits a silent peer for nearly the whole wait limit") {
+TEST_CASE("one of two disc nodes awaits a silent peer for nine tenths of the wait limit") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc});
   cluster.node(1).frozen = true;
-  cluster.advance(cluster.settings.wait_limit_ms - 2000);
+  cluster.advance(cluster.settings.wait_limit_ms * 9 / 10 - 1000);
   CHECK(cluster.node(2).controller->generation().id == ControllerCluster::kGeneration);
   cluster.advance(1500);
   CHECK(cluster.node(2).controller->generation().id != ControllerCluster::kGeneration);

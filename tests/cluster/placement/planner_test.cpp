@@ -203,4 +203,18 @@ TEST_CASE("every layout without zones and partitions ends with copies that diffe
   }
 }
 
+TEST_CASE("a node gets only as many copies as fit on its disk, whatever the aim is") {
+  PlannerFixture planner(4);
+  planner.add("abc", QueueKind::with_members, 12);
+  SUBCASE("for missing members") {
+    for (LayoutQueue& queue : planner.layout.queues) queue.wanted_copies = 4;
+  }
+  SUBCASE("for a decommission") { planner.decommission('c'); }
+  SUBCASE("for a rebalance") {}
+  for (LayoutQueue& queue : planner.layout.queues) queue.bytes = 100;
+  planner.node('d').room_bytes = 299;
+  planner.plan();
+  CHECK(planner.copies().back() == 2);
+}
+
 }  // namespace warren::cluster

@@ -9,9 +9,9 @@ using namespace warren::server;
 namespace {
 
 FrameBytes frame(std::size_t bytes = 1) {
-  ByteBuffer buffer;
-  buffer.extend(bytes);
-  return std::make_shared<const ByteBuffer>(std::move(buffer));
+  auto output = std::make_shared<broker::session::Output>();
+  output->bytes().extend(bytes);
+  return output;
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ mirror::ReplicationBatch batch_with(QueueId queue, mirror::ReplicationId serial,
   broker::WalRecordWriter writer;
   writer.begin(std::move(buffer));
   for (Position position = 1; position <= count; ++position) writer.enqueue(queue, position, message("m", 900), kNever);
-  return {serial, 1, std::make_shared<const ByteBuffer>(writer.take()), true};
+  return {serial, 1, writer.take_for_peers(), true};
 }
 
 struct VerifyFixture : testing::MirroredHostFixture {

@@ -64,20 +64,33 @@ TEST_CASE("a node that is unreachable for the timeout is stalled, though nothing
   CHECK(windows.update(3001).recovered == Nodes{kOther});
 }
 
-TEST_CASE("a node that cannot keep up is stalled until it has caught up") {
+TEST_CASE("a node that makes progress is not stalled, however much is in flight") {
   PublishWindows windows(kSelf, 1, kTimeout_ms);
-  windows.charge(kRemoteShard, kStalledWindowBytes + 2);
-  windows.on_processed(kRemoteShard, 1);
-  CHECK(windows.update(1).stalled == Nodes{kOther});
-  windows.on_processed(kRemoteShard, kStalledWindowBytes / 2);
-  CHECK(windows.update(2).recovered.empty());
-  windows.on_processed(kRemoteShard, kStalledWindowBytes / 2);
-  CHECK(windows.update(3).recovered == Nodes{kOther});
+  windows.charge(kRemoteShard, 8 * kFloodedWindowBytes);
+  for (Instant now = 0; now < 5 * kTimeout_ms; now += kTimeout_ms / 100) {
+    windows.on_processed(kRemoteShard, 1);
+    CHECK(windows.update(now).stalled.empty());
+  }
+}
+
+TEST_CASE("an overloaded node holds up multiplying work, an unreachable one only when it is flooded") {
+  PublishWindows windows(kSelf, 1, kTimeout_ms);
+  windows.charge(kRemoteShard, kOverloadedWindowBytes);
+  CHECK_FALSE(windows.is_any_overwhelmed());
+  windows.charge(kRemoteShard, 1);
+  CHECK(windows.is_any_overwhelmed());
+  windows.set_unreachable({kOther});
+  CHECK_FALSE(windows.is_any_overwhelmed());
+  windows.charge(kRemoteShard, kFloodedWindowBytes);
+  CHECK(windows.is_any_overwhelmed());
+  windows.update(0);
+  REQUIRE(windows.update(kTimeout_ms).stalled == Nodes{kOther});
+  CHECK_FALSE(windows.is_any_overwhelmed());
 }
 
 TEST_CASE("the bytes that pile up during a pause do not stall a node") {
   PublishWindows windows(kSelf, 1, kTimeout_ms);
-  windows.charge(kRemoteShard, 2 * kStalledWindowBytes);
+  windows.charge(kRemoteShard, 2 * kFloodedWindowBytes);
   CHECK(windows.update(0).stalled.empty());
   CHECK(windows.is_flooded(kOther));
   for (const Instant now : {kTimeout_ms - 1, kTimeout_ms}) {
@@ -94,9 +107,9 @@ TEST_CASE("a publish waits for a stalled owner, and for a stalled mirror only if
   broker::QueueDefinition remote;
   remote.owner = kOther;
   CHECK_FALSE(windows.stalled_for(remote, true));
-  windows.charge(kRemoteShard, kStalledWindowBytes + 2);
-  windows.on_processed(kRemoteShard, 1);
-  windows.update(1);
+  windows.charge(kRemoteShard, 1);
+  windows.update(0);
+  windows.update(kTimeout_ms);
   CHECK(windows.stalled_for(remote, false) == kOther);
   CHECK(windows.stalled_for(own, true) == kOther);
   CHECK_FALSE(windows.stalled_for(own, false));
@@ -108,9 +121,9 @@ TEST_CASE("a publish to a queue with members waits for stalled ones only if the 
   own.type = broker::QueueType::quorum;
   own.owner = kSelf;
   own.mirrors = own.in_sync = {kOther, NodeId(3)};
-  windows.charge(kRemoteShard, kStalledWindowBytes + 2);
-  windows.on_processed(kRemoteShard, 1);
-  windows.update(1);
+  windows.charge(kRemoteShard, 1);
+  windows.update(0);
+  windows.update(kTimeout_ms);
   CHECK_FALSE(windows.stalled_for(own, true));
   own.group.edit().joining = {NodeId(3)};
   CHECK(windows.stalled_for(own, true) == kOther);

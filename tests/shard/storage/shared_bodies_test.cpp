@@ -14,10 +14,13 @@ using broker::StoredMessage;
 
 namespace {
 
-constexpr std::size_t kSharedBytesMin = 100;
+constexpr std::size_t kSharedBytesMin = broker::Message::kLargeBytes;
 
+// Each has a body of its own.
 MessageRef message_of(std::size_t body_bytes) {
-  return broker::make_message("", "key", std::string_view("\0\0", 2), std::string(body_bytes, 'b'), {});
+  broker::MessageBuilder builder("", "key", std::string_view("\0\0", 2), body_bytes, {});
+  builder.append(std::string(body_bytes, 'b'));
+  return builder.finish();
 }
 
 StoredMessage stored_message(const MessageRef& message, Position position, bool shared = true) {
@@ -50,14 +53,14 @@ TEST_CASE("a large body in several queues is stored separately, and written for 
   SharedBodies bodies(0);
   const MessageRef message = message_of(kSharedBytesMin);
   StoreJob first = chunk_job(1, {stored_message(message, 5)});
-  bodies.assign_bodies(first, 0, kSharedBytesMin);
+  bodies.assign_bodies(first, 0);
   REQUIRE(first.bodies.size() == 1);
   CHECK(first.bodies[0].message.get() == message.get());
   CHECK(first.writes[0].messages[0].shared_body == first.bodies[0].body);
   CHECK(first.bodies[0].body);
   // The last queue with the message.
   StoreJob second = chunk_job(2, {stored_message(message, 9, false)});
-  bodies.assign_bodies(second, 0, kSharedBytesMin);
+  bodies.assign_bodies(second, 0);
   CHECK(second.bodies.empty());
   CHECK(second.writes[0].messages[0].shared_body == first.bodies[0].body);
   CHECK(chunk_meta(bodies, {QueueId(1), 0, 5}).bodies == std::vector<BodyId>{first.bodies[0].body});
@@ -69,7 +72,7 @@ TEST_CASE("small bodies, and bodies in only one queue, are stored with their mes
   SharedBodies bodies(0);
   StoreJob job = chunk_job(
       1, {stored_message(message_of(kSharedBytesMin - 1), 1), stored_message(message_of(kSharedBytesMin), 2, false)});
-  bodies.assign_bodies(job, 0, kSharedBytesMin);
+  bodies.assign_bodies(job, 0);
   CHECK(job.bodies.empty());
   for (const StoredMessage& one : job.writes[0].messages) CHECK_FALSE(one.shared_body);
   CHECK(bodies.bodies() == 0);
@@ -80,7 +83,7 @@ TEST_CASE("place() only looks at the new chunks of a job") {
   const MessageRef message = message_of(kSharedBytesMin);
   StoreJob job = chunk_job(1, {stored_message(message, 1)});
   job.writes.push_back({ChunkKey{QueueId(2), 0, 1}, {stored_message(message, 1)}});
-  bodies.assign_bodies(job, 1, kSharedBytesMin);
+  bodies.assign_bodies(job, 1);
   CHECK_FALSE(job.writes[0].messages[0].shared_body);
   CHECK(job.writes[1].messages[0].shared_body);
 }
@@ -90,9 +93,9 @@ TEST_CASE("a chunk that replaces an erased one with the same key in one job keep
   const MessageRef former = message_of(kSharedBytesMin);
   const MessageRef both = message_of(kSharedBytesMin);
   StoreJob first = chunk_job(1, {stored_message(former, 1), stored_message(both, 2)});
-  bodies.assign_bodies(first, 0, kSharedBytesMin);
+  bodies.assign_bodies(first, 0);
   StoreJob second = chunk_job(1, {stored_message(both, 1), stored_message(message_of(kSharedBytesMin), 2)});
-  bodies.assign_bodies(second, 0, kSharedBytesMin);
+  bodies.assign_bodies(second, 0);
   second.erased_chunks = {{QueueId(1), 0, 1}};
   bodies.release(second);
   CHECK(second.erased_bodies == std::vector<BodyId>{first.bodies[0].body});
@@ -106,8 +109,8 @@ TEST_CASE("a body is erased with the last chunk that refers to it") {
   // Two messages of one chunk count as one reference.
   StoreJob first = chunk_job(1, {stored_message(message, 1), stored_message(message, 2)});
   StoreJob second = chunk_job(2, {stored_message(message, 1)});
-  bodies.assign_bodies(first, 0, kSharedBytesMin);
-  bodies.assign_bodies(second, 0, kSharedBytesMin);
+  bodies.assign_bodies(first, 0);
+  bodies.assign_bodies(second, 0);
   StoreJob erase = erase_job({{QueueId(1), 0, 1}, {QueueId(7), 0, 1}});
   bodies.release(erase);
   CHECK(erase.erased_bodies.empty());
@@ -124,52 +127,43 @@ TEST_CASE("a message whose body was erased is written again, with another id") {
   SharedBodies bodies(0);
   const MessageRef message = message_of(kSharedBytesMin);
   StoreJob first = chunk_job(1, {stored_message(message, 1)});
-  bodies.assign_bodies(first, 0, kSharedBytesMin);
+  bodies.assign_bodies(first, 0);
   StoreJob erase = erase_job({{QueueId(1), 0, 1}});
   bodies.release(erase);
   REQUIRE(erase.erased_bodies.size() == 1);
   StoreJob second = chunk_job(2, {stored_message(message, 1)});
-  bodies.assign_bodies(second, 0, kSharedBytesMin);
+  bodies.assign_bodies(second, 0);
   REQUIRE(second.bodies.size() == 1);
   CHECK(second.bodies[0].body > first.bodies[0].body);
   StoreJob third = chunk_job(3, {stored_message(message, 1, false)});
-  bodies.assign_bodies(third, 0, kSharedBytesMin);
+  bodies.assign_bodies(third, 0);
   CHECK(third.writes[0].messages[0].shared_body == second.bodies[0].body);
 }
 
-TEST_CASE("a message that is in no queue any more is forgotten, and its body stays") {
+TEST_CASE("bodies that have left memory are forgotten, and their records stay") {
   SharedBodies bodies(0);
-  MessageRef message = message_of(kSharedBytesMin);
-  {
-    StoreJob job = chunk_job(1, {stored_message(message, 1)});
-    bodies.assign_bodies(job, 0, kSharedBytesMin);
+  for (Position position = 1; position <= 100; ++position) {
+    StoreJob job = chunk_job(1, {stored_message(message_of(kSharedBytesMin), position)});
+    bodies.assign_bodies(job, 0);
+    CHECK(job.bodies.size() == 1);
   }
-  bodies.evict();
-  CHECK(bodies.remembered() == 1);
-  message = {};
-  bodies.evict();
-  CHECK(bodies.remembered() == 0);
-  CHECK(bodies.bodies() == 1);
-  StoreJob erase = erase_job({{QueueId(1), 0, 1}});
+  CHECK(bodies.remembered() <= 16);
+  CHECK(bodies.bodies() == 100);
+  StoreJob erase = erase_job({{QueueId(1), 0, 1}, {QueueId(1), 0, 100}});
   bodies.release(erase);
-  CHECK(erase.erased_bodies.size() == 1);
+  CHECK(erase.erased_bodies.size() == 2);
 }
 
-TEST_CASE("the size of remembered bodies is limited, and the oldest is forgotten first") {
+TEST_CASE("a body of any size is written once for a message and those that are derived from it") {
   SharedBodies bodies(0);
-  std::vector<MessageRef> messages;
-  for (std::uint64_t i = 0; i < 5; ++i) {
-    messages.push_back(message_of(kRememberedBodyBytesMax / 4));
-    StoreJob job = chunk_job(1, {stored_message(messages[i], i + 1)});
-    bodies.assign_bodies(job, 0, kSharedBytesMin);
-  }
-  CHECK(bodies.remembered() == 4);
-  CHECK(bodies.bodies() == 5);
-  for (std::uint64_t i = 0; i < 5; ++i) {
-    StoreJob job = chunk_job(2, {stored_message(messages[i], i + 1, false)});
-    bodies.assign_bodies(job, 0, kSharedBytesMin);
-    CHECK(static_cast<bool>(job.writes[0].messages[0].shared_body) == (i != 0));
-  }
+  const MessageRef message = message_of(20 << 20);
+  StoreJob first = chunk_job(1, {stored_message(message, 1)});
+  bodies.assign_bodies(first, 0);
+  StoreJob second = chunk_job(2, {stored_message(broker::with_traits(*message, {.dead_lettered = true}), 1)});
+  bodies.assign_bodies(second, 0);
+  CHECK(second.bodies.empty());
+  CHECK(second.repeated_bytes == 20 << 20);
+  CHECK(second.writes[0].messages[0].shared_body == first.bodies[0].body);
 }
 
 TEST_CASE("each shard gives its own ids, above those that recovery found") {
@@ -178,14 +172,14 @@ TEST_CASE("each shard gives its own ids, above those that recovery found") {
   const MessageRef message = message_of(kSharedBytesMin);
   StoreJob of_zero = chunk_job(1, {stored_message(message, 1)});
   StoreJob of_three = chunk_job(1, {stored_message(message, 1)});
-  zero.assign_bodies(of_zero, 0, kSharedBytesMin);
-  three.assign_bodies(of_three, 0, kSharedBytesMin);
+  zero.assign_bodies(of_zero, 0);
+  three.assign_bodies(of_three, 0);
   CHECK(shard_of(of_zero.bodies[0].body) == 0);
   CHECK(shard_of(of_three.bodies[0].body) == 3);
   SharedBodies later(3);
   later.restore(RecoveredBodies{of_three.bodies[0].body.value + 41, {}});
   StoreJob next = chunk_job(1, {stored_message(message, 1)});
-  later.assign_bodies(next, 0, kSharedBytesMin);
+  later.assign_bodies(next, 0);
   CHECK(next.bodies[0].body.value == of_three.bodies[0].body.value + 42);
 }
 

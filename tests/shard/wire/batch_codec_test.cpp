@@ -212,4 +212,38 @@ TEST_CASE("a numbered publish keeps what the queue needs to recognise a repeat")
   CHECK(publish.repeats_from == Epoch(3));
 }
 
+TEST_CASE("a large body crosses once with shared bodies, and otherwise in the form of version 0.4") {
+  const broker::MessageRef first = sample_message(std::string(100'000, 'l'));
+  const broker::MessageRef letter = broker::derive_message("dead", "key", first->properties(), *first, {});
+  const auto records_of = [&](broker::WalRecordWriter::LargeMessages large_messages) {
+    broker::WalRecordWriter writer(large_messages);
+    writer.begin({});
+    writer.enqueue(kQueue.id, 1, letter, kNever);
+    writer.removed(kQueue.id, 9, 9);
+    writer.enqueue(kQueue.id, 2, first, 5);
+    return writer.take_for_peers();
+  };
+  ShardBatch batch = batch_with(enqueue(first));
+  batch.replication.push_back(
+      {kQueue, mirror::ReplicationBatch{1, 1, records_of(broker::WalRecordWriter::LargeMessages::copied)}});
+  const std::string former = encoded(batch);
+  std::get<mirror::ReplicationBatch>(batch.replication[0].content).records =
+      records_of(broker::WalRecordWriter::LargeMessages::referred);
+  CHECK(encoded(batch) == former);
+
+  batch.shares_bodies = true;
+  const std::string bytes = encoded(batch);
+  CHECK(bytes.size() < 101'000);
+  ShardBatch back = encode_and_decode(batch);
+  CHECK(encoded(back) == former);
+  const auto& referred = std::get<mirror::ReplicationBatch>(back.replication[0].content).records->messages;
+  CHECK(referred[1].message.get() == std::get<broker::Enqueue>(back.queue_commands[0].command).message.get());
+  for (std::size_t at = 100'000; at < bytes.size(); ++at) {
+    CHECK_FALSE(is_valid(bytes.substr(0, at)));
+    std::string corrupt = bytes;
+    corrupt[at] = static_cast<char>(corrupt[at] + 1);
+    (void)is_valid(corrupt);
+  }
+}
+
 }  // namespace warren::batch_codec_test

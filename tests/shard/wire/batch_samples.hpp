@@ -62,8 +62,10 @@ class BatchPrinter {
     if (reference) return message(reference);
     text_ += " none";
   }
-  void bytes_or_none(const std::shared_ptr<const ByteBuffer>& bytes) {
-    text_ += bytes == nullptr ? " none" : fmt::format(" '{}'", bytes->view());
+  void records(const broker::PeerRecordsRef& records) {
+    text_ += records == nullptr ? " none" : fmt::format(" '{}'", records->bytes.view());
+    if (records != nullptr)
+      for (const broker::ReferredMessage& one : records->messages) message(one.message);
   }
   void ranges(const std::vector<broker::PositionRange>& ranges) {
     for (const broker::PositionRange& range : ranges) text_ += fmt::format(" {}-{}", range.first, range.last);
@@ -169,8 +171,8 @@ inline ShardBatch sample_batch() {
   batch.session_messages.push_back({kSession, DirectReply{kChannel, ~0ull, sample_message("reply")}});
   batch.session_messages.push_back({kSession, ReplyConsumerCheck{kChannel, 123, kSession, {1, 2}}});
   batch.session_messages.push_back({kSession, ReplyConsumerStatus{kChannel, true}});
-  auto records = std::make_shared<ByteBuffer>();
-  records->append("records");
+  auto records = std::make_shared<broker::PeerRecords>();
+  records->bytes.append("records");
   batch.replication.push_back({kQueue, mirror::StartReplication{5}});
   batch.replication.push_back({kQueue, mirror::ReplicationBatch{5, 1, records, false}});
   batch.replication.push_back({kQueue, mirror::ReplicationBatch{5, 2, nullptr, true, 9, 300}});

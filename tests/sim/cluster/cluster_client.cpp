@@ -18,6 +18,7 @@ constexpr std::string_view kConsumer = "c";
 constexpr std::uint16_t kPrefetch = 3;
 // With mirrored queues, bodies have padding, so that messages are paged out.
 constexpr std::uint64_t kPaddingMax = 300;
+constexpr std::size_t kLargeBodyEach = 16;
 constexpr char kPadding = '.';
 constexpr std::uint64_t kExpiryMsMax = 400;
 constexpr std::int32_t kUnreachedDeliveryLimit = 1'000'000;
@@ -218,6 +219,7 @@ void ClusterClient::publish_to(const Member& server, std::size_t queue) {
   unconfirmed_.emplace(++published_, Unconfirmed{message, sim_.now});
   std::string body = fmt::format("{}", message);
   if (mirrors_ != nullptr) body.append(rng_.below(kPaddingMax), kPadding);
+  if (mirrors_ != nullptr && message % kLargeBodyEach == 0) body.append(broker::Message::kLargeBytes, kPadding);
   sim_.log("g{} publishes {} to {}", number_, message, entities[queue].name);
   wire_->publish(kChannel, {.exchange = "", .routing_key = entities[queue].name, .mandatory = true},
                  transient ? kTransient : kPersistent, body);

@@ -197,6 +197,8 @@ void World::start(Member& member) {
   if (processes_ % 3 == 0) settings.step_units = member.busy ? 40 : 500;
   // In every second process a few deliveries fill the window to another node.
   if (processes_ % 2 == 0) settings.bulk_window_bytes = 256;
+  // In every fourth process a few messages fill a batch for another node.
+  if (processes_ % 4 == 1) settings.peer_batch_bytes = 400;
   settings.initial_commands = definitions();
   settings.storage = storage_plan_.node;
   settings.storage.enabled = true;

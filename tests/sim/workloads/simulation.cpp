@@ -47,7 +47,6 @@ StoragePlan Simulation::plan_storage(const Mix& mix, Rng& rng) {
   plan.node.ready_bytes = 1000 + rng.below(8000);
   plan.node.unacked_bytes = rng.below(8000);
   plan.node.chunk_bytes = 200 + rng.below(2000);
-  plan.node.shared_body_bytes = 20 + rng.below(200);
   plan.node.job_bytes = 500 + rng.below(8000);
   plan.node.read_ahead_bytes = 200 + rng.below(4000);
   plan.node.unsynced_bytes_max = 2000 + rng.below(20000);

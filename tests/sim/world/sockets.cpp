@@ -12,14 +12,10 @@ constexpr std::size_t kOutputSlackBytes = 4 << 20;
 constexpr Micros kStallMax = 400 * kMilli;
 
 void append_output(Stream& to, const broker::session::Output& output) {
-  const std::string_view bytes = output.bytes().view();
-  std::size_t at = 0;
-  for (const broker::session::BodySlice& piece : output.slices()) {
-    to.append(bytes.substr(at, piece.offset - at));
-    to.append(piece.message->body().substr(piece.first, piece.bytes));
-    at = piece.offset;
-  }
-  to.append(bytes.substr(at));
+  output.for_each_piece([&to](std::string_view piece) {
+    to.append(piece);
+    return true;
+  });
 }
 
 }  // namespace

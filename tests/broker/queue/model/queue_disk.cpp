@@ -2,6 +2,7 @@
 
 #include "broker/queue/storage/erases.hpp"
 #include "broker/queue/storage/message_codec.hpp"
+#include "tests/broker/queue/storage/recorded.hpp"
 
 namespace warren::broker::testing {
 namespace {
@@ -11,7 +12,7 @@ MessageRef read_back(const Message& message) {
   ByteBuffer bytes;
   append_message(bytes, message);
   VarintReader reader(bytes.view());
-  return read_message(reader);
+  return broker::testing::read_message(reader);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "base/limits.hpp"
 #include "broker/queue/storage/message_codec.hpp"
+#include "tests/broker/queue/storage/recorded.hpp"
 
 namespace warren::body_elsewhere_test {
 
@@ -45,11 +46,11 @@ TEST_CASE("a record can have the id of a shared body instead of the body") {
 TEST_CASE("a record with a shared body is invalid where a message must contain its body") {
   const std::string bytes = encoded_message(BodyId(42));
   VarintReader reader(bytes);
-  CHECK_FALSE(read_message(reader));
+  CHECK_FALSE(broker::testing::read_message(reader));
   CHECK_FALSE(reader.ok());
   VarintReader other(bytes);
-  MessageSummary summary;
-  CHECK_FALSE(skip_message(other, summary));
+  MessageParts parts;
+  CHECK_FALSE(read_message_head(other, parts));
   CHECK_FALSE(other.ok());
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/rng.hpp"
 #include "tests/broker/queue/storage/bytes.hpp"
+#include "tests/broker/queue/storage/recorded.hpp"
 
 namespace warren::message_codec_test {
 
@@ -39,16 +40,11 @@ TEST_CASE("a decoded message equals the encoded one") {
     const MessageRef message = random_message(rng);
     const std::string bytes = encoded_message(*message) + "rest";
     VarintReader reader(bytes);
-    const MessageRef again = read_message(reader);
+    const MessageRef again = broker::testing::read_message(reader);
     REQUIRE(again);
     CHECK(same_message(*again, *message));
     CHECK(reader.offset() == bytes.size() - 4);
-    VarintReader other(bytes);
-    MessageSummary summary;
-    REQUIRE(skip_message(other, summary));
-    CHECK(other.offset() == bytes.size() - 4);
-    CHECK(summary.priority == message->traits().priority);
-    CHECK(summary.body_bytes == message->body_bytes());
+    CHECK(message_record_bytes(*message) == bytes.size() - 4);
   }
 }
 
@@ -57,11 +53,8 @@ TEST_CASE("a truncated record is invalid") {
       encoded_message(*make_message("ex", "key", literal("\x00\x00"), "body", {.expiration_ms = 200}));
   for (std::size_t length = 0; length < bytes.size(); ++length) {
     VarintReader reader(std::string_view(bytes).substr(0, length));
-    CHECK_FALSE(read_message(reader));
+    CHECK_FALSE(broker::testing::read_message(reader));
     CHECK_FALSE(reader.ok());
-    VarintReader other(std::string_view(bytes).substr(0, length));
-    MessageSummary summary;
-    CHECK_FALSE(skip_message(other, summary));
   }
 }
 
@@ -72,7 +65,7 @@ TEST_CASE("sizes beyond the end of the record allocate no memory") {
        {literal("\x00\x00") + huge + literal("\x00\x00\x00"), literal("\x00\x00\x00") + huge + literal("\x00\x00"),
         literal("\x00\x00") + huge + huge + literal("\x00\x00"), literal("\x00\x00\x00\x00\xff\x00")}) {
     VarintReader reader(bytes);
-    CHECK_FALSE(read_message(reader));
+    CHECK_FALSE(broker::testing::read_message(reader));
   }
 }
 
@@ -82,7 +75,7 @@ TEST_CASE("random bytes are rejected or decoded, and never read beyond their end
   for (int round = 0; round < 20'000; ++round) {
     const std::string bytes = random_bytes(rng, 40);
     VarintReader reader(bytes);
-    const MessageRef message = read_message(reader);
+    const MessageRef message = broker::testing::read_message(reader);
     CHECK(reader.offset() <= bytes.size());
     CHECK(static_cast<bool>(message) == reader.ok());
     read += static_cast<bool>(message);

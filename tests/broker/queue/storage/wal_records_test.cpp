@@ -35,11 +35,8 @@ std::vector<std::string> read_lines(std::string_view chunk, bool* ok = nullptr) 
     line += " " + std::to_string(record->queue.value) + ":" + std::to_string(record->first) + "-" +
             std::to_string(record->last);
     if (record->tag == RecordTag::delivered) line += " level " + std::to_string(record->level);
-    if (!record->message.empty() && (record->tag == RecordTag::enqueue || record->tag == RecordTag::enqueue_same)) {
-      VarintReader reader(record->message);
-      const MessageRef message = read_message(reader);
-      REQUIRE(message);
-      CHECK(reader.at_end());
+    if (record->has_message()) {
+      const MessageRef message = record->message.build();
       line += " " + std::string(message->body());
       if (record->deadline != kNever) line += " until " + std::to_string(record->deadline);
     }
@@ -89,6 +86,60 @@ TEST_CASE("a message for several queues is written once") {
   const std::string body(500, 's');
   CHECK(read_lines(take_bytes(writer)) ==
         Lines{"enqueue 1:1-1 " + body, "again 2:1-1 " + body + " until 100", "again 2:2-2 " + body});
+}
+
+TEST_CASE("large messages are written once each, in whatever order their queues come") {
+  const std::vector<MessageRef> messages{small_message(std::string(5000, 'a')), small_message(std::string(5000, 'b'))};
+  const std::vector<MessageRef> of_other_queues = messages;
+  WalRecordWriter writer;
+  writer.begin({});
+  for (const QueueId queue : {kOne, kTwo})
+    for (const Position position : {1, 2}) writer.enqueue(queue, position, messages[position - 1], kNever);
+  CHECK(writer.bytes() < 10'100);
+  CHECK(read_lines(take_bytes(writer)).back() == "again 2:2-2 " + std::string(5000, 'b'));
+}
+
+TEST_CASE("messages with the same large body have it once, but only with the feature for that") {
+  const MessageRef first = small_message(std::string(5000, 'c'));
+  const MessageRef second = derive_message("dead", "letter", first->properties(), *first, {.dead_lettered = true});
+  using enum WalRecordWriter::LargeMessages;
+  for (const auto large_messages : {copied, shared}) {
+    WalRecordWriter writer(large_messages);
+    writer.begin({});
+    writer.enqueue(kOne, 1, first, kNever);
+    writer.enqueue(kTwo, 7, second, 100);
+    const std::string bytes = take_bytes(writer);
+    CHECK(bytes.size() / 5000 == (large_messages == shared ? 1 : 2));
+    WalRecordReader reader(bytes);
+    REQUIRE(reader.next() != nullptr);
+    const WalRecord* record = reader.next();
+    REQUIRE(record != nullptr);
+    CHECK(record->tag == (large_messages == shared ? RecordTag::enqueue_same_body : RecordTag::enqueue));
+    CHECK((record->queue == kTwo && record->first == 7 && record->deadline == 100));
+    const MessageRef read = record->message.build();
+    CHECK((read->exchange() == "dead" && read->traits().dead_lettered && read->body() == first->body()));
+    WalRecordReader truncated(std::string_view(bytes).substr(0, bytes.size() - 1));
+    CHECK((truncated.next() != nullptr && truncated.next() == nullptr && !truncated.ok()));
+  }
+}
+
+TEST_CASE("records for peers refer to large messages, and their reader returns the same objects") {
+  const MessageRef small = small_message("s");
+  const MessageRef large = small_message(std::string(5000, 'd'));
+  const std::vector<MessageRef> messages{small, large, small, large};
+  WalRecordWriter writer(WalRecordWriter::LargeMessages::referred);
+  writer.begin({});
+  for (std::size_t i = 0; i < messages.size(); ++i) writer.enqueue(kOne, i + 1, messages[i], kNever);
+  const PeerRecordsRef records = writer.take_for_peers();
+  CHECK(records->bytes.size() < 100);
+  CHECK(records->whole_bytes() > 10'000);
+  WalRecordReader reader(*records);
+  for (const MessageRef& message : messages) {
+    const MessageRef read = reader.next()->message.build();
+    CHECK(read->body() == message->body());
+    CHECK((read.get() == message.get()) == message->is_large());
+  }
+  CHECK((reader.next() == nullptr && reader.ok()));
 }
 
 TEST_CASE("a record refers only to messages in its own batch") {
@@ -250,9 +301,10 @@ TEST_CASE("random bytes never lead outside the batch") {
     WalRecordReader walk(chunk);
     while (const WalRecord* record = walk.next()) {
       ++records;
-      if (record->message.empty()) continue;
-      CHECK(record->message.data() >= chunk.data());
-      CHECK(record->message.data() + record->message.size() <= chunk.data() + chunk.size());
+      if (!record->has_message()) continue;
+      const std::string_view body = record->message.parts().body;
+      CHECK(body.data() >= chunk.data());
+      CHECK(body.data() + body.size() <= chunk.data() + chunk.size());
     }
   }
   CHECK(records > 10'000);

@@ -55,4 +55,23 @@ TEST_CASE("new definitions beyond a limit are rejected, and existing ones may be
         "cannot declare exchange 'x' in vhost '/': exchange limit of 3 is reached");
 }
 
+TEST_CASE("the definitions of a vhost count with their arguments, and free their share when they are deleted") {
+  OneVhost world;
+  const std::size_t empty_bytes = world.catalog.topology_bytes(world.vhost);
+  const DefinitionLimits limits{.vhost_bytes = empty_bytes + 30'000};
+  const auto binding = [&](const char* key) {
+    return Bind{world.vhost, "x", DestinationKind::queue,
+                "q",         key, {{{"big", std::string_view(std::string(10'000, 'b'))}}}};
+  };
+  for (const Command& command : {world.queue("q"), world.exchange("x"), Command(binding("one"))}) {
+    CHECK(world.error(limits, command).empty());
+    REQUIRE(world.catalog.apply(command).ok());
+  }
+  CHECK(world.error(limits, binding("one")).empty());
+  CHECK(world.error(limits, binding("two")).starts_with("the definitions of vhost '/' would exceed their limit"));
+  CHECK_FALSE(world.error(limits, SetParameter{"/", "shovel", "s", std::string(10'000, '1')}).empty());
+  REQUIRE(world.catalog.apply(DeleteQueue{world.catalog.find_queue(world.vhost, "q")->ref.id}).ok());
+  CHECK(world.catalog.topology_bytes(world.vhost) < empty_bytes + 1000);
+}
+
 }  // namespace warren::definition_limits_test

@@ -27,14 +27,10 @@ shovel::Environment environment_of(const shard::Shard& shard, std::uint64_t seed
 }  // namespace
 
 void append_output(std::string& to, const broker::session::Output& output) {
-  const std::string_view bytes = output.bytes().view();
-  std::size_t at = 0;
-  for (const broker::session::BodySlice& piece : output.slices()) {
-    to.append(bytes.substr(at, piece.offset - at));
-    to.append(piece.message->body().substr(piece.first, piece.bytes));
-    at = piece.offset;
-  }
-  to.append(bytes.substr(at));
+  output.for_each_piece([&to](std::string_view piece) {
+    to.append(piece);
+    return true;
+  });
 }
 
 // ---- the lone broker ----

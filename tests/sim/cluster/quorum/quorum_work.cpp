@@ -72,9 +72,8 @@ void QuorumWork::observe(const Member& member, ShardIndex index, const shard::Sh
     while (const broker::WalRecord* record = reader.next()) {
       if (record->tag == broker::RecordTag::stamp)
         stamps_.on_stamp(member.identity.self, record->queue, record->copy.stamp);
-      if (record->tag != broker::RecordTag::enqueue) continue;
-      broker::VarintReader bytes(record->message);
-      if (const auto publish = on_written(member, *broker::read_message(bytes)))
+      if (!record->has_message()) continue;
+      if (const auto publish = on_written(member, *record->message.build()))
         wal.unsynced.emplace_back(wal.last_write, *publish);
     }
   }

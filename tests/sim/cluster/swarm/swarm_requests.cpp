@@ -209,6 +209,10 @@ void SwarmChannel::publish_one(const Member& server, std::optional<std::size_t> 
   amqp::encode_properties(choose_properties(message), properties);
   std::string body = fmt::format("{}.", number);
   body.resize(std::max<std::size_t>(body.size(), shared_.rng.below(kBodyBytesMax)), '.');
+  // The limits in bytes are made for small bodies.
+  constexpr std::size_t kLargeBodyEach = 5;
+  const bool has_byte_limits = shared_.features.has("max-length-bytes") || shared_.features.has("x-max-length-bytes");
+  if (number % kLargeBodyEach == 0 && !has_byte_limits) body.append(broker::Message::kLargeBytes, '.');
   message.body_bytes = body.size();
   const std::string& name = history.queues[queue].declaration.name;
   const std::string_view exchange_name = exchange ? history.exchanges[*exchange].name : std::string_view();

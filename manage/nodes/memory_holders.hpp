@@ -1,0 +1,38 @@
+// Finds out who holds the memory of a shard whose node is short of it, for the rule memory_holder of doctor.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "broker/catalog/catalog.hpp"
+#include "manage/core/problem.hpp"
+
+namespace warren::manage {
+
+// Sums by vhost, because a thousand small holders are as bad as a large one, and names the largest of each.
+class MemoryHolders {
+ public:
+  // The messages that a queue or mirror has in memory. A body that several queues share counts in each.
+  void add_queue(const broker::QueueDefinition& queue, std::uint64_t bytes);
+  // The incomplete messages and open transactions of a connection.
+  void add_connection(VhostId vhost, std::string_view name, std::uint64_t bytes);
+  // Reports each use by a vhost that reaches `bytes_min`, and its definitions likewise.
+  void report(const broker::Catalog& catalog, std::string_view node, std::uint64_t bytes_min,
+              ProblemList& problems) const;
+
+ private:
+  struct Use {
+    std::uint64_t bytes = 0;
+    std::uint64_t largest_bytes = 0;
+    std::string largest_name;
+
+    void add(std::string_view name, std::uint64_t more);
+  };
+
+  std::map<VhostId, Use> queues_;
+  std::map<VhostId, Use> connections_;
+};
+
+}  // namespace warren::manage

@@ -1,0 +1,73 @@
+#include "shard/queues/dead_letter_lines.hpp"
+
+#include <doctest/doctest.h>
+
+#include "tests/broker/queue/queue_fixture.hpp"
+
+namespace warren::dead_letter_lines_test {
+
+using namespace warren::shard;
+using broker::testing::message;
+
+namespace {
+
+struct Lines {
+  void add(std::uint64_t queue, const broker::MessageRef& dead) {
+    lines.add(DeadLetterLines::Released{{dead, QueueId(queue)}, nullptr});
+  }
+  // Returns the sources of the letters of one step, each of which goes to this many queues.
+  std::vector<std::uint64_t> step(const DeadLetterLines::Conditions& conditions, std::size_t targets = 1) {
+    lines.begin_step(conditions);
+    std::vector<std::uint64_t> sources;
+    while (const auto dead = lines.take_next()) {
+      sources.push_back(DeadLetterLines::source_of(*dead).value);
+      lines.pay(std::get<DeadLetterLines::Released>(*dead).letter.message, targets);
+    }
+    lines.check_invariants();
+    return sources;
+  }
+
+  DeadLetterLines lines;
+};
+
+using Sources = std::vector<std::uint64_t>;
+
+}  // namespace
+
+TEST_CASE_FIXTURE(Lines, "letters with the same large body leave in one step only if the cluster shares bodies") {
+  const broker::MessageRef large = message("large", 5 << 20);
+  for (std::uint64_t queue = 1; queue <= 100; ++queue) add(queue, large);
+  CHECK(step({.shares_bodies = false}).size() == 1);
+  CHECK(step({.shares_bodies = true}).size() == 99);
+  CHECK_FALSE(lines.has_turns());
+}
+
+TEST_CASE_FIXTURE(Lines, "a letter pays for each of its queues, and the lines take turns") {
+  for (const std::uint64_t queue : {1, 1, 1, 2}) add(queue, message("small", 1000));
+  CHECK(step({.allowance_bytes = 100'000}, 50) == Sources{1, 2});
+  CHECK_FALSE(lines.may_pass(QueueId(3), *message("small", 1)));
+  lines.begin_step({});
+  CHECK(lines.may_pass(QueueId(3), *message("small", 1)));
+  CHECK_FALSE(lines.may_pass(QueueId(1), *message("small", 1)));
+  CHECK(step({}) == Sources{1, 1});
+}
+
+TEST_CASE_FIXTURE(Lines, "during a congestion only the queues with few dead messages continue") {
+  add(1, message("heavy", 1 << 20));
+  add(2, message("light", 100));
+  CHECK(step({.is_congested = true}) == Sources{2});
+  CHECK_FALSE(lines.has_turns());
+  CHECK(lines.take_first_of(QueueId(1)));
+  CHECK_FALSE(lines.has_line(QueueId(1)));
+}
+
+TEST_CASE_FIXTURE(Lines, "only dead letters that die again count towards the limit of cycles") {
+  add(1, message("first", 100));
+  CHECK(lines.repeated_bytes() == 0);
+  add(1, message("again", 100, {.recent_deaths = 1}));
+  CHECK(lines.repeated_bytes() > 100);
+  step({});
+  CHECK(lines.repeated_bytes() == 0);
+}
+
+}  // namespace warren::dead_letter_lines_test
