@@ -23,6 +23,8 @@ CONFORMANCE_JOBS = 6
 # If CI is set, pytest explains a failed comparison with a complete diff, which takes minutes for long lists of messages.
 PYTEST = f"env -u CI {sys.executable} -m pytest -p tests.runner.outcomes -q -rN"
 SHOVELS_REFERENCE = "tests/scenarios/shovels/test_reference_rabbitmq.py"  # needs RabbitMQ 3.13 and 4, which only --all installs
+MEMORY_LIMIT = "tests/scenarios/bounds/test_memory_limit.py"  # writes about 25 GB
+TENANT_FUZZER = "tests/scenarios/bounds/test_tenant.py -k random"
 CLANG_TIDY = f"{sys.executable} -m tests.tidy.clang_tidy"
 UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster", "manage", "shard", "server")]
 THREADED_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "shard", "server")]  # the others test state machines
@@ -112,6 +114,7 @@ def continuous():
         Step("site", f"{PYTEST} tests/docs/test_site.py", "compute", ("install-site",)),
         live("examples", f"{PYTEST} -n 3 tests/examples", "install-examples"),
         scenarios("doctor"),
+        scenarios("bounds", jobs=2, options=f"--ignore {MEMORY_LIMIT}"),
         scenarios("administration", "install-web"),
         scenarios("web", "install-web", "build-tools"),
         Step("clang-tidy-changed", f"{CLANG_TIDY} --changed --cpu-seconds 60", "compute", ("install-clang-tidy", "build")),
@@ -130,7 +133,7 @@ def remaining():
         # Debian has no Helm. It comes from conda-forge, like RabbitMQ, and --ci needs nothing from there.
         Step("install-helm", "tests/scenarios/helm/install.sh", "install"),
         build("build-mutants", "mutants", f"{SIMULATORS} tests/broker-tests tests/cluster-tests tests/shard-tests"),
-        Step("build-simulators-asan", f"tools/build asan {SIMULATORS}", "build", ("build-asan",), 3600),
+        Step("build-simulators-asan", f"tools/build asan warren warrenctl {SIMULATORS}", "build", ("build-asan",), 3600),
         Step("build-tsan", tsan, "build", ("install-clang",), 3600),
         Step("build-package", "tools/package", "build", limit_s=3600),
         Step("build-next-version", "tests/scenarios/upgrade/run.sh --build-only", "build", limit_s=3600),
@@ -144,6 +147,8 @@ def remaining():
         # The sanitizer never frees its own memory, so a memory alarm would not end. Two steps with TSan's nodes starve each other.
         conformance("conformance-tsan", "--shards 3 -m 'not frees_memory'", "build-tsan", "lanes-tsan", environment="WARREN_BUILD=build/tsan "),
         live("lanes-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/cluster/test_lanes.py", "build-tsan"),
+        calm(Step("memory-limit", f"{PYTEST} {MEMORY_LIMIT}", "nodes", ("build",), 3600)),
+        live("tenant-asan", f"WARREN_BUILD=build/asan {PYTEST} {TENANT_FUZZER} --fuzz-seconds 600 --seed {first_fresh_seed()}", "build-simulators-asan"),
         scenarios("helm", "install-helm"),
         live("differential", f"{PYTEST} tests/differential/test_differences.py", "install-rabbitmq"),
         Step("everyday-events", f"{PYTEST} tests/differential/everyday/test_events.py", "nodes", ("build", "install-rabbitmq"), 3600),
