@@ -11,7 +11,7 @@ from tests.support.registry.http_client import SERVICES, Http
 from tests.support.registry.nodes import STEADY, RegistryNode, start_all
 from tests.support.waiting import wait_for
 
-OLD, NEW = "the old secret", "the new secret"
+OLD, NEW = "the old secret of the cluster", "the new secret of the cluster"
 
 
 def write_secrets(node, *secrets):
