@@ -1,7 +1,9 @@
 """Clusters of the latest release and of the next version, which is the last commit (run.sh)."""
 
+import collections
 import os
 import pathlib
+import random
 
 import pytest
 
@@ -11,6 +13,7 @@ from tests.support.load import Consumer, History, Publisher
 from tests.support.mirrored import declared, drained, queue_nodes
 from tests.support.paths import BUILD
 from tests.support.speed import check_speed
+from tests.support.tenant import products
 from tests.support.waiting import wait_for
 
 BASELINE = pathlib.Path(os.environ.get("WARREN_BASELINE", "")).resolve()
@@ -78,6 +81,27 @@ def test_upgrade_and_downgrade_under_load_lose_nothing(cluster):
     slowest = max(publisher.slowest for publisher in publishers)
     print(f"{history.summary()}; longest pause {pause:.2f} s, slowest confirm {slowest:.2f} s")
     check_speed("the longest wait of a publisher", max(pause, slowest), 1.0)
+
+
+def test_large_bodies_pass_between_versions(cluster):
+    """Fanouts and their dead letters are shared only in forms that each version reads, from the network and the disk."""
+    a, b, c = members = with_messages(baseline_cluster(cluster))
+    channel = products.confirming(c, {})
+    products.call(channel, "queue.declare", queue="dead", durable=True, arguments=products.QUORUM)
+    expiring = {"x-message-ttl": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}
+    sources = products.declare_many(members, {}, 6, products.QUORUM | expiring)
+    expected = []
+    for version, node in [(NEXT, a), (NEXT, b), (BASELINE, a), (BASELINE, b), (NEXT, c), (NEXT, a), (NEXT, b), (NEXT, c)]:
+        replace(node, version, "kept")
+        for member in members:
+            body = random.randbytes(300_000)
+            channel = products.confirming(member, {})
+            products.publish(channel, body, exchange="amq.fanout")
+            expected += [body] * len(sources)
+        wait_for(lambda channel=channel: products.count_of(channel, "dead") >= len(expected), what="the letters arrive")
+    # A letter whose source moves before its ack arrives twice.
+    arrived = collections.Counter(drained(a, "dead"))
+    assert arrived.keys() == set(expected) and min(arrived.values()) >= len(sources), sorted(arrived.values())
 
 
 def test_features_wait_for_all_members(cluster):
