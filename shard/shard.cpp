@@ -33,14 +33,15 @@ std::size_t spare_capacity(const QueueHost& queues, QueueId id, Instant now) {
   return partition == nullptr ? 0 : partition->spare_capacity(now);
 }
 
-// A new copy passes through the WAL, whose files stay. And a disk that the planner has filled to the brim would raise
-// its alarm with the next publishes. So the limit of free space counts twice, or once with all of the WALs if that is
-// more.
+// A new copy passes through the WAL, whose files stay: that takes its size once more, but at most that of all WALs. And
+// a disk that the planner has filled to the brim would raise its alarm with the next publishes, so the limit of free
+// space is kept twice.
 std::uint64_t room_for_copies(std::uint64_t free_bytes, const ShardSettings& settings) {
   const std::uint64_t wal_bytes =
       settings.storage.segment_bytes * (settings.storage.segments_kept + 3) * settings.shards;
-  const std::uint64_t reserve = settings.disk_free_limit_bytes + std::max(settings.disk_free_limit_bytes, wal_bytes);
-  return free_bytes - std::min(free_bytes, reserve);
+  const std::uint64_t spare = free_bytes - std::min(free_bytes, settings.disk_free_limit_bytes);
+  const std::uint64_t reserve = std::max(settings.disk_free_limit_bytes, std::min(wal_bytes, spare / 2));
+  return spare - std::min(spare, reserve);
 }
 
 bool has_unverified_member(const QueueHost& queues, const broker::Catalog& catalog) {
@@ -130,7 +131,7 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
     flow_.check_paused_publishers();
   }
   queues_.allow_dead_letters({.allowance_bytes = settings_.storage.job_bytes,
-                              .is_congested = flow_.is_overwhelmed(),
+                              .is_congested = !is_stopping_ && flow_.is_overwhelmed(),
                               .shares_bodies = shares_bodies});
   // A session that ends its step may send messages, and these may give other sessions more to do.
   do {

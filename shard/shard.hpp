@@ -51,7 +51,9 @@ class Shard final : private CatalogFollower {
   bool can_stop(Instant now) const {
     const bool is_stored =
         (!wal_tracker_.has_direct_writes() && store_scheduler_.is_up_to_date()) || store_scheduler_.is_failing();
-    return sessions_.idle() && !delivery_.interrupted() && is_stored && control_->has_left(now);
+    // Dead messages that wait for their turn may be in no queue any more.
+    const bool are_queues_done = !queues_.has_later_work() || !may_queues_serve();
+    return sessions_.idle() && !delivery_.interrupted() && are_queues_done && is_stored && control_->has_left(now);
   }
 
   // The publishes without confirms that their queues may not have yet, and that would be lost with this process.

@@ -43,7 +43,10 @@ QueueId DeadLetterLines::source_of(const Dead& dead) {
 void DeadLetterLines::add(Dead dead) {
   const Lines::iterator at = lines_.try_emplace(source_of(dead)).first;
   at->second.bytes += message_of(dead).footprint_bytes();
-  repeated_bytes_ += repeated_bytes_of(dead);
+  if (const std::size_t bytes = repeated_bytes_of(dead); bytes != 0) {
+    repeated_bytes_ += bytes;
+    repeated_by_vhost_[std::get<Released>(dead).source->vhost] += bytes;
+  }
   at->second.dead.push_back(std::move(dead));
   list(at);
 }
@@ -65,7 +68,12 @@ std::optional<DeadLetterLines::Dead> DeadLetterLines::take_first_of(QueueId sour
 DeadLetterLines::Dead DeadLetterLines::take_first(Lines::iterator at) {
   Dead dead = at->second.dead.pop_front();
   at->second.bytes -= message_of(dead).footprint_bytes();
-  repeated_bytes_ -= repeated_bytes_of(dead);
+  if (const std::size_t bytes = repeated_bytes_of(dead); bytes != 0) {
+    repeated_bytes_ -= bytes;
+    const auto share = repeated_by_vhost_.find(std::get<Released>(dead).source->vhost);
+    share->second -= bytes;
+    if (share->second == 0) repeated_by_vhost_.erase(share);
+  }
   list(at);
   return dead;
 }
@@ -93,6 +101,12 @@ void DeadLetterLines::pay(const broker::MessageRef& message, std::size_t queues)
   // The first body is free. Otherwise a large one would end the step, and each of its letters would have its own copy.
   if (std::exchange(has_paid_body_, true)) spent_bytes_ += message->body_bytes();
   last_body_ = message->large_body();
+}
+
+bool DeadLetterLines::is_overflowing(VhostId vhost, std::size_t bytes_max) const {
+  if (repeated_bytes_ <= bytes_max) return false;
+  const auto share = repeated_by_vhost_.find(vhost);
+  return share != repeated_by_vhost_.end() && share->second * repeated_by_vhost_.size() >= repeated_bytes_;
 }
 
 void DeadLetterLines::check_invariants() const {

@@ -22,7 +22,7 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "broker/queue/effects.hpp"
-#include "broker/queue/settings.hpp"
+#include "shard/queues/dead_letter_source.hpp"
 
 namespace warren::shard {
 
@@ -31,7 +31,7 @@ class DeadLetterLines {
   // A message that has left its queue, and is published at most once.
   struct Released {
     broker::DeadLetter letter;
-    std::shared_ptr<const broker::DeadLetterTarget> target;  // not null; the queue may move away meanwhile
+    std::shared_ptr<const DeadLetterSource> source;  // not null
   };
   // A Delivery is for kDeadLetterSession: its queue keeps the message until the dead letter is confirmed.
   using Dead = std::variant<Released, broker::Delivery>;
@@ -60,9 +60,10 @@ class DeadLetterLines {
   bool has_turns() const { return !light_.empty() || (!heavy_.empty() && !conditions_.is_congested); }
   // Whether take_next() would return one.
   bool has_work() const { return has_turns() && !is_spent(); }
-  // The memory of the waiting Released messages that are dead letters already, without their large bodies. No client
-  // has published them, so no alarm stops their growth.
-  std::size_t repeated_bytes() const { return repeated_bytes_; }
+  // Whether the waiting Released messages that are dead letters already take more than `bytes_max`, without their large
+  // bodies, and this vhost has at least an average share of them. No client has published them, so no alarm stops their
+  // growth.
+  bool is_overflowing(VhostId vhost, std::size_t bytes_max) const;
 
   void check_invariants() const;
 
@@ -91,7 +92,8 @@ class DeadLetterLines {
   std::set<QueueId> light_;  // each key of lines_ is in one of the two
   std::set<QueueId> heavy_;
   QueueId last_turn_;
-  std::size_t repeated_bytes_ = 0;
+  std::map<VhostId, std::size_t> repeated_by_vhost_;  // see is_overflowing(); no value is 0
+  std::size_t repeated_bytes_ = 0;                    // their sum
 };
 
 }  // namespace warren::shard

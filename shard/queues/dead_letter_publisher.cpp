@@ -52,15 +52,14 @@ bool is_undefined(const broker::Catalog& catalog, VhostId vhost, const broker::D
 
 }  // namespace
 
-DeadLetterPublisher::Route DeadLetterPublisher::route(const broker::DeadLetter& letter,
+DeadLetterPublisher::Route DeadLetterPublisher::route(const broker::DeadLetter& letter, VhostId vhost,
+                                                      std::string_view queue_name,
                                                       const broker::DeadLetterTarget& target, const Now& now, Rng& rng,
                                                       DeadLetterEffects effects) {
-  const QueueDefinition* source = catalog_.queue(letter.queue);
-  const broker::Exchange* exchange =
-      source == nullptr ? nullptr : catalog_.find_exchange(source->vhost, target.exchange);
+  const broker::Exchange* exchange = catalog_.find_exchange(vhost, target.exchange);
   if (exchange == nullptr) return {};
   const std::vector<std::string> keys = broker::dead_letter_keys(*letter.message, target);
-  Route found{broker::make_dead_letter(*letter.message, source->name, letter.reason, target, now.wall_s)};
+  Route found{broker::make_dead_letter(*letter.message, queue_name, letter.reason, target, now.wall_s)};
   amqp::PropertiesView properties;
   amqp::scan_properties(found.message->properties(), properties);
   const std::vector<std::string_view> more_keys(keys.begin() + 1, keys.end());
@@ -100,9 +99,9 @@ void DeadLetterPublisher::record_unconfirmed(const ConfirmedPublisher::EndedPubl
       removals_.record(RemovalReason::dead_letter_unconfirmed, one.queue);
 }
 
-void DeadLetterPublisher::publish_at_most_once(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target,
+void DeadLetterPublisher::publish_at_most_once(const broker::DeadLetter& letter, const DeadLetterSource& source,
                                                const Now& now, Rng& rng, DeadLetterEffects effects) {
-  Route found = route(letter, target, now, rng, effects);
+  Route found = route(letter, source.vhost, source.queue_name, source.target, now, rng, effects);
   // A cycle ends only when a letter returns to a queue in which it has died. Among n queues that takes n! letters.
   if (effects.is_overflowing && letter.message->traits().recent_deaths != 0 && found.queues.size() > 1)
     found.cycles += std::exchange(found.queues, {}).size();
@@ -114,15 +113,17 @@ void DeadLetterPublisher::publish_at_most_once(const broker::DeadLetter& letter,
 void DeadLetterPublisher::publish_at_least_once(const broker::Delivery& dead, const broker::DeadLetterTarget* target,
                                                 const Now& now, Rng& rng, DeadLetterEffects effects) {
   const QueueId source = dead.queue.id;
-  if (const QueueDefinition* queue = catalog_.queue(source); queue != nullptr && queue->is_delayed())
-    return publish_delayed(dead, *queue, now.instant_ms, rng, effects);
+  const QueueDefinition* queue = catalog_.queue(source);
+  if (queue != nullptr && queue->is_delayed()) return publish_delayed(dead, *queue, now.instant_ms, rng, effects);
   Letter letter{dead.queue, dead.position, dead.channel};
   const auto reason = static_cast<broker::DeathReason>(dead.channel.number);
   if (target == nullptr) {
     removals_.record(removal_reason(reason), source);
     return ack(letter, effects.queue_commands);
   }
-  const Route found = route({dead.message, source, reason}, *target, now, rng, effects);
+  const Route found =
+      queue == nullptr ? Route()
+                       : route({dead.message, source, reason}, queue->vhost, queue->name, *target, now, rng, effects);
   if (found.queues.empty() && must_keep(source, *target)) {
     removals_.record_kept(found.cycles != 0 ? RemovalReason::dead_letter_cycle : RemovalReason::dead_letter_unroutable,
                           source);

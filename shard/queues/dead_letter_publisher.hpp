@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -20,6 +21,7 @@
 #include "broker/queue/settings.hpp"
 #include "broker/session/session_messages.hpp"
 #include "shard/queues/confirmed_publisher.hpp"
+#include "shard/queues/dead_letter_source.hpp"
 
 namespace warren::shard {
 
@@ -53,8 +55,8 @@ class DeadLetterPublisher {
   }
 
   // Publishes a dead letter once. If a target queue does not confirm it, it counts as removed.
-  void publish_at_most_once(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target, const Now& now,
-                            Rng& rng, DeadLetterEffects effects);
+  void publish_at_most_once(const broker::DeadLetter& letter, const DeadLetterSource& source, const Now& now, Rng& rng,
+                            DeadLetterEffects effects);
   // Publishes the dead letter of a message that stays in its queue until this acks it. Null: the queue has no
   // dead-letter exchange any more.
   void publish_at_least_once(const broker::Delivery& dead, const broker::DeadLetterTarget* target, const Now& now,
@@ -113,8 +115,8 @@ class DeadLetterPublisher {
     std::size_t cycles = 0;                                   // further queues that match, but would close a cycle
   };
 
-  Route route(const broker::DeadLetter& letter, const broker::DeadLetterTarget& target, const Now& now, Rng& rng,
-              DeadLetterEffects effects);
+  Route route(const broker::DeadLetter& letter, VhostId vhost, std::string_view queue_name,
+              const broker::DeadLetterTarget& target, const Now& now, Rng& rng, DeadLetterEffects effects);
   // Whether the source queue must keep a message whose dead letter reaches no queue.
   bool must_keep(QueueId source, const broker::DeadLetterTarget& target) const;
   // Records the copies of a dead letter that no queue gets.

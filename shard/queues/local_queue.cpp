@@ -13,11 +13,14 @@ LocalQueue::LocalQueue(const broker::QueueDefinition& definition, const broker::
       has_members(settings.has_members),
       is_exclusive(definition.exclusive()),
       is_durable(settings.durable) {
-  set_dead_letter_target(settings.dead_letter);
+  set_dead_letter_target(definition, settings.dead_letter);
 }
 
-void LocalQueue::set_dead_letter_target(const std::optional<broker::DeadLetterTarget>& target) {
-  dead_letter_target = target ? std::make_shared<const broker::DeadLetterTarget>(*target) : nullptr;
+void LocalQueue::set_dead_letter_target(const broker::QueueDefinition& definition,
+                                        const std::optional<broker::DeadLetterTarget>& target) {
+  dead_letters =
+      target ? std::make_shared<const DeadLetterSource>(DeadLetterSource{definition.vhost, definition.name, *target})
+             : nullptr;
 }
 
 void LocalQueue::load(broker::QueueContents contents, Epoch contested) {

@@ -12,12 +12,14 @@
 #include "mirror/election.hpp"
 #include "mirror/replicator.hpp"
 #include "mirror/verification.hpp"
+#include "shard/queues/dead_letter_source.hpp"
 
 namespace warren::shard {
 
 struct LocalQueue {
   LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings, const Now& now);
-  void set_dead_letter_target(const std::optional<broker::DeadLetterTarget>& target);
+  void set_dead_letter_target(const broker::QueueDefinition& definition,
+                              const std::optional<broker::DeadLetterTarget>& target);
   // `contested`: see EpochHistory.
   void load(broker::QueueContents contents, Epoch contested);
 
@@ -29,14 +31,14 @@ struct LocalQueue {
   QueueRef ref;
   std::unique_ptr<broker::Queue> queue;
   broker::PagedMessages paged;
-  broker::PolicyList::EffectivePolicyPtr policy;                       // null: none
-  std::shared_ptr<const broker::DeadLetterTarget> dead_letter_target;  // null: dead messages are dropped
-  std::unique_ptr<mirror::Replicator> replicator;                      // null: it has no mirrors
-  std::unique_ptr<mirror::Election> election;                          // null: it is over, or none was needed
-  std::unique_ptr<mirror::Verification> verification;                  // null: none
-  std::unique_ptr<broker::QueueTraffic> traffic;                       // null: no message yet
-  Instant transfer_retry_ms = kNever;  // when to try again to move to the owner that a policy wants
-  Instant scheduled_ms = kNever;       // of its timer; after end_batch, no deadline of its parts is earlier
+  broker::PolicyList::EffectivePolicyPtr policy;         // null: none
+  std::shared_ptr<const DeadLetterSource> dead_letters;  // null: dead messages are dropped
+  std::unique_ptr<mirror::Replicator> replicator;        // null: it has no mirrors
+  std::unique_ptr<mirror::Election> election;            // null: it is over, or none was needed
+  std::unique_ptr<mirror::Verification> verification;    // null: none
+  std::unique_ptr<broker::QueueTraffic> traffic;         // null: no message yet
+  Instant transfer_retry_ms = kNever;                    // when to try again to move to the owner that a policy wants
+  Instant scheduled_ms = kNever;  // of its timer; after end_batch, no deadline of its parts is earlier
   // During the election, the state from before this epoch. Afterwards the stamp has the replicator's last batch. It is
   // zero if the queue was never replicated.
   broker::CopyState copy;

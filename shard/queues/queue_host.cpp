@@ -160,7 +160,7 @@ void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects eff
   const broker::QueueSettings settings = hosted_settings(catalog_, storage_, *definition, policy.get());
   hosted.policy = std::move(policy);
   // Messages that leave now already go to the new dead-letter exchange.
-  hosted.set_dead_letter_target(settings.dead_letter);
+  hosted.set_dead_letter_target(*definition, settings.dead_letter);
   broker::QueueEffects out = queue_effects(hosted, effects);
   hosted.queue->apply_settings(settings, now, out);
   if (hosted.replicator != nullptr) update_replicator(hosted, *definition, effects);

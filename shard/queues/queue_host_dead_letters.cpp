@@ -8,14 +8,14 @@
 namespace warren::shard {
 namespace {
 
-// See DeadLetterLines::repeated_bytes(). The limit is this, or that of unacked messages if it is higher.
+// See DeadLetterLines::is_overflowing(). The limit is this, or that of unacked messages if it is higher.
 constexpr std::size_t kRepeatedDeadBytesMin = 8 << 20;
 
 }  // namespace
 
 void QueueHost::publish_dead_letter(const broker::Delivery& dead, const Now& now, Rng& rng, HostEffects effects) {
   const QueueId source = dead.queue.id;
-  // The catalog will soon not have a queue that is being deleted, and its dead letters need its name.
+  // A message that its queue keeps would end with that queue.
   if (dead_letter_lines_.may_pass(source, *dead.message) || deletions_.contains(source))
     publish_now(dead, now, rng, effects);
   else
@@ -26,12 +26,12 @@ void QueueHost::publish_dead_letters(const Now& now, Rng& rng, const HostEffects
   for (broker::DeadLetter& letter : std::exchange(at_most_once_dead_letters_, {})) {
     const QueueId source = letter.queue;
     const LocalQueue* hosted = find(source);
-    if (hosted == nullptr || hosted->dead_letter_target == nullptr) {
+    if (hosted == nullptr || hosted->dead_letters == nullptr) {
       removals_.record(removal_reason(letter.reason), source);
       continue;
     }
     const bool may_pass = dead_letter_lines_.may_pass(source, *letter.message);
-    DeadLetterLines::Released released{std::move(letter), hosted->dead_letter_target};
+    DeadLetterLines::Released released{std::move(letter), hosted->dead_letters};
     if (may_pass)
       publish_now(std::move(released), now, rng, effects);
     else
@@ -49,19 +49,19 @@ void QueueHost::publish_dead_letters(const Now& now, Rng& rng, const HostEffects
 void QueueHost::publish_now(const DeadLetterLines::Dead& dead, const Now& now, Rng& rng, const HostEffects& effects) {
   const ServedQueue served(catalog_, DeadLetterLines::source_of(dead));
   const std::size_t before = effects.queue_commands.size();
-  const DeadLetterEffects out{
-      .queue_commands = effects.queue_commands,
-      .history = effects.history,
-      .is_overflowing = dead_letter_lines_.repeated_bytes() > std::max(kRepeatedDeadBytesMin, storage_.unacked_bytes)};
+  DeadLetterEffects out{.queue_commands = effects.queue_commands, .history = effects.history};
   if (const auto* released = std::get_if<DeadLetterLines::Released>(&dead)) {
-    dead_letter_publisher_.publish_at_most_once(released->letter, *released->target, now, rng, out);
+    out.is_overflowing = dead_letter_lines_.is_overflowing(released->source->vhost,
+                                                           std::max(kRepeatedDeadBytesMin, storage_.unacked_bytes));
+    dead_letter_publisher_.publish_at_most_once(released->letter, *released->source, now, rng, out);
     return dead_letter_lines_.pay(released->letter.message, effects.queue_commands.size() - before);
   }
   const auto& kept = std::get<broker::Delivery>(dead);
   const LocalQueue* hosted = find(kept.queue.id);
   // A queue that has a new owner or a new epoch sends it again.
   if (hosted == nullptr || hosted->ref != kept.queue) return;
-  dead_letter_publisher_.publish_at_least_once(kept, hosted->dead_letter_target.get(), now, rng, out);
+  const broker::DeadLetterTarget* target = hosted->dead_letters == nullptr ? nullptr : &hosted->dead_letters->target;
+  dead_letter_publisher_.publish_at_least_once(kept, target, now, rng, out);
   dead_letter_lines_.pay(kept.message, effects.queue_commands.size() - before);
 }
 

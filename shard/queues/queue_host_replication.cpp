@@ -255,7 +255,10 @@ void QueueHost::restart_replication(NodeId node) { sweep_.add(PeerEvent{PeerEven
 
 void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects) {
   const OpenQueue hosted = open(message.queue.id, effects);
-  if (!hosted && suspended_.contains(message.queue.id)) return;
+  // A suspended mirror takes nothing, but votes, or its queue would stay in its election.
+  if (!hosted && suspended_.contains(message.queue.id) &&
+      !std::holds_alternative<mirror::StampRequest>(message.content))
+    return;
   if (!hosted)
     return mirrors_.on_replication(from, message, now, effects.of_mirrors(), divergent_.reserved(message.queue.id));
   // Drops messages of an epoch that is over or has not started here.

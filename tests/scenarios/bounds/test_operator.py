@@ -4,6 +4,7 @@ import signal
 
 from tests.support.clients import confirming
 from tests.support.doctor import find
+from tests.support.mirrored import declared_quorum, fill
 from tests.support.waiting import wait_for
 
 
@@ -36,6 +37,17 @@ def test_suspended_queue_rests_until_it_is_deleted(cluster):
     node.ctl("delete_queue", "poison")
     assert node.queues() == ["other"]
     assert not find(node, "queue_suspended")
+
+
+def test_quorum_queue_that_is_suspended_everywhere_ends_its_election(cluster):
+    a, *_ = nodes = declared_quorum(cluster.form("disc", "disc", "disc"))
+    fill(a, [b"kept"])
+    for node in nodes:
+        node.kill()
+    for node in nodes:
+        node.launch("--suspend-queue", "1")
+    cluster.await_running(*(node.await_serving() for node in nodes))
+    wait_for(lambda: a.queues(columns=("state", "messages")) == [("suspended", 1)], what="the queue rests")
 
 
 def test_definitions_of_a_vhost_are_limited_by_default(cluster):

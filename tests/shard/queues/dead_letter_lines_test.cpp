@@ -12,8 +12,9 @@ using broker::testing::message;
 namespace {
 
 struct Lines {
-  void add(std::uint64_t queue, const broker::MessageRef& dead) {
-    lines.add(DeadLetterLines::Released{{dead, QueueId(queue)}, nullptr});
+  void add(std::uint64_t queue, const broker::MessageRef& dead, VhostId vhost = VhostId(1)) {
+    const auto source = std::make_shared<const DeadLetterSource>(DeadLetterSource{vhost, "q", {}});
+    lines.add(DeadLetterLines::Released{{dead, QueueId(queue)}, source});
   }
   // Returns the sources of the letters of one step, each of which goes to this many queues.
   std::vector<std::uint64_t> step(const DeadLetterLines::Conditions& conditions, std::size_t targets = 1) {
@@ -63,11 +64,19 @@ TEST_CASE_FIXTURE(Lines, "during a congestion only the queues with few dead mess
 
 TEST_CASE_FIXTURE(Lines, "only dead letters that die again count towards the limit of cycles") {
   add(1, message("first", 100));
-  CHECK(lines.repeated_bytes() == 0);
+  CHECK_FALSE(lines.is_overflowing(VhostId(1), 0));
   add(1, message("again", 100, {.recent_deaths = 1}));
-  CHECK(lines.repeated_bytes() > 100);
+  CHECK(lines.is_overflowing(VhostId(1), 100));
   step({});
-  CHECK(lines.repeated_bytes() == 0);
+  CHECK_FALSE(lines.is_overflowing(VhostId(1), 0));
+}
+
+TEST_CASE_FIXTURE(Lines, "the cycles of one vhost cost no other one its dead letters") {
+  for (int i = 0; i < 10; ++i) add(1, message("again", 100, {.recent_deaths = 1}), VhostId(1));
+  add(2, message("retry", 100, {.recent_deaths = 1}), VhostId(2));
+  CHECK(lines.is_overflowing(VhostId(1), 1000));
+  CHECK_FALSE(lines.is_overflowing(VhostId(2), 1000));
+  CHECK_FALSE(lines.is_overflowing(VhostId(3), 1000));
 }
 
 }  // namespace warren::dead_letter_lines_test

@@ -223,8 +223,9 @@ TEST_CASE("a dead letter is not published again if its source queue has moved or
 TEST_CASE("a dead letter that is published once counts as removed unless its queue confirms it") {
   DeadLetterFixture world;
   for (int i = 0; i < 4; ++i)
-    world.publisher.publish_at_most_once({message("m"), world.source.id}, {"", "target"}, world.now, world.rng,
-                                         {world.queue_commands, world.history});
+    world.publisher.publish_at_most_once({message("m"), world.source.id},
+                                         {world.catalog.queue(world.source.id)->vhost, "source", {"", "target"}},
+                                         world.now, world.rng, {world.queue_commands, world.history});
   CHECK(world.sent() == "once 101 once 102 once 103 once 104");
   world.confirm(101, 101);
   world.reject(102, 103);

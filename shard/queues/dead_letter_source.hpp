@@ -1,0 +1,18 @@
+// The facts about a queue that are needed to publish its dead letters.
+#pragma once
+
+#include <string>
+
+#include "base/ids.hpp"
+#include "broker/queue/settings.hpp"
+
+namespace warren::shard {
+
+// It outlives the queue, which may move away or be deleted while its dead messages wait (DeadLetterLines).
+struct DeadLetterSource {
+  VhostId vhost;
+  std::string queue_name;
+  broker::DeadLetterTarget target;
+};
+
+}  // namespace warren::shard
