@@ -20,14 +20,25 @@ std::uint64_t mix(const MessageDigest& one) {
   return sum ^ sum >> 31;
 }
 
+// Whether a mirror that counts as in sync has yet to show the owner what it has, as after a change of the owner. That
+// ends soon: the mirror either answers, or leaves the in-sync set. A comparison that began now would skip the mirror,
+// and call it "not in sync" while every listing says the opposite.
+bool is_resuming(const MirrorProgress& mirror) {
+  return mirror.in_sync && !mirror.has_caught_up() && !mirror.is_offline && !mirror.removal_proposed;
+}
+
 }  // namespace
 
 void Verification::run(const broker::QueueMessages& queue, const Replicator* replicator, Instant now,
                        std::vector<OutboundReplication>& outbound, std::vector<broker::ChunkRequest>& loads) {
   can_continue_ = false;
-  if (!started_) start(queue, replicator, outbound);
+  const bool must_end = now >= deadline_ || queue.ref() != queue_;
+  if (!started_) {
+    if (!must_end && replicator != nullptr && std::ranges::any_of(replicator->mirrors(), is_resuming)) return;
+    start(queue, replicator, outbound);
+  }
   exclude_restarted(replicator);
-  if (now >= deadline_ || queue.ref() != queue_) return finish();
+  if (must_end) return finish();
   if (!block_ && range_index_ < own_positions_.ranges().size()) start_block(queue.levels(), outbound);
   if (block_ && !block_digest_ready(queue, loads)) return;
   if (block_) compare_block();

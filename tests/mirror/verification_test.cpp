@@ -188,6 +188,17 @@ TEST_CASE("a mirror whose replication restarts before it has sent its positions 
   CHECK(only_mirror(pair.verify()).state == MirrorState::same);
 }
 
+TEST_CASE("a comparison waits for an in-sync mirror whose replication has just restarted") {
+  MirroredQueue pair;
+  publish(pair, 3);
+  pair.deliver_all();
+  pair.set_in_sync(true);
+  pair.drop_messages();
+  const Verification& verification = pair.verify();
+  CHECK(only_mirror(verification).state == MirrorState::same);
+  CHECK(only_mirror(verification).compared_by_content == 3);
+}
+
 TEST_CASE("a mirror that missed a batch reports that it cannot be compared") {
   MirroredQueue pair;
   publish(pair, 2);
