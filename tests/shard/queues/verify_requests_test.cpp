@@ -98,6 +98,9 @@ TEST_CASE("a mirror that does not respond is reported when the time is up") {
 TEST_CASE("a mirror that is not in sync is reported at once") {
   VerifyFixture world;
   const QueueId queue = world.host_queue("q");
+  const broker::QueueDefinition& definition = *world.catalog.queue(queue);
+  world.apply(broker::SetInSync{queue, definition.ref.epoch, definition.mirrors_version, testing::kPeerNode, false});
+  world.reconcile(queue);
   world.start(5, queue);
   const auto ended = world.take_finished();
   REQUIRE(ended.size() == 1);
