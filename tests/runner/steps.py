@@ -78,7 +78,7 @@ def basic(has_units):
         conformance("conformance", "--shards 3"),
         live("pika", f"{PYTEST} tests/clients/test_pika.py"),
         seeds("seeds", "release", "build-simulators", options="--chosen"),
-        Step("check", "tools/check", "compute"),
+        Step("check", "tools/check", "compute", limit_s=1800),
         *(unit_steps if has_units else []),
     ]
 

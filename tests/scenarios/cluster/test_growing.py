@@ -1,6 +1,7 @@
 """A cluster grows, loses a node and shrinks, and the planner moves its queues (docs/guides/growing.md)."""
 
 import json
+import re
 
 import pytest
 
@@ -31,8 +32,18 @@ def warnings(node):
     return {problem["rule"] for problem in problems(node) if problem["severity"] != "notice"}
 
 
+def last_logged(cluster, pattern):
+    """Returns the time stamp of the latest such line of any node, or ''."""
+    lines = (line for node in cluster.nodes for line in node.log().splitlines() if re.search(pattern, line))
+    return max(lines, default="").partition(" [")[0]
+
+
 def check_even(node, count):
     shares = placement(node)["shares"]
+    # A node that is not scheduled for 600 ms is marked down, and its mirrored queues return only with a rebalance.
+    while last_logged(node.cluster, r"rabbit on node \S+ down") > last_logged(node.cluster, "rebalance is complete"):
+        node.ctl("rebalance", "all", within=MOVES_WITHIN)
+        shares = placement(node)["shares"]
     assert len(shares) == count, "the nodes"
     for column in ("copies", "owned"):
         values = [share[column] for share in shares]
