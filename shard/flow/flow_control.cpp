@@ -15,6 +15,18 @@ namespace {
 // A shard publishes this much to a stalled disk before it blocks the publishers, so light traffic only waits longer.
 constexpr std::size_t kStalledDiskCreditBytes = 1 << 20;
 
+// Whether the publishes among these commands take more than `bytes_max`, without the large bodies that they share.
+bool exceeds(const std::vector<broker::AddressedCommand>& commands, std::size_t bytes_max) {
+  std::size_t bytes = 0;
+  return std::ranges::any_of(commands, [&](const broker::AddressedCommand& one) {
+    const auto* publish = std::get_if<broker::Enqueue>(&one.command);
+    if (publish == nullptr) return false;
+    const broker::Message& message = *publish->message;
+    bytes += message.has_large_body() ? message.head_bytes() : message.footprint_bytes();
+    return bytes > bytes_max;
+  });
+}
+
 }  // namespace
 
 std::string FlowControl::name_of(NodeId node) const {
@@ -165,8 +177,10 @@ bool FlowControl::is_congested() const {
 
 bool FlowControl::is_overwhelmed() const {
   constexpr std::size_t kPendingCommandsMax = 50'000;
-  return is_congested() || parts_.windows.is_any_overwhelmed() ||
-         parts_.pending.queue_commands.size() > kPendingCommandsMax;
+  // Each dead letter has its own copy of the headers, and a step can make more of those than its queues take.
+  const std::vector<broker::AddressedCommand>& commands = parts_.pending.queue_commands;
+  return is_congested() || parts_.windows.is_any_overwhelmed() || commands.size() > kPendingCommandsMax ||
+         exceeds(commands, 4 * parts_.settings.storage.job_bytes);
 }
 
 void FlowControl::update_alarms() {
