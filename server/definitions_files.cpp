@@ -45,16 +45,17 @@ struct FileImport {
   }
 };
 
-void import_from(const std::shared_ptr<FileImport>& import, std::size_t next) {
-  if (next == import->requests.size()) return import->done();
-  import->gateway.on_request(import->requests[next], kFileAuthor, [import, next](const manage::AdminResult& result) {
+void import_from(const std::shared_ptr<FileImport>& files, std::size_t next) {
+  if (next == files->requests.size()) return files->done();
+  files->gateway.on_request(files->requests[next], kFileAuthor, [files, next](const manage::AdminResult& result) {
     if (result)
-import_from(import, next + 1);
-  else import->fail(result.error().message);
-});
-}  // namespace
+      import_from(files, next + 1);
+    else
+      files->fail(result.error().message);
+  });
+}
 
-}  // namespace warren::server
+}  // namespace
 
 Result<std::vector<manage::DefinitionsFile>, std::string> read_definitions_files(const std::string& path) {
   std::error_code error;
