@@ -246,7 +246,7 @@ void Shard::on(StoreJobDone& input) {
 
 void Shard::on(ChunkReply& input) {
   const bool damaged = input.error && input.error->kind == persist::IoErrorKind::corrupt;
-  if (damaged && !input.load.for_replay && repairs_.on_damaged(input)) return;
+  if (input.error && !input.load.for_replay && repairs_.on_damaged(input)) return;
   if (input.load.for_scrub) return scrubber_.on_chunk_loaded(input, now_.instant_ms);
   if (input.error && !damaged) return store_scheduler_.on_read_failed(input.load);
   if (input.load.for_repair != 0) return repairs_.on_chunk_loaded(input, now_, repair_effects());

@@ -24,6 +24,9 @@ bool needs_all_messages(const broker::ChunkRequest& load) {
   return !load.for_digest && !load.for_replay && load.for_scan == 0 && !load.for_scrub && load.for_repair == 0;
 }
 
+// A read that the device has refused, as opposed to one that has returned wrong bytes. It may succeed later.
+bool is_unreadable(const persist::IoError& error) { return error.kind != persist::IoErrorKind::corrupt; }
+
 const broker::ChunkIndex* index_with(const broker::QueueMessages* messages, const broker::ChunkKey& key) {
   const broker::ChunkIndex* chunks = messages == nullptr ? nullptr : messages->chunks();
   const bool has_chunk = chunks != nullptr && chunks->find_spanning(key.level, key.first) == key.first &&
@@ -39,9 +42,10 @@ bool ChunkRepairs::on_damaged(ChunkReply& reply) {
   const broker::ChunkKey key{reply.load.queue.id, reply.load.level, reply.load.first};
   // A chunk may have been erased while it was read.
   if (index_with(host_.messages_of(key.queue), key) == nullptr) return false;
-  const bool waits = needs_all_messages(reply.load);
+  const bool waits = needs_all_messages(reply.load) && !is_unreadable(*reply.error);
   if (!waits && !repairs_.contains(key) && repairs_.size() >= kUnawaitedRepairsMax) return false;
   const auto [at, is_new] = repairs_.try_emplace(key, Repair{last_id_ + 1, *reply.error});
+  if (waits) at->second.error = *reply.error;
   last_id_ += is_new;
   counts_.damaged_chunks += is_new;
   // If only a shared body is damaged, the other messages were read.
@@ -87,11 +91,13 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
                 [&](NodeId node) { return !catalog_.node_reachable(node) && contains(queue->group->joining, node); });
   repair.began_at = std::min(repair.began_at, now.instant_ms);
   const bool is_given_up = repair.waiting.empty() && now.instant_ms >= repair.began_at + kUnawaitedRepairFor_ms;
-  if (silent.empty() || is_given_up) {
-    // A reader that loses messages reports that itself.
-    if (repair.waiting.empty() && silent.empty())
-      effects.log.push_back(fault_line(LastingFault::data_damaged,
-                                       line(fmt::format("no other copy has {} of its messages", missing->count()))));
+  // A reader that loses messages reports that itself.
+  if (silent.empty() && repair.waiting.empty() && !std::exchange(repair.has_reported_lack, true))
+    effects.log.push_back(fault_line(LastingFault::data_damaged,
+                                     line(fmt::format("no other copy has {} of its messages", missing->count()))));
+  // The read of an unreadable chunk is repeated several times a second. Its repair stays for its whole time, or each of
+  // these reads would ask the other copies, and be logged.
+  if (is_given_up || (silent.empty() && !is_unreadable(repair.error))) {
     reply_to_waiting(repair, false);
     return true;
   }

@@ -38,6 +38,9 @@ struct RepairEffects {
 // their answers until it has every message, and then has the chunk written again. A reader that needs the messages gets
 // its reply only then, so the queue notices nothing but a slow read. If every copy has answered and messages are still
 // missing, the reader gets the error. A *supply* collects the answer to a repair of another node.
+//
+// A chunk that the device refuses to read is repaired in the same way, but its messages are never given up, because the
+// error may pass. Its reader does not wait here: it repeats the read until that succeeds, or finds the new chunk.
 class ChunkRepairs {
  public:
   // `first_id` must be random, so that no answer to a former process or another shard fits a repair. Requires: the
@@ -45,8 +48,9 @@ class ChunkRepairs {
   ChunkRepairs(const broker::Catalog& catalog, const QueueHost& host, NodeId self, std::uint32_t first_id)
       : catalog_(catalog), host_(host), self_(self), last_id_(first_id) {}
 
-  // A read has found a corrupt chunk. Returns whether it has taken the reply, which take_replies() then returns with as
-  // many messages as there are. Otherwise the reader continues with what it has got; a repair may still begin.
+  // A read has failed, or found a corrupt chunk. Returns whether it has taken the reply, which take_replies() then
+  // returns with as many messages as there are. Otherwise the reader continues with what it has got; a repair may still
+  // begin.
   bool on_damaged(ChunkReply& reply);
   // Handles a RepairRequest or RepairResponse. Returns false for any other message.
   bool on_replication(NodeId from, const mirror::ReplicationMessage& message, const Now& now, RepairEffects effects);
@@ -74,6 +78,7 @@ class ChunkRepairs {
     std::vector<NodeId> answered = {};                     // these nodes are not asked again
     std::map<Position, broker::StoredMessage> found = {};  // from the damaged read and from the answers
     std::vector<broker::ChunkRequest> waiting = {};        // the reads that get their reply when the repair ends
+    bool has_reported_lack = false;                        // the log says that no other copy has the missing messages
     bool is_complete = false;  // `found` has every message of the chunk, and waits for the store
   };
   // The answer to another node while its chunks are being read.

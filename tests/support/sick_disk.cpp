@@ -3,6 +3,7 @@
 // "audit", the syncs, allocations and removals of all threads are appended to that, as "THREAD FUNCTION".
 #include <dlfcn.h>
 #include <pthread.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -59,4 +60,16 @@ extern "C" ssize_t pwrite64(int file, const void* bytes, size_t count, off64_t a
   static const auto write = reinterpret_cast<decltype(&pwrite64)>(::dlsym(RTLD_NEXT, "pwrite64"));
   if (thread_name().rfind("shard", 0) == 0 && ::unlink(path_of("slow_write").c_str()) == 0) ::sleep(1);
   return write(file, bytes, count, at);
+}
+// The file "bad_sector" has the inode of a file and an offset in it. Reads of that byte fail.
+extern "C" ssize_t pread64(int file, void* bytes, size_t count, off64_t at) {
+  static const auto read = reinterpret_cast<decltype(&pread64)>(::dlsym(RTLD_NEXT, "pread64"));
+  ino_t inode = 0;
+  off64_t bad = -1;
+  std::ifstream(path_of("bad_sector")) >> inode >> bad;
+  struct stat status {};
+  if (bad < at || bad >= at + static_cast<off64_t>(count) || ::fstat(file, &status) != 0 || status.st_ino != inode)
+    return read(file, bytes, count, at);
+  errno = EIO;
+  return -1;
 }

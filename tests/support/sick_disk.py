@@ -1,4 +1,4 @@
-"""Makes the syncs of running brokers slow, hang or fail."""
+"""Makes the syncs of running brokers slow, hang or fail, and their reads fail."""
 
 import pathlib
 import subprocess
@@ -26,6 +26,13 @@ class SickDisks:
     def delay_next_write_of_a_shard(self):
         """It takes a second."""
         (self.folder / "slow_write").touch()
+
+    def break_sector(self, path, offset):
+        """Reads of this byte fail from now on."""
+        (self.folder / "bad_sector").write_text(f"{path.stat().st_ino} {offset}")
+
+    def heal_sector(self):
+        (self.folder / "bad_sector").unlink()
 
     def start_audit(self):
         (self.folder / "audit").write_text("")

@@ -57,10 +57,10 @@ struct DamagedCopy : Copy {
   }
 
   // Returns whether the reader waits.
-  bool read(bool for_scrub = false) {
+  bool read(bool for_scrub = false, persist::IoErrorKind kind = persist::IoErrorKind::corrupt) {
     ChunkReply reply{{.queue = queue, .level = 0, .first = job.writes.front().key.first, .for_scrub = for_scrub},
                      {},
-                     persist::IoError{persist::IoErrorKind::corrupt, "corrupt"}};
+                     persist::IoError{kind, "corrupt"}};
     const bool waits = repairs.on_damaged(reply);
     step();
     return waits;
@@ -99,6 +99,27 @@ TEST_CASE_FIXTURE(DamagedCopy,
   CHECK(keys_of(take_rewrites().at(0).messages) == "bc");
   CHECK(repairs.counts().repaired_chunks == 1);
   CHECK(repairs.idle());
+}
+
+TEST_CASE_FIXTURE(DamagedCopy, "a chunk that cannot be read is written again from another copy") {
+  Copy other("abc");
+  CHECK_FALSE(read(false, persist::IoErrorKind::failed));
+  ask(other);
+  CHECK(keys_of(take_rewrites().at(0).messages) == "bc");
+  CHECK(repairs.idle());
+}
+
+TEST_CASE_FIXTURE(DamagedCopy, "a chunk that cannot be read loses no message, and repeated reads are logged once") {
+  Copy other("a");
+  log.clear();
+  for (int time = 0; time < 3; ++time) {
+    CHECK_FALSE(read(false, persist::IoErrorKind::failed));
+    ask(other);
+  }
+  CHECK(repairs.take_replies().empty());
+  CHECK(take_rewrites().empty());
+  CHECK(log.size() == 1);
+  CHECK(repairs.counts().damaged_chunks == 1);
 }
 
 TEST_CASE_FIXTURE(DamagedCopy, "only the messages that no copy has are lost") {
