@@ -162,7 +162,8 @@ NodeId Election::choose_member(const Candidacy& candidacy, const std::vector<Cop
     };
     if (!is_majority([](const Copy& one) { return !is_damaged(one.state); })) return {};
     const bool is_short = is_majority(has_last_writes);
-    if (!has_waited_for(candidacy, silent, is_short ? kShortWait_ms : kLongWait_ms, now)) return {};
+    const Instant wait_ms = is_short ? std::min(kShortWait_ms, candidacy.member_wait_ms) : candidacy.member_wait_ms;
+    if (!has_waited_for(candidacy, silent, wait_ms, now)) return {};
     has_given_up_waiting_ = !is_short;
   }
   // Rule 2. An undamaged copy normally beats every damaged one. But if a whole majority is damaged or gone, no intact

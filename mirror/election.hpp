@@ -25,6 +25,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "broker/queue/move_timeouts.hpp"
 #include "broker/queue/proposals.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
 #include "mirror/messages.hpp"
@@ -61,6 +62,8 @@ struct Candidacy {
   const Absences& absences;
   // For a damaged copy of a classic queue: the in-sync set when the former process ended. Null: the disk does not say.
   const StoredInSync* last_in_sync = nullptr;
+  // The wait for a member that is away, if a copy that answers may have lost writes in a crash.
+  Instant member_wait_ms = broker::timeouts::kDefaultMemberWait_ms;
 };
 
 // Requires: the referenced objects outlive the call.
@@ -76,15 +79,17 @@ struct ElectionEffects {
 // An election normally takes one round trip. The commands of clients wait for it (shard/queues/queue_gate).
 class Election {
  public:
-  // The wait for a node that is away, if a copy that answers may have lost writes in a crash, or is damaged.
+  // The wait for a node that is reachable and does not answer, and that of a damaged owner of a classic queue for a
+  // node that is away.
   static constexpr Instant kLongWait_ms = 30'000;
-  // The wait otherwise. It covers nodes that are started together, one of them perhaps from an old snapshot.
+  // The wait for a node that is away, if no copy that answers can have lost writes. It covers nodes that are started
+  // together, one of them perhaps from an old snapshot.
   static constexpr Instant kShortWait_ms = 1500;
 
   enum class Outcome : std::uint8_t {
     open,             // no result yet
     won,              // the candidate may take the stamp of its epoch and serve
-    won_without_all,  // likewise, but the long wait has ended for a node that may have a better copy
+    won_without_all,  // likewise, but the wait has ended for a member that may have a better copy
     won_with_damage,  // likewise, but no better copy exists, so the messages that this one lacks are lost
     conceded,         // another copy is better; returned once, and then `open` until the epoch ends
   };
@@ -133,7 +138,7 @@ class Election {
   Instant deadline_;
   std::map<NodeId, StampResponse> answers_;
   std::map<NodeId, Instant> asked_at_;  // the last request to each node
-  bool has_given_up_waiting_ = false;   // the last choice was made after the long wait, without some member
+  bool has_given_up_waiting_ = false;   // the last choice was made after a crash, without some member
   NodeId winner_;                       // the node to which the candidate has conceded; never changes again
   Instant conceded_at_ = kNever;        // when that was last proposed
 };

@@ -29,6 +29,9 @@ inline constexpr Instant kBarrier_ms = 2000;
 
 // ---- at the new owner ----
 
+// How long a candidate waits for a member that is away, if the other ones may have lost writes in a crash
+// (`cluster_member_wait`). It covers nodes that are started together.
+inline constexpr Instant kDefaultMemberWait_ms = 2000;
 // A queue that has just arrived stays until this many seconds of the clock have begun, so for at least one less.
 inline constexpr Instant kStayAfterMove_s = 3;
 // The interval at which a queue with auto-delete or x-expires looks for the nodes whose consumers it awaits, and asks

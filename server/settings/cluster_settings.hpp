@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/definitions/definitions.hpp"
+#include "broker/queue/move_timeouts.hpp"
 #include "cluster/controller/identity.hpp"
 #include "cluster/netsplit/handling.hpp"
 
@@ -48,6 +49,7 @@ struct ClusterSettings {
   std::int64_t down_after_ms = 600;
   std::int64_t publish_timeout_ms = 0;  // 0: as long as `ended_after_s`
   std::int64_t ended_after_s = 60;
+  std::int64_t member_wait_ms = broker::timeouts::kDefaultMemberWait_ms;
   cluster::NetsplitHandling partition;
   std::string partition_alias;  // the name of another mode of RabbitMQ that was read as `auto`; empty: none
   std::string zone;             // empty: none

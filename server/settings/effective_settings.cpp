@@ -99,6 +99,7 @@ void add_cluster(const Settings& settings, Lines& lines) {
   lines.add("cluster_heartbeat_interval", cluster.heartbeat_ms);
   lines.add("cluster_down_after", cluster.down_after_ms);
   lines.add("cluster_publish_timeout", cluster.wait_limit_ms());
+  lines.add("cluster_member_wait", cluster.member_wait_ms);
   lines.add("net_ticktime", cluster.ended_after_s);
   if (cluster.port != 0) lines.add("distribution.listener.port_range.min", cluster.port);
   if (!cluster.listen_address.empty()) lines.add("distribution.listener.interface", cluster.listen_address);

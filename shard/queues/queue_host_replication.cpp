@@ -29,10 +29,10 @@ bool is_marked_down(const broker::Catalog& catalog, NodeId self) {
   return node != nullptr && (!node->running || node->leaving != broker::NodeExit::none);
 }
 
-// A mirror of a classic queue may lose its place to another node while it restarts. If the owner restarts too, it may
-// need this copy for its election. That is over at the latest when another mirror is in sync.
+// A mirror of a classic queue may lose its place to an empty one while its node is paused or restarts. Until another
+// mirror is in sync, its copy is the only one besides the owner's, and the next election may need it.
 bool may_be_needed(const mirror::Mirror& former, const broker::QueueDefinition& queue) {
-  return former.copy().trust == broker::Trust::unverified && former.copy().stamp.epoch && !queue.has_members() &&
+  return former.copy().trust != broker::Trust::damaged && former.copy().stamp.epoch && !queue.has_members() &&
          !queue.mirrors.empty() && queue.in_sync.empty();
 }
 
@@ -170,7 +170,8 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
                                     .messages = hosted.paged.messages,
                                     .own = own,
                                     .absences = absences_,
-                                    .last_in_sync = in_sync == last_in_sync_.end() ? nullptr : &in_sync->second};
+                                    .last_in_sync = in_sync == last_in_sync_.end() ? nullptr : &in_sync->second,
+                                    .member_wait_ms = storage_.member_wait_ms};
   const Outcome outcome = hosted.election->step(candidacy, now.instant_ms, effects.of_election());
   if (outcome == Outcome::open) return;
   if (outcome == Outcome::conceded) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "base/time.hpp"
+#include "broker/queue/move_timeouts.hpp"
 
 namespace warren::shard {
 
@@ -24,6 +25,8 @@ struct StorageSettings {
   std::uint32_t segments_kept = 2;             // full WAL segments before the oldest is flushed to the store
   Instant scrub_interval_ms = 0;               // between the beginnings of two passes of the Scrubber; 0: it is off
   std::uint64_t scrub_bytes_per_s = 2 << 20;   // not 0
+  // How long an election waits for a missing member before it trusts the disks of the other ones after a crash.
+  Instant member_wait_ms = broker::timeouts::kDefaultMemberWait_ms;
 };
 
 }  // namespace warren::shard

@@ -154,7 +154,7 @@ TEST_CASE_FIXTURE(Candidate, "a member that stays away is awaited longer after a
   own = copy_at(10, Trust::unverified);
   SUBCASE("a crash") {
     election.on(kSecond, own);
-    CHECK(wait(Election::kLongWait_ms) == Outcome::won_without_all);
+    CHECK(wait(broker::timeouts::kDefaultMemberWait_ms) == Outcome::won_without_all);
   }
   SUBCASE("an orderly stop") {
     own.has_stopped_in_order = true;
