@@ -27,10 +27,15 @@ struct Feature {
 inline constexpr Feature kSharedBodies = {
     "shared_bodies", 2, "a large body for several queues is sent between nodes and written to the WAL once"};
 
+// Without it, a conversion can end the election of a mirrored classic queue in favour of a damaged copy.
+inline constexpr Feature kGuardedConversions = {
+    "guarded_conversions", 2, "after a restart or failover, a mirrored queue is converted only with a mirror in sync"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "everything that the first release of Warren has"},
     kSharedBodies,
+    kGuardedConversions,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

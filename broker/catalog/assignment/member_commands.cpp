@@ -5,7 +5,9 @@
 #include <string>
 #include <utility>
 
+#include "base/features.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
+#include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
@@ -43,6 +45,18 @@ std::string_view lost_protection(const Catalog& catalog, const QueueDefinition& 
   return drops_head && before.overflow != Overflow::drop_head ? "overflow" : "";
 }
 
+// Whether the owner of a classic queue may be a candidate that still waits for a better copy. A conversion would make
+// it the only member, which wins at once. The catalog does not see elections, but a restart empties the in-sync set,
+// and only a winner fills it again. Without any mirror, the better copy can only be on a node that is down.
+bool may_await_better_copy(const Catalog& catalog, const QueueDefinition& queue) {
+  if (queue.has_members() || queue.ref.epoch == kFirstEpoch || !queue.in_sync.empty()) return false;
+  bool is_any_down = false;
+  catalog.for_each_node([&](const NodeDefinition& node) {
+    is_any_down |= !node.running && node.incarnation != 0 && node.kind != NodeKind::witness;
+  });
+  return !queue.mirrors.empty() || (is_any_down && catalog.has_mirror_policy(queue.ref.id));
+}
+
 CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queue, QueueType type) {
   const std::string& vhost = catalog.vhost(queue.vhost)->name;
   const auto refusal = [&](const std::string& reason) {
@@ -72,6 +86,11 @@ CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queu
     may_have_no_winner |= one.has_members() && 1 + one.in_sync.size() < seats_of(one);
   });
   if (may_have_no_winner) return refusal("not all of its members are in sync; wait for them, or remove them");
+  if (catalog.feature_level() < kGuardedConversions.level) return {};
+  for_each_partition(catalog, queue,
+                     [&](const QueueDefinition& one) { may_have_no_winner |= may_await_better_copy(catalog, one); });
+  if (may_have_no_winner)
+    return refusal("none of its mirrors is in sync, and another node may have the best copy; wait for a mirror");
   return {};
 }
 

@@ -252,6 +252,20 @@ TEST_CASE_FIXTURE(MembersFixture, "a quorum queue is converted only while all it
   CHECK(catalog.apply(convert).ok());
 }
 
+TEST_CASE("a mirrored queue whose owner has restarted is converted only when a mirror is in sync") {
+  MembersFixture world(QueueType::classic);
+  world.apply(SetPolicy{"/", {.vhost = {}, .name = "ha", .pattern = "q", .definition = table({{"ha-mode", "all"}})}});
+  const ConvertQueue convert{world.queue().ref.id, QueueType::quorum};
+  for (const char node : std::string_view("bcd"))
+    if (world.catalog.node(node_id(node)) != nullptr) world.kill(node);
+  world.start('a');
+  CHECK_FALSE(world.catalog.apply(convert).ok());
+  world.start('b');
+  CHECK_FALSE(world.catalog.apply(convert).ok());
+  world.set_in_sync('b');
+  CHECK(world.catalog.apply(convert).ok());
+}
+
 TEST_CASE("a queue with an argument that the other type lacks is not converted") {
   MembersFixture world(QueueType::classic, 0, table({{"x-max-priority", std::int64_t{3}}}));
   CHECK_FALSE(world.catalog.apply(ConvertQueue{world.queue().ref.id, QueueType::quorum}).ok());
