@@ -19,6 +19,21 @@ bool ClusterView::is_stopping(NodeId node) const {
   return status != nullptr && status->is_stopping;
 }
 
+bool ClusterView::may_stop_together() const {
+  constexpr std::size_t kDiscVotersMin = 3;
+  std::size_t disc_voters = 0;
+  for (const raft::Member& member : raft.configuration.members()) {
+    if (member.voter && !catalog.node_running(member.id)) return false;
+    disc_voters += member.voter && member.kind == kDiscMember;
+  }
+  return disc_voters >= kDiscVotersMin;
+}
+
+bool ClusterView::stops_together() const {
+  const auto stays = [this](const raft::Member& member) { return member.voter && !is_stopping(member.id); };
+  return is_shutting_down && may_stop_together() && std::ranges::none_of(raft.configuration.members(), stays);
+}
+
 bool ClusterView::has_live_disc_member() const {
   return std::ranges::any_of(raft.configuration.members(), [this](const raft::Member& member) {
     // A peer that has announced its stop may end at any moment, and its disk would lack the next definition.

@@ -57,6 +57,11 @@ struct ClusterView {
   bool reaches(NodeId node) const;
   // Whether the last known process of the node has begun to stop in order.
   bool is_stopping(NodeId node) const;
+  // Whether any majority of the voters could start this cluster again, if all of them stopped now: at least three are
+  // disc nodes, and all are listed as running.
+  bool may_stop_together() const;
+  // Whether they do stop now. They then leave the catalog and the Raft group as they are (decision 54).
+  bool stops_together() const;
   bool has_live_disc_member() const;
   bool is_majority_reachable() const;
   // Whether the node is unreachable, and may be only paused or cut off: nothing suggests that its process has ended,

@@ -19,7 +19,7 @@ constexpr Instant kLeaveAtMost_ms = 1000;
 constexpr Instant kLastWriteAtMost_ms = 1000;
 // Without a leader, a node trusts its own state again after this time.
 constexpr Instant kStallCheckAtMost_ms = 2000;
-// A stopping node stays for this time after its queues have moved.
+// A stopping node stays for this time after its queues have moved. Nodes that begin to stop within it stop together.
 constexpr Instant kLinger_ms = 300;
 
 broker::NodeUp node_up(const ClusterView& view, Epoch epochs) {
@@ -36,6 +36,15 @@ broker::NodeUp node_up(const ClusterView& view, Epoch epochs) {
 // Whether a failover in parts has begun, which ends with this node marked as down.
 bool is_losing_queues(const ClusterView& view) {
   return view.self() != nullptr && view.self()->leaving != broker::NodeExit::none;
+}
+
+// Whether the catalog lists a node as running of which this one has no sign of life.
+bool has_absent_peer(const ClusterView& view) {
+  bool any = false;
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    any |= node.running && view.detector.reachability(view.identity.self, node.id) != Reachability::reachable;
+  });
+  return any;
 }
 
 bool has_queues_to_transfer(const ClusterView& view) {
@@ -94,10 +103,20 @@ void Announcements::announce_up(const ClusterView& view, Instant now, StepEffect
   if (!serves_ || is_shutting_down_ || view.self() == nullptr || !view.raft.leader || !view.is_voter()) return;
   if (view.is_paused || (view.has_registered() && view.self()->running && !unreported_epochs_)) return;
   if (announced_at_ != 0 && now < announced_at_ + kAnnounceEach_ms) return;
-  if (view.proposals.contains(up_) || is_losing_queues(view)) return;
+  if (view.proposals.contains(up_) || is_losing_queues(view) || awaits_failover(view, now)) return;
   announced_at_ = std::max<Instant>(now, 1);
   announced_epochs_ = unreported_epochs_;
   up_ = effects.propose({node_up(view, unreported_epochs_)});
+}
+
+// After a crash of the whole cluster, the catalog lists every former process as running. NodeUp takes this node out of
+// all in-sync sets, so the queues of an owner that stays away could no longer fail over to it. And it may hand the
+// queues of this node to a mirror that stays away. So the nodes that stay away must be marked as down first.
+bool Announcements::awaits_failover(const ClusterView& view, Instant now) {
+  if (view.has_registered() || !view.self()->running || !has_absent_peer(view)) return false;
+  // The other nodes may reach that node, and then never mark it.
+  awaits_failover_until_ = std::min(awaits_failover_until_, now + 2 * view.detector.settings().give_up_after_ms());
+  return now < awaits_failover_until_;
 }
 
 void Announcements::on_applied(ProposalSeq seq) {
@@ -132,6 +151,7 @@ void Announcements::step(const ProcessStops&, const ClusterView& view, Instant n
   transfer_leadership(view, effects);
   if (!serves_ && announce_down_by_ == 0) return;
   announce_down_by_ = now + broker::timeouts::kTransfersAtStop_ms;
+  if (view.may_stop_together()) linger_until_ = now + kLinger_ms;
   announce_down(view, now, effects);
 }
 
@@ -142,7 +162,7 @@ void Announcements::announce_down(const ClusterView& view, Instant now, StepEffe
   const bool is_listed = !serves_ && !is_shutting_down_ && view.has_registered() && view.self()->running;
   if (is_listed && announce_down_by_ == 0 && !view.proposals.contains(down_) && !is_losing_queues(view))
     announce_down_by_ = now + broker::timeouts::kTransfersAtStop_ms;
-  if (announce_down_by_ == 0) return;
+  if (announce_down_by_ == 0 || view.stops_together()) return;
   if (now < announce_down_by_ && has_queues_to_transfer(view)) {
     // The node stays a little after the last transfer. Replies of the new owners are still on their way to its clients,
     // whose publishes would otherwise end without a confirm.
@@ -161,7 +181,7 @@ void Announcements::announce_down(const ClusterView& view, Instant now, StepEffe
 // Without a majority there is nothing to wait for. With one, the other voters may need this one to resign.
 bool Announcements::may_leave(const ClusterView& view, Instant now) const {
   if (!is_shutting_down_) return false;
-  if (now >= leave_by_ || !view.is_majority_reachable()) return true;
+  if (now >= leave_by_ || !view.is_majority_reachable() || view.stops_together()) return true;
   // A node that was removed from the catalog may still be a voter.
   return (view.self() == nullptr || !view.self()->running) && !(view.is_voter() && plan_resignations(view));
 }

@@ -36,6 +36,9 @@ struct AnnounceAgain {
 //   2. It lingers, so that its clients get the last replies of the new owners.
 //   3. It proposes NodeDown.
 //   4. It waits until that is applied, and until the remaining voters do not need it (resignation.hpp).
+//
+// If all voters stop together, they skip these steps. No node is left that would serve, and the last one to take them
+// would be the only one that can start, with the only valid copy of each mirrored queue.
 class Announcements {
  public:
   explicit Announcements(bool serves) : serves_(serves) {}
@@ -76,6 +79,7 @@ class Announcements {
 
  private:
   void announce_up(const ClusterView& view, Instant now, StepEffects& effects);
+  bool awaits_failover(const ClusterView& view, Instant now);
   void announce_down(const ClusterView& view, Instant now, StepEffects& effects);
   bool may_leave(const ClusterView& view, Instant now) const;
   bool must_announce_first(const ClusterView& view) const;
@@ -89,6 +93,7 @@ class Announcements {
   Epoch announced_epochs_;    // those that `up_` reports
   Epoch unreported_epochs_;
   std::vector<broker::CatalogProposal> waiting_;  // until the catalog lists this process
+  Instant awaits_failover_until_ = kNever;        // kNever: that wait has not begun
 
   ProposalSeq down_ = 0;          // announces that this node stops
   Instant announce_down_by_ = 0;  // latest time for it; zero: done or not needed

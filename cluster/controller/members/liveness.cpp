@@ -29,7 +29,7 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
   const std::vector<NodeId> unreachable = found.report.value_or(std::vector<NodeId>{});
   for (const NodeId to : found.heartbeats)
     effects.send(to, Heartbeat{unreachable, own_status_, detector_.silent_peers(), detector_.peers()});
-  if (!view.is_leader()) return;
+  if (!view.is_leader() || view.stops_together()) return;
   for (const NodeLiveness& liveness : found.proposals) {
     const broker::NodeDefinition* node = view.catalog.node(liveness.node);
     // There is one proposal at a time. A second one could be applied after the node has returned, and mark it as down
@@ -135,6 +135,7 @@ void Liveness::step(const Update&, const ClusterView& view, Instant now, StepEff
   find_out_of_step(view, now);
   find_lost_peers(view, now);
   review_refusals(view, now);
+  if (view.stops_together()) return;
   for (const broker::NodeDefinition& node : outages_.ended_nodes(view.catalog, now))
     if (view.is_leader() && !view.proposals.has_down_proposal(node.id))
       effects.propose({broker::NodeDown{node.id, node.incarnation}, node.id});
