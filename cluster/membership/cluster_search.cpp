@@ -28,6 +28,15 @@ ClusterSearch::ClusterSearch(const ClusterSearchSettings& settings, Instant now)
   formation_.set_seeds(settings.seeds, now);
 }
 
+void ClusterSearch::force_bootstrap() {
+  if (needed_data_.empty()) return formation_.force_bootstrap();
+  gives_up_data_ = true;
+}
+
+std::string ClusterSearch::waits_for(Instant now) const {
+  return needed_data_.empty() ? formation_.describe_missing(now) : "its data: " + needed_data_;
+}
+
 void ClusterSearch::step(Instant now, ClusterSearchEffects& effects) {
   if (is_joining_) return;
   using Action = FormationDecision::Action;
@@ -42,8 +51,8 @@ void ClusterSearch::step(Instant now, ClusterSearchEffects& effects) {
     case Action::join:
       is_joining_ = true;
       if (decision.lost_incarnation == 0) return ask_to_join(decision.seed, effects);
-      return call(decision.seed, CallKind::rejoin, encode(RejoinRequest{settings_.name, decision.lost_incarnation}),
-                  effects);
+      return call(decision.seed, CallKind::rejoin,
+                  encode(RejoinRequest{settings_.name, decision.lost_incarnation, gives_up_data_}), effects);
     case Action::wait: break;
   }
   for (const std::string& seed : decision.seeds_to_query)
@@ -59,7 +68,7 @@ void ClusterSearch::log_status(Instant now, ClusterSearchEffects& effects) {
   std::string line = "formation: waiting for " + status;
   if (!formation_.has_found_cluster())
     line += fmt::format(". 'warrenctl -n {} force_boot' bootstraps a cluster without waiting", settings_.name);
-  effects.log.emplace_back(std::move(line));
+  effects.log.push_back({std::move(line), needed_data_.empty() ? LogLevel::info : LogLevel::error});
   logged_status_ = std::move(status);
 }
 
@@ -116,6 +125,11 @@ void ClusterSearch::on_rejoin_response(const std::string& seed, const std::strin
   FormationMessage message;
   const auto* response = decode(text, message) ? std::get_if<RejoinResponse>(&message) : nullptr;
   if (response == nullptr) return on_rejected(seed, std::string(kInvalidResponse), now, effects);
+  if (response->needs_data) {
+    needed_data_ = response->error;
+    rejected_since_ = kNever;
+    return formation_.on_failure(seed, response->error, now);
+  }
   if (!response->error.empty()) return on_rejected(seed, response->error, now, effects);
   effects.log.push_back(
       {fmt::format(

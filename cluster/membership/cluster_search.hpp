@@ -44,15 +44,16 @@ class ClusterSearch {
 
   // The present local nodes, or the present addresses from DNS.
   void set_seeds(const std::vector<std::string>& seeds, Instant now) { formation_.set_seeds(seeds, now); }
-  // The operator lets this node found a cluster without the missing seeds.
-  void force_bootstrap() { formation_.force_bootstrap(); }
+  // The operator ends the wait. The node joins without its former data if it waits for that, and otherwise founds a
+  // cluster without the missing seeds.
+  void force_bootstrap();
   void step(Instant now, ClusterSearchEffects& effects);
   void on_result(const RpcResult& result, Instant now, ClusterSearchEffects& effects);
   // Returns the response to another node's request.
   std::string on_request(std::string_view request) const;
 
-  // Describes the missing nodes, as the end of a sentence ("waits for ...").
-  std::string waits_for(Instant now) const { return formation_.describe_missing(now); }
+  // Describes the missing nodes or data, as the end of a sentence ("waits for ...").
+  std::string waits_for(Instant now) const;
   std::vector<std::string> missing_seeds(Instant now) const { return formation_.missing_seeds(now); }
 
  private:
@@ -76,6 +77,8 @@ class ClusterSearch {
   std::uint64_t last_call_ = 0;
   bool is_joining_ = false;
   Instant rejected_since_ = kNever;  // by a cluster
+  std::string needed_data_;          // why the cluster wants the former data of this node; empty: it has not said so
+  bool gives_up_data_ = false;       // an operator has decided that
   std::string logged_status_;
   Instant log_at_;
 };

@@ -69,25 +69,29 @@ struct FormationResponse {
 struct RejoinRequest {
   static constexpr RpcTag kTag = RpcTag::rejoin_request;
   std::string name = {};
-  std::uint64_t lost_incarnation =
-      0;  // as in the FormationResponse; a member with another last process is not replaced
+  // As in the FormationResponse. A member with another last process is not replaced.
+  std::uint64_t lost_incarnation = 0;
+  bool is_forced = false;  // an operator has given up the data, even if it has the only copy of a queue
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.text(1, self.name);
     visit.number(2, self.lost_incarnation);
+    visit.flag(3, self.is_forced);
   }
 };
 struct RejoinResponse {
   static constexpr RpcTag kTag = RpcTag::rejoin_response;
   std::string error = {};  // error text; empty: the node may join
-  std::string lost_data_warning =
-      {};  // message about data that only the lost disk had, and how to proceed; may be empty
+  // Names the data that only the lost disk had, and how to proceed. May be empty.
+  std::string lost_data_warning = {};
+  bool needs_data = false;  // the error lasts until the node has its data again, or an operator gives that up
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.text(1, self.error);
     visit.text(2, self.lost_data_warning);
+    visit.flag(3, self.needs_data);
   }
 };
 

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <span>
 #include <utility>
 #include <variant>
 
@@ -10,10 +12,25 @@ namespace warren::cluster {
 namespace {
 
 std::string describe_queues(const std::vector<QueueName>& queues) {
+  constexpr std::size_t kNamedMax = 20;
   std::string text;
-  for (const QueueName& queue : queues)
+  for (const QueueName& queue : std::span(queues).first(std::min(queues.size(), kNamedMax)))
     text += fmt::format("{}'{}' in vhost '{}'", text.empty() ? "" : ", ", queue.name, queue.vhost);
-  return text;
+  return queues.size() <= kNamedMax ? text : fmt::format("{} and {} more", text, queues.size() - kNamedMax);
+}
+
+// The durable queues of a node that is down, of which no other node has all messages. A classic queue with a mirror in
+// sync has another owner by now. One with further members may only lack its majority.
+std::vector<QueueName> only_copies_of(const broker::Catalog& catalog, NodeId node) {
+  std::vector<QueueName> queues;
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
+      const bool has_other_member = queue.has_members() && queue.mirrors.size() > queue.group->joining.size();
+      if (queue.owner == node && queue.survives_restart() && !has_other_member)
+        queues.push_back({vhost.name, queue.name});
+    });
+  });
+  return queues;
 }
 
 }  // namespace
@@ -54,8 +71,9 @@ MemberState FormationService::membership(const FormationRequest& request, const 
   return view.is_up_to_date() && view.catalog().counters().node >= node ? MemberState::removed : MemberState::unknown;
 }
 
-// Replaces a member that has lost its data by a new one of the same name. Durable queues that only the old member held
-// stay defined, without an owner, until an operator deletes them: their data may still exist.
+// Replaces a member that has lost its data by a new one of the same name. That cannot be undone, and the data may only
+// be on a volume that is not mounted. So a member with the only copy of a queue is replaced only if an operator asks
+// for it. Such a queue then stays defined, without an owner, until it is deleted.
 void FormationService::rejoin(std::uint64_t rpc_id, const RejoinRequest& request, const MembershipView& view,
                               FormationServiceEffects& effects) {
   const std::string& name = request.name;
@@ -72,7 +90,16 @@ void FormationService::rejoin(std::uint64_t rpc_id, const RejoinRequest& request
                                                               self_.name);
     return reply(fmt::format("the previous process of node {} is still marked as running; {}", name, advice));
   }
-  std::string queues = describe_queues(view.durable_queues_of(known->id));
+  std::string queues = describe_queues(only_copies_of(view.catalog(), known->id));
+  if (!queues.empty() && !request.is_forced) {
+    const RejoinResponse refusal{
+        .error =
+            fmt::format("the data folder is empty, but node {0} had the only copy of {1}. Stop the node, and start "
+                        "it with its data. If that is lost, 'warrenctl -n {0} force_boot' joins without it",
+                        name, queues),
+        .needs_data = true};
+    return effects.replies.push_back({rpc_id, encode(refusal)});
+  }
   if (!queues.empty())
     queues = fmt::format(
         "Only node {} held these queues: {}. 'warrenctl delete_queue' deletes them, so that they can be declared again",

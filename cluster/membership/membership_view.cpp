@@ -104,11 +104,14 @@ const broker::NodeDefinition* MembershipView::most_current_node() const {
   return best;
 }
 
-// A disc node is the operator's choice: it may have been restored from a backup on purpose.
+// The running nodes would follow the new generation, and drop whatever they know beyond it. An operator who wants that,
+// for example to return to a backup, stops them first.
 std::string MembershipView::force_boot_refusal() const {
-  if (kind() == broker::NodeKind::disc) return {};
   const broker::NodeDefinition* best = most_current_node();
   if (best != nullptr && best->id == self_.self) return {};
+  if (best != nullptr && kind() == broker::NodeKind::disc)
+    return fmt::format("node {} runs, and has changes that this node lacks: run force_boot there, or stop it first",
+                       best->name);
   if (best == nullptr && kind() == broker::NodeKind::witness)
     return "this node is a witness: run force_boot on a disc node";
   if (best == nullptr)

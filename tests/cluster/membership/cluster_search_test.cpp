@@ -79,6 +79,30 @@ TEST_CASE("a node that lost its data is replaced by a new member of its name") {
   CHECK(fixture.respond(join, join_response("")).identity.has_value());
 }
 
+TEST_CASE("a node whose data is needed waits for it until an operator gives it up, and founds no cluster") {
+  SearchFixture fixture(settings_of("b@h", {"a@h"}));
+  const auto ask_to_rejoin = [&] {
+    (void)fixture.respond(
+        fixture.step(1000),
+        cluster::encode(FormationResponse{.name = "a@h", .membership = MemberState::lost_data, .lost_incarnation = 4}));
+    return fixture.step();
+  };
+  const auto is_forced = [](const ClusterSearchEffects& effects) {
+    cluster::FormationMessage message;
+    REQUIRE(cluster::decode(effects.calls.at(0).request, message));
+    return std::get<cluster::RejoinRequest>(message).is_forced;
+  };
+  for (int second = 0; second < 20; ++second) {
+    const ClusterSearchEffects rejoin = ask_to_rejoin();
+    CHECK_FALSE(is_forced(rejoin));
+    const cluster::RejoinResponse refusal{.error = "q is there", .needs_data = true};
+    CHECK(fixture.respond(rejoin, cluster::encode(refusal)).error.empty());
+  }
+  CHECK(fixture.search.waits_for(fixture.now) == "its data: q is there");
+  fixture.search.force_bootstrap();
+  CHECK(is_forced(ask_to_rejoin()));
+}
+
 TEST_CASE("a cluster that rejects a node is asked again for some time") {
   SearchFixture fixture(settings_of("b@h", {"a@h"}));
   ClusterSearchEffects last;

@@ -204,6 +204,22 @@ def test_other_nodes_rejoin_after_force_boot(cluster):
     assert a.queues() == ["q"], "the queues"
 
 
+def test_force_boot_is_refused_beside_a_node_that_knows_more(cluster):
+    """force_boot names a running node with later changes, which it would discard."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    a.stop()
+    b.declare(queue="unknown to a", durable=True)
+    b.stop()
+    c.stop()
+    b.launch().await_operators()
+    a.launch().await_operators()
+    wait_for(lambda: f"-n {b.name} force_boot" in a.run_ctl(BUILD, ["doctor"], None).stdout, what="a has heard of b")
+    a.ctl("force_boot", exit_code=69, output=f"node {b.name} runs, and has changes that this node lacks")
+    b.ctl("force_boot")
+    for node in cluster.await_running(a.await_serving(), b):
+        assert node.queues() == ["unknown to a"], f"the queues that {node.name} lists"
+
+
 @pytest.mark.checklist("cluster", 29)
 def test_wait_follows_the_pid_file(cluster):
     """A node writes a pid file; wait and await_startup succeed when the node has started, and fail when its process

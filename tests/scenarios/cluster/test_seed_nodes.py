@@ -1,6 +1,7 @@
 """Seed nodes that form a cluster or wait for each other, and nodes that lost their majority or their disk."""
 
 import re
+import shutil
 import signal
 import subprocess
 
@@ -168,19 +169,50 @@ def kill_and_remove_data(node):
     return node
 
 
-def test_node_that_lost_its_disk_rejoins(cluster):
-    """A node with an empty disk rejoins its cluster; queues that only it held stay defined until they are deleted."""
-    a, b, c = seed_nodes(cluster, "abc")
-    for node in (a, b, c):
-        node.launch()
-    for node in (a, b, c):
+def with_mirrored_queue(cluster):
+    a, b, c = nodes = seed_nodes(cluster, "abc")
+    for node in [node.launch() for node in nodes]:
         node.await_serving()
     cluster.await_running(a, b, c)
     a.ctl("set_policy", "ha", "^ha", '{"ha-mode":"all","ha-sync-mode":"automatic"}')
     declare_with_message(b, "ha")
-    declare_with_message(b, "only on b")
+    return nodes
+
+
+def await_wait_for_data(node, queue):
+    node.await_operators()
+    text = f"had the only copy of '{queue}' in vhost '/'"
+    wait_for(lambda: text in node.rows("status")["waits_for"], what=f"{node.name} waits for its data")
+
+
+def test_node_that_lost_only_copies_of_replicated_queues_rejoins(cluster):
+    """A node with an empty disk rejoins its cluster by itself if other nodes have all its queues."""
+    a, b, c = with_mirrored_queue(cluster)
     kill_and_remove_data(b).start()
     cluster.await_running(a, b, c)
+    wait_for(lambda: ("ha", 1) in b.queues(columns=("name", "messages")), what="the mirrored queue has its message")
+
+
+def test_node_that_starts_without_its_volume_waits_for_it(cluster):
+    """A node with an empty folder does not replace a member with the only copy of a queue, so that can return."""
+    a, b, c = with_mirrored_queue(cluster)
+    declare_with_message(b, "only on b")
+    await_wait_for_data(kill_and_remove_data(b).launch(), "only on b")
+    b.stop()
+    shutil.rmtree(b.folder / "data")
+    (b.folder / "lost data").rename(b.folder / "data")
+    cluster.await_running(a, b.start(), c)
+    assert a.channel().drain("only on b") == [b"kept"], "the messages"
+
+
+def test_node_that_lost_its_disk_rejoins(cluster):
+    """After force_boot a node with an empty disk rejoins; queues that only it held stay defined until they are
+    deleted."""
+    a, b, c = with_mirrored_queue(cluster)
+    declare_with_message(b, "only on b")
+    await_wait_for_data(kill_and_remove_data(b).launch(), "only on b")
+    b.ctl("force_boot")
+    cluster.await_running(a, b.await_serving(), c)
     assert "'only on b' in vhost '/'" in b.log(), b.log()
     wait_for(lambda: ("ha", 1) in b.queues(columns=("name", "messages")), what="the mirrored queue has its message")
     lost = "the owner of durable queue 'only on b' in vhost '/' has lost its data; "

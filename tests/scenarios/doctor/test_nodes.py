@@ -87,7 +87,10 @@ def test_queue_of_a_node_without_data_is_deleted(cluster):
     c.kill()
     cluster.await_running(a, b)
     shutil.rmtree(c.folder / "data")
-    c.start("--join", f"localhost:{a.cluster_port}")
+    c.launch("--join", f"localhost:{a.cluster_port}")
+    wait_for(lambda: f"'warrenctl -n {c.name} force_boot' joins" in c.log(), what="the advice of the empty node")
+    c.ctl("force_boot")
+    c.await_serving()
     repair(a, "queue_without_node", loses=True)
     a.declare(queue="own", durable=True)
 
