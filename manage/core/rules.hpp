@@ -55,7 +55,7 @@ void find_removal_problems(const broker::RemovalRecorder& removals, std::string_
 void find_client_problems(const broker::ClientCounts& counts, const broker::Catalog& catalog, ProblemList& problems);
 // These four run on each reachable node.
 void find_damage_problems(const ProcessStatus& process, ProblemList& problems);
-void find_node_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems);
+void find_node_problems(const ProcessStatus& process, ProblemList& problems);
 void find_process_problems(const ProcessStatus& process, const ProcessFindings& findings,
                            const broker::Catalog& catalog, ProblemList& problems);
 void find_registry_problems(const ProcessStatus& process, const registry::Registry& examined,

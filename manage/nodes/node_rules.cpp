@@ -126,22 +126,13 @@ void examine_settings(const ProcessStatus& process, ProblemList& problems) {
 
 }  // namespace
 
-void find_node_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems) {
+void find_node_problems(const ProcessStatus& process, ProblemList& problems) {
   examine_service(process, problems);
   examine_alarms(process, problems);
   examine_limits(process, problems);
   examine_certificates(process, problems);
   examine_stalls(process, problems);
   examine_settings(process, problems);
-  if (process.app_running && catalog.node_count() < process.target_cluster_size)
-    problems.add("cluster_too_small", Severity::warning, [&] {
-      return Problem{fmt::format("Node {} expects {} members, but its cluster has {}.", process.node,
-                                 process.target_cluster_size, catalog.node_count()),
-                     {{"Let the missing nodes join.",
-                       {ctl_command({"join_cluster"}, {process.node})},
-                       "the definitions of the joining node",
-                       "each missing node"}}};
-    });
 }
 
 }  // namespace warren::manage

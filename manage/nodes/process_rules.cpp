@@ -119,6 +119,21 @@ void examine_seeds(const ProcessStatus& process, const ProcessFindings& findings
     });
 }
 
+// If a seed node has another cluster, the missing nodes may be there with all the data. They must not be sent here.
+void examine_size(const ProcessStatus& process, const ProcessFindings& findings, const broker::Catalog& catalog,
+                  ProblemList& problems) {
+  if (!process.app_running || catalog.node_count() >= process.target_cluster_size) return;
+  if (!findings.seeds_elsewhere.empty()) return;
+  problems.add("cluster_too_small", Severity::warning, [&] {
+    return Problem{fmt::format("Node {} expects {} members, but its cluster has {}.", process.node,
+                               process.target_cluster_size, catalog.node_count()),
+                   {{"Let the missing nodes join, unless they have a cluster with data already.",
+                     {ctl_command({"join_cluster"}, {process.node})},
+                     "the definitions and messages of the joining node",
+                     "each missing node"}}};
+  });
+}
+
 void examine_definition_bytes(const ProcessStatus& process, std::uint64_t limit, const broker::Catalog& catalog,
                               ProblemList& problems) {
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
@@ -175,6 +190,7 @@ void find_process_problems(const ProcessStatus& process, const ProcessFindings& 
   examine_files(process, findings, problems);
   examine_secrets(process, findings.secrets, problems);
   examine_seeds(process, findings, problems);
+  examine_size(process, findings, catalog, problems);
   examine_definition_bytes(process, findings.vhost_definition_bytes_max, catalog, problems);
   if (catalog.find_node(process.node) != nullptr)
     for (const QueueId id : findings.suspended_queues) examine_suspended(process, id, catalog, problems);

@@ -131,7 +131,7 @@ void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
       if (const broker::NodeDefinition* node = catalog().node(id);
           node != nullptr && !view().controller().detector().is_unreachable(id))
         findings.stalled_peers.push_back(node->name);
-    manage::find_node_problems(status, catalog(), problems);
+    manage::find_node_problems(status, problems);
     manage::find_process_problems(status, findings, catalog(), problems);
     manage::find_registry_problems(status, node_registry(), catalog(), problems);
     problems.append_rows(pending_listings_[number].rows);

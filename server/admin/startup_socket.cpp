@@ -114,7 +114,7 @@ manage::AdminResult StartupSocket::result_without_shards(const manage::RequestSt
   const auto* rows = std::get_if<manage::ShardQueryStep>(&step);
   if (rows == nullptr || rows->query.kind != manage::QueryKind::problems) return waiting_error(name_, status.waits_for);
   manage::ProblemList problems;
-  manage::find_node_problems(status, catalog_, problems);
+  manage::find_node_problems(status, problems);
   return JsonValue(problems.report([](std::string_view) { return true; }));
 }
 
