@@ -29,6 +29,8 @@ using manage::admin_error;
 namespace {
 
 constexpr Instant kSeedLookupInterval_ms = 5000;
+// Longer than a Refusal is remembered, so that a single one never ends the process.
+constexpr Instant kSecondProcessEndsAfter_ms = 6000;
 
 cluster::NodeIdentity with_port(cluster::NodeIdentity identity, std::uint16_t port) {
   identity.cluster_port = port;
@@ -387,6 +389,21 @@ void NodeAdmin::continue_restore() {
     run(manage::ChangeCatalog{std::move(command)}, {}, [](const manage::NodeReply&) {});
 }
 
+// A clone that kept trying would take the place of the real node at its next pause, with old copies of its queues.
+void NodeAdmin::stop_if_second_process(Instant now) {
+  const std::vector<broker::NodeDefinition> peers = view().controller().peers();
+  const auto refusing = std::ranges::find_if(peers, [this](const broker::NodeDefinition& peer) {
+    return peer_driver_.peers().refusal(peer.name) == kSecondProcessText;
+  });
+  const bool is_refused = refusing != peers.end() && !view().controller().view().has_registered();
+  refused_since_ = is_refused ? std::min(refused_since_, now) : kNever;
+  if (!is_refused || now < refused_since_ + kSecondProcessEndsAfter_ms) return;
+  process_.stop_with_error(
+      fmt::format("node {} already runs on another host, according to node {}. If this machine is a clone, give it "
+                  "another node name and an empty data folder",
+                  identity_.name, refusing->name));
+}
+
 void NodeAdmin::schedule_check() {
   check_timer_.expires_after(std::chrono::milliseconds(cluster::MembershipCheck::kInterval_ms));
   check_timer_.async_wait([this](boost::system::error_code error) {
@@ -396,6 +413,7 @@ void NodeAdmin::schedule_check() {
     membership_check_.step(view(), read_clocks().instant_ms, effects);
     apply_effects(std::move(effects));
     step(cluster::CheckWaiting{read_clocks().instant_ms});
+    stop_if_second_process(read_clocks().instant_ms);
     if (is_restoring()) continue_restore();
     if (conversion_ != 0) finish_conversion();
     schedule_check();

@@ -170,6 +170,7 @@ class NodeAdmin {
   bool is_restoring() const;
   void continue_restore();
   void finish_conversion();
+  void stop_if_second_process(Instant now);
   void schedule_check();
   void apply_effects(cluster::MembershipCheckEffects effects);
   void apply_effects(cluster::FormationServiceEffects effects);
@@ -194,6 +195,7 @@ class NodeAdmin {
   DnsSeeds dns_seeds_;
   cluster::FormationService formation_service_;
   boost::asio::steady_timer check_timer_;
+  Instant refused_since_ = kNever;  // by a peer that knows another process of this node
   struct {
     bool has_logged_wait = false;
     bool is_forced = false;  // by an operator: the copies of the backup count, so the node keeps its roles

@@ -167,6 +167,8 @@ void PeerNetwork::on_accepted(std::shared_ptr<FrameSocket> socket, const cluster
   } else if (name >= context_.identity.name) {
     refusal = fmt::format("node {} must connect to node {}, not the other way round", context_.identity.name,
                           cluster::printable(name));
+  } else if (hello.purpose == ConnectionPurpose::control && peer->is_from_second_process(*socket)) {
+    refusal = kSecondProcessText;
   }
   if (!refusal.empty()) {
     socket->send(make_frame(PeerFrame::rejection, refusal));

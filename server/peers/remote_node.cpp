@@ -17,6 +17,8 @@ namespace {
 constexpr std::size_t kControlBacklogBytesMax = 64 << 20;
 // Unsent bytes above which a busy thread's heartbeats are dropped.
 constexpr std::size_t kHeartbeatBacklogBytesMax = 64 << 10;
+// A process that has been silent for this time may have lost its machine, and its successor may have another address.
+constexpr std::chrono::seconds kAliveFor{1};
 
 }  // namespace
 
@@ -42,6 +44,15 @@ void RemoteNode::close() {
   connection_->close();
 }
 
+// Two processes on one host cannot have the same port. So a connection from the same address is the old process, which
+// has found the former connection broken, or its successor.
+bool RemoteNode::is_from_second_process(const FrameSocket& socket) const {
+  const FrameSocket* present = connection_->ready();
+  if (present == nullptr || std::chrono::steady_clock::now() >= last_received_at_ + kAliveFor) return false;
+  const std::string host = present->peer_host();
+  return !host.empty() && host != socket.peer_host();
+}
+
 // ---- control messages ----
 
 void RemoteNode::send_control(std::string_view bytes) {
@@ -60,6 +71,7 @@ void RemoteNode::on_connected(const StreamState& remote) {
   // The port may refuse this node although the peer can connect to it.
   if (probe_) probe_->cancel();
   incarnation_ = remote.incarnation;
+  last_received_at_ = std::chrono::steady_clock::now();
   shards_ = remote.shards;
   // The stream was reset after this node had sent its first state.
   if (agreement_.state().round != 0) send_state(agreement_.state());
@@ -68,6 +80,7 @@ void RemoteNode::on_connected(const StreamState& remote) {
 }
 
 void RemoteNode::on_frame(PeerFrame kind, std::string_view payload) {
+  last_received_at_ = std::chrono::steady_clock::now();
   if (kind == PeerFrame::control) return context_.events.on_control(address_.node, std::string(payload));
   if (StreamState remote; kind == PeerFrame::stream_state && decode(payload, remote)) return on_stream_state(remote);
   context_.events.log(

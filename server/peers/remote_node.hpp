@@ -1,6 +1,7 @@
 // The control connection to one peer, and the agreement on the batch stream with it.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string_view>
@@ -26,6 +27,8 @@ class RemoteNode {
 
   const PeerAddress& address() const { return address_; }
   bool is_connected() const { return connection_->ready() != nullptr; }
+  // Whether this new connection cannot come from the connected process, which is alive on another host.
+  bool is_from_second_process(const FrameSocket& socket) const;
   Refusal& refusal() { return connection_->refusal(); }
   void start() { connection_->start(); }
   // Changes the address of the same node.
@@ -57,8 +60,9 @@ class RemoteNode {
   const StreamHandler handler_;
   StreamAgreement& agreement_;
   std::shared_ptr<PeerConnection> connection_;
-  std::uint64_t incarnation_ = 0;  // of the last connected process
-  ShardIndex shards_ = 0;          // of that process
+  std::uint64_t incarnation_ = 0;                           // of the last connected process
+  ShardIndex shards_ = 0;                                   // of that process
+  std::chrono::steady_clock::time_point last_received_at_;  // when that process has last sent a frame
   std::shared_ptr<EndProbe> probe_;
   bool is_closed_ = false;
 };

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "base/ids.hpp"
 #include "base/log_line.hpp"
@@ -53,6 +54,9 @@ class Refusal {
   std::string reason_;
   std::chrono::steady_clock::time_point time_;
 };
+
+// The refusal of a process with the name of a node that is connected and alive, such as that of a cloned machine.
+inline constexpr std::string_view kSecondProcessText = "a node of this name is already connected from another host";
 
 // Called on the thread of the first shard, unless they name another shard. `log` is called on any of these threads.
 struct PeerEvents {
