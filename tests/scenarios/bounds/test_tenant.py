@@ -59,7 +59,7 @@ class Trial:
         products.expire_into_one(self.nodes, LOGIN, self.large_body(), 50, arguments, delivery_mode)
 
     def return_to_backlog(self):
-        products.return_to_backlog(self.nodes, LOGIN, self.random, queues=70, total_bytes=350 * MB)
+        products.return_to_backlog(self.nodes, LOGIN, self.random, queues=70, total_bytes=350 * MB, owners=1)
 
     def revoke_unseen(self):
         self.admin.put("users/victim", {"password": "victim", "tags": ""})

@@ -79,10 +79,13 @@ def expire_into_one(nodes, login, body, queues, arguments=QUORUM, delivery_mode=
     delete(channel, [*names, "dead"])
 
 
-def return_to_backlog(nodes, login, random, queues, total_bytes):
-    """The last node is away while many quorum queues get a backlog, and then catches up with all at once."""
+def return_to_backlog(nodes, login, random, queues, total_bytes, owners=None):
+    """The last node is away while many quorum queues get a backlog, and then catches up with all at once.
+
+    `owners`: the number of nodes that own these queues; None: all.
+    """
     *staying, away = nodes
-    names = declare_many(nodes, login, queues, QUORUM)
+    names = declare_many(nodes[:owners], login, queues, QUORUM)
     away.stop()
     channel = confirming(staying[0], login)
     padding = bytes(min(total_bytes // queues, MB // 2))
