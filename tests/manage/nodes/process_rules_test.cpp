@@ -15,6 +15,7 @@ struct Examined {
     for (const broker::Command& command : broker::default_definitions(hash_password("guest", 1)))
       REQUIRE(catalog.apply(command).ok());
     process.app_running = true;
+    process.target_cluster_size = 0;  // the catalog has no nodes
     process.listeners = {{"[::]", 5672, "amqp", ""}};
   }
   std::string rules(bool is_administrator = true) const {
@@ -50,6 +51,13 @@ TEST_CASE_FIXTURE(Examined, "the password guest is a problem only if other hosts
   CHECK(rules() == "default_password");
   process.listeners.front().interface = "127.0.0.1";
   CHECK(rules() == "");
+}
+
+TEST_CASE_FIXTURE(Examined, "missing nodes are not told to join while a seed node has another cluster") {
+  process.target_cluster_size = 3;
+  CHECK(rules() == "cluster_too_small");
+  findings.seeds_elsewhere = {"b@h"};
+  CHECK(rules() == "seed_in_other_cluster");
 }
 
 TEST_CASE_FIXTURE(Examined, "a peer that processes nothing is a problem") {
