@@ -118,7 +118,7 @@ def test_task_of_a_killed_worker_is_redelivered(tmp_path):
         wait_for(lambda: connection.default_channel.queue_declare(NAME, passive=True).consumer_count == 0)
     with running_worker("doomed", "-P", "solo") as doomed:
         pending = slow.delay(str(started))
-        wait_for(started.exists)
+        wait_for(lambda: started.exists() and started.read_text())
         doomed.kill()
     app.control.add_consumer(NAME, destination=["first@here"], reply=True)
     assert pending.get(timeout=WITHIN) is True
