@@ -36,7 +36,11 @@ def test_the_last_node_to_stop_has_lost_its_data(cluster):
     wait_for(lambda: f"'warrenctl -n {b.name} doctor'" in a.log(), what="the advice of the empty node")
     a.kill()
     follow(b, "no_majority", remedy=1, loses=True)
-    cluster.await_running(b.await_serving(), c.start(), a.start(*join))
+    cluster.await_running(b.await_serving(), c.start())
+    a.launch(*join)
+    wait_for(lambda: f"'warrenctl -n {a.name} force_boot' joins" in a.log(), what="the empty node waits for its data")
+    a.ctl("force_boot")
+    cluster.await_running(b, c, a.await_serving())
     assert a.queues() == ["kept"]
 
 
