@@ -53,7 +53,7 @@ TEST_CASE_FIXTURE(Examined, "the password guest is a problem only if other hosts
   CHECK(rules() == "");
 }
 
-TEST_CASE_FIXTURE(Examined, "missing nodes are not told to join while a seed node has another cluster") {
+TEST_CASE_FIXTURE(Examined, "missing nodes get no advice to join while a seed node has another cluster") {
   process.target_cluster_size = 3;
   CHECK(rules() == "cluster_too_small");
   findings.seeds_elsewhere = {"b@h"};
