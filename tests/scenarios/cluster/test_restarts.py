@@ -213,7 +213,8 @@ def test_force_boot_is_refused_beside_a_node_that_knows_more(cluster):
     c.stop()
     b.launch().await_operators()
     a.launch().await_operators()
-    wait_for(lambda: f"-n {b.name} force_boot" in a.run_ctl(BUILD, ["doctor"], None).stdout, what="a has heard of b")
+    advice = f"-n {b.name} force_boot"
+    wait_for(lambda: advice in a.run_ctl(BUILD, ["doctor"], None).stdout, what="doctor on a names b for force_boot")
     a.ctl("force_boot", exit_code=69, output=f"node {b.name} runs, and has changes that this node lacks")
     b.ctl("force_boot")
     for node in cluster.await_running(a.await_serving(), b):
