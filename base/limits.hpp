@@ -47,6 +47,10 @@ inline constexpr std::uint32_t kFrameBytesMaxDefault = 131072;
 inline constexpr std::uint16_t kChannelsMaxDefault = 2047;
 inline constexpr std::uint16_t kHeartbeatDefault_s = 60;
 
+// The channels and consumers of a vhost have a part of the watermark. When other connections have used that up, each
+// one may still take this much. Sum: the limits on connections.
+inline constexpr std::size_t kOwnChannelBytes = 64 << 10;
+
 // Message bodies. Sum: incomplete, ready and unacked messages each have a part of the watermark, and the memory alarm
 // stops their publishers. A large body counts once, however many queues have it (decision 13).
 inline constexpr std::uint64_t kBodyBytesCeiling = 512ull << 20;
@@ -68,7 +72,7 @@ inline constexpr std::size_t kOutputBytesMax = 16 << 20;
 inline constexpr std::size_t kOutputInAlarmBytesMax = 4 * kOutputHighWaterBytes;
 
 // A consumer of a partitioned queue costs as much as one for each partition. A connection may have this many of those,
-// which take about 15 MB. Sum: only the limits on connections.
+// which take about 15 MB. Sum: the part of the watermark for channels and consumers.
 inline constexpr std::size_t kPartitionSubscriptionsMax = 32'768;
 
 // Bytes of deliveries that a queue may have in flight to one consumer. Sum: the consumers of a session that is

@@ -73,6 +73,8 @@ struct ShardSettings {
     incomplete_bytes = watermark == 0 ? kUnlimitedBytes : std::max(share / 4, 4 * kPartBytesMin);
     // Dropped history does not come back, so its limit does not follow the other uses of memory.
     if (watermark != 0) history_bytes = watermark / 16;
+    // Nor does a backlog take memory from the consumers that are needed to remove it.
+    if (watermark != 0) session.vhost_channel_bytes_max = std::max(watermark / 4 / shards, 16 * kPartBytesMin);
   }
 };
 

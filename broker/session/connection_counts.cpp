@@ -26,6 +26,18 @@ void ConnectionCounts::change_channels(std::string_view user, std::size_t before
   changed_ = true;
 }
 
+void ConnectionCounts::change_channel_bytes(VhostId vhost, std::size_t before, std::size_t now) {
+  if (before == now) return;
+  std::size_t& total = channel_bytes_[vhost];
+  total = total - before + now;
+  if (total == 0) channel_bytes_.erase(vhost);
+}
+
+std::size_t ConnectionCounts::local_channel_bytes(VhostId vhost) const {
+  const auto found = channel_bytes_.find(vhost);
+  return found == channel_bytes_.end() ? 0 : found->second;
+}
+
 void ConnectionCounts::forget_if_idle(std::string_view user) {
   const auto found = local_.users.find(user);
   if (found->second.connections == 0 && found->second.channels == 0) local_.users.erase(found);

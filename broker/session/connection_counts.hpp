@@ -48,6 +48,8 @@ class ConnectionCounts {
   void remove(VhostId vhost, std::string_view user);
   // Replaces the number of channels of one connection.
   void change_channels(std::string_view user, std::size_t before, std::size_t now);
+  // Replaces the memory of the channels and consumers of one connection.
+  void change_channel_bytes(VhostId vhost, std::size_t before, std::size_t now);
   void set_remote(const ClientTotals& counts);
 
   // The shard's own. The maps have only the vhosts and users that have clients here.
@@ -55,6 +57,7 @@ class ConnectionCounts {
   const std::map<std::string, Total, std::less<>>& local_users() const { return local_.users; }
   Total local_user(std::string_view user) const { return of(local_.users, user); }
   Total local_node() const { return local_.node; }
+  std::size_t local_channel_bytes(VhostId vhost) const;
   // On all nodes; node(): on all shards of this node.
   Total vhost(VhostId vhost) const { return sum(of(local_.vhosts, vhost), of(remote_.vhosts, vhost)); }
   Total user(std::string_view user) const { return sum(local_user(user), of(remote_.users, user)); }
@@ -81,6 +84,7 @@ class ConnectionCounts {
 
   Counts local_;
   Counts remote_;
+  std::map<VhostId, std::size_t> channel_bytes_;  // of this shard; none is zero
   bool changed_ = false;
 };
 

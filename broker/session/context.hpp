@@ -45,6 +45,8 @@ struct SessionSettings {
   // Limits of the whole node; none: no limit.
   std::optional<std::uint32_t> connection_max = {};
   std::optional<std::uint32_t> channel_max_per_node = {};
+  // The memory of the channels and consumers of one vhost on this shard. It follows from the memory watermark.
+  std::uint64_t vhost_channel_bytes_max = UINT64_MAX;
   std::vector<std::string> auth_mechanisms = {"PLAIN", "AMQPLAIN"};
   std::string queue_master_locator = "client-local";  // a locator of checks/placement
   QueueDefaults queue_defaults = {};

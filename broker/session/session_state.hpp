@@ -112,9 +112,11 @@ struct SessionState {
   std::uint32_t consumers_opened = 0;      // last consumer id
   // Consumers of partitioned queues, each times the partitions of its queue. Null: there has never been one.
   std::shared_ptr<std::size_t> partition_subscriptions;
-  std::uint32_t counted_channels = 0;  // as last reported by count_channels()
-  bool waits_for_disk = false;         // see Session::wait_for_disk()
-  std::size_t deferred_bytes = 0;      // size of the deferred methods of all channels
+  std::uint32_t counted_channels = 0;     // as last reported by count_channels()
+  std::size_t counted_channel_bytes = 0;  // likewise; includes their consumers
+  std::size_t consumer_bytes = 0;         // the sum of Channel::consumer_bytes
+  bool waits_for_disk = false;            // see Session::wait_for_disk()
+  std::size_t deferred_bytes = 0;         // size of the deferred methods of all channels
   std::vector<ChannelNumber>
       unflushed_channels;  // channels with confirms or window updates to send at the end of the step
   std::vector<ChannelRef> unfinished_channels;  // channels that continue in the session's next turn

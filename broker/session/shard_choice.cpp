@@ -83,6 +83,7 @@ void enter_shard(ShardIndex shard, SessionState& session, SessionContext& contex
   session.permissions = {};  // catalog versions of different shards cannot be compared
   session.vhost_traffic = context.counts.vhost(session.vhost, context.catalog);
   session.counted_channels = 0;
+  session.counted_channel_bytes = 0;
 }
 
 }  // namespace warren::broker::session

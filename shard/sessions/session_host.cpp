@@ -70,6 +70,7 @@ std::unique_ptr<SessionHost::SessionEntry> SessionHost::take(SessionId id) {
   entry->session.hold_bodies(false);
   const SessionState& state = entry->session.session_state();
   if (state.counted_channels != 0) connections_.change_channels(state.user, state.counted_channels, 0);
+  connections_.change_channel_bytes(state.vhost, state.counted_channel_bytes, 0);
   if (state.vhost && state.client.counts_towards_limits()) connections_.remove(state.vhost, state.user);
   return entry;
 }

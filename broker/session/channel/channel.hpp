@@ -182,7 +182,8 @@ struct Channel {
   std::unique_ptr<ChannelTransaction> transaction;
 
   // ---- consuming ----
-  FlatMap<ConsumerId, ChannelConsumer> consumers;
+  FlatMap<ConsumerId, ChannelConsumer> consumers;  // changed by insert_consumer() and erase_consumer()
+  std::size_t consumer_bytes = 0;                  // the sum of their consumer_footprint_bytes()
   std::map<std::string, ConsumerId, std::less<>> consumer_tags;
   UnackedDeliveries unacked;
   std::vector<ConsumerId> due_consumers;    // consumers with enough bytes for a window update

@@ -6,6 +6,7 @@
 
 #include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/channel/stream_consumers.hpp"
+#include "broker/session/checks/client_limits.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/client_events.hpp"
 #include "broker/session/methods/handlers.hpp"
@@ -57,6 +58,22 @@ ChannelConsumer* find_waiting(Channel& channel, ConsumerId id, const QueueRef& q
 
 }  // namespace
 
+void insert_consumer(MethodContext& ctx, ChannelConsumer consumer) {
+  const std::size_t bytes = consumer_footprint_bytes(consumer.tag, consumer.arguments);
+  ctx.channel.consumer_bytes += bytes;
+  ctx.session.consumer_bytes += bytes;
+  const ConsumerId id = consumer.id;
+  ctx.channel.consumers.insert(id, std::move(consumer));
+}
+
+void erase_consumer(MethodContext& ctx, ConsumerId id) {
+  const ChannelConsumer& consumer = *ctx.channel.consumers.find(id);
+  const std::size_t bytes = consumer_footprint_bytes(consumer.tag, consumer.arguments);
+  ctx.channel.consumer_bytes -= bytes;
+  ctx.session.consumer_bytes -= bytes;
+  ctx.channel.consumers.erase(id);
+}
+
 void subscribe(MethodContext& ctx, ChannelConsumer consumer, const QueueDefinition& queue) {
   Channel& channel = ctx.channel;
   const ConsumerId id = consumer.id;
@@ -65,7 +82,7 @@ void subscribe(MethodContext& ctx, ChannelConsumer consumer, const QueueDefiniti
   ctx.send(queue.ref, consume_request(ctx, consumer));
   ctx.await_reply({queue.ref, queue.owner, id});
   channel.consumer_tags.emplace(consumer.tag, id);
-  channel.consumers.insert(id, std::move(consumer));
+  insert_consumer(ctx, std::move(consumer));
 }
 
 void resubscribe(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue) {
@@ -86,7 +103,7 @@ void remove_consumer(MethodContext& ctx, ConsumerId id) {
   leave_shared_prefetch(ctx, *consumer);
   emit_consumer_deleted(ctx.session, ctx.channel, *consumer, ctx.step);
   ctx.channel.consumer_tags.erase(consumer->tag);
-  ctx.channel.consumers.erase(id);
+  erase_consumer(ctx, id);
   update_pauses(ctx);
 }
 

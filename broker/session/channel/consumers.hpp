@@ -14,6 +14,10 @@
 
 namespace warren::broker::session {
 
+// These change Channel::consumers, and count its memory. Requires: the channel lacks the consumer, or has it.
+void insert_consumer(MethodContext& ctx, ChannelConsumer consumer);
+void erase_consumer(MethodContext& ctx, ConsumerId id);
+
 // Adds a new consumer and sends it to the queue. The channel waits for the reply.
 void subscribe(MethodContext& ctx, ChannelConsumer consumer, const QueueDefinition& queue);
 

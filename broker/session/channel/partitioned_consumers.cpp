@@ -142,7 +142,7 @@ void add_subscriptions(MethodContext& ctx, PartitionedConsumer& consumer, const 
     const QueueDefinition* partition = ctx.step.catalog.queue(state.partitions[subscriptions.size()]);
     if (partition == nullptr) break;
     const ConsumerId id(++ctx.session.consumers_opened);
-    all.insert(id, subscription_like(*all.find(subscriptions.front()), id, subscriptions.size()));
+    insert_consumer(ctx, subscription_like(*all.find(subscriptions.front()), id, subscriptions.size()));
     subscriptions.push_back(id);
     consumer.shares.resize(subscriptions.size(), subscriptions.size());
     start_subscription(ctx, *all.find(id), *partition);
@@ -166,7 +166,7 @@ bool pop_subscription(MethodContext& ctx, ConsumerId first) {
     channel.consumer_tags.erase(last.tag);
     channel.partitions->consumers.erase(first);
   }
-  channel.consumers.erase(ConsumerId(last.id));
+  erase_consumer(ctx, last.id);
   return is_any_left;
 }
 
@@ -179,7 +179,7 @@ void subscribe_to_partitions(MethodContext& ctx, ChannelConsumer consumer, const
   // Without a limit of its own, each partition would send a whole window of bytes, only to have it held here.
   if (consumer.prefetch == 0) consumer.prefetch = channel.shared_prefetch.limit;
   channel.consumer_tags.emplace(consumer.tag, id);
-  channel.consumers.insert(id, std::move(consumer));
+  insert_consumer(ctx, std::move(consumer));
   start_subscription(ctx, *channel.consumers.find(id), first);
   add_subscriptions(ctx, added, *first.partitioning);
 }

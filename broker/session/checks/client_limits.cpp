@@ -3,9 +3,17 @@
 #include <fmt/core.h>
 
 #include <utility>
+#include "broker/catalog/footprints.hpp"
 
 namespace warren::broker::session {
 namespace {
+
+constexpr std::size_t kChannelFootprintBytes = 1024;
+constexpr std::size_t kConsumerFootprintBytes = 448;
+
+std::size_t channel_bytes(const SessionState& session, std::size_t channels) {
+  return channels * kChannelFootprintBytes + session.consumer_bytes;
+}
 
 bool is_counted(const SessionState& session, const SessionContext& context) {
   return context.connections != nullptr && session.client.counts_towards_limits();
@@ -40,6 +48,7 @@ std::optional<std::string> check_channels(const SessionState& session, const Ses
       limit && !session.client.internal && context.connections->node().channels >= *limit)
     return fmt::format("number of channels opened on node '{}' has reached the maximum allowed limit of {}",
                        context.settings.node_name, *limit);
+  if (auto reason = check_channel_memory(session, kChannelFootprintBytes, context)) return reason;
   const UserDefinition* user = context.catalog.find_user(session.user);
   if (user == nullptr || !user->limits.channels) return std::nullopt;
   if (context.connections->user(session.user).channels < *user->limits.channels) return std::nullopt;
@@ -47,8 +56,27 @@ std::optional<std::string> check_channels(const SessionState& session, const Ses
                      session.user, *user->limits.channels);
 }
 
+std::optional<std::string> check_channel_memory(const SessionState& session, std::size_t more_bytes,
+                                                const SessionContext& context) {
+  const std::size_t own = channel_bytes(session, session.counted_channels) + more_bytes;
+  if (own <= limits::kOwnChannelBytes || !is_counted(session, context)) return std::nullopt;
+  const std::size_t others = context.connections->local_channel_bytes(session.vhost) - session.counted_channel_bytes;
+  if (own + others <= context.settings.vhost_channel_bytes_max) return std::nullopt;
+  return fmt::format(
+      "the channels and consumers of vhost '{}' would exceed their part of the memory watermark ({} bytes)",
+      session.vhost_name, context.settings.vhost_channel_bytes_max);
+}
+
+std::size_t consumer_footprint_bytes(std::string_view tag, const amqp::Table& arguments) {
+  return kConsumerFootprintBytes + 2 * (tag.size() + footprint_bytes(arguments));
+}
+
 void count_channels(SessionState& session, std::size_t channels, const SessionContext& context) {
-  if (channels == session.counted_channels || !session.client.counts_towards_limits()) return;
+  if (!session.client.counts_towards_limits()) return;
+  const std::size_t bytes = channel_bytes(session, channels);
+  const std::size_t former_bytes = std::exchange(session.counted_channel_bytes, bytes);
+  if (context.connections != nullptr) context.connections->change_channel_bytes(session.vhost, former_bytes, bytes);
+  if (channels == session.counted_channels) return;
   const std::size_t before = std::exchange(session.counted_channels, static_cast<std::uint32_t>(channels));
   if (context.connections != nullptr) context.connections->change_channels(session.user, before, channels);
 }

@@ -13,6 +13,7 @@
 #include "broker/session/channel/consumers.hpp"
 #include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/channel/stream_consumers.hpp"
+#include "broker/session/checks/client_limits.hpp"
 #include "broker/session/client_events.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
@@ -105,6 +106,15 @@ MethodError check_partitioned_consumer(const MethodContext& ctx, const amqp::Bas
                   method.exclusive ? "be exclusive" : "have x-priority"));
 }
 
+MethodError check_consumer_memory(const MethodContext& ctx, const amqp::BasicConsume& method,
+                                  const QueueDefinition& queue, const std::string& tag) {
+  const std::size_t further_partitions = queue.is_partition() ? queue.partitioning->partitions.size() - 1 : 0;
+  const std::size_t bytes =
+      consumer_footprint_bytes(tag, method.arguments) + further_partitions * consumer_footprint_bytes(tag, {});
+  const std::optional<std::string> reason = check_channel_memory(ctx.session, bytes, ctx.step);
+  return reason ? method_error(ReplyCode::precondition_failed, *reason) : MethodError();
+}
+
 }  // namespace
 
 MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
@@ -122,6 +132,7 @@ MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
   if (MethodError failure = check_stream_consumer(ctx, method, **queue)) return failure;
   if (MethodError failure = check_partitioned_consumer(ctx, method, **queue, *arguments)) return failure;
   if (MethodError failure = check_shared_prefetch(ctx, **queue)) return failure;
+  if (MethodError failure = check_consumer_memory(ctx, method, **queue, tag)) return failure;
   open_consumer(ctx, method, **queue, tag, *arguments);
   return {};
 }

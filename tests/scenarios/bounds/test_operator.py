@@ -75,3 +75,26 @@ def test_doctor_warns_of_a_short_cluster_secret(cluster):
     secret.write_text("short\n")
     assert len(find(cluster.node("a", "--cluster-secret-file", str(secret)).start(), "secret_short")) == 1
     assert not find(cluster.node("b").start(), "secret_short")
+
+
+def test_consumers_of_a_vhost_are_limited_in_bytes(cluster):
+    node = cluster.node("a", "--shards", "1", *cluster.configured("vm_memory_high_watermark.absolute = 100MB")).start()
+    node.declare(queue="q")
+    large = {"note": "x" * 100_000}
+    channel = node.channel()
+    for _ in range(200):
+        channel.call("basic.cancel", consumer_tag=channel.consume("q", arguments=large))
+    for _ in range(100):
+        channel.consume("q", arguments=large)
+
+    greedy = node.channel()
+    for _ in range(100):
+        greedy.send("basic.consume", queue="q", arguments=large)
+        if (reply := greedy.next()).name != "basic.consume-ok":
+            break
+    assert reply.name == "channel.close" and "their part of the memory watermark" in reply.reply_text, reply
+
+    channel.connection.close()
+    successor = node.channel()
+    for _ in range(100):
+        successor.consume("q", arguments=large)

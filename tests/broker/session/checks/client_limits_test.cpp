@@ -60,4 +60,25 @@ TEST_CASE("the limits of a node apply to clients, but not to operators") {
   CHECK(world.channel_error().empty());
 }
 
+TEST_CASE("channels and consumers share the memory of their vhost, but a small connection is never refused") {
+  CountedClients world;
+  world.settings.vhost_channel_bytes_max = 1'000'000;
+  world.session.vhost = world.vhost().id;
+  SessionState greedy;
+  greedy.user = "guest";
+  greedy.vhost = world.vhost().id;
+  greedy.consumer_bytes = 998'000;
+  count_channels(greedy, 1, world.context);
+  CHECK(check_channels(greedy, world.context).has_value());
+  CHECK(world.channel_error().empty());
+  CHECK(check_channel_memory(world.session, 100'000, world.context).has_value());
+
+  SUBCASE("another vhost has a part of its own") { world.session.vhost = VhostId(99); }
+  SUBCASE("cancelled consumers make room") {
+    greedy.consumer_bytes = 0;
+    count_channels(greedy, 1, world.context);
+  }
+  CHECK_FALSE(check_channel_memory(world.session, 100'000, world.context));
+}
+
 }  // namespace warren::broker::session::testing
