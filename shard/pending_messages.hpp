@@ -10,7 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include <variant>
 #include "base/ids.hpp"
+#include "base/limits.hpp"
 #include "base/log_line.hpp"
 #include "base/ring.hpp"
 #include "base/work_budget.hpp"
@@ -18,6 +20,7 @@
 #include "broker/queue/effects.hpp"
 #include "broker/session/session_messages.hpp"
 #include "mirror/messages.hpp"
+#include "persist/wal/format.hpp"
 #include "shard/routing/publish_windows.hpp"
 #include "shard/sessions/turns.hpp"
 #include "shard/shard_batch.hpp"
@@ -116,8 +119,15 @@ struct PendingMessages {
 // Delivers queue commands within the work budget of a step.
 class CommandDelivery {
  public:
+  // A step ends after messages of this size, because all its records must fit into one batch of the WAL. Only publishes
+  // that have waited, as for an election, come near it.
+  static constexpr std::uint64_t kStepBytes = persist::kBatchPayloadBytesMax / 2;
+  static_assert(kStepBytes + limits::kBodyBytesCeiling < persist::kBatchPayloadBytesMax);
+
   void begin_step(std::int64_t units) {
     budget_.refill(units);
+    body_bytes_ = 0;
+    last_body_ = 0;
     interrupted_ = false;
   }
   // Commands are left for the next step.
@@ -131,10 +141,10 @@ class CommandDelivery {
   void run(std::vector<broker::AddressedCommand>& commands, const Deliver& deliver) {
     current_.swap(commands);
     auto next = current_.begin();
-    while (next != current_.end() && !budget_.spent()) {
+    while (next != current_.end() && !is_spent()) {
       const auto first = next;
-      do budget_.spend(cost_of(next->command));
-      while (++next != current_.end() && next->to == first->to && !budget_.spent());
+      do spend(next->command);
+      while (++next != current_.end() && next->to == first->to && !is_spent());
       deliver(std::span(first, next));
     }
     if (next != current_.end()) [[unlikely]] {
@@ -145,7 +155,19 @@ class CommandDelivery {
   }
 
  private:
+  bool is_spent() const { return budget_.spent() || body_bytes_ >= kStepBytes; }
+  void spend(const broker::QueueCommand& command) {
+    budget_.spend(cost_of(command));
+    const auto* publish = std::get_if<broker::Enqueue>(&command);
+    if (publish == nullptr || !publish->message->has_large_body()) return;
+    // The queues of a fanout share one body in the WAL.
+    const std::uintptr_t body = publish->message->body_address();
+    if (std::exchange(last_body_, body) != body) body_bytes_ += publish->message->body_bytes();
+  }
+
   WorkBudget budget_;
+  std::uint64_t body_bytes_ = 0;  // of the large messages of this step
+  std::uintptr_t last_body_ = 0;  // Message::body_address() of the last one
   bool interrupted_ = false;
   std::vector<broker::AddressedCommand> current_;  // a member, so that its memory is reused
 };

@@ -76,7 +76,7 @@ ByteBuffer WalWriter::new_buffer() {
 AppendResult WalWriter::append(ByteBuffer batch) {
   WARREN_CHECK(batch.size() >= kBatchHeaderBytes, "a batch has space for its header");
   const std::uint64_t payload_bytes = batch.size() - kBatchHeaderBytes;
-  WARREN_CHECK(payload_bytes <= kBatchPayloadBytesMax, "a batch has at most kChunkPayloadBytesMax bytes");
+  WARREN_CHECK(payload_bytes <= kBatchPayloadBytesMax, "a batch has at most kBatchPayloadBytesMax bytes");
   const std::uint64_t padding = batch_bytes(payload_bytes) - batch.size();
   std::memset(batch.extend(padding), 0, padding);
 

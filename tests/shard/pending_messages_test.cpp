@@ -40,4 +40,24 @@ TEST_CASE("a batch of a node that is down waits until the node is up, so that it
   CHECK(accepted == 1);
 }
 
+TEST_CASE("a step delivers no more messages than fit into a batch of the WAL, but a whole fanout") {
+  constexpr std::size_t kBodyBytes = 4 << 20;
+  const broker::MessageRef messages[] = {broker::make_message("", "", "", std::string(kBodyBytes, 'a'), {}),
+                                         broker::make_message("", "", "", std::string(kBodyBytes, 'b'), {})};
+  const auto delivered_in_one_step = [&](std::size_t bodies) {
+    std::vector<broker::AddressedCommand> commands;
+    for (std::size_t i = 0; i < 600; ++i) {
+      broker::Enqueue publish;
+      publish.message = messages[i % bodies];
+      commands.push_back({QueueRef{QueueId(1), Epoch(1)}, std::move(publish)});
+    }
+    CommandDelivery delivery;
+    delivery.begin_step(WorkBudget::kStepUnits);
+    delivery.run(commands, [](auto) {});
+    return 600 - commands.size();
+  };
+  CHECK(delivered_in_one_step(2) == CommandDelivery::kStepBytes / kBodyBytes);
+  CHECK(delivered_in_one_step(1) == 600);
+}
+
 }  // namespace warren::shard::pending_messages_test
