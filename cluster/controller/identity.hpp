@@ -40,6 +40,7 @@ struct NodeIdentity {
   std::string zone = {};  // of this process; see broker::NodeDefinition
   // A former process has asked the cluster to remove this node, and has ended before it had a new identity.
   bool may_have_left = false;
+  WallMs started_at_ms = 0;  // of this process
 };
 
 struct ControllerSettings {

@@ -27,6 +27,7 @@ raft::InitialState start_of(const NodeIdentity& identity, const raft::RaftSettin
   start.boot_id = identity.boot_id;
   start.seed = seed;
   start.state = stored.hard_state;
+  start.first_term = static_cast<raft::Term>(std::max<WallMs>(identity.started_at_ms, 0));
   if (stored.applied) {
     AppliedState& applied = *stored.applied;
     start.snapshot = {applied.log_id, applied.configuration, std::move(snapshot)};
@@ -102,7 +103,8 @@ RaftReports RaftDriver::step(raft::Input input, Instant now, StepEffects& effect
   if (status.has_diverged && !status_.has_diverged)
     effects.output.log_lines.push_back(
         {"raft: this node cannot follow the leader, whose log lacks entries that are committed here. Another node has "
-         "probably been put back to an old snapshot of its disk. Save this node's data folder, and replace the node",
+         "probably been put back to an old snapshot of its disk. Stop this node, and save its data folder for "
+         "'warrenctl restore_queue'. Then replace the node",
          LogLevel::error, LogCategory::raft});
   status_ = std::move(status);
   deadline_ = step.wake_at;

@@ -67,6 +67,7 @@ void Raft::start_pre_vote() {
 
 void Raft::campaign(bool leadership_transfer) {
   ++state_.term;
+  if (configuration().members().size() > 1) state_.term = std::max(state_.term, first_term_);
   hurry_until_ = 0;
   state_.vote = self();
   reset_election_timer();

@@ -46,6 +46,7 @@ Raft::Raft(InitialState start, Instant now)
       leader_seen_at_(now),
       commit_(std::max(snapshot().last.index, start.applied)),
       applied_(start.applied),
+      first_term_(start.first_term),
       peers_(start.self, state_.member_id, settings_.rule),
       now_(now) {
   WARREN_CHECK(self() && header_.incarnation != 0, "a member has an id and an incarnation");
@@ -221,7 +222,10 @@ void Raft::set_role(Role role, NodeId leader) {
   if (role_ == role && leader_ == leader) return;
   role_ = role;
   leader_ = leader;
-  if (leader) leader_seen_at_ = now_;
+  if (leader) {
+    leader_seen_at_ = now_;
+    first_term_ = 0;
+  }
   effects_->events.push_back(RoleChanged{role, state_.term, leader});
 }
 

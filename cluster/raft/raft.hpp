@@ -35,6 +35,10 @@ struct InitialState {
   Snapshot snapshot;
   std::vector<Entry> entries;  // requires: no gap, neither between entries nor after the snapshot
   Index applied = 0;           // index of the last entry that the state machine has applied
+  // The lowest term of a campaign before this process has known a leader. Members that are all put back to old
+  // snapshots would otherwise use terms again, and two different entries could have one id. If this value follows a
+  // clock, their log outranks the one that they have forgotten, and a member with that one notices the difference.
+  Term first_term = 0;
 };
 
 struct Status {
@@ -173,6 +177,7 @@ class Raft {
   Index applied_ = 0;
   bool required_member_alive_ = false;
   Term diverged_in_ = 0;  // the last term whose leader has contradicted a committed entry
+  Term first_term_ = 0;   // see InitialState; 0 once a leader is known
   IncomingSnapshot incoming_snapshot_;
 
   // Candidate and leader state.

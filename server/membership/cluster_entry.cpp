@@ -9,6 +9,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "server/clocks.hpp"
 #include "server/membership/cluster_search_driver.hpp"
 #include "server/membership/identity_file.hpp"
 #include "server/membership/local_discovery.hpp"
@@ -96,6 +97,7 @@ cluster::NodeIdentity ClusterEntry::find_identity(bool is_new, StartupSocket& st
   identity.cluster_port = settings_.cluster.port;
   identity.incarnation = random_identity();
   identity.boot_id = boot_id();
+  identity.started_at_ms = read_clocks().wall_ms();
   identity.zone = settings_.cluster.zone;
   return identity;
 }

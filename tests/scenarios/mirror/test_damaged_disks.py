@@ -283,3 +283,29 @@ def test_random_damage_to_one_node_at_a_time_loses_nothing(cluster):
         print(f"seed {SEED}, round {number}: {end} {victim.short}; {'; '.join(done)}", flush=True)
         start_and_await_repair(cluster, nodes)
     check_contents(nodes[0], confirmed)
+
+
+def test_a_node_with_a_later_snapshot_does_not_overrule_the_serving_majority(cluster):
+    """Two nodes return to old snapshots and serve. The third one stays out, and restore_queue fetches what only it has."""
+    a, b, c = nodes = cluster.form("disc", "disc", "disc")
+    crash_all(nodes)
+    for node in (a, b):
+        take_snapshot(node)
+    for _ in range(3):  # each start begins a term
+        cluster.await_running(*[node.await_serving() for node in [node.launch() for node in nodes]])
+        c.declare(queue="forgotten", durable=True)
+        fill(c, OLD, "forgotten")
+        crash_all(nodes)
+    for node in (a, b):
+        return_to_snapshot(node)
+        node.launch()
+    cluster.await_running(a.await_serving(), b.await_serving())
+    a.declare(queue=QUORUM, durable=True, arguments={"x-queue-type": "quorum"})
+    fill(a, NEW, QUORUM)
+
+    c.launch()
+    wait_for(lambda: "cannot follow the leader" in c.log(), what="the third node notices the other history")
+    c.stop()
+    a.ctl("restore_queue", c.folder / "data", "forgotten")
+    assert drained(b, QUORUM) == NEW, "the messages of the majority"
+    assert drained(b, "forgotten") == 3 * OLD, "the messages of the third node"

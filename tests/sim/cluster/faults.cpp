@@ -184,6 +184,7 @@ void World::start(Member& member) {
   // Damage may take any record of a manifest, also one that erases another.
   if (!member.disc() && !member.storage->has_damage()) checks_.check_disk_of_ram_node(member, *recovered);
   member.identity.incarnation = ++processes_ + 5000;
+  member.identity.started_at_ms = clock(member).wall_ms();
   shard::ShardSettings settings;
   settings.identity = member.identity;
   if (mix_ != Mix::membership) settings.identity.bootstraps = member.identity.known_nodes.empty();
