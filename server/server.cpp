@@ -107,7 +107,8 @@ void Server::make_shards(shard::RecoveredNode recovered, ShardIndex shards) {
     log(fault_line(LastingFault::index_repaired, line, LogLevel::warning));
   for (const std::string& line : recovered.log) log({line, LogLevel::warning});
   std::vector<broker::Command> definitions;
-  if (identity_.bootstraps && recovered.catalog_image->empty()) {
+  start_.has_founded = identity_.bootstraps && recovered.catalog_image->empty();
+  if (start_.has_founded) {
     auto first = first_definitions(settings_, shards);
     if (!first) throw std::runtime_error(first.error());
     definitions = *std::move(first);
@@ -190,6 +191,11 @@ ProcessControl Server::process_control() {
   };
   process.post_identity_write = [this](std::function<void()> write) {
     disk_->identity_thread().post(std::move(write));
+  };
+  process.is_untouched = [this] {
+    return start_.has_founded && start_.file_import == FileImportState::done && gateway_ != nullptr &&
+           !gateway_->has_had_changes() && std::ranges::none_of(threads_, &ShardThread::has_had_clients) &&
+           admin_->node_registry().store().bytes() == 0;
   };
   process.process_status = [this] { return process_status(); };
   process.sync_latency_us = [this] { return disk_->monitor().status().sync_us; };

@@ -56,6 +56,7 @@ class Server {
   struct Start {
     std::atomic<FileImportState> file_import;  // of load_definitions
     bool is_serving = false;                   // clients wait only for that import
+    bool has_founded = false;                  // this process has begun a cluster on an empty disk
   };
   struct Stop {
     std::optional<StopReason> reason;  // none: the stop has not begun

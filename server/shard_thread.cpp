@@ -103,6 +103,7 @@ void ShardThread::start_connection(ByteStream stream, broker::session::ClientAdd
 void ShardThread::add_connection(SessionId id, ByteStream stream, shard::ShardInput first) {
   const auto added = std::make_shared<ClientConnection>(*this, id, std::move(stream));
   connections_.emplace(id.value, added);
+  has_had_clients_ = true;
   client_count_ = connections_.size();
   run_input(std::move(first));
   added->start();

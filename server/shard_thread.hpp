@@ -51,6 +51,7 @@ class ShardThread final : public SessionThread {
   void on_controller_shard_ended();
   void abort() { context_.stop(); }
   std::size_t client_count() const { return client_count_.load(std::memory_order_relaxed); }
+  bool has_had_clients() const { return has_had_clients_; }
 
   boost::asio::io_context& context() { return context_; }
   DiskCalls& disk_calls() { return disk_calls_; }
@@ -95,6 +96,7 @@ class ShardThread final : public SessionThread {
   Instant wakeup_at_ms_ = kNever;
   std::unordered_map<std::uint64_t, std::shared_ptr<ClientConnection>> connections_;
   std::atomic<std::size_t> client_count_{0};           // size of connections_, for other threads
+  std::atomic<bool> has_had_clients_{false};           // set before a connection is read
   std::atomic<std::int64_t> arriving_connections_{0};  // from other shards; negative once the loop has ended
   std::uint64_t last_session_;
   std::vector<shard::ShardInput> pending_inputs_;  // received while another input is being processed

@@ -13,8 +13,11 @@ namespace warren::cluster {
 // Valid during one call. Requires: the constructor's references outlive it.
 class MembershipView {
  public:
-  MembershipView(const NodeIdentity& self, const broker::Catalog& catalog, const Controller& controller)
-      : self_(self), catalog_(catalog), controller_(controller) {}
+  // `is_untouched`: this process has founded its cluster, and no client or operator has used it. So all that it has
+  // comes from its configuration.
+  MembershipView(const NodeIdentity& self, const broker::Catalog& catalog, const Controller& controller,
+                 bool is_untouched = false)
+      : self_(self), catalog_(catalog), controller_(controller), is_untouched_(is_untouched) {}
 
   const NodeIdentity& self() const { return self_; }
   const broker::Catalog& catalog() const { return catalog_; }
@@ -26,8 +29,8 @@ class MembershipView {
   bool is_app_running() const;
   bool is_clustered() const { return !controller_.peers().empty(); }
   bool is_only_disc_node() const;
-  // This node has founded its cluster provisionally, no other node has ever joined, and it has no definitions beyond
-  // one user and one vhost. It loses nothing if it joins another cluster.
+  // This node has founded its cluster provisionally, no other node has ever joined, and it is untouched or has no
+  // definitions beyond one user and one vhost. It loses nothing if it joins another cluster.
   bool is_unused_founder() const;
   // This node has the current list of members.
   bool is_up_to_date() const;
@@ -51,6 +54,7 @@ class MembershipView {
   const NodeIdentity& self_;
   const broker::Catalog& catalog_;
   const Controller& controller_;
+  bool is_untouched_;
 };
 
 }  // namespace warren::cluster

@@ -159,6 +159,7 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   const auto found = pending_.find(id);
   if (found == pending_.end()) return;
   if (auto* result = std::get_if<manage::AdminResult>(&step)) {
+    has_had_changes_ |= found->second.changes_something && found->second.change.author != kFileAuthor;
     if (found->second.changes_something || found->second.change.is_always_logged)
       log(describe_change(found->second.change, result->ok()));
     const PendingRequest request = std::move(found->second);

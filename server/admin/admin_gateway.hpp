@@ -36,6 +36,8 @@ class AdminGateway {
   void check_password(const HttpCaller& caller, std::function<void(HttpAuth)> done);
   // Sets the counters of logins and password hashes in the status. Callable from any thread.
   void describe(manage::ProcessStatus& status) const;
+  // Whether a request has changed something, or has tried to. The import of load_definitions does not count.
+  bool has_had_changes() const { return has_had_changes_; }
 
  private:
   using RequestId = std::uint64_t;
@@ -85,6 +87,7 @@ class AdminGateway {
   const LoginCookies cookies_;
   HttpLogins logins_;
   RequestId last_id_ = 0;
+  bool has_had_changes_ = false;
   std::map<RequestId, PendingRequest> pending_;  // also in the order of their deadlines
   boost::asio::steady_timer timer_;              // expires at the first deadline
 };

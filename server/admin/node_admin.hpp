@@ -41,6 +41,7 @@ struct ProcessControl {
   std::function<Result<Done, std::string>(const manage::SetSetting&)> apply_setting;
   std::function<manage::SecretStatus()> secret_status;  // reads the file of the cluster secret
   std::function<manage::NodeReply()> reload_secrets;
+  std::function<bool()> is_untouched;  // see cluster::MembershipView
   // Runs the writes of the identity file on another thread, in their order. A stop waits for them.
   std::function<void(std::function<void()>)> post_identity_write;
   // Both call `answer` later, on the NodeAdmin's thread.
@@ -139,7 +140,9 @@ class NodeAdmin {
   void collect_status(std::function<void(manage::ProcessStatus)> done);
 
   const shard::Shard& shard() const;
-  cluster::MembershipView view() const { return {identity_, catalog(), *shard().controller()}; }
+  cluster::MembershipView view() const {
+    return {identity_, catalog(), *shard().controller(), identity_.is_provisional && process_.is_untouched()};
+  }
   // Returns the number under which reply() finds the handler.
   std::uint64_t hold(Requester from);
   void reply(std::uint64_t request, manage::NodeReply reply);

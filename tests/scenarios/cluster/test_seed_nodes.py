@@ -1,9 +1,12 @@
 """Seed nodes that form a cluster or wait for each other, and nodes that lost their majority or their disk."""
 
+import json
 import re
 import shutil
 import signal
 import subprocess
+
+import pytest
 
 from tests.support.clients import await_definition_change, confirming
 from tests.support.doctor import find
@@ -220,6 +223,36 @@ def test_node_that_lost_its_disk_rejoins(cluster):
     b.channel().expect_refusal("queue.declare", 404, lost, queue="only on b", durable=True)
     b.ctl("delete_queue", "only on b")
     assert b.channel().call("queue.declare", queue="only on b", durable=True).message_count == 0
+
+
+@pytest.mark.parametrize("is_used", [False, True], ids=["untouched", "used"])
+def test_founder_with_imported_definitions_gives_way_only_while_untouched(cluster, is_used):
+    """The first seed loses its disk and founds a second cluster from its definitions file; it rejoins unless it was used."""
+    a, b, c = nodes = seed_nodes(cluster, "abc")
+    definitions = {
+        "vhosts": [{"name": "/"}],
+        "users": [{"name": "guest", "password": "guest", "tags": "administrator"}],
+        "permissions": [{"user": "guest", "vhost": "/", "configure": ".*", "write": ".*", "read": ".*"}],
+        "queues": [{"name": "imported", "vhost": "/", "durable": True, "auto_delete": False, "arguments": {}}],
+    }
+    cluster.await_running(*[node.await_serving() for node in [node.launch() for node in nodes]])
+    (cluster.folder / "definitions.json").write_text(json.dumps(definitions))
+    with open(cluster.folder / "listed.conf", "a") as config:
+        print(f"load_definitions = {cluster.folder}/definitions.json", file=config)
+    kill_and_remove_data(a)
+    for node in (b, c):
+        node.freeze()
+    a.launch()
+    wait_for(lambda: a.log().count("Server startup complete") == 2, what="the second cluster serves")
+    if is_used:
+        declare_with_message(a, "imported")
+    for node in (b, c):
+        node.thaw()
+    if is_used:
+        wait_for(lambda: "is not in the cluster of seed node" in a.log(), what="the node reports the other cluster")
+        assert a.channel().drain("imported") == [b"kept"], "the messages"
+    else:
+        cluster.await_running(a, b, c)
 
 
 def test_join_reaches_only_the_named_node(cluster):
