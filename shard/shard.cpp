@@ -279,6 +279,10 @@ void Shard::collect_effects(ShardEffects& effects) {
   effects.wake_at_ms = deadline();
 }
 
+// The next job may erase a chunk, and a crash would lose its messages if the WAL did not have them by then. A WAL that
+// cannot write is not awaited, because it may need the space that only the store can free.
+bool Shard::must_store_wait() const { return wal_tracker_.is_replacing_chunk() && !flow_.alarms().causes.wal; }
+
 void Shard::collect_storage_effects(ShardEffects& effects) {
   if (!settings_.storage.enabled) return;
   if (!reconciler_.clocks().idle()) reconciler_.clocks().record(queues_, now_, host_effects().wal);
@@ -290,7 +294,8 @@ void Shard::collect_storage_effects(ShardEffects& effects) {
   effects.loads.insert(effects.loads.end(), requests.begin(), requests.end());
   requests.clear();
   // Until the queues run, it is unknown which WAL segments they need.
-  if (std::optional<StoreJob> job = replica_.queues_run() ? store_scheduler_.next(now_) : std::nullopt)
+  const bool may_commit = replica_.queues_run() && !must_store_wait();
+  if (std::optional<StoreJob> job = may_commit ? store_scheduler_.next(now_) : std::nullopt)
     effects.jobs.push_back(*std::move(job));
   // An idle store means that nothing more can be paged out, so waiting would not help.
   queues_.pace_catch_ups(store_scheduler_.is_busy() && queues_.paging().is_overfull());
@@ -301,11 +306,12 @@ Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
   if (!sessions_.idle() || delivery_.interrupted() || queues_.has_background_work()) return now;
   if (queues_.has_later_work() && may_queues_serve()) return now;
+  const Instant store_deadline = must_store_wait() ? kNever : store_scheduler_.deadline(now);
   Instant next = std::min(
-      {timers_.next_ms(), store_scheduler_.deadline(now), reconciler_.change_deadline(),
-       reconciler_.clocks().deadline(), order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(),
-       shard_sender_.windows().deadline(now), queries_.deadline(now), sessions_.deadline(), resender_.deadline(),
-       queues_.removals().deadline(), repairs_.deadline(), scrubber_.deadline(), control_->deadline()});
+      {timers_.next_ms(), store_deadline, reconciler_.change_deadline(), reconciler_.clocks().deadline(),
+       order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(), shard_sender_.windows().deadline(now),
+       queries_.deadline(now), sessions_.deadline(), resender_.deadline(), queues_.removals().deadline(),
+       repairs_.deadline(), scrubber_.deadline(), control_->deadline()});
   if (!reconciler_.is_changing_generation())
     next = std::min(next, std::max(reconciler_.replay().deadline(), now + kReplayRetry_ms));
   return next;

@@ -140,6 +140,7 @@ class Shard final : private CatalogFollower {
   void send_probe(const OrderBarriers::Probe& probe);
   void release_barriers();
   void collect_effects(ShardEffects& effects);
+  bool must_store_wait() const;
   void collect_storage_effects(ShardEffects& effects);
   Instant deadline() const;
 

@@ -55,6 +55,7 @@ std::optional<ByteBuffer> WalTracker::take_write() {
   has_definitions_seq_ = true;
   has_durable_definitions_ = false;
   ++last_write_;
+  if (records_.has_dropped_chunk()) last_chunk_replacement_ = last_write_;
   for (const broker::WalRecordWriter::TouchedQueue& touched : records_.touched())
     widen(current_ranges_[touched.queue], touched.first, touched.last);
   for (const auto& [queue, state] : records_.stamps()) current_ranges_[queue].copy = state;

@@ -105,6 +105,8 @@ class WalTracker {
   WriteNumber synced_write() const { return synced_write_; }
   // Messages are durable up to this write: it is synced, and the store has those that bypassed it and earlier ones.
   WriteNumber durable_write() const { return pending_confirms_.durable_write(); }
+  // Whether messages that replace a chunk are not synced yet.
+  bool is_replacing_chunk() const { return synced_write_ < last_chunk_replacement_; }
   // Whether too much is written and not durable, so that publishers must wait.
   bool is_full() const { return unsynced_bytes_ > settings_.unsynced_bytes_max; }
   std::size_t unsynced_bytes() const { return unsynced_bytes_; }
@@ -189,6 +191,7 @@ class WalTracker {
   std::vector<ByteBuffer> buffers_;
   WriteNumber last_write_ = 0;
   WriteNumber synced_write_ = 0;
+  WriteNumber last_chunk_replacement_ = 0;  // the last write whose messages replace a chunk
   // The tracker computes the LSNs itself. The WAL writer arrives at the same ones, because an LSN counts the bytes of
   // all batches.
   std::uint64_t next_lsn_ = 0;

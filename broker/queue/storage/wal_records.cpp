@@ -171,6 +171,7 @@ void WalRecordWriter::delivery_count(QueueId queue, const CountRun& run) {
 void WalRecordWriter::chunk_dropped(QueueId queue, Level level, Position first, Position last) {
   WARREN_CHECK(first <= last, "a chunk is not empty");
   select_queue(queue, 0);
+  has_dropped_chunk_ = true;
   tag(RecordTag::chunk_dropped);
   *out_.extend(1) = static_cast<char>(level);
   append_varint(out_, first);

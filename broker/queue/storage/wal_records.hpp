@@ -121,6 +121,7 @@ class WalRecordWriter {
     touched_.clear();
     direct_runs_.clear();
     stamps_.clear();
+    has_dropped_chunk_ = false;
   }
   bool begun() const { return out_.capacity() != 0; }
   bool empty() const { return out_.size() == begin_; }
@@ -141,6 +142,8 @@ class WalRecordWriter {
   const std::vector<DirectRun>& direct_runs() const { return direct_runs_; }
   // The stamp records since the last begin(), in order.
   const std::vector<std::pair<QueueId, CopyState>>& stamps() const { return stamps_; }
+  // Whether the batch has a chunk_dropped().
+  bool has_dropped_chunk() const { return has_dropped_chunk_; }
   // From now on enqueue_backlog() leaves out messages that follow this many bytes for the same queue.
   void set_direct_after(std::size_t bytes) { direct_after_bytes_ = bytes; }
 
@@ -189,6 +192,7 @@ class WalRecordWriter {
   std::vector<ReferredMessage> referred_;
   std::vector<DirectRun> direct_runs_;
   std::vector<std::pair<QueueId, CopyState>> stamps_;
+  bool has_dropped_chunk_ = false;
   std::size_t direct_after_bytes_ = kNeverDirect;
   QueueId backlog_queue_;          // of the last enqueue_backlog()
   std::size_t backlog_bytes_ = 0;  // of the calls for it since one for another queue
