@@ -98,9 +98,25 @@ Election::Outcome Election::step(const Candidacy& candidacy, Instant now, Electi
   if (conceded_at_ == kNever || has_come(conceded_at_ + Election::kLongWait_ms, now)) {
     conceded_at_ = now;
     deadline_ = std::min(deadline_, now + Election::kLongWait_ms);
-    effects.proposals.add(broker::TransferOwner{queue.ref.id, queue.ref.epoch, winner_, true});
+    effects.proposals.add(broker::TransferOwner{queue.ref.id, queue.ref.epoch, *winner_, true});
   }
   return outcome;
+}
+
+// What the most recent undamaged copy lacks below its end was removed, so the other copies count only beyond that.
+std::vector<MergeSource> Election::merge_sources(const Candidacy& candidacy) const {
+  std::vector<Copy> copies = copies_of(candidacy, voters_of(candidacy.catalog, candidacy.queue));
+  std::erase_if(copies, [&](const Copy& copy) {
+    return copy.node == candidacy.queue.owner || copy.state.copy == broker::kDroppedCopy;
+  });
+  const auto best = std::ranges::max_element(
+      copies, {}, [](const Copy& copy) { return std::pair(!is_damaged(copy.state), copy.state.copy.stamp); });
+  std::vector<MergeSource> sources;
+  for (const Copy& copy : copies) {
+    const bool is_covered = copy.node != best->node && !is_damaged(best->state);
+    sources.push_back({copy.node, is_covered ? best->state.known_end : 0});
+  }
+  return sources;
 }
 
 void Election::ask(const Candidacy& candidacy, const std::vector<NodeId>& others, Instant now,
@@ -188,17 +204,16 @@ NodeId Election::choose_mirror(const Candidacy& candidacy, const std::vector<Cop
   const Position last = positions.empty() ? 0 : positions.ranges().back().last;
   // Damage leaves holes in a copy whose stamp may still be the highest, so stamps cannot choose its replacement. A
   // mirror that has followed beyond the last message here has had all that this copy has.
-  const auto has_last_message = [&](const Copy& copy) { return last < copy.state.known_end; };
+  // A mirror that has restarted during a catch-up has later messages than its stamp covers, but not all before them.
+  const auto has_last_message = [&](const Copy& copy) {
+    return last < copy.state.known_end && (is_verified(copy.state) || copy.state.copy.stamp >= own.state.copy.stamp);
+  };
   // An in-sync mirror lacks only unconfirmed messages. Any other mirror may lack recent confirmed ones that this copy
-  // still has, and those must not be given up to get older ones back. If the disk does not say which mirrors were in
-  // sync, one of the last epoch is the better guess.
+  // still has, and those must not be given up to get older ones back. In doubt, the candidate wins and merges.
   const StoredInSync* stored = candidacy.last_in_sync;
-  const bool is_latest = stored != nullptr && stored->is_latest;
-  const bool lists_all =
-      is_latest || (stored != nullptr && stored->mirrors_version >= candidacy.queue.last_synced_version);
   const auto was_in_sync = [&](const Copy& copy) {
-    return copy.state.copy.stamp.epoch >= own.state.copy.stamp.epoch &&
-           (!lists_all || contains(stored->nodes, copy.node));
+    return stored != nullptr && contains(stored->nodes, copy.node) &&
+           copy.state.copy.stamp.epoch >= own.state.copy.stamp.epoch;
   };
   const Copy* best = nullptr;
   for (const Copy& copy : std::span(copies).subspan(1)) {
@@ -209,8 +224,7 @@ NodeId Election::choose_mirror(const Candidacy& candidacy, const std::vector<Cop
   }
   // A node that is still away may have a later copy than all these. A damaged owner waits long for it, unless a copy
   // here is known to be a full replacement.
-  const bool is_repair_certain = best != nullptr && (has_last_message(*best) || is_latest);
-  const Instant wait_ms = has_damage && !is_repair_certain ? kLongWait_ms : kShortWait_ms;
+  const Instant wait_ms = has_damage && best == nullptr ? kLongWait_ms : kShortWait_ms;
   if (!has_waited_for(candidacy, absent_nodes(candidacy.catalog, own.node), wait_ms, now)) return {};
   return best == nullptr ? own.node : best->node;
 }

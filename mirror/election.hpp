@@ -12,8 +12,8 @@
 //
 // The owner of a classic queue was in sync, so it has every confirmed message unless its disk has lost some. It holds
 // an election only if its copy comes from the disk, and gives way only to a copy that proves this one to be outdated,
-// or that can replace a damaged one. It asks all nodes, not only its mirrors: a mirror that restarts may lose its place
-// to an empty one, and still have the best copy.
+// or that is certain to replace a damaged one. It asks all nodes, not only its mirrors: a mirror that restarts may lose
+// its place to an empty one, and still have the best copy.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +28,7 @@
 #include "broker/queue/move_timeouts.hpp"
 #include "broker/queue/proposals.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
+#include "mirror/merge.hpp"
 #include "mirror/messages.hpp"
 #include "mirror/stored_in_sync.hpp"
 
@@ -90,7 +91,7 @@ class Election {
     open,             // no result yet
     won,              // the candidate may take the stamp of its epoch and serve
     won_without_all,  // likewise, but the wait has ended for a member that may have a better copy
-    won_with_damage,  // likewise, but no better copy exists, so the messages that this one lacks are lost
+    won_with_damage,  // no better copy exists; a Merge with merge_sources() must precede the stamp
     conceded,         // another copy is better; returned once, and then `open` until the epoch ends
   };
 
@@ -102,6 +103,12 @@ class Election {
   // Instead of step(), while the catalog does not have the queue in this epoch.
   void rest() { deadline_ = kNever; }
 
+  // Concedes to no node, so that the controller begins another epoch with the same candidate.
+  void withdraw(Instant now) {
+    winner_ = NodeId();
+    deadline_ = now;
+  }
+
   void on(NodeId from, const StampResponse& response) { answers_[from] = response; }
   // Messages from and to this node were lost, or it may run another process now. Its answer is forgotten and asked for
   // again: a copy that was verified is not after a restart.
@@ -111,7 +118,9 @@ class Election {
   // When step() is due without input.
   Instant deadline() const { return deadline_; }
   // The node with the better copy, after Outcome::conceded.
-  NodeId winner() const { return winner_; }
+  NodeId winner() const { return winner_.value_or(NodeId()); }
+  // The copies that may have messages which the candidate has lost, after Outcome::won_with_damage.
+  std::vector<MergeSource> merge_sources(const Candidacy& candidacy) const;
 
  private:
   struct Copy {
@@ -139,7 +148,7 @@ class Election {
   std::map<NodeId, StampResponse> answers_;
   std::map<NodeId, Instant> asked_at_;  // the last request to each node
   bool has_given_up_waiting_ = false;   // the last choice was made after a crash, without some member
-  NodeId winner_;                       // the node to which the candidate has conceded; never changes again
+  std::optional<NodeId> winner_;        // the node to which the candidate has conceded; never changes again
   Instant conceded_at_ = kNever;        // when that was last proposed
 };
 

@@ -4,6 +4,7 @@ mirror_sources = files(
   'digest_scan.cpp',
   'election.cpp',
   'invariants.cpp',
+  'merge.cpp',
   'mirror.cpp',
   'mirror_host.cpp',
   'mirror_paging.cpp',

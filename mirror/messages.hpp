@@ -18,6 +18,8 @@
 //   RepairRequest       ->
 //                       <-     RepairResponse
 //
+// A damaged candidate uses StartReplication and RepairRequest to fetch what it lacks (merge.hpp).
+//
 // `warrenctl verify_queue` compares both sides (verification.hpp):
 //
 //   PositionsRequest    ->                        asks for the positions after a given batch
@@ -105,6 +107,7 @@ struct RepairRequest {
 struct RepairResponse {
   std::uint64_t repair_id = 0;
   // Enqueue records of the requested messages that the copy has and can read; null: none. They refer to no message.
+  // At most one of them is larger than kRepairMessageBytes; so is at most one message of a chunk.
   broker::PeerRecordsRef records;
 };
 
@@ -163,6 +166,8 @@ struct OutboundReplication {
 
 // Ranges in one part of MirrorPositions or PositionsResponse.
 inline constexpr std::size_t kRangesPerPart = 4096;
+// See RepairResponse.
+inline constexpr std::size_t kRepairMessageBytes = 256 << 10;
 // Digests in one DigestResponse.
 inline constexpr std::size_t kDigestsMax = 1024;
 

@@ -302,6 +302,23 @@ void Mirror::discard(const broker::PositionSet& positions, const Now& now, Mirro
   flush(effects);
 }
 
+void Mirror::merge(std::vector<QueuedMessage> messages, const Now& now, MirrorEffects& effects) {
+  for (QueuedMessage& queued : messages) {
+    const Position position = queued.position;
+    const Level level = level_of(queued);
+    if (const auto chunk = storage().chunks().find_spanning(level, position))
+      stale_chunks_.emplace(ChunkStart{level, *chunk}, storage().chunks().last_of(level, *chunk));
+    else if (durable_ && queued.message->traits().persistent)
+      effects.wal.enqueue(ref_.id, position, queued.message, to_wall(queued.deadline, stored_time(now)));
+    if (queued.redelivered != 0) storage().on_delivered(level, position, durable_);
+    next_position_ = std::max(next_position_, position + 1);
+    const auto [entry, is_new] = messages_.try_emplace(position, std::move(queued));
+    if (is_new) memory_bytes_ += entry->second.message->footprint_bytes();
+  }
+  drop_stale([](const ChunkStart&) { return true; }, now, effects);
+  flush(effects);
+}
+
 // Removes the chunk's messages. The valid ones are in memory, because the owner has sent them again.
 template <class Which>
 void Mirror::drop_stale(const Which& which, const Now& now, MirrorEffects& effects) {

@@ -72,6 +72,9 @@ class Mirror final : public broker::QueueMessages {
   void on(const ReplicationBatch& batch, const Now& now, MirrorEffects& effects);
   // Removes messages without a record from an owner: divergent ones that this node has republished.
   void discard(const broker::PositionSet& positions, const Now& now, MirrorEffects& effects);
+  // Adds messages from other copies, and drops each chunk that spans one of them. Requires: they are from
+  // Merge::take_batch(), and so include the messages of those chunks; no catch-up is in progress.
+  void merge(std::vector<broker::QueuedMessage> messages, const Now& now, MirrorEffects& effects);
   // Acknowledges received and durable batches. To be called after each batch of input and after each WAL sync.
   void ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& replies);
   // Whether an ack waits for a WAL sync.

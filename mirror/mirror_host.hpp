@@ -84,6 +84,7 @@ class MirrorHost {
   // While messages arrive faster than paging moves them out of memory, mirrors that are catching up report no batch as
   // durable. That stops their owners, which no alarm does. send_acks() must follow if has_work().
   void set_paging_behind(bool is_behind);
+  bool is_paging_behind() const { return is_paging_behind_; }
 
   void check_invariants() const;
 

@@ -305,7 +305,7 @@ void Shard::collect_storage_effects(ShardEffects& effects) {
 Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
   if (!sessions_.idle() || delivery_.interrupted() || queues_.has_background_work()) return now;
-  if (queues_.has_later_work() && may_queues_serve()) return now;
+  if ((queues_.has_later_work() || !pending_.inbound_replication.empty()) && may_queues_serve()) return now;
   const Instant store_deadline = must_store_wait() ? kNever : store_scheduler_.deadline(now);
   Instant next = std::min(
       {timers_.next_ms(), store_deadline, reconciler_.change_deadline(), reconciler_.clocks().deadline(),

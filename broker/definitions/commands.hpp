@@ -302,7 +302,7 @@ struct TransferOwner {
   Epoch epoch;
   NodeId to;
   // The owner has lost its election, because that mirror has a better copy. Then the mirror need not be in sync, and
-  // the former owner is not.
+  // the former owner is not. If `to` is none, the owner only gets a new epoch.
   bool is_conceded = false;
 
   QueueRef decided_in() const { return {queue, epoch}; }

@@ -32,16 +32,21 @@ void LocalQueue::load(broker::QueueContents contents, Epoch contested) {
   paged.messages.load(std::move(contents));
 }
 
-bool LocalQueue::on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, Instant now) {
+bool LocalQueue::on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, const Now& now) {
   if (const auto* answer = std::get_if<mirror::StampResponse>(&reply)) {
-    if (election != nullptr) election->on(from, *answer);
-    return election != nullptr;
+    if (candidate != nullptr) candidate->election.on(from, *answer);
+    return candidate != nullptr;
+  }
+  if (candidate != nullptr && candidate->merge) {
+    if (const auto* positions = std::get_if<mirror::MirrorPositions>(&reply)) candidate->merge->on(from, *positions);
+    if (const auto* messages = std::get_if<mirror::RepairResponse>(&reply)) candidate->merge->on(from, *messages, now);
+    return true;
   }
   if (replicator == nullptr) return false;
   if (auto* positions = std::get_if<mirror::MirrorPositions>(&reply))
     return replicator->on(from, *positions, paged.messages);
   if (const auto* ack = std::get_if<mirror::ReplicationAck>(&reply)) return replicator->on(from, *ack);
-  if (const auto* gap = std::get_if<mirror::ReplicationGap>(&reply)) return replicator->on(from, *gap, now);
+  if (const auto* gap = std::get_if<mirror::ReplicationGap>(&reply)) return replicator->on(from, *gap, now.instant_ms);
   if (verification == nullptr) return false;
   if (const auto* positions = std::get_if<mirror::PositionsResponse>(&reply)) verification->on(from, *positions);
   if (auto* digests = std::get_if<mirror::DigestResponse>(&reply)) verification->on(from, *digests);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 
+#include <algorithm>
 #include "broker/catalog/catalog.hpp"
 #include "broker/counts/queue_traffic.hpp"
 #include "broker/queue/queue.hpp"
@@ -16,6 +17,17 @@
 
 namespace warren::shard {
 
+// The state of an owner that does not know yet that it has every confirmed message.
+struct Candidate {
+  explicit Candidate(Instant now) : election(now) {}
+
+  Instant deadline() const { return merge ? std::min(merge->deadline(), resumes_at) : election.deadline(); }
+
+  mirror::Election election;
+  std::optional<mirror::Merge> merge;  // while there is one, the election rests
+  Instant resumes_at = kNever;         // of a merge whose batch has to wait
+};
+
 struct LocalQueue {
   LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings, const Now& now);
   void set_dead_letter_target(const broker::QueueDefinition& definition,
@@ -24,7 +36,7 @@ struct LocalQueue {
   void load(broker::QueueContents contents, Epoch contested);
 
   // Returns whether end_batch has work.
-  bool on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, Instant now);
+  bool on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, const Now& now);
   // The copy is now the one that counts, as of this batch of its epoch.
   void take_stamp(std::uint64_t batch, broker::WalRecordWriter& wal);
 
@@ -34,7 +46,7 @@ struct LocalQueue {
   broker::PolicyList::EffectivePolicyPtr policy;         // null: none
   std::shared_ptr<const DeadLetterSource> dead_letters;  // null: dead messages are dropped
   std::unique_ptr<mirror::Replicator> replicator;        // null: it has no mirrors
-  std::unique_ptr<mirror::Election> election;            // null: it is over, or none was needed
+  std::unique_ptr<Candidate> candidate;                  // null: the election is over, or none was needed
   std::unique_ptr<mirror::Verification> verification;    // null: none
   std::unique_ptr<broker::QueueTraffic> traffic;         // null: no message yet
   Instant transfer_retry_ms = kNever;                    // when to try again to move to the owner that a policy wants

@@ -257,7 +257,7 @@ broker::QueuePhase QueueHost::phase_of(const LocalQueue& hosted) const {
 
 broker::QueuePhase QueueHost::phase_of(const LocalQueue& hosted, broker::Majority majority) const {
   using enum broker::QueuePhase;
-  if (hosted.election != nullptr) return candidate;
+  if (hosted.candidate != nullptr) return candidate;
   if (suspended_.contains(hosted.ref.id)) return suspended;
   if (deletions_.contains(hosted.ref.id)) return deleting;
   if (transfers_.has_begun(hosted.ref.id)) return transferring;
@@ -281,7 +281,7 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffe
           .erased_chunks = effects.erased_chunks,
           .replication = commit.mirror_records,
           .dead_letters_full = dead_letter_publisher_.full(),
-          .majority = hosted.election != nullptr ? broker::Majority::lost : majority,
+          .majority = hosted.candidate != nullptr ? broker::Majority::lost : majority,
           .phase = phase_of(hosted, majority),
           .wait_limit_ms = gate_.wait_limit_ms(),
           .dropped = &dropped_,
@@ -371,7 +371,7 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     hosted->dirty = false;
     // apply_policy() will mark it again.
     if (hosted->lacks_settings) continue;
-    if (hosted->election != nullptr) step_election(*hosted, now, effects);
+    if (hosted->candidate != nullptr) step_election(*hosted, now, effects);
     broker::QueueEffects out = hosted.last_effects();
     const broker::OwnerProposals proposals(effects.proposals);
     out.proposals = &proposals;
@@ -393,6 +393,7 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     if (chunks != nullptr && !chunks->empty()) may_need_chunks_.push_back(id);
   }
   dirty_.clear();
+  for (const QueueId id : std::exchange(merging_, {})) apply_merge_batch(id, now, effects);
   mirrors_.send_acks(effects.of_mirrors());
   made_persistent_ = {};
   publish_dead_letters(now, rng, effects);
@@ -433,8 +434,11 @@ void QueueHost::apply_peer_changes(LocalQueue& hosted, HostEffects effects) {
       deletions_.on_peer_reset(hosted.ref.id, change.node);
       gate_.on_peer_reset(hosted.ref.id, change.node, change.has_ended);
     }
-    if (hosted.election != nullptr) hosted.election->on_peer_changed(change.node);
-    touched |= hosted.election != nullptr;
+    if (hosted.candidate != nullptr) {
+      hosted.candidate->election.on_peer_changed(change.node);
+      hosted.candidate->merge.reset();
+    }
+    touched |= hosted.candidate != nullptr;
     touched |= apply_peer_change(change, *hosted.queue, hosted.replicator.get(), out);
   }
   if (!touched) return;
@@ -447,7 +451,7 @@ Instant QueueHost::deadline_of(const LocalQueue& hosted) const {
   if (deadline != kNever && is_at_rest(phase_of(hosted))) deadline = kNever;
   deadline = std::min(deadline, gate_.deadline(hosted.ref.id));
   if (hosted.replicator != nullptr) deadline = std::min(deadline, hosted.replicator->deadline());
-  if (hosted.election != nullptr) deadline = std::min(deadline, hosted.election->deadline());
+  if (hosted.candidate != nullptr) deadline = std::min(deadline, hosted.candidate->deadline());
   if (!transfers_.empty()) deadline = std::min(deadline, transfers_.deadline(hosted.ref.id));
   deadline = std::min(deadline, hosted.transfer_retry_ms);
   if (hosted.verification != nullptr) deadline = std::min(deadline, hosted.verification->deadline());
@@ -471,7 +475,7 @@ void QueueHost::check_invariants() const {
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
     check_invariants(*hosted);
     if (!transfers_.empty() && transfers_.contains(id)) ++in_transfer;
-    if (hosted->election != nullptr) ++elections;
+    if (hosted->candidate != nullptr) ++elections;
   });
   WARREN_CHECK(elections == elections_, "the elections are counted");
   WARREN_CHECK(in_transfer == transfers_.size(), "a transfer ends when its queue leaves the shard");
@@ -483,7 +487,7 @@ void QueueHost::check_invariants(const LocalQueue& hosted) const {
   hosted.queue->check_invariants();
   if (replicator != nullptr) replicator->check_invariants(catalog_.queue(id));
   WARREN_CHECK(mirrors_.find(id) == nullptr, "a shard has a queue or its mirror");
-  WARREN_CHECK(hosted.election == nullptr || !transfers_.contains(id), "a candidate does not transfer its queue");
+  WARREN_CHECK(hosted.candidate == nullptr || !transfers_.contains(id), "a candidate does not transfer its queue");
   WARREN_CHECK(!hosted.dirty || std::ranges::count(dirty_, id) != 0, "a queue with an open batch is listed");
   WARREN_CHECK(!hosted.is_pending || std::ranges::count(pending_, id) != 0, "a queue that waits for the WAL is listed");
   // The rest is established by end_batch().

@@ -208,7 +208,7 @@ class QueueHost {
   void on_stream_committed(const broker::StreamCommitted& commit, const Now& now);
   const mirror::MirrorHost& mirrors() const { return mirrors_; }
   // Whether the queue is here, and does not know yet that it has the best copy.
-  bool is_candidate(QueueId id) const { return find(id) != nullptr && find(id)->election != nullptr; }
+  bool is_candidate(QueueId id) const { return find(id) != nullptr && find(id)->candidate != nullptr; }
   // The state of the queue or mirror here; none: neither is.
   std::optional<broker::CopyState> copy_state(QueueId id) const;
   // Returns the lines about elections since the last call.
@@ -392,6 +392,9 @@ class QueueHost {
   void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition, HostEffects effects);
   void begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
   void step_election(LocalQueue& hosted, const Now& now, HostEffects effects);
+  void step_merge(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
+  void apply_merge_batch(QueueId id, const Now& now, HostEffects effects);
+  void begin_serving(LocalQueue& hosted, const Now& now, HostEffects effects);
   void end_election(LocalQueue& hosted);
   void finish_replication(LocalQueue& hosted, broker::Majority majority, const Now& now, HostEffects effects);
   void check_preferred_owner(LocalQueue& hosted, const Now& now);
@@ -419,6 +422,7 @@ class QueueHost {
   mirror::ReplicationId last_replication_id_ = 0;  // also numbers the verifications
   std::vector<QueueId> pending_;                   // queues with events that wait for mirrors or the WAL
   std::vector<QueueId> dirty_;
+  std::vector<QueueId> merging_;          // candidates whose merge has a batch; empty outside end_batch()
   std::vector<QueueId> may_need_chunks_;  // had input since the last request_chunks()
   std::vector<QueueId> recheck_chunks_;   // to check again when the store has written something
   broker::RemovalRecorder removals_;

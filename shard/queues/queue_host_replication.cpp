@@ -15,6 +15,9 @@ namespace {
 // A queue that could not move to the owner that its policy wants tries again after this time.
 constexpr Instant kTransferRetry_ms = 15'000;
 
+// A merge that waits for the disk looks again after this time.
+constexpr Instant kMergePause_ms = 20;
+
 // Whether mirrors catch up without a command.
 bool syncs_automatically(const broker::PolicyList::EffectivePolicyPtr& policy) {
   const amqp::Value* mode = policy == nullptr ? nullptr : policy->settings.find("ha-sync-mode");
@@ -154,7 +157,7 @@ void QueueHost::begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& d
   if (definition.mirrors_version == 0) return;
   if (is_registered_ && !mirror::Election::is_needed(catalog_, definition, hosted.copy.trust))
     return hosted.take_stamp(0, effects.wal);
-  hosted.election = std::make_unique<mirror::Election>(now.instant_ms);
+  hosted.candidate = std::make_unique<Candidate>(now.instant_ms);
   ++elections_;
 }
 
@@ -162,7 +165,11 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
   using Outcome = mirror::Election::Outcome;
   const broker::QueueDefinition* queue = catalog_.queue(hosted.ref.id);
   // The queue is kept while the catalog changes to another generation.
-  if (queue == nullptr || queue->ref != hosted.ref || !is_registered_) return hosted.election->rest();
+  if (queue == nullptr || queue->ref != hosted.ref || !is_registered_) {
+    hosted.candidate->merge.reset();
+    return hosted.candidate->election.rest();
+  }
+  if (hosted.candidate->merge) return step_merge(hosted, *queue, now, effects);
   const mirror::StampResponse own{hosted.copy, mirrors_.has_stopped_in_order()};
   const auto in_sync = last_in_sync_.find(hosted.ref.id);
   const mirror::Candidacy candidacy{.catalog = catalog_,
@@ -172,7 +179,7 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
                                     .absences = absences_,
                                     .last_in_sync = in_sync == last_in_sync_.end() ? nullptr : &in_sync->second,
                                     .member_wait_ms = storage_.member_wait_ms};
-  const Outcome outcome = hosted.election->step(candidacy, now.instant_ms, effects.of_election());
+  const Outcome outcome = hosted.candidate->election.step(candidacy, now.instant_ms, effects.of_election());
   if (outcome == Outcome::open) return;
   if (outcome == Outcome::conceded) {
     // Under load, the stamps of the members differ at most failovers.
@@ -180,16 +187,70 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
     const char* reason = own.copy.trust == broker::Trust::damaged ? "damaged" : "not the most recent one";
     return log_.push_back(election_line(catalog_, *queue,
                                         fmt::format("the copy on this node is {}; node {} takes over", reason,
-                                                    catalog_.node(hosted.election->winner())->name)));
+                                                    catalog_.node(hosted.candidate->election.winner())->name)));
   }
   if (outcome == Outcome::won_without_all)
     log_.push_back(election_line(catalog_, *queue,
                                  "continues without a member that has stayed away. If another member has lost its "
                                  "last writes unnoticed, confirmed messages may be missing"));
-  if (outcome == Outcome::won_with_damage) {
-    log_.push_back(election_line(catalog_, *queue, "continues with a damaged copy, because no other one is as recent"));
-    log_.back().fault = LastingFault::data_damaged;
+  if (outcome != Outcome::won_with_damage) return begin_serving(hosted, now, effects);
+  hosted.candidate->merge.emplace(hosted.ref, queue->owner, hosted.candidate->election.merge_sources(candidacy),
+                                  last_replication_id_);
+  step_merge(hosted, *queue, now, effects);
+}
+
+void QueueHost::step_merge(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now,
+                           HostEffects effects) {
+  using Outcome = mirror::Merge::Outcome;
+  const QueueId id = hosted.ref.id;
+  Candidate& candidate = *hosted.candidate;
+  candidate.resumes_at = kNever;
+  switch (candidate.merge->step({hosted.paged.messages, divergent_.reserved(id)}, now.instant_ms,
+                                effects.outbound_replication)) {
+    case Outcome::open: return;
+    case Outcome::timed_out: hosted.candidate = std::make_unique<Candidate>(now.instant_ms); return;
+    case Outcome::has_batch: break;
+    case Outcome::complete:
+      log_.push_back(election_line(
+          catalog_, definition,
+          fmt::format(
+              "continues with a damaged copy, because no other one is as recent; messages added from other copies: {}",
+              candidate.merge->merged_count())));
+      log_.back().fault = LastingFault::data_damaged;
+      return begin_serving(hosted, now, effects);
   }
+  if (gate_.refuses(id)) {
+    // Since the end of their wait, consumers may have reached the Queue object that the batch would replace. Only a new
+    // epoch makes them subscribe again.
+    candidate.merge.reset();
+    candidate.election.withdraw(now.instant_ms);
+  } else if (effects.is_disk_behind || mirrors_.is_paging_behind() || deletions_.contains(id)) {
+    candidate.resumes_at = now.instant_ms + kMergePause_ms;
+  } else {
+    merging_.push_back(id);
+  }
+}
+
+// A queue only appends messages, but a mirror takes them at any position. So the contents pass through one, into a new
+// Queue object. The commands at the gate come back to that one, and wait for as long as the merge makes progress.
+void QueueHost::apply_merge_batch(QueueId id, const Now& now, HostEffects effects) {
+  LocalQueue& former = *find(id);
+  const broker::QueueDefinition& definition = *catalog_.queue(id);
+  std::unique_ptr<Candidate> candidate = std::move(former.candidate);
+  mirror::Mirror copy(former.ref, former.paged.messages.levels(), former.is_durable);
+  copy.load(take_contents(id, effects));
+  std::vector<mirror::ReplicationMessage> no_replies;
+  mirror::MirrorEffects out{effects.wal, effects.next_write, no_replies, effects.erased_chunks};
+  copy.merge(candidate->merge->take_batch(), now, out);
+
+  create(definition, now, copy.take_contents());
+  LocalQueue& merged = *find(id);
+  merged.candidate = std::move(candidate);
+  update_replicator(merged, definition, effects);
+  mark_dirty(merged);
+}
+
+void QueueHost::begin_serving(LocalQueue& hosted, const Now& now, HostEffects effects) {
   end_election(hosted);
   hosted.take_stamp(hosted.replicator == nullptr ? 0 : hosted.replicator->last_batch_index(), effects.wal);
   if (hosted.replicator != nullptr) hosted.replicator->on_elected(hosted.is_durable ? effects.next_write : 0);
@@ -198,8 +259,8 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
 }
 
 void QueueHost::end_election(LocalQueue& hosted) {
-  if (hosted.election == nullptr) return;
-  hosted.election.reset();
+  if (hosted.candidate == nullptr) return;
+  hosted.candidate.reset();
   --elections_;
 }
 
@@ -214,17 +275,17 @@ void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinit
   std::unique_ptr<mirror::Replicator>& replicator = hosted.replicator;
   if (definition.mirrors.empty() && (replicator == nullptr || !replicator->has_pending())) {
     // No batches are counted from now on, so the stamp must be above all that a former mirror can have.
-    if (replicator != nullptr && hosted.election == nullptr)
+    if (replicator != nullptr && hosted.candidate == nullptr)
       hosted.take_stamp(replicator->last_batch_index() + 1, effects.wal);
     hosted.queue->set_mirrored(false);
     return replicator.reset();
   }
   if (replicator == nullptr) {
     const std::uint64_t last_batch = hosted.copy.stamp.epoch == hosted.ref.epoch ? hosted.copy.stamp.batch : 0;
-    if (hosted.election == nullptr && hosted.copy.stamp.epoch != hosted.ref.epoch) hosted.take_stamp(0, effects.wal);
+    if (hosted.candidate == nullptr && hosted.copy.stamp.epoch != hosted.ref.epoch) hosted.take_stamp(0, effects.wal);
     replicator = std::make_unique<mirror::Replicator>(
         definition.ref, last_replication_id_, storage_.catch_up_max_bytes_per_s, last_batch, gate_.wait_limit_ms());
-    if (hosted.election != nullptr) replicator->await_election();
+    if (hosted.candidate != nullptr) replicator->await_election();
   }
   replicator->set_mirrors(definition, syncs_automatically(hosted.policy));
   hosted.queue->set_mirrored(true);
@@ -239,7 +300,7 @@ void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority
     hosted.replicator->set_given_up(majority == broker::Majority::lost && gate_.refuses(hosted.ref.id));
     hosted.replicator->end_batch(messages, write, effects.durable_write, now, effects.of_replicator(catch_up_budget_));
     if (const std::uint64_t batch = hosted.replicator->last_batch_index();
-        hosted.election == nullptr && batch != hosted.copy.stamp.batch) {
+        hosted.candidate == nullptr && batch != hosted.copy.stamp.batch) {
       hosted.copy.stamp.batch = batch;
       // Transient messages alone cause no write.
       if (write != 0) hosted.take_stamp(batch, effects.wal);
@@ -256,6 +317,8 @@ void QueueHost::restart_replication(NodeId node) { sweep_.add(PeerEvent{PeerEven
 
 void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects) {
   const OpenQueue hosted = open(message.queue.id, effects);
+  // Its repair or merge is over, and a mirror would take the sender for its owner.
+  if (!hosted && std::holds_alternative<mirror::RepairResponse>(message.content)) return;
   // A suspended mirror takes nothing, but votes, or its queue would stay in its election.
   if (!hosted && suspended_.contains(message.queue.id) &&
       !std::holds_alternative<mirror::StampRequest>(message.content))
@@ -264,7 +327,7 @@ void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message,
     return mirrors_.on_replication(from, message, now, effects.of_mirrors(), divergent_.reserved(message.queue.id));
   // Drops messages of an epoch that is over or has not started here.
   if (hosted->ref.epoch != message.queue.epoch) return;
-  if (hosted->on_mirror_reply(from, message.content, now.instant_ms)) mark_dirty(*hosted);
+  if (hosted->on_mirror_reply(from, message.content, now)) mark_dirty(*hosted);
 }
 
 void QueueHost::on_wal_durable(HostEffects effects) {
@@ -302,7 +365,7 @@ bool QueueHost::transfer_all(const Now& now, HostEffects) {
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
     const broker::QueueDefinition* definition = catalog_.queue(id);
     if (definition == nullptr || transfers_.contains(id) || deletions_.contains(id)) return;
-    if (hosted->election != nullptr || suspended_.contains(id)) return;
+    if (hosted->candidate != nullptr || suspended_.contains(id)) return;
     const auto is_possible = [&](NodeId node) { return transfers_.is_possible(*definition, node); };
     auto at = std::ranges::find_if(definition->mirrors, [&](NodeId node) {
       return is_possible(node) && catalog_.node(node)->health == broker::NodeHealth::healthy;
@@ -319,7 +382,7 @@ bool QueueHost::transfer(QueueId id, NodeId to, const Now& now) {
   LocalQueue* hosted = find(id);
   const broker::QueueDefinition* definition = catalog_.queue(id);
   if (hosted == nullptr || definition == nullptr || !transfers_.is_possible(*definition, to)) return false;
-  if (deletions_.contains(id) || hosted->election != nullptr || suspended_.contains(id)) return false;
+  if (deletions_.contains(id) || hosted->candidate != nullptr || suspended_.contains(id)) return false;
   if (transfers_.contains(id)) return transfers_.target(id) == to;
   transfers_.start(id, to, Instant{hosted->movable_at_s} * 1000, now);
   mark_dirty(*hosted);

@@ -18,7 +18,7 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   broker::QueueContents contents = broker::load_contents(std::move(recovered), paged.messages.levels(), now);
   if (LocalQueue* hosted = find(id)) {
     // Without an election, the queue has taken the stamp of its epoch already.
-    if (hosted->election == nullptr) contents.copy = hosted->copy;
+    if (hosted->candidate == nullptr) contents.copy = hosted->copy;
     hosted->load(std::move(contents), catalog_.queue(id)->history->contested);
     schedule(*hosted);
     mark_dirty(*hosted);
@@ -108,6 +108,8 @@ void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool pa
                                 : storage_.read_ahead_bytes;
   for (const QueueId id : may_need_chunks_) {
     LocalQueue* hosted = find(id);
+    // A merge may replace the chunk, and the reply would then lack messages that the new one has.
+    if (hosted != nullptr && hosted->candidate != nullptr && hosted->copy.trust == broker::Trust::damaged) continue;
     const bool may_read_dead = !paging_is_behind && !dead_letter_lines_.has_line(id);
     if (hosted != nullptr && hosted->queue->take_chunk_requests(ahead, loads, may_read_dead) && paging_is_behind)
       recheck_chunks_.push_back(id);

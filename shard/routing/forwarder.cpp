@@ -39,7 +39,10 @@ void Forwarder::send_replication() {
   for (mirror::OutboundReplication& outbound : std::exchange(pending_.outbound_replication, {})) {
     const broker::QueueDefinition* queue = catalog_.queue(outbound.message.queue.id);
     if (queue == nullptr || (!catalog_.node_running(outbound.to) && !catalog_.node_available(outbound.to))) continue;
-    sender_.send({outbound.to, queue->declared_on}, std::move(outbound.message), outbound.is_catch_up);
+    if (outbound.to == settings_.identity.self)  // a merge reads its own chunks
+      pending_.inbound_replication.emplace_back(outbound.to, std::move(outbound.message));
+    else
+      sender_.send({outbound.to, queue->declared_on}, std::move(outbound.message), outbound.is_catch_up);
   }
 }
 

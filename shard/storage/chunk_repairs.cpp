@@ -104,8 +104,8 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
   if (repair.asked_at == kNever || now.instant_ms >= repair.asked_at + kAskAgain_ms) {
     repair.asked_at = now.instant_ms;
     std::vector<broker::PositionRange> ranges = missing->ranges();
-    // A few more messages than needed do no harm.
-    if (ranges.size() > mirror::kRangesPerPart) ranges = {{ranges.front().first, ranges.back().last}};
+    // A chunk has fewer messages than that.
+    ranges.resize(std::min(ranges.size(), mirror::kRangesPerPart));
     for (const NodeId node : silent)
       if (catalog_.node_reachable(node))
         effects.outbound_replication.push_back({node, {queue->ref, mirror::RepairRequest{repair.id, ranges}}});
@@ -155,18 +155,17 @@ bool ChunkRepairs::on_replication(NodeId from, const mirror::ReplicationMessage&
     return true;
   }
   const auto* response = std::get_if<mirror::RepairResponse>(&message.content);
-  if (response != nullptr) on(from, message.queue.id, *response, now);
-  return response != nullptr;
+  return response != nullptr && on(from, message.queue.id, *response, now);
 }
 
-void ChunkRepairs::on(NodeId from, QueueId queue, const mirror::RepairResponse& response, const Now& now) {
+bool ChunkRepairs::on(NodeId from, QueueId queue, const mirror::RepairResponse& response, const Now& now) {
   const broker::QueueMessages* messages = host_.messages_of(queue);
   const auto at = std::ranges::find_if(
       repairs_, [&](const auto& entry) { return entry.first.queue == queue && entry.second.id == response.repair_id; });
-  if (at == repairs_.end() || messages == nullptr) return;
+  if (at == repairs_.end() || messages == nullptr) return false;
   Repair& repair = at->second;
   if (!contains(repair.answered, from)) repair.answered.push_back(from);
-  if (response.records == nullptr) return;
+  if (response.records == nullptr) return true;
   broker::WalRecordReader reader(*response.records);
   while (const broker::WalRecord* record = reader.next()) {
     if (!record->has_message()) continue;
@@ -176,9 +175,17 @@ void ChunkRepairs::on(NodeId from, QueueId queue, const mirror::RepairResponse& 
     repair.found.emplace(record->first, broker::StoredMessage{std::move(message), record->first,
                                                               to_wall(deadline, messages->stored_time(now))});
   }
+  return true;
 }
 
 // ---- chunks of other nodes ----
+
+void ChunkRepairs::Supply::offer(Position position, const broker::MessageRef& message, Instant deadline,
+                                 const Now& now) {
+  if (!wanted.contains(position)) return;
+  if (message->footprint_bytes() > mirror::kRepairMessageBytes && std::exchange(has_long_message, true)) return;
+  records.enqueue(queue.id, position, message, to_wall(deadline, broker::time_left_at(now)));
+}
 
 void ChunkRepairs::on(NodeId from, QueueRef queue, const mirror::RepairRequest& request, const Now& now,
                       RepairEffects& effects) {
@@ -190,9 +197,7 @@ void ChunkRepairs::on(NodeId from, QueueRef queue, const mirror::RepairRequest& 
   // A node without a copy answers too, or the repair would wait for it.
   if (messages == nullptr) return send_supply(key, supply, effects);
   messages->for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
-    if (supply.wanted.contains(queued.position))
-      supply.records.enqueue(queue.id, queued.position, queued.message,
-                             to_wall(queued.deadline, broker::time_left_at(now)));
+    supply.offer(queued.position, queued.message, queued.deadline, now);
   });
   if (const broker::ChunkIndex* chunks = messages->chunks())
     chunks->for_each([&](broker::Level level, Position first, const broker::ChunkIndex::Chunk& chunk) {
@@ -211,10 +216,7 @@ void ChunkRepairs::on_chunk_loaded(const ChunkReply& reply, const Now& now, Repa
   Supply& supply = at->second;
   if (const broker::QueueMessages* messages = host_.messages_of(supply.queue.id))
     for (const broker::StoredMessage& one : reply.messages)
-      if (supply.wanted.contains(one.position))
-        supply.records.enqueue(
-            supply.queue.id, one.position, one.message,
-            to_wall(to_instant(one.deadline, messages->stored_time(now)), broker::time_left_at(now)));
+      supply.offer(one.position, one.message, to_instant(one.deadline, messages->stored_time(now)), now);
   if (--supply.reads != 0) return;
   send_supply(at->first, supply, effects);
   supplies_.erase(at);

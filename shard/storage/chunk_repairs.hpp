@@ -52,7 +52,8 @@ class ChunkRepairs {
   // returns with as many messages as there are. Otherwise the reader continues with what it has got; a repair may still
   // begin.
   bool on_damaged(ChunkReply& reply);
-  // Handles a RepairRequest or RepairResponse. Returns false for any other message.
+  // Handles a RepairRequest or RepairResponse. Returns false for any other message, and for the answer to a request
+  // that is not from here.
   bool on_replication(NodeId from, const mirror::ReplicationMessage& message, const Now& now, RepairEffects effects);
   // A chunk that was read with ChunkRequest::for_repair.
   void on_chunk_loaded(const ChunkReply& reply, const Now& now, RepairEffects effects);
@@ -87,6 +88,10 @@ class ChunkRepairs {
     broker::PositionSet wanted;
     std::size_t reads = 0;  // open ones; not 0
     broker::WalRecordWriter records{};
+    bool has_long_message = false;  // see RepairResponse
+
+    // Adds the message if it is wanted, and the answer has room for it.
+    void offer(Position position, const broker::MessageRef& message, Instant deadline, const Now& now);
   };
   using SupplyKey = std::pair<NodeId, std::uint64_t>;  // the node and the id of its repair
 
@@ -96,7 +101,8 @@ class ChunkRepairs {
   std::optional<broker::PositionSet> missing_of(const broker::ChunkKey& key, const Repair& repair) const;
   void reply_to_waiting(Repair& repair, bool is_repaired);
   void on(NodeId from, QueueRef queue, const mirror::RepairRequest& request, const Now& now, RepairEffects& effects);
-  void on(NodeId from, QueueId queue, const mirror::RepairResponse& response, const Now& now);
+  // Returns whether a repair waits for it.
+  bool on(NodeId from, QueueId queue, const mirror::RepairResponse& response, const Now& now);
   void send_supply(const SupplyKey& key, Supply& supply, RepairEffects& effects);
 
   const broker::Catalog& catalog_;

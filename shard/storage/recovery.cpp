@@ -461,12 +461,12 @@ void Recovery::erase_garbage() {
 // set, but its election must know which mirror can replace the copy here. Only a disc node that has kept its Raft log
 // has a complete catalog.
 void Recovery::note_last_in_sync(RecoveredShard& shard) const {
-  const bool is_complete = raft_state_.contains(raft::record_key(RaftStateTag::applied));
+  if (!raft_state_.contains(raft::record_key(RaftStateTag::applied))) return;
   for (const broker::RecoveredQueue& recovered : shard.queues) {
     const broker::QueueDefinition* queue = catalog_.queue(recovered.meta.queue);
     if (recovered.copy.trust == broker::Trust::damaged && queue != nullptr && !queue->has_members() &&
         queue->owner == identity_.self && queue->ref.epoch == recovered.copy.stamp.epoch)
-      shard.wal.last_in_sync[queue->ref.id] = {queue->in_sync, queue->mirrors_version, is_complete};
+      shard.wal.last_in_sync[queue->ref.id] = {queue->in_sync};
   }
 }
 

@@ -196,7 +196,7 @@ TEST_CASE_FIXTURE(ClassicCandidate,
 TEST_CASE_FIXTURE(ClassicCandidate,
                   "a damaged classic queue gives way only to a mirror that was in sync or has had its last message") {
   source.publish_all({"a", "b", "c"});
-  StoredInSync in_sync{.nodes = {}, .mirrors_version = 4, .is_latest = true};
+  StoredInSync in_sync;
   last_in_sync = &in_sync;
   own.copy.trust = Trust::damaged;
   StampResponse mirror = copy_at(9);
@@ -213,20 +213,32 @@ TEST_CASE_FIXTURE(ClassicCandidate,
     CHECK(answer(kThird, mirror) == Outcome::conceded);
     CHECK(successor() == kThird);
   }
-  SUBCASE("the disk may have lost records, but no mirror has entered the set since the one that it has") {
-    in_sync.is_latest = false;
-    queue.last_synced_version = 3;
+  SUBCASE("one has the last message, but may have restarted before it got the earlier ones") {
+    mirror.known_end = 4;
+    mirror.copy.trust = Trust::unverified;
     CHECK(answer(kThird, mirror) == Outcome::won_with_damage);
-  }
-  SUBCASE("the disk has lost the record in which a mirror has entered the set") {
-    in_sync.is_latest = false;
-    queue.last_synced_version = 5;
-    CHECK(answer(kThird, mirror) == Outcome::conceded);
   }
   SUBCASE("the disk does not say which ones were in sync") {
     last_in_sync = nullptr;
-    CHECK(answer(kThird, mirror) == Outcome::conceded);
+    CHECK(answer(kThird, mirror) == Outcome::won_with_damage);
   }
+}
+
+TEST_CASE_FIXTURE(Candidate, "a damaged winner merges the intact copy, and a damaged one only beyond its end") {
+  own = copy_at(10, Trust::damaged);
+  StampResponse intact = copy_at(2);
+  intact.known_end = 50;
+  election.on(kSecond, copy_at(9, Trust::damaged));
+  REQUIRE(answer(kThird, intact) == Outcome::won_with_damage);
+  CHECK(election.merge_sources({catalog, queue, source.queue.messages(), own, absences}) ==
+        std::vector<MergeSource>{{kSecond, 50}, {kThird, 0}});
+}
+
+TEST_CASE_FIXTURE(Candidate, "a candidate that has withdrawn asks for a new epoch, and wins no more") {
+  election.withdraw(now.instant_ms);
+  CHECK(answer(kSecond, copy_at(10)) == Outcome::open);
+  CHECK(proposals.size() == 1);
+  CHECK(successor() == NodeId());
 }
 
 TEST_CASE_FIXTURE(ClassicCandidate, "the owner of a classic queue also asks the nodes that are no mirrors any more") {

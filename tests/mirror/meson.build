@@ -3,6 +3,7 @@ mirror_tests = files(
   'catch_up_test.cpp',
   'digest_scan_test.cpp',
   'election_test.cpp',
+  'merge_test.cpp',
   'mirror_host_test.cpp',
   'mirror_paging_test.cpp',
   'mirror_progress_test.cpp',

@@ -26,6 +26,16 @@ void OffsetMap::append(Run run) {
   if (runs_.empty() || run.position - runs_.back().position != run.offset - runs_.back().offset) runs_.push_back(run);
 }
 
+PositionSet OffsetMap::unused_positions() const {
+  if (runs_.empty()) return {};
+  std::vector<PositionRange> unused{{0, position_of(first_) - 1}, {*unknown_from(), ~Position{0} >> 1}};
+  for (std::size_t next = 1; next < runs_.size(); ++next) {
+    const Position end = runs_[next - 1].position + (runs_[next].offset - runs_[next - 1].offset);
+    if (end < runs_[next].position) unused.push_back({end, runs_[next].position - 1});
+  }
+  return PositionSet::from_ranges(std::move(unused));
+}
+
 Position OffsetMap::take_over(const PositionSet& present, Position next) {
   // The stored committed() may be too low. This copy has got its map after all messages that the last owner had found
   // and could read. A hole among those is damage, and that owner may have committed the offsets behind it. So they keep

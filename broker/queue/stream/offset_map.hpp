@@ -30,6 +30,8 @@ class OffsetMap {
 
   // The first position of the epochs whose owners this copy has never caught up with. None: the map is empty.
   std::optional<Position> unknown_from() const;
+  // The positions that are no part of the stream: retention has passed them, or no owner known here has kept them.
+  PositionSet unused_positions() const;
   // Makes the map of a new owner that has these messages. Those behind committed() are numbered again, which changes
   // nothing for committed ones, and closes holes among the rest. Returns the position of the next new message, which
   // is at least `next`.

@@ -80,8 +80,9 @@ void StreamQueue::end_batch(const Now& now, QueueEffects& effects) {
     retention_.apply(log_, now);
     effects.record_removal(RemovalReason::retention, log_.ref().id, log_.offsets().first() - first);
   }
-  // Before the confirms: a client that has one finds its message committed.
-  commits_.end_batch(log_, now, effects);
+  // Before the confirms: a client that has one finds its message committed. A candidate must not store its offsets
+  // yet: they leave no room for messages that it has lost, and may still get back.
+  if (effects.phase != QueuePhase::candidate) commits_.end_batch(log_, now, effects);
   confirms_.flush(effects);
   log_.flush(effects);
   deadline_ = std::min(commits_.deadline(), serves && commits_.has_removed(log_) ? retention_.deadline() : kNever);

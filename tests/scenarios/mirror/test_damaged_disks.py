@@ -2,6 +2,7 @@
 
 import os
 import random
+import re
 import shutil
 import subprocess
 
@@ -116,11 +117,11 @@ def cut_wal(node):
         os.truncate(path, offset)
 
 
-def corrupt_wal(node):
-    """Changes one byte of an old message."""
-    found = {path: offset for path in wal_files(node) if (offset := path.read_bytes().find(OLD[5])) >= 0}
-    assert found, "no WAL has the old messages"
-    for path, offset in found.items():
+def corrupt_wal(node, body=OLD[5]):
+    """Changes one byte of a message."""
+    found = [(path, match.start()) for path in wal_files(node) for match in re.finditer(re.escape(body), path.read_bytes())]
+    assert found, "no WAL has the message"
+    for path, offset in found:
         overwrite(path, offset, b"?")
 
 
@@ -223,6 +224,38 @@ def test_a_mirror_that_is_replaced_while_it_restarts_still_repairs_the_owner(clu
     corrupt_wal(a)
     start_owner_last(nodes)
     await_equal_copies(a, 2)
+    assert drained(b) == OLD + NEW, "the messages"
+
+
+def test_copies_that_are_all_damaged_are_merged(cluster):
+    """Each node loses other messages from its WAL; the replicated queues keep all of them, in their order."""
+    a, b, c = nodes = with_queues(cluster)
+    parts = [numbered(100, f"part {number}, message ") for number in range(5)]
+    for part in parts:
+        fill_all(a, part)
+        await_repair(cluster, nodes)  # so no write of a mirror has two parts
+    for node in (c, b, a):
+        node.stop()
+    for node, part in zip(nodes, parts[1:]):
+        corrupt_wal(node, part[50])
+    start_and_await_repair(cluster, nodes)
+    crash_all(nodes)
+    start_and_await_repair(cluster, nodes)
+    check_contents(b, sum(parts, []))
+
+
+def test_a_damaged_owner_without_a_mirror_in_sync_merges_the_copies(cluster):
+    """Only the owner has the new messages, and only its former mirrors have all old ones; none is lost."""
+    a, b, c = nodes = declared(cluster.form("disc", "disc", "disc"))
+    fill(a, OLD)
+    c.stop()
+    b.stop()
+    fill(a, NEW)
+    a.stop()
+    corrupt_wal(a)
+    for node in [node.launch() for node in nodes]:
+        node.await_serving()
+    await_equal_copies(a, 3)
     assert drained(b) == OLD + NEW, "the messages"
 
 

@@ -242,4 +242,15 @@ TEST_CASE("a backlog bypasses the WAL while the disk is busy, and later confirms
   CHECK(tracker.has_direct_writes());
 }
 
+TEST_CASE("the replacement of a chunk lasts until its write is synced") {
+  TestTracker tracker;
+  tracker.ensure_buffer();
+  tracker.records().chunk_dropped(kOne, 0, 1, 2);
+  tracker.write(kOne, 1);
+  tracker.write(kOne, 3);
+  CHECK(tracker.is_replacing_chunk());
+  tracker.take_released(1);
+  CHECK_FALSE(tracker.is_replacing_chunk());
+}
+
 }  // namespace warren::wal_tracker_test

@@ -1,0 +1,99 @@
+// A damaged copy that wins its election first fetches the messages that only other copies have. Otherwise its
+// catch-ups would erase them there (docs/internals/election.md).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "broker/queue/storage/queue_messages.hpp"
+#include "mirror/messages.hpp"
+
+namespace warren::mirror {
+
+// Another copy, whose messages from this position on are wanted.
+struct MergeSource {
+  NodeId node;
+  Position first = 0;
+  friend bool operator==(const MergeSource&, const MergeSource&) = default;
+};
+
+// The candidate's copy during one step of a merge. Requires: the referenced objects outlive the call.
+struct MergeTarget {
+  const broker::QueueMessages& messages;
+  const broker::PositionSet& reserved;  // see MirrorEffects
+};
+
+// Asks each source for its positions, and then fetches the missing messages in batches. It uses the requests of a
+// catch-up and of a repair, so the sources need not know of the merge. One request is open at a time.
+//
+// A chunk cannot take a message back, and must be replaced. So a batch also has the other messages of each chunk that
+// spans a missing one. The candidate gets those by a request to its own node.
+//
+// A merge keeps nothing on the disk. The copy counts as damaged until the end, so after an interruption the next
+// election begins another merge, for what is still missing.
+class Merge {
+ public:
+  // The missing messages in one batch.
+  static constexpr std::size_t kBatchMessages = 64;
+  // The wait for an answer.
+  static constexpr Instant kTimeout_ms = 30'000;
+
+  enum class Outcome : std::uint8_t {
+    open,
+    has_batch,  // the copy must get take_batch() before anything else changes it; step() must follow
+    complete,
+    timed_out,  // a source may have dropped its copy, so the election must ask again
+  };
+
+  // Requires: `last_id` numbers the replications of this shard, and outlives this.
+  Merge(QueueRef queue, NodeId self, std::vector<MergeSource> sources, ReplicationId& last_id);
+
+  // These ignore the answers to other requests. step() must follow.
+  void on(NodeId from, const MirrorPositions& reported);
+  void on(NodeId from, const RepairResponse& response, const Now& now);
+  Outcome step(const MergeTarget& target, Instant now, std::vector<OutboundReplication>& outbound);
+  // When step() is due without input.
+  Instant deadline() const { return awaited_ ? answer_due_at_ : kNever; }
+
+  // Returns the messages for Mirror::merge(), ascending. Those that were missing are flagged as redelivered: the copy
+  // cannot know whether it has lost a message or has removed it. Requires: Outcome::has_batch.
+  std::vector<broker::QueuedMessage> take_batch();
+  // The number of missing messages in all batches so far.
+  std::uint64_t merged_count() const { return merged_count_; }
+
+ private:
+  // Keeps those of the reported positions that the copy lacks and can take.
+  void find_missing(const MergeTarget& target);
+  // Requires: missing_ is not empty.
+  void begin_batch();
+  // Adds the messages of the chunks that the batch replaces to wanted_.
+  void want_replaced_chunks(const broker::QueueMessages& messages);
+  // Returns false if no node is left that may have a wanted message.
+  bool request_wanted(Instant now, std::vector<OutboundReplication>& outbound);
+  void send(NodeId to, ReplicationBody request, Instant now, std::vector<OutboundReplication>& outbound);
+
+  QueueRef queue_;
+  NodeId self_;
+  std::vector<MergeSource> sources_;
+  ReplicationId& last_id_;
+  NodeId awaited_;  // has not answered the open request; none: there is no request
+  std::uint64_t request_id_ = 0;
+  Instant answer_due_at_ = kNever;
+  std::size_t reporting_sources_ = 0;            // the first ones of sources_, which have sent their positions
+  std::vector<broker::PositionRange> reported_;  // by them; empty after find_missing()
+  std::vector<broker::PositionRange> missing_;   // in no batch so far; descending
+  std::uint64_t merged_count_ = 0;
+
+  // ---- the present batch ----
+  broker::PositionSet batch_;                        // its missing messages
+  broker::PositionSet wanted_;                       // those, and the messages of the chunks that they replace
+  std::map<Position, broker::QueuedMessage> found_;  // a part of wanted_
+  std::size_t found_bytes_ = 0;                      // their footprints
+  std::vector<NodeId> unasked_;                      // may have more of wanted_; the last one is asked next
+};
+
+}  // namespace warren::mirror
