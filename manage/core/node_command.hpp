@@ -73,7 +73,8 @@ struct ReloadClusterSecret {};
 // Writes a backup of the cluster to a new or empty folder of this node's host.
 struct WriteBackup {
   std::string folder;
-  bool is_node_only = false;  // copies the data directory of this node instead
+  bool is_node_only = false;       // copies the data directory of this node instead
+  bool skips_unavailable = false;  // leaves out the messages of unavailable queues instead of failing
 };
 
 // ---- commands that concern only the process ----

@@ -12,14 +12,19 @@ RequestStep backup(const JsonMap& arguments, const AdminContext& context) {
         AdminError{"backups are made on the node's host, not over HTTP", kUnavailable, "not_authorised", {}});
   const std::string folder = text_in(arguments, "directory");
   if (!folder.starts_with('/')) return AdminResult(invalid_argument("the directory must be an absolute path"));
-  return NodeCommandStep{WriteBackup{folder, flag_of(arguments, "node_only")}};
+  const WriteBackup command{folder, flag_of(arguments, "node_only"), flag_of(arguments, "skip_unavailable")};
+  if (command.is_node_only && command.skips_unavailable)
+    return AdminResult(invalid_argument("--skip-unavailable has no effect with --node-only"));
+  return NodeCommandStep{command};
 }
 
 const Operation kBackupOperations[] = {
     {.name = "backup",
      .meaning = "Writes the definitions and the messages of all durable queues to a new directory on the node's host",
      .arguments = {{"directory"}},
-     .options = {{.name = "node_only", .meaning = "copy only this node's data, to restore it as the same member"}},
+     .options = {{.name = "node_only", .meaning = "copy only this node's data, to restore it as the same member"},
+                 {.name = "skip_unavailable",
+                  .meaning = "leave out the messages of unavailable queues, and name them"}},
      .app = AppState::any,
      .shape = ResultShape::report,
      .banner = "Writing a backup to {directory} on node {node} ...",

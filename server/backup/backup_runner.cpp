@@ -20,13 +20,13 @@ struct BackupTexts {
 };
 
 Result<BackupTexts, persist::IoError> add_files(BackupNode& node, const ClusterAccess& cluster,
-                                                persist::BackupKind kind, persist::BackupWriter& backup) {
-  if (kind == persist::BackupKind::node) {
+                                                const manage::WriteBackup& request, persist::BackupWriter& backup) {
+  if (request.is_node_only) {
     const auto summary = write_node_backup(node, backup);
     if (!summary) return summary.error();
     return BackupTexts{*summary, {}};
   }
-  const auto summary = write_cluster_backup(node, cluster, backup);
+  const auto summary = write_cluster_backup(node, cluster, backup, request.skips_unavailable);
   if (!summary) return summary.error();
   return BackupTexts{summary->totals, summary->table};
 }
@@ -81,7 +81,7 @@ Result<JsonMap, persist::IoError> BackupRunner::write(const manage::WriteBackup&
   const std::string began =
       fmt::format("It began at {:%Y-%m-%d %H:%M:%S} UTC on node {}.", fmt::gmtime(std::time(nullptr)), node_.name);
   const persist::BackupKind kind = request.is_node_only ? persist::BackupKind::node : persist::BackupKind::cluster;
-  const auto texts = add_files(node_, cluster_, kind, *backup);
+  const auto texts = add_files(node_, cluster_, request, *backup);
   const persist::IoResult outcome =
       texts ? backup->finish(kind, fmt::format("{}\n{}\n{}", began, texts->summary, texts->details)) : texts.error();
   if (!outcome) {
@@ -89,8 +89,8 @@ Result<JsonMap, persist::IoError> BackupRunner::write(const manage::WriteBackup&
     return outcome.error();
   }
   const std::string message =
-      fmt::format("The {} in {} is complete: {} bytes.\n{}", request.is_node_only ? "copy of this node" : "backup",
-                  folder, backup->bytes(), texts->summary);
+      fmt::format("The {} in {} is {}: {} bytes.\n{}", request.is_node_only ? "copy of this node" : "backup", folder,
+                  request.skips_unavailable ? "written" : "complete", backup->bytes(), texts->summary);
   return JsonMap{{"bytes", backup->bytes()}, {"message", message}};
 }
 

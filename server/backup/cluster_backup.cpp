@@ -31,7 +31,9 @@ constexpr std::size_t kDefinitionsPerCommit = 4096;
 // One attempt. Its destruction ends the parts of the nodes.
 class BackupAttempt {
  public:
-  BackupAttempt(NodeId self, const ClusterAccess& cluster) : self_(self), cluster_(cluster) {}
+  // `skipped`: names the queues of which the backup gets only the definitions.
+  BackupAttempt(NodeId self, const ClusterAccess& cluster, shard::Obstacles skipped)
+      : self_(self), cluster_(cluster), skipped_(std::move(skipped)) {}
   // A node that misses the request ends its part at the next attempt, or by itself within a minute.
   ~BackupAttempt() { (void)cluster_.call(members_, requests_for_open_parts(shard::BackupStep::end), kEndTimeout); }
 
@@ -54,6 +56,7 @@ class BackupAttempt {
 
   const NodeId self_;
   const ClusterAccess& cluster_;
+  const shard::Obstacles skipped_;
   const std::uint64_t id_ = random_identity();
   BackupMembers members_;
   std::set<NodeId> open_parts_;  // nodes that may wait for a further step
@@ -96,6 +99,7 @@ void BackupAttempt::cut() {
   std::optional<CapturedDefinitions> captured = cluster_.definitions();
   if (!captured) return obstacles_.add("the first shard does not respond");
   definitions_ = shard::backup_definitions(std::move(captured->catalog));
+  for (const QueueId id : skipped_.queue_ids()) definitions_.queues.erase(id);
   std::ranges::move(captured->registry, std::back_inserter(definitions_.writes));
   for (const auto& [id, member] : captured->members.members) members_.members[id] = member;
   check_owners(why_outdated.empty() ? captured->members.why_outdated : why_outdated, unmarked);
@@ -195,9 +199,11 @@ ClusterBackupSummary BackupAttempt::summary() const {
       std::ranges::count_if(definitions_.queues, [](const auto& entry) { return entry.second.whole == entry.first; });
   std::uint64_t messages = 0;
   for (const auto& [id, count] : counts_) messages += count;
-  return {fmt::format("It has the definitions and all durable queues of the cluster. Queues: {}. Messages: {}.", queues,
-                      messages),
-          shard::queue_table(definitions_, counts_)};
+  std::string totals =
+      fmt::format("It has the definitions and {} durable queues of the cluster. Queues: {}. Messages: {}.",
+                  skipped_.empty() ? "all" : "the available", queues, messages);
+  if (!skipped_.empty()) totals += "\nIt lacks the messages of these queues, because" + skipped_.text();
+  return {std::move(totals), shard::queue_table(definitions_, counts_)};
 }
 
 // The store is closed on return.
@@ -218,14 +224,20 @@ persist::IoError lacking(const BackupNode& node, const shard::Obstacles& obstacl
 
 Result<ClusterBackupSummary, persist::IoError> write_cluster_backup(const BackupNode& node,
                                                                     const ClusterAccess& cluster,
-                                                                    persist::BackupWriter& backup) {
+                                                                    persist::BackupWriter& backup,
+                                                                    bool skips_unavailable) {
   const auto deadline = BackupNode::Clock::now() + kAttemptsTime;
   std::optional<BackupAttempt> attempt;
+  shard::Obstacles skipped;
   while (true) {
-    attempt.emplace(node.self, cluster).cut();
-    if (attempt->obstacles().empty()) break;
-    if (attempt->obstacles().is_lasting() || node.is_cancelled || BackupNode::Clock::now() >= deadline)
-      return lacking(node, attempt->obstacles());
+    attempt.emplace(node.self, cluster, skipped).cut();
+    const shard::Obstacles& obstacles = attempt->obstacles();
+    if (obstacles.empty()) break;
+    // A lasting obstacle does not end the wait of the other queues, or one that is only moving would be left out.
+    const bool is_final = BackupNode::Clock::now() >= deadline || (obstacles.is_lasting() && !skips_unavailable);
+    const bool may_skip = skips_unavailable && !obstacles.queue_ids().empty();
+    if (node.is_cancelled || (is_final && !may_skip)) return lacking(node, obstacles);
+    if (is_final) skipped.merge(obstacles);
     attempt.reset();
     std::this_thread::sleep_for(std::chrono::milliseconds(random_identity() % kAttemptPauseMax_ms));
   }

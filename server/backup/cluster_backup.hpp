@@ -13,14 +13,16 @@
 namespace warren::server {
 
 struct ClusterBackupSummary {
-  std::string totals;  // a sentence
+  std::string totals;  // sentences, and the queues that are left out
   std::string table;   // see shard::queue_table()
 };
 
 // Adds the store to the backup, and blocks meanwhile. It tries again for some seconds while queues move or elect. The
-// error names the queues that are missing, with the reasons.
+// error names the queues that are missing, with the reasons. With `skips_unavailable`, it then continues without their
+// messages.
 Result<ClusterBackupSummary, persist::IoError> write_cluster_backup(const BackupNode& node,
                                                                     const ClusterAccess& cluster,
-                                                                    persist::BackupWriter& backup);
+                                                                    persist::BackupWriter& backup,
+                                                                    bool skips_unavailable);
 
 }  // namespace warren::server

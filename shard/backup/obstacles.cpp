@@ -4,6 +4,11 @@
 
 namespace warren::shard {
 
+void Obstacles::merge(const Obstacles& other) {
+  for (const auto& [reason, names] : other.queues_) queues_[reason].insert(names.begin(), names.end());
+  ids_.insert(other.ids_.begin(), other.ids_.end());
+}
+
 std::string Obstacles::text() const {
   std::string lines;
   for (const auto& [reason, names] : queues_) {

@@ -122,5 +122,8 @@ def test_a_backup_names_the_queues_that_it_would_lack(cluster):
     c.kill()
     text = a.ctl("backup", backup, exit_code=69, output=f"{c.name}, is down:\n  queue 'plain' in vhost '/'")
     assert "'safe'" not in text and not backup.exists()
+    partial = cluster.folder / "partial"
+    text = a.ctl("backup", "--skip-unavailable", partial, output="Queues: 1. Messages: 7.\nIt lacks the messages")
+    assert "queue 'plain'" in text and "queue 'plain'" in a.ctl("restore", partial)
     b.ctl("delete_queue", "plain")
     b.ctl("backup", backup, output="Queues: 1. Messages: 7.")
