@@ -10,7 +10,7 @@
 #include <system_error>
 #include <vector>
 
-#include "tools/logdump/read_only_folder.hpp"
+#include "persist/disk/read_only_folder.hpp"
 #include "tools/logdump/store_dump.hpp"
 #include "tools/logdump/wal_dump.hpp"
 
@@ -58,7 +58,7 @@ bool dump(const fs::path& path, std::size_t quote_max) {
   std::error_code error;
   print(path.string() + ":");
   if (!fs::is_directory(path, error)) {
-    logdump::ReadOnlyFolder folder(path.has_parent_path() ? path.parent_path().string() : ".");
+    persist::ReadOnlyFolder folder(path.has_parent_path() ? path.parent_path().string() : ".");
     return logdump::dump_wal_file(folder, path.filename().string(), quote_max, print);
   }
   if (fs::is_directory(path / "journal", error)) {
@@ -66,7 +66,7 @@ bool dump(const fs::path& path, std::size_t quote_max) {
     return dump(path / "journal", quote_max) && is_intact;
   }
   if (fs::weakly_canonical(path, error).filename() == "store") return logdump::dump_store(path, quote_max, print);
-  logdump::ReadOnlyFolder folder(path.string());
+  persist::ReadOnlyFolder folder(path.string());
   return logdump::dump_wal_folder(folder, quote_max, print);
 }
 

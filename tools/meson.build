@@ -23,7 +23,6 @@ perf_main = files('warren_perf.cpp')
 
 logdump_sources = files(
   'logdump/wal_dump.cpp',
-  'logdump/read_only_folder.cpp',
   'logdump/store_dump.cpp',
   'logdump/value_words.cpp',
   'logdump/text.cpp',
@@ -33,7 +32,7 @@ logdump_lib = static_library('logdump', logdump_sources, override_options: light
 logdump_dep = declare_dependency(link_with: logdump_lib, dependencies: [shard_dep, persist_store_dep])
 logdump_main = files('logdump.cpp')
 
-# warrenctl gets its commands from the table of operations, without linking their handlers.
+# warrenctl gets its commands from the table of operations, without their handlers and routes.
 describe_operations = executable('describe-operations', 'describe_operations.cpp', override_options: lightly_optimised,
   dependencies: manage_reference_dep)
 ctl_commands = custom_target('ctl-commands', output: 'node_commands.cpp', command: [describe_operations, '--table', '@OUTPUT@'])
@@ -72,10 +71,14 @@ ctl_sources = files(
   'ctl/print/rows.cpp',
   'ctl/print/sections.cpp',
   'ctl/print/sizes.cpp',
+  'ctl/restore/plan.cpp',
+  'ctl/restore/restore.cpp',
+  'ctl/restore/saved_data.cpp',
   'ctl/run.cpp',
   'ctl/usage.cpp',
 )
-ctl_lib = static_library('ctl', ctl_sources, ctl_commands, override_options: lightly_optimised, cpp_pch: '../base/pch/std.hpp', dependencies: [manage_protocol_dep, manage_socket_dep,
-  manage_http_dep, persist_disk_dep, boost, threads, ssl])
-ctl_dep = declare_dependency(link_with: ctl_lib, dependencies: [manage_protocol_dep, manage_socket_dep, manage_http_dep, persist_disk_dep, boost, threads, ssl])
+ctl_needs = [manage_protocol_dep, manage_socket_dep, manage_http_dep, shard_dep, persist_disk_dep, persist_store_dep, boost, threads, ssl]
+ctl_lib = static_library('ctl', ctl_sources, ctl_commands, override_options: lightly_optimised + larger_groups, cpp_pch: '../base/pch/std.hpp',
+  dependencies: ctl_needs)
+ctl_dep = declare_dependency(link_with: ctl_lib, dependencies: ctl_needs)
 ctl_main = files('warren_ctl.cpp')

@@ -14,6 +14,7 @@ AmqpTask& AmqpTask::publish(const amqp::BasicPublish& method, std::string_view p
   amqp::append_content_header_frame(frames, kChannel, body.size(), properties);
   amqp::append_body_frames(frames, kChannel, body, warren::limits::kFrameBytesMin);
   steps_.back().frames += frames.view();
+  ++steps_.back().publishes;
   return *this;
 }
 
@@ -37,10 +38,16 @@ void AmqpTaskRunner::on_event(const shovel::Received& event) {
                       event.body_bytes});
   // The queue keeps the whole message in memory until the task ends.
   if (event.message) kept_bytes_ += event.message->properties().size() + event.body_bytes;
-  if (event.as<amqp::BasicReturn>() || --awaited_ != 0) return;
+  if (const auto* ack = event.as<amqp::BasicAck>()) on_confirm(ack->delivery_tag, ack->multiple);
+  if (const auto* nack = event.as<amqp::BasicNack>()) on_confirm(nack->delivery_tag, nack->multiple);
+  if (event.as<amqp::BasicReturn>() || !unconfirmed_.empty() || --awaited_ != 0) return;
   const bool may_repeat = event.as<amqp::BasicGetOk>() && kept_bytes_ < AmqpTask::kKeptBytesMax;
   if (may_repeat && --task_.steps()[next_step_ - 1].times > 0) --next_step_;
   send_next_step();
+}
+
+void AmqpTaskRunner::on_confirm(std::uint64_t tag, bool is_multiple) {
+  unconfirmed_.erase(is_multiple ? unconfirmed_.begin() : unconfirmed_.lower_bound(tag), unconfirmed_.upper_bound(tag));
 }
 
 void AmqpTaskRunner::send_next_step() {
@@ -49,6 +56,7 @@ void AmqpTaskRunner::send_next_step() {
     client_.send_frames(step.frames);
     if (step.times == 1) step.frames.clear();
     awaited_ = step.replies;
+    for (std::size_t i = 0; i < step.publishes; ++i) unconfirmed_.insert(++published_);
   }
   // The broker closes the channel after everything before.
   if (awaited_ == 0) client_.close();

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include <set>
 #include "amqp/codec.hpp"
 #include "base/bytes.hpp"
 #include "base/result.hpp"
@@ -32,7 +33,8 @@ inline constexpr std::string_view kTaskTimedOut =
 // Methods on one channel, in steps: the next step is sent when the broker has replied to the last one.
 class AmqpTask {
  public:
-  // Begins a step that ends after this number of replies. A returned message is no reply.
+  // Begins a step that ends after this number of replies. A returned message is no reply, and the confirms of all
+  // publishes of the step count as one.
   AmqpTask& step(std::size_t replies = 1) {
     steps_.push_back({{}, replies});
     return *this;
@@ -51,12 +53,14 @@ class AmqpTask {
     steps_.back().frames += frame.view();
     return *this;
   }
+  // Requires: a step, after one with confirm.select.
   AmqpTask& publish(const amqp::BasicPublish& method, std::string_view properties, std::string_view body);
 
   struct Step {
     std::string frames;
     std::size_t replies = 1;
     std::size_t times = 1;  // left
+    std::size_t publishes = 0;
   };
   std::vector<Step>& steps() { return steps_; }
 
@@ -65,6 +69,7 @@ class AmqpTask {
 
   NodeId queue_owner;                     // of the queues that it declares; none: their locator decides
   std::size_t body_bytes_max = SIZE_MAX;  // that a reply keeps
+  bool is_migration = false;              // it publishes like broker::session::LinkRole::migration
   // For all steps. They wait for a silent node like the requests of any client, and that can take longer.
   std::int64_t timeout_ms = 30'000;
 
@@ -91,12 +96,15 @@ class AmqpTaskRunner {
  private:
   void on_event(const shovel::Received& event);
   void send_next_step();
+  void on_confirm(std::uint64_t tag, bool is_multiple);
 
   AmqpTask task_;
   const Now now_ = {};  // the driver limits the time of the whole task
   shovel::Client client_;
   std::size_t next_step_ = 0;
   std::size_t awaited_ = 0;  // replies that the current step still needs
+  std::uint64_t published_ = 0;
+  std::set<std::uint64_t> unconfirmed_;  // the numbers of publishes
   AmqpReplies replies_;
   std::size_t kept_bytes_ = 0;  // of their messages
 };

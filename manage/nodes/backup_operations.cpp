@@ -1,6 +1,14 @@
 // Operations that back up and restore a cluster or a node.
+#include <algorithm>
+#include <optional>
+#include <string>
+
+#include "base/base64.hpp"
+#include "broker/queue/storage/message_codec.hpp"
+#include "broker/session/session_state.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/routes.hpp"
+#include "manage/protocol/limits.hpp"
 
 namespace warren::manage {
 namespace {
@@ -17,6 +25,45 @@ RequestStep backup(const JsonMap& arguments, const AdminContext& context) {
     return AdminResult(invalid_argument("--skip-unavailable has no effect with --node-only"));
   return NodeCommandStep{command};
 }
+
+AdminResult were_all_accepted(const AmqpReplies& replies, const JsonMap&) {
+  if (std::ranges::count(replies, amqp::BasicNack::id, &AmqpReply::id) == 0) return JsonValue();
+  return AdminError{"the queue has refused messages, because it is full or unavailable", kUnavailable, "refused", {}};
+}
+
+// The messages keep their exchange, routing key and user id, for which no permission is checked.
+RequestStep restore_messages(const JsonMap& arguments, const AdminContext& context) {
+  if (!context.user.empty())
+    return AdminResult(
+        AdminError{"messages are restored on a node's host, not over HTTP", kUnavailable, "not_authorised", {}});
+  const std::string_view queue = text_of(arguments, "queue");
+  if (queue.size() > warren::limits::kShortStringBytesMax)
+    return AdminResult(invalid_argument("the name of the queue is too long"));
+  AmqpStep step{{}, vhost_in(arguments), were_all_accepted};
+  step.changes_definitions = true;
+  step.task.is_migration = true;
+  step.task.step().send(amqp::QueueDeclare{.queue = queue, .passive = true});
+  step.task.step().send(amqp::ConfirmSelect{});
+  step.task.step();
+
+  const std::string batch = decode_base64(text_of(arguments, "messages")).value_or("");
+  broker::VarintReader reader(batch);
+  for (std::size_t count = 0; count == 0 || !reader.at_end(); ++count) {
+    broker::MessageParts message;
+    if (count == limits::kRestoredMessagesMax || !broker::read_whole_message(reader, message))
+      return AdminResult(invalid_argument("the messages are not a batch of restore_queue"));
+    step.task.publish({.ticket = broker::session::kRedeliveredTicket,
+                       .exchange = message.exchange,
+                       .routing_key = message.routing_key},
+                      message.properties, message.body);
+  }
+  return step;
+}
+
+constexpr Option kRestoreToVhost{
+    .name = "to_vhost", .value = "vhost", .meaning = "restore into this virtual host instead"};
+constexpr Option kRestoreAppends{.name = "append", .meaning = "add the messages to a queue that has messages already"};
+constexpr Option kRestoreDryRun{.name = "dry_run", .meaning = "only list what would be restored"};
 
 const Operation kBackupOperations[] = {
     {.name = "backup",
@@ -35,6 +82,33 @@ const Operation kBackupOperations[] = {
      .app = AppState::any,
      .shape = ResultShape::text,
      .run = kRunByTool},
+    {.name = "restore_queue",
+     .meaning = "Copies a queue into the running cluster, from a backup or the data directory of a stopped node",
+     .arguments = {{"directory"}, {"queue"}},
+     .options = {{.name = "to_queue", .value = "queue", .meaning = "restore under this name, and without bindings"},
+                 kRestoreToVhost,
+                 kRestoreAppends,
+                 kRestoreDryRun},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .banner = "Restoring queue '{queue}' in vhost '{vhost}' from {directory} ...",
+     .columns = {"vhost", "name", "action", "messages"},
+     .run = kRunByTool},
+    {.name = "restore_vhost",
+     .meaning = "Does the same as restore_queue with all durable queues and exchanges of a virtual host",
+     .arguments = {{"directory"}, {"name"}},
+     .options = {kRestoreToVhost, kRestoreAppends, kRestoreDryRun},
+     .shape = ResultShape::rows,
+     .banner = "Restoring vhost '{name}' from {directory} ...",
+     .columns = {"vhost", "name", "action", "messages"},
+     .run = kRunByTool},
+    // `messages`: a sequence of broker::append_message(), in base64.
+    {.name = "restore_messages",
+     .meaning = "Adds one encoded batch of messages to a queue; restore_queue and restore_vhost call it",
+     .arguments = {{"queue"}, {"messages"}},
+     .takes_vhost = true,
+     .adds = Adds::messages,
+     .run = restore_messages},
 };
 
 }  // namespace

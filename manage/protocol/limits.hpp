@@ -11,6 +11,9 @@ inline constexpr std::size_t kRequestBytesMax = 1 << 20;
 // A request with definitions: those of 100,000 queues with bindings take about 30 MB. While it is read, the node needs
 // several times as much memory, so only the owner of the control socket may send it.
 inline constexpr std::size_t kDefinitionsBytesMax = 64 << 20;
+// The messages of one request of a restore, and the size of its largest one, which fits in base64.
+inline constexpr std::size_t kRestoredMessagesMax = 4096;
+inline constexpr std::size_t kRestoredMessageBytesMax = 46 << 20;
 // One response. A longer one becomes an error: the client can select fewer columns or one vhost.
 inline constexpr std::size_t kResponseBytesMax = 256 << 20;
 // Requests of operators in progress at the same time. Those over HTTP have their own limits.

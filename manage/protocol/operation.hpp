@@ -1,6 +1,5 @@
 // The row that describes an administrative operation: its command, routes, permission, columns and handler. The rows
-// are in the files *_operations.cpp of manage/. warrenctl gets a generated copy without handlers and routes, so it
-// links none of them.
+// are in the files *_operations.cpp of manage/. warrenctl gets a generated copy without handlers and routes.
 #pragma once
 
 #include <initializer_list>

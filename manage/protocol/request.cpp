@@ -17,7 +17,8 @@ std::size_t request_bytes_max(std::string_view line) {
   // As encode_request() writes it.
   const bool has_file =
       line.starts_with(R"({"operation":"import_definitions")") || line.starts_with(R"({"operation":"set_config")") ||
-      line.starts_with(R"({"operation":"import_configs")") || line.starts_with(R"({"operation":"check_definitions")");
+      line.starts_with(R"({"operation":"import_configs")") || line.starts_with(R"({"operation":"check_definitions")") ||
+      line.starts_with(R"({"operation":"restore_messages")");
   return has_file ? limits::kDefinitionsBytesMax : limits::kRequestBytesMax;
 }
 

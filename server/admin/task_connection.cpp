@@ -91,7 +91,9 @@ void run_task(ShardThread& thread, asio::io_context& context, manage::AmqpTask t
   asio::local::connect_pair(ours, theirs, error);
   if (error) return done(manage::AmqpFailure{0, "cannot open a connection: " + error.message()});
   const auto handle = theirs.release(error);
-  thread.accept_internal(handle, {"<internal>", true, {}, {}, true, task.queue_owner});
+  using broker::session::LinkRole;
+  const LinkRole role = task.is_migration ? LinkRole::migration : LinkRole::none;
+  thread.accept_internal(handle, {"<internal>", true, {}, {}, true, task.queue_owner, role});
   const std::chrono::milliseconds timeout(task.timeout_ms);
   std::make_shared<TaskConnection>(std::move(ours), std::move(task), std::move(user), std::move(vhost), std::move(done))
       ->start(timeout);

@@ -42,6 +42,9 @@ class Recovery {
       : folder_(folder), store_(store), shards_(shards), settings_(settings), now_(now), identity_(identity) {}
 
   persist::IoResult read();
+  // The first part of read(), which draws no conclusions. Only take_contents() may follow.
+  persist::IoResult read_records();
+  DiskContents take_contents();
   // Whether the contents of the WALs must be moved to the store, and read again. Either records are in the wrong WAL: a
   // shard recycles only its own, and would drop those of another shard's queue. Or this pass has drawn conclusions that
   // a later one could not, such as that a copy is damaged: the evidence goes when the WAL is recycled.
@@ -235,7 +238,7 @@ void Recovery::read_definitions(std::vector<broker::DefinitionWrite> writes) {
   }
 }
 
-persist::IoResult Recovery::read() {
+persist::IoResult Recovery::read_records() {
   if (persist::IoResult outcome = read_store(); !outcome) return outcome;
   Result<std::vector<std::uint32_t>, IoError> wals = persist::wal_shards(folder_);
   if (!wals) return std::move(wals.error());
@@ -255,6 +258,21 @@ persist::IoResult Recovery::read() {
   if (catalog_.feature_level() > kFeatureLevel)
     return IoError{persist::IoErrorKind::foreign,
                    "recovery: " + outdated_node_text("this node", kFeatureLevel, catalog_.feature_level())};
+  return Done{};
+}
+
+DiskContents Recovery::take_contents() {
+  next_catalog();
+  DiskContents disk{std::move(next_catalog_), {}, take_log()};
+  contents_.take([&](broker::RecoveredQueue queue) {
+    const QueueId id = queue.meta.queue;
+    disk.queues.emplace(id, std::move(queue));
+  });
+  return disk;
+}
+
+persist::IoResult Recovery::read() {
+  if (persist::IoResult outcome = read_records(); !outcome) return outcome;
   if (may_lack_definitions_) give_up_raft_log();
   recovered_shards_.resize(shards_);
   std::optional<std::vector<DivergentQueue>> divergent = read_divergent_queues(raft_state_);
@@ -559,6 +577,13 @@ Result<RecoveredNode, IoError> recover(persist::Folder& folder, persist::Store& 
     recovered.log = std::move(log);
     return recovered;
   }
+}
+
+Result<DiskContents, IoError> read_disk(persist::Folder& folder, persist::Store& store) {
+  const StorageSettings settings;
+  Recovery recovery(folder, store, 1, settings, {}, {});
+  if (persist::IoResult outcome = recovery.read_records(); !outcome) return std::move(outcome.error());
+  return recovery.take_contents();
 }
 
 }  // namespace warren::shard

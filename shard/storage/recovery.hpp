@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "broker/catalog/catalog.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/queue/storage/types.hpp"
 #include "cluster/controller/raft_state.hpp"
@@ -60,5 +61,15 @@ struct RecoveryIdentity {
 Result<RecoveredNode, persist::IoError> recover(persist::Folder& folder, persist::Store& store, ShardIndex shards,
                                                 const StorageSettings& settings, const Now& now,
                                                 const RecoveryIdentity& identity = {});
+
+// The queues on a disk, whatever node it belongs to.
+struct DiskContents {
+  std::unique_ptr<broker::Catalog> catalog;  // with the stored log entries that were not applied yet
+  std::map<QueueId, broker::RecoveredQueue> queues;
+  std::vector<std::string> damage;  // for the operator
+};
+
+// Reads like recover(), with the same errors, but commits nothing to the store.
+Result<DiskContents, persist::IoError> read_disk(persist::Folder& folder, persist::Store& store);
 
 }  // namespace warren::shard

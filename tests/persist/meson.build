@@ -4,6 +4,7 @@ persist_tests = files(
   'disk/disk_file_test.cpp',
   'disk/disk_folder_test.cpp',
   'disk/rabbitmq_data_test.cpp',
+  'disk/read_only_folder_test.cpp',
   'store/body_file_test.cpp',
   'store/damage_test.cpp',
   'store/file_store_test.cpp',

@@ -31,7 +31,6 @@ tools_tests = files(
   'ctl/run_test.cpp',
   'ctl/usage_test.cpp',
   'logdump/wal_dump_test.cpp',
-  'logdump/read_only_folder_test.cpp',
   'logdump/store_dump_test.cpp',
   'logdump/text_test.cpp',
   'logdump/value_words_test.cpp',

@@ -88,6 +88,7 @@ int CommandRun::run() {
   if (is("import_configs")) return import_configs();
   if (is("export_configs")) return export_configs();
   if (is("backup")) return backup();
+  if (is("restore_queue") || is("restore_vhost")) return restore_queues();
   if (const std::optional<int> code = run_diagnostics()) return *code;
   return request_and_print();
 }

@@ -50,6 +50,7 @@ class CommandRun {
   int import_configs();
   int export_configs();
   int backup();
+  int restore_queues();
   int await_end(std::int64_t process);
   // Runs the commands of command_diagnostics.cpp; nullopt: it is none of them.
   std::optional<int> run_diagnostics();

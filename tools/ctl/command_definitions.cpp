@@ -4,6 +4,7 @@
 #include "base/base64.hpp"
 #include "base/text/utf8.hpp"
 #include "tools/ctl/command.hpp"
+#include "tools/ctl/restore/restore.hpp"
 
 namespace warren::ctl {
 
@@ -126,6 +127,26 @@ int CommandRun::backup() {
         {}});
   print(**answer);
   return manage::kOk;
+}
+
+int CommandRun::restore_queues() {
+  if (!invocation_.common.url.empty())
+    return print_error("Error:\nqueues are restored on a node's host, not over HTTP", manage::kUsage);
+  const auto request = [this](const manage::OperationRequest& one) -> manage::AdminResult {
+    auto answer = client_.send_request(one, remaining_ms());
+    if (!answer) return manage::AdminError{"the node has not answered", print_error(answer.error()), "unreachable", {}};
+    accept_incomplete(*answer);
+    if (*answer) print_warnings(**answer);
+    return std::move(*answer);
+  };
+  const auto report =
+      restore_into_cluster(invocation_.arguments, {request, [this](std::string_view text) { show_waiting(text); }});
+  if (!report) return print_error(report.error());
+  print_table(report->rows);
+  if (flag("dry_run")) print_progress("This was a dry run: nothing was restored.");
+  if (report->has_added_vhost) print_progress("The vhost is new. Give its users access with set_permissions.");
+  for (const std::string& gap : report->gaps) environment_.err(fmt::format("Warning: {}\n", gap));
+  return report->gaps.empty() ? manage::kOk : manage::kDataError;
 }
 
 }  // namespace warren::ctl

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "persist/disk/read_only_folder.hpp"
 #include "persist/store/file_store.hpp"
-#include "tools/logdump/read_only_folder.hpp"
 
 namespace warren::logdump {
 namespace {
@@ -30,7 +30,7 @@ bool dump_value(persist::Store& store, StoreTable table, std::string_view key, s
 }  // namespace
 
 bool dump_store(const std::string& path, std::size_t quote_max, const Print& print) {
-  ReadOnlyFolder folder(path);
+  persist::ReadOnlyFolder folder(path);
   const auto store = persist::FileStore::open(folder, path, {.read_only = true});
   if (!store) {
     print(store.error().message);

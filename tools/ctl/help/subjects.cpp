@@ -172,6 +172,9 @@ import_definitions definitions.json
 check_definitions definitions.json
 backup /var/backups/warren/monday
 restore /var/backups/warren/monday /var/lib/warren
+restore_queue /var/backups/warren/monday orders --dry-run
+restore_vhost /var/backups/warren/monday shop --to-vhost shop-monday
+restore_messages orders BATCH
 )"},
     {"links", "Shovels, federation and migration", R"(
 shovel_status

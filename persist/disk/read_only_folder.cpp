@@ -1,4 +1,4 @@
-#include "tools/logdump/read_only_folder.hpp"
+#include "persist/disk/read_only_folder.hpp"
 
 #include <fcntl.h>
 
@@ -8,23 +8,18 @@
 
 #include "persist/disk/disk_file.hpp"
 
-namespace warren::logdump {
+namespace warren::persist {
 namespace {
 
-using persist::File;
-using persist::FileDescriptor;
-using persist::IoError;
-using persist::IoResult;
-
-IoError read_only_error() { return {persist::IoErrorKind::failed, "this directory is read-only"}; }
+IoError read_only_error() { return {IoErrorKind::failed, "this directory is read-only"}; }
 
 }  // namespace
 
 Result<std::unique_ptr<File>, IoError> ReadOnlyFolder::open(std::string_view name) {
   const std::string path = path_ + "/" + std::string(name);
-  FileDescriptor file(persist::retry_on_eintr([&] { return ::open(path.c_str(), O_RDONLY | O_CLOEXEC); }));
-  if (!file.is_open()) return persist::errno_error("open", path, errno);
-  return std::unique_ptr<File>(std::make_unique<persist::DiskFile>(path, std::move(file)));
+  FileDescriptor file(retry_on_eintr([&] { return ::open(path.c_str(), O_RDONLY | O_CLOEXEC); }));
+  if (!file.is_open()) return errno_error("open", path, errno);
+  return std::unique_ptr<File>(std::make_unique<DiskFile>(path, std::move(file)));
 }
 
 Result<std::unique_ptr<File>, IoError> ReadOnlyFolder::create(std::string_view, std::uint64_t) {
@@ -39,9 +34,9 @@ Result<std::vector<std::string>, IoError> ReadOnlyFolder::list() {
   std::filesystem::directory_iterator at(path_, error);
   for (; !error && at != std::filesystem::directory_iterator(); at.increment(error))
     names.push_back(at->path().filename().string());
-  if (error) return persist::errno_error("list", path_, error.value());
+  if (error) return errno_error("list", path_, error.value());
   std::sort(names.begin(), names.end());
   return names;
 }
 
-}  // namespace warren::logdump
+}  // namespace warren::persist

@@ -1,4 +1,4 @@
-#include "tools/logdump/read_only_folder.hpp"
+#include "persist/disk/read_only_folder.hpp"
 
 #include <doctest/doctest.h>
 
@@ -6,7 +6,7 @@
 
 namespace warren::read_only_folder_test {
 
-using namespace warren::logdump;
+using namespace warren::persist;
 
 TEST_CASE("files can be listed and read, but not changed") {
   const persist::TemporaryFolder place;

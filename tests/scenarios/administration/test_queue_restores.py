@@ -1,0 +1,91 @@
+"""Queues and vhosts come back into a running cluster, from a backup or from the data directory of a node."""
+
+import hashlib
+
+import pytest
+
+from tests.support import partitioned
+from tests.support.backlogs import PAGED
+from tests.support.clients import PERSISTENT, confirming
+from tests.support.mirrored import drained, fill, numbered
+
+
+def digests(folder):
+    return {path: hashlib.md5(path.read_bytes()).digest() for path in folder.rglob("*") if path.is_file()}
+
+
+def test_a_deleted_queue_returns_with_its_bindings_and_unchanged_messages(cluster):
+    node, backup = cluster.node("a").start(), cluster.folder / "backup"
+    channel = confirming(node.channel())
+    channel.exchange("direct", exchange="shop", durable=True)
+    channel.bind(channel.queue(queue="m", durable=True, arguments={"x-queue-type": "quorum"}), "shop", "order")
+    large = b"L" * (3 << 20)
+    for body in (b"first", large, large):
+        channel.publish_confirmed("order", body, "shop", user_id="guest", **PERSISTENT)
+    node.ctl("backup", backup)
+    channel.call("queue.delete", queue="m")
+    channel.call("exchange.delete", exchange="shop")
+
+    planned = node.rows("restore_queue", backup, "m", "--dry-run")
+    assert planned == [{"vhost": "/", "name": "m", "action": "create", "messages": 3}] and node.queues() == []
+    assert node.rows("restore_queue", backup, "m") == planned
+    node.ctl("restore_queue", backup, "m", exit_code=65, output="Use --append")
+    node.ctl("restore_queue", backup, "other", exit_code=65, output="has no durable queue 'other'")
+    node.ctl("restore_queue", backup, "m", "--to-queue", "copy")
+    node.ctl("restore_queue", backup, "m", "--to-queue", "copy", "--append")
+    channel.publish_confirmed("order", b"new", "shop")
+
+    assert node.queues(columns=("name", "type", "messages")) == [("copy", "quorum", 6), ("m", "quorum", 4)]
+    first = channel.get("m")
+    assert (first.body, first.exchange, first.routing_key, first.redelivered) == (b"first", "shop", "order", True)
+    assert drained(node) == [large, large, b"new"]
+
+
+@pytest.mark.parametrize("kind", ["disc", "ram"])
+def test_a_queue_returns_from_the_directory_of_a_forgotten_node(cluster, kind):
+    a, b, c = cluster.form("disc", "disc", kind, options=(*cluster.configured(PAGED), "--shards", "2"))
+    c.declare(queue="m", durable=True)
+    bodies = [body.ljust(100, b".") for body in numbered(6000)]
+    fill(c, bodies[:-1])
+    assert c.channel().get("m").body == bodies[0]
+    fill(c, bodies[-1:])
+    a.ctl("restore_queue", c.folder / "data", "m", exit_code=65, output="a node runs in")
+    c.kill()
+    cluster.await_running(a, b)
+    a.ctl("forget_cluster_node", "--accept-loss", c.name)
+
+    before = digests(c.folder / "data")
+    a.ctl("restore_queue", c.folder / "data", "m")
+    assert drained(b) == bodies[1:]
+    assert digests(c.folder / "data") == before
+
+
+def test_a_vhost_is_restored_under_another_name(cluster):
+    node, backup = cluster.node("a").start(), cluster.folder / "backup"
+    node.ctl("set_policy", "short", "^m$", '{"max-length": 100}')
+    node.declare(queue="m", durable=True, arguments={"x-max-priority": 2})
+    node.declare(queue="log", durable=True, arguments={"x-queue-type": "stream"})
+    for queue in ("m", "log"):
+        fill(node, numbered(5), queue)
+    partitioned.fill(node, partitioned.declare(node, 3), 2)
+    node.ctl("backup", backup)
+
+    node.ctl("restore_vhost", backup, "/", "--to-vhost", "monday", output="set_permissions")
+    columns = ("name", "type", "messages", "policy")
+    assert node.queues("-p", "monday", columns=columns) == node.queues(columns=columns)
+
+
+def test_a_restore_that_lacks_messages_fails_and_says_why(cluster):
+    node, backup = cluster.node("a").start(), cluster.folder / "backup"
+    node.declare(queue="m", durable=True)
+    node.declare(queue="small", durable=True, arguments={"x-max-length": 5, "x-overflow": "reject-publish"})
+    bodies = [body.ljust(1000, b".") for body in numbered(200)]
+    fill(node, bodies)
+    node.ctl("backup", backup)
+    node.ctl("restore_queue", backup, "m", "--to-queue", "small", exit_code=69, output="has refused messages")
+
+    chunks = backup / "store/bodies"
+    chunks.write_bytes(chunks.read_bytes().replace(bodies[100], bytes(1000)))
+    node.ctl("restore_queue", backup, "m", "--to-queue", "rest", exit_code=65, output="unreadable")
+    assert {bodies[0], bodies[100], bodies[-1]} & set(drained(node, "rest")) == {bodies[0], bodies[-1]}
+    node.ctl("restore_messages", "m", "AAAA", exit_code=65, output="not a batch")

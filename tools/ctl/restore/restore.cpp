@@ -1,0 +1,194 @@
+#include "tools/ctl/restore/restore.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "base/base64.hpp"
+#include "base/text/utf8.hpp"
+#include "broker/queue/storage/message_codec.hpp"
+#include "manage/protocol/limits.hpp"
+#include "tools/ctl/restore/plan.hpp"
+#include "tools/ctl/restore/saved_data.hpp"
+
+namespace warren::ctl {
+namespace {
+
+// A node decodes a batch in one step.
+constexpr std::size_t kRestoreBatchBytes = 512 << 10;
+
+manage::AdminError restore_error(std::string text) { return {std::move(text), manage::kDataError, "bad_argument", {}}; }
+
+std::string text_or(const JsonMap& arguments, std::string_view name, std::string_view otherwise) {
+  return std::string(arguments.contains(name) ? text_of(arguments, name) : otherwise);
+}
+
+class RestoreRun {
+ public:
+  RestoreRun(const JsonMap& arguments, const SavedData& saved, const RestoreEnvironment& environment)
+      : arguments_(arguments),
+        saved_(saved),
+        environment_(environment),
+        saved_vhost_(text_or(arguments, "name", text_or(arguments, "vhost", "/"))),
+        vhost_(text_or(arguments, "to_vhost", saved_vhost_)) {}
+
+  Result<RestoreReport, manage::AdminError> run();
+
+ private:
+  using Failure = std::optional<manage::AdminError>;
+
+  Failure read_present_definitions();
+  Failure make_plan();
+  Failure refuse_used_queues() const;
+  Failure carry_out();
+  Failure copy_messages(const RestoredQueue& queue);
+  Failure import_file(const JsonMap& definitions) const;
+  Failure send(const manage::OperationRequest& request) const;
+  void add_row(const RestoredQueue& queue, std::uint64_t messages);
+
+  const JsonMap& arguments_;
+  const SavedData& saved_;
+  const RestoreEnvironment& environment_;
+  const std::string saved_vhost_;
+  const std::string vhost_;         // in the cluster
+  std::optional<JsonMap> present_;  // its definitions; none: it does not exist
+  RestorePlan plan_;
+  RestoreReport report_;
+};
+
+Result<RestoreReport, manage::AdminError> RestoreRun::run() {
+  if (Failure failure = read_present_definitions()) return *failure;
+  if (Failure failure = make_plan()) return *failure;
+  for (const std::string& line : saved_.damage()) report_.gaps.push_back("the data is damaged: " + line);
+  if (const std::uint64_t count = saved_.delayed_count(saved_vhost_); count != 0 && !arguments_.contains("queue"))
+    report_.gaps.push_back(fmt::format("messages that wait in delayed exchanges are left out: {}", count));
+  if (Failure failure = refuse_used_queues()) return *failure;
+  if (flag_of(arguments_, "dry_run")) {
+    for (const RestoredQueue& queue : plan_.queues)
+      add_row(queue, saved_.message_count(saved_vhost_, queue.saved_name));
+  } else if (Failure failure = carry_out()) {
+    return *failure;
+  }
+  return std::move(report_);
+}
+
+RestoreRun::Failure RestoreRun::read_present_definitions() {
+  const manage::AdminResult vhosts = environment_.request({"list_vhosts", {}});
+  if (!vhosts) return vhosts.error();
+  const auto is_target = [this](const JsonValue& row) { return text_of(row.as_object(), "name") == vhost_; };
+  if (std::ranges::none_of(vhosts->as_array(), is_target)) return {};
+  const manage::AdminResult text = environment_.request({"export_definitions", {{"vhost", vhost_}}});
+  if (!text) return text.error();
+  const auto definitions = read_json(text->as_string());
+  if (!definitions) return restore_error("the definitions of the node are unreadable: " + definitions.error());
+  present_ = definitions->as_object();
+  return {};
+}
+
+RestoreRun::Failure RestoreRun::make_plan() {
+  const std::string_view directory = text_of(arguments_, "directory");
+  const std::optional<JsonMap> definitions = saved_.definitions(saved_vhost_);
+  if (!definitions) return restore_error(fmt::format("{} has no vhost '{}'", directory, saved_vhost_));
+  std::optional<RestoredQueue> only;
+  const std::string queue(text_of(arguments_, "queue"));
+  if (arguments_.contains("queue")) only = {queue, text_or(arguments_, "to_queue", queue)};
+  if (vhost_.empty() || (only && only->name.empty())) return restore_error("a name must not be empty");
+  plan_ = plan_restore(*definitions, present_, only);
+  if (only && plan_.queues.empty())
+    return restore_error(fmt::format("{} has no durable queue '{}' in vhost '{}'", directory, queue, saved_vhost_));
+  return {};
+}
+
+// A command that is repeated by mistake would add every message twice.
+RestoreRun::Failure RestoreRun::refuse_used_queues() const {
+  std::set<std::string_view> extended;
+  for (const RestoredQueue& queue : plan_.queues)
+    if (!queue.is_new && saved_.message_count(saved_vhost_, queue.saved_name) != 0) extended.insert(queue.name);
+  if (extended.empty() || flag_of(arguments_, "append")) return {};
+  const manage::AdminResult rows = environment_.request({"list_queues", {{"vhost", vhost_}}});
+  if (!rows) return rows.error();
+  for (const JsonValue& row : rows->as_array()) {
+    const std::string_view name = text_of(row.as_object(), "name");
+    if (extended.contains(name) && integer_of(row.as_object(), "messages") != 0)
+      return restore_error(
+          fmt::format("queue '{}' in vhost '{}' has messages or is unavailable, so nothing was restored. Use --append "
+                      "to add the saved messages, or restore under another name",
+                      printable_text(name), vhost_));
+  }
+  return {};
+}
+
+RestoreRun::Failure RestoreRun::carry_out() {
+  report_.has_added_vhost = !present_;
+  if (Failure failure = present_ ? Failure() : send({"add_vhost", {{"name", vhost_}}})) return failure;
+  if (Failure failure = import_file(plan_.before_messages)) return failure;
+  for (const RestoredQueue& queue : plan_.queues)
+    if (Failure failure = copy_messages(queue)) return failure;
+  return import_file(plan_.after_messages);
+}
+
+RestoreRun::Failure RestoreRun::copy_messages(const RestoredQueue& queue) {
+  const std::string name = printable_text(queue.name);
+  const std::uint64_t total = saved_.message_count(saved_vhost_, queue.saved_name);
+  std::uint64_t confirmed = 0;
+  std::size_t in_batch = 0;
+  ByteBuffer batch;
+  Failure failure;
+  const auto send_batch = [&] {
+    environment_.show_progress(fmt::format("Queue '{}': {} of {} messages", name, confirmed, total));
+    failure = send(
+        {"restore_messages", {{"vhost", vhost_}, {"queue", queue.name}, {"messages", encode_base64(batch.view())}}});
+    if (!failure) confirmed += in_batch;
+    in_batch = 0;
+    batch.clear();
+  };
+  saved_.read_messages(saved_vhost_, queue.saved_name, [&](const broker::MessageRef& message) {
+    if (message->footprint_bytes() > manage::limits::kRestoredMessageBytesMax) return true;
+    broker::append_message(batch, *message);
+    ++in_batch;
+    if (batch.size() >= kRestoreBatchBytes || in_batch == manage::limits::kRestoredMessagesMax) send_batch();
+    return !failure;
+  });
+  if (in_batch != 0) send_batch();
+  if (failure) {
+    failure->message = fmt::format(
+        "the restore has stopped at queue '{}', after at least {} of its {} messages, and before the bindings: {}",
+        name, confirmed, total, failure->message);
+    return failure;
+  }
+  add_row(queue, confirmed);
+  if (confirmed != total)
+    report_.gaps.push_back(
+        fmt::format("queue '{}': messages that are unreadable, or larger than {} MiB, are left out: {}", name,
+                    manage::limits::kRestoredMessageBytesMax >> 20, total - confirmed));
+  return {};
+}
+
+RestoreRun::Failure RestoreRun::import_file(const JsonMap& definitions) const {
+  return send({"import_definitions", {{"vhost", vhost_}, {"definitions", to_json(definitions)}}});
+}
+
+RestoreRun::Failure RestoreRun::send(const manage::OperationRequest& request) const {
+  const manage::AdminResult result = environment_.request(request);
+  return result ? Failure() : result.error();
+}
+
+void RestoreRun::add_row(const RestoredQueue& queue, std::uint64_t messages) {
+  report_.rows.push_back(JsonMap{
+      {"vhost", vhost_}, {"name", queue.name}, {"action", queue.is_new ? "create" : "append"}, {"messages", messages}});
+}
+
+}  // namespace
+
+Result<RestoreReport, manage::AdminError> restore_into_cluster(const JsonMap& arguments,
+                                                               const RestoreEnvironment& environment) {
+  const auto saved = SavedData::open(std::string(text_of(arguments, "directory")));
+  if (!saved) return restore_error(saved.error());
+  return RestoreRun(arguments, **saved, environment).run();
+}
+
+}  // namespace warren::ctl

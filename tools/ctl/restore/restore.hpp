@@ -1,0 +1,28 @@
+// The commands restore_queue and restore_vhost: the tool reads the saved data itself, and sends it to a running node.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "manage/protocol/request.hpp"
+
+namespace warren::ctl {
+
+struct RestoreEnvironment {
+  std::function<manage::AdminResult(const manage::OperationRequest&)> request;
+  std::function<void(std::string_view)> show_progress;
+};
+
+struct RestoreReport {
+  JsonList rows;                  // one for each queue, with the columns of the command
+  std::vector<std::string> gaps;  // clauses about messages that are not restored
+  bool has_added_vhost = false;   // it has no permissions
+};
+
+// `arguments`: those of either command. After an error, what was restored so far stays.
+Result<RestoreReport, manage::AdminError> restore_into_cluster(const JsonMap& arguments,
+                                                               const RestoreEnvironment& environment);
+
+}  // namespace warren::ctl

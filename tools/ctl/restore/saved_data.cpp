@@ -1,0 +1,141 @@
+#include "tools/ctl/restore/saved_data.hpp"
+
+#include <fcntl.h>
+#include <fmt/core.h>
+#include <sys/file.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <system_error>
+#include <utility>
+#include <variant>
+
+#include "broker/queue/arguments.hpp"
+#include "broker/queue/storage/contents.hpp"
+#include "manage/definitions/export.hpp"
+#include "persist/disk/disk_file.hpp"
+#include "persist/disk/read_only_folder.hpp"
+#include "persist/store/file_store.hpp"
+#include "shard/storage/recovery.hpp"
+#include "shard/storage/run_store_job.hpp"
+
+namespace warren::ctl {
+namespace {
+
+std::uint64_t count_messages(const broker::QueueContents& contents) {
+  std::uint64_t count = contents.messages.size();
+  contents.storage->chunks().for_each(
+      [&](broker::Level, Position, const broker::ChunkIndex::Chunk& chunk) { count += chunk.live; });
+  return count;
+}
+
+// Returns false if `visit` has. No chunk spans a message of its level that is outside, so the first position of each
+// chunk gives its place among those.
+bool visit_messages(QueueId queue, const broker::QueueContents& contents, persist::Store& store,
+                    const SavedData::Visit& visit) {
+  const broker::ChunkIndex& chunks = contents.storage->chunks();
+  std::map<Position, broker::Level> starts;
+  chunks.for_each([&](broker::Level level, Position first, const auto&) { starts.emplace(first, level); });
+  auto outside = contents.messages.begin();
+  const auto visit_outside = [&](Position end) {
+    for (; outside != contents.messages.end() && outside->position < end; ++outside)
+      if (!visit(outside->message)) return false;
+    return true;
+  };
+  for (const auto& [first, level] : starts) {
+    if (!visit_outside(first)) return false;
+    const shard::ChunkReply chunk = shard::read_chunk({{queue, {}}, level, first}, store);
+    for (const broker::StoredMessage& one : chunk.messages)
+      if (one.message && chunks.find_holding(level, one.position) && !visit(one.message)) return false;
+  }
+  return visit_outside(~Position{0});
+}
+
+}  // namespace
+
+struct SavedData::State {
+  explicit State(const std::string& directory)
+      : lock(::open((directory + "/lock").c_str(), O_RDONLY | O_CLOEXEC)), store_folder(directory + "/store") {}
+
+  // The queue or its partitions, as far as they have contents here.
+  std::vector<QueueId> parts_of(const std::string& vhost, std::string_view name) const {
+    const broker::QueueDefinition* queue = catalog->find_queue(catalog->find_vhost(vhost)->id, name);
+    // JSON changes a name that is not UTF-8.
+    if (queue == nullptr) return {};
+    std::vector<QueueId> parts = queue->is_partition() ? queue->partitioning->partitions : std::vector{queue->ref.id};
+    std::erase_if(parts, [this](QueueId id) { return !queues.contains(id); });
+    return parts;
+  }
+
+  persist::FileDescriptor lock;  // see persist::FolderLock; a backup has none
+  persist::ReadOnlyFolder store_folder;
+  std::unique_ptr<persist::FileStore> store;
+  std::unique_ptr<broker::Catalog> catalog;
+  std::map<QueueId, broker::QueueContents> queues;  // each is in the catalog
+  std::vector<std::string> damage;
+};
+
+SavedData::SavedData(std::unique_ptr<State> state) : state_(std::move(state)) {}
+SavedData::~SavedData() = default;
+
+Result<std::unique_ptr<SavedData>, std::string> SavedData::open(const std::string& directory) {
+  std::error_code error;
+  if (!std::filesystem::is_directory(directory + "/store", error))
+    return fmt::format("{} is neither a backup nor a data directory: its folder 'store': {}", directory,
+                       error.message());
+  auto state = std::make_unique<State>(directory);
+  if (state->lock.is_open() && ::flock(state->lock.number(), LOCK_SH | LOCK_NB) != 0)
+    return fmt::format("a node runs in {}: stop it, or make a copy with 'backup --node-only'", directory);
+  auto store = persist::FileStore::open(state->store_folder, directory + "/store", {.read_only = true});
+  if (!store) return store.error().message;
+  state->store = std::move(*store);
+
+  // The backup of a cluster has no folder for WALs, and none among its files.
+  const bool has_wals = std::filesystem::exists(directory + "/journal", error);
+  persist::ReadOnlyFolder wals(has_wals ? directory + "/journal" : directory);
+  auto disk = shard::read_disk(wals, *state->store);
+  if (!disk) return disk.error().message;
+  state->catalog = std::move(disk->catalog);
+  state->damage = std::move(disk->damage);
+  for (auto& [id, recovered] : disk->queues)
+    if (const broker::QueueDefinition* queue = state->catalog->queue(id))
+      state->queues[id] =
+          broker::load_contents(std::move(recovered), broker::settings_of(*queue, nullptr).levels(), {});
+  return std::unique_ptr<SavedData>(new SavedData(std::move(state)));
+}
+
+const std::vector<std::string>& SavedData::damage() const { return state_->damage; }
+
+std::optional<JsonMap> SavedData::definitions(const std::string& vhost) const {
+  const broker::Catalog& catalog = *state_->catalog;
+  if (catalog.find_vhost(vhost) == nullptr) return std::nullopt;
+  const auto source = manage::export_source(catalog, vhost);
+  std::string text;
+  while (std::holds_alternative<manage::TextContinues>(source->step({}, {catalog, {}}, text))) {}
+  auto value = read_json(text);
+  return value ? std::optional(std::move(value->as_object())) : std::nullopt;
+}
+
+std::uint64_t SavedData::delayed_count(const std::string& vhost) const {
+  const VhostId wanted = state_->catalog->find_vhost(vhost)->id;
+  std::uint64_t count = 0;
+  for (const auto& [id, contents] : state_->queues)
+    if (const broker::QueueDefinition* queue = state_->catalog->queue(id);
+        queue->vhost == wanted && queue->is_delayed())
+      count += count_messages(contents);
+  return count;
+}
+
+std::uint64_t SavedData::message_count(const std::string& vhost, std::string_view queue) const {
+  std::uint64_t count = 0;
+  for (const QueueId id : state_->parts_of(vhost, queue)) count += count_messages(state_->queues.at(id));
+  return count;
+}
+
+void SavedData::read_messages(const std::string& vhost, std::string_view queue, const Visit& visit) const {
+  for (const QueueId id : state_->parts_of(vhost, queue))
+    if (!visit_messages(id, state_->queues.at(id), *state_->store, visit)) return;
+}
+
+}  // namespace warren::ctl

@@ -1,0 +1,47 @@
+// Reads definitions and messages from a backup, or from the data directory of a stopped node, and changes neither.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+#include "base/text/json.hpp"
+#include "broker/message.hpp"
+
+namespace warren::ctl {
+
+class SavedData {
+ public:
+  // Keeps the messages of the WALs in memory, and no node can start in the directory while this exists. The error is a
+  // clause for the operator. Damage is no error.
+  static Result<std::unique_ptr<SavedData>, std::string> open(const std::string& directory);
+  ~SavedData();
+
+  // The damage that open() has found. It is unknown whose messages that has taken.
+  const std::vector<std::string>& damage() const;
+  // The definitions of a vhost, as export_definitions writes them. None: there is no such vhost.
+  std::optional<JsonMap> definitions(const std::string& vhost) const;
+
+  // The remaining functions require that definitions() has the vhost and the queue.
+
+  // The messages that wait in the delayed exchanges of a vhost.
+  std::uint64_t delayed_count(const std::string& vhost) const;
+  std::uint64_t message_count(const std::string& vhost, std::string_view queue) const;
+  // Visits the readable messages, those of each partition and priority in their order, until `visit` returns false.
+  // Reads one chunk at a time.
+  using Visit = std::function<bool(const broker::MessageRef&)>;
+  void read_messages(const std::string& vhost, std::string_view queue, const Visit& visit) const;
+
+ private:
+  struct State;
+  explicit SavedData(std::unique_ptr<State> state);
+
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace warren::ctl
