@@ -107,7 +107,7 @@ struct RepairRequest {
 struct RepairResponse {
   std::uint64_t repair_id = 0;
   // Enqueue records of the requested messages that the copy has and can read; null: none. They refer to no message.
-  // At most one of them is larger than kRepairMessageBytes; so is at most one message of a chunk.
+  // At most one of them is larger than kRepairMessageBytes; a further request gets the next one.
   broker::PeerRecordsRef records;
 };
 

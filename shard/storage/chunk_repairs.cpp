@@ -164,18 +164,30 @@ bool ChunkRepairs::on(NodeId from, QueueId queue, const mirror::RepairResponse& 
       repairs_, [&](const auto& entry) { return entry.first.queue == queue && entry.second.id == response.repair_id; });
   if (at == repairs_.end() || messages == nullptr) return false;
   Repair& repair = at->second;
-  if (!contains(repair.answered, from)) repair.answered.push_back(from);
-  if (response.records == nullptr) return true;
-  broker::WalRecordReader reader(*response.records);
+  const bool has_long_message =
+      response.records != nullptr && take_messages(at->first, repair, *response.records, *messages, now);
+  // The answer has had no room for a second one, so the node may have more.
+  if (has_long_message)
+    repair.asked_at = kNever;
+  else if (!contains(repair.answered, from))
+    repair.answered.push_back(from);
+  return true;
+}
+
+bool ChunkRepairs::take_messages(const broker::ChunkKey& key, Repair& repair, const broker::PeerRecords& records,
+                                 const broker::QueueMessages& messages, const Now& now) {
+  bool has_long_message = false;
+  broker::WalRecordReader reader(records);
   while (const broker::WalRecord* record = reader.next()) {
     if (!record->has_message()) continue;
     broker::MessageRef message = record->message.build();
-    if (broker::level_of(*message, messages->levels()) != at->first.level) continue;
+    if (broker::level_of(*message, messages.levels()) != key.level) continue;
+    has_long_message |= message->footprint_bytes() > mirror::kRepairMessageBytes;
     const Instant deadline = to_instant(record->deadline, broker::time_left_at(now));
     repair.found.emplace(record->first, broker::StoredMessage{std::move(message), record->first,
-                                                              to_wall(deadline, messages->stored_time(now))});
+                                                              to_wall(deadline, messages.stored_time(now))});
   }
-  return true;
+  return has_long_message;
 }
 
 // ---- chunks of other nodes ----

@@ -103,6 +103,9 @@ class ChunkRepairs {
   void on(NodeId from, QueueRef queue, const mirror::RepairRequest& request, const Now& now, RepairEffects& effects);
   // Returns whether a repair waits for it.
   bool on(NodeId from, QueueId queue, const mirror::RepairResponse& response, const Now& now);
+  // Returns whether one of them is larger than mirror::kRepairMessageBytes.
+  static bool take_messages(const broker::ChunkKey& key, Repair& repair, const broker::PeerRecords& records,
+                            const broker::QueueMessages& messages, const Now& now);
   void send_supply(const SupplyKey& key, Supply& supply, RepairEffects& effects);
 
   const broker::Catalog& catalog_;
