@@ -52,11 +52,17 @@ add_project_arguments(cpp.get_supported_arguments('-Wno-maybe-uninitialized', '-
   '-Wno-stringop-overflow', '-Wno-stringop-overread', '-Wno-array-bounds'), language: 'cpp')
 # Without these, ccache does not see the headers inside a precompiled one, and returns outdated objects.
 if cpp.get_id() == 'gcc'
-  add_project_arguments('-fpch-preprocess', '-fpch-deps', language: 'cpp')
+  add_project_arguments(get_option('b_pch') ? ['-fpch-preprocess', '-fpch-deps'] : [], language: 'cpp')
   # GCC collects no garbage in its first GiB. The code is the same.
   add_project_arguments('--param=ggc-min-heapsize=1048576', language: 'cpp')
 else
   add_project_arguments('-fpch-instantiate-templates', '-Xclang', '-fno-pch-timestamp', language: 'cpp')
+endif
+# Neither the preprocessor's output nor an option that ccache compares may depend on the place of the tree.
+add_project_arguments('-fmacro-prefix-map=' + meson.project_build_root() + '/=', language: 'cpp')
+if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('undefined')
+  configure_file(input: 'tests/runner/ubsan_ignored.txt', output: 'ubsan_ignored.txt', copy: true)
+  add_project_arguments('-fsanitize-blacklist=ubsan_ignored.txt', language: 'cpp')
 endif
 # GCC copies and clears short blocks with 'rep' instructions, whose start takes longer than a call of memcpy.
 add_project_arguments(cpp.get_supported_arguments('-mstringop-strategy=libcall'), language: 'cpp')

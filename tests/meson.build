@@ -2,7 +2,7 @@ foreach folder : ['amqp', 'base', 'broker', 'cluster', 'cluster/raft/sim', 'mana
   subdir(folder)
 endforeach
 
-test_args = ['-DWARREN_SOURCE_DIR="' + meson.project_source_root() + '"', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS']
+test_args = ['-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS']
 # A test runs once, so optimising it costs more time than it saves.
 test_options = ['optimization=0']
 test_support_sources = files(
@@ -16,7 +16,8 @@ test_support_sources = files(
   'mirror/pair.cpp',
 )
 test_support = [
-  static_library('test-main', 'main_test.cpp', dependencies: doctest, override_options: test_options, build_by_default: false),
+  static_library('test-main', 'main_test.cpp', dependencies: doctest, include_directories: root_include,
+    cpp_args: '-DWARREN_SOURCE_DIR="' + meson.project_source_root() + '"', override_options: test_options, build_by_default: false),
   static_library('test-support', test_support_sources, dependencies: [broker_dep, doctest], cpp_args: test_args,
     override_options: test_options, build_by_default: false),
 ]

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "tests/broker/session/surroundings.hpp"
+#include "tests/source_folder.hpp"
 
 namespace warren::removal_recorder_test {
 
@@ -31,7 +32,7 @@ struct RecorderFixture : session::testing::SessionFixture {
 
 TEST_CASE("the page about lost messages has a row for each reason of a removal, and no other one") {
   std::vector<std::string> rows;
-  std::ifstream page(WARREN_SOURCE_DIR "/docs/reference/message-loss.md");
+  std::ifstream page(warren::source_path("docs/reference/message-loss.md"));
   for (std::string line; std::getline(page, line);)
     if (line.starts_with("| `")) rows.push_back(line.substr(3, line.find('`', 3) - 3));
   REQUIRE(rows.size() == kRemovalReasons);

@@ -11,6 +11,7 @@
 #include "base/limits.hpp"
 #include "tests/broker/session/method_reader.hpp"
 #include "tests/broker/session/transcript.hpp"
+#include "tests/source_folder.hpp"
 
 namespace warren::session_test {
 
@@ -46,7 +47,7 @@ bool is_blocked_by_alarm(const ClientAddress& client, const std::string& respons
 
 TEST_CASE("sessions react as the transcripts expect") {
   int transcripts = 0;
-  for (const auto& entry : std::filesystem::directory_iterator(WARREN_SOURCE_DIR "/tests/scenarios/session")) {
+  for (const auto& entry : std::filesystem::directory_iterator(warren::source_path("tests/scenarios/session"))) {
     if (entry.path().extension() != ".txt") continue;
     ++transcripts;
     std::ifstream file(entry.path());

@@ -11,6 +11,7 @@
 #include "tests/cluster/raft/group.hpp"
 #include "tests/cluster/raft/sim/world.hpp"
 #include "tests/cluster/raft/transcript.hpp"
+#include "tests/source_folder.hpp"
 
 namespace warren::raft_test {
 
@@ -18,7 +19,7 @@ using namespace warren::raft;
 
 TEST_CASE("groups behave as their transcripts say") {
   int transcripts = 0;
-  for (const auto& entry : std::filesystem::directory_iterator(WARREN_SOURCE_DIR "/tests/scenarios/raft")) {
+  for (const auto& entry : std::filesystem::directory_iterator(warren::source_path("tests/scenarios/raft"))) {
     if (entry.path().extension() != ".txt") continue;
     ++transcripts;
     std::ifstream file(entry.path());

@@ -9,6 +9,7 @@
 
 #include "server/settings/options.hpp"
 #include "server/settings/setting_row.hpp"
+#include "tests/source_folder.hpp"
 
 namespace warren::settings_reference_test {
 
@@ -16,7 +17,7 @@ using namespace warren::server;
 
 namespace {
 
-constexpr const char* kPage = WARREN_SOURCE_DIR "/docs/reference/settings.md";
+const std::string kPage = warren::source_path("docs/reference/settings.md");
 constexpr std::string_view kRegenerate =
     "UPDATE_REFERENCE=1 build/release/tests/server-tests -tc='*reference of settings*'";
 

@@ -11,6 +11,7 @@
 
 #include "server/settings/setting_row.hpp"
 #include "tests/server/settings/fake_host.hpp"
+#include "tests/source_folder.hpp"
 
 namespace warren::settings_test {
 
@@ -32,7 +33,7 @@ Settings with_file(const std::string& text, std::vector<std::string> arguments =
 }
 
 std::string sample() {
-  std::ifstream file(WARREN_SOURCE_DIR "/etc/warren.conf");
+  std::ifstream file(warren::source_path("etc/warren.conf"));
   std::ostringstream text;
   text << file.rdbuf();
   return text.str();
