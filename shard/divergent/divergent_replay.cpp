@@ -112,7 +112,7 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
                    effects.of_mirrors());
   if (held.count == 0) return kNever;
   ConfirmedPublisher::EndedPublishes overdue = replay.publisher.take_sent_until(now.instant_ms - kConfirmTimeout_ms);
-  const bool is_stuck = !overdue.empty();
+  const bool has_timed_out = !overdue.empty();
   on_ended(replay, std::move(overdue), now.instant_ms);
   const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
   const broker::QueueDefinition* queue =
@@ -127,7 +127,10 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
   }
   // The mirror here cannot catch up while these messages have its positions, and the confirms of these messages may
   // need that very mirror for their majority. To end the deadlock, this node stops counting as a member until it has
-  // caught up.
+  // caught up. With a short wait limit, the owner rejects the messages before they time out.
+  const bool is_refused = replay.rejected_since <= now.instant_ms - kConfirmTimeout_ms;
+  if (is_refused) replay.rejected_since = kNever;
+  const bool is_stuck = has_timed_out || (is_refused && !contains(queue->in_sync, self_.node));
   if (is_stuck && queue->has_members() && queue->mirrored_by(self_.node) && has_majority(catalog_, *queue))
     effects.proposals.push_back(
         {{},
@@ -243,6 +246,7 @@ void DivergentReplay::on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPub
     if (one.outcome == confirmed && queue != nullptr) {
       replay.settled.push_back({position, position});
       ++replay.result.messages;
+      replay.rejected_since = kNever;
       replay.window = std::min(replay.window + 1, kUnconfirmedMax);
       replay.held.obstacle = ReplayObstacle::none;
       continue;
@@ -252,6 +256,7 @@ void DivergentReplay::on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPub
     // A rejected message may still be in a queue with mirrors, so each attempt may add a duplicate. Only one at a time
     // is tried until the queue confirms again.
     replay.window = 1;
+    replay.rejected_since = std::min(replay.rejected_since, now);
     replay.held.obstacle = ReplayObstacle::rejected;
     if (replay.retry_at <= now) replay.retry_at = now + retry_delay_ms(catalog_, *queue);
   }

@@ -83,9 +83,10 @@ class DivergentReplay {
     std::optional<broker::ChunkKey> reading = {};
     // The queue that was last found under the name. If it is set and the name is missing, that queue was deleted.
     QueueId target = {};
-    std::size_t window = 0;   // limit of unconfirmed messages; 1 after a rejection, and grows with each confirm
-    Instant retry_at = 0;     // nothing is published before this time, after a rejection
-    Instant due_at = kNever;  // its entry in due_
+    std::size_t window = 0;           // limit of unconfirmed messages; 1 after a rejection, and grows with each confirm
+    Instant retry_at = 0;             // nothing is published before this time, after a rejection
+    Instant rejected_since = kNever;  // the first rejection after the last confirm
+    Instant due_at = kNever;          // its entry in due_
     cluster::DivergentReplayed result = {};
   };
   // A stored DivergentQueue record that is obsolete once the removal of its messages is durable. If it were erased
