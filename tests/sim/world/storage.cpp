@@ -87,6 +87,8 @@ void Storage::update_writer(std::uint32_t number, Inputs& inputs) {
   if (writer.has_unsynced() && !shard.sync) {
     shard.sync = writer.begin_sync();
     if (rng_.one_in(2)) shard.synced = shard.sync->run();
+    // The disk has dropped the pages by now, even if the process ends before it learns of the failure.
+    if (shard.synced && !*shard.synced) failed_ = true;
     plan_sync(EventKind::sync, number);
   }
   if (shard.preallocation) return;

@@ -180,7 +180,12 @@ class Balance {
     if (exchange == nullptr) return rules.has_dead_letter_policy ? kUncounted : deaths;
     if (*exchange == "missing") return fate(dead_letter_unroutable) | kHeld;
     if (!exchange->empty() || key == nullptr || history_.has_forked) return kUncounted;
-    if (*key == queue.declaration.name) return fate(dead_letter_cycle) | kHeld;
+    if (*key == queue.declaration.name) {
+      // A rejected message makes no cycle. It is published, and its own queue may be full.
+      const bool may_be_dropped = (deaths & fate(rejected)) != 0 && rules.has_length_limit &&
+                                  (rules.has_at_most_once || !is_stored(message, queue));
+      return fate(dead_letter_cycle) | kHeld | when(may_be_dropped, fate(dead_letter_unconfirmed));
+    }
     const auto found =
         std::ranges::find_if(history_.queues, [&](const auto& one) { return one.declaration.name == *key; });
     // A node that has the source in its catalog also has every queue that was declared earlier and not deleted.
