@@ -9,9 +9,9 @@ from tests.support.waiting import PATIENCE, wait_for
 MIB = 1 << 20
 
 
-def with_room(cluster, room):
+def with_room(cluster, room, *settings):
     """Starts a node whose watermark is this many bytes above what it uses when idle. Returns both."""
-    node = cluster.node("a").start()
+    node = cluster.node("a", *cluster.configured(*settings)).start()
     node.declare(queue="q", durable=True)
     watermark = node.memory() + room
     node.ctl("set_vm_memory_high_watermark", "absolute", watermark)
@@ -60,7 +60,7 @@ def test_backlog_stays_below_the_watermark(cluster):
 
 def test_consumers_do_not_load_the_backlog(cluster):
     """Many consumers of a connection that does not read leave the backlog on the disk, and get all of it later."""
-    node, watermark = with_room(cluster, 50 * MIB)
+    node, watermark = with_room(cluster, 50 * MIB, "tcp_listen_options.send_timeout = 0")
     consumer = node.channel()
     consumer.connection.send(method_bytes(consumer.number, "basic.consume", queue="q", no_ack=True, nowait=True) * 499)
     consumer.consume("q", no_ack=True)
