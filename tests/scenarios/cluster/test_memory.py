@@ -36,7 +36,8 @@ def test_channels_raise_the_alarm(cluster):
     """The memory of channels raises the alarm, and it clears when they are closed."""
     node, _ = with_room(cluster, 6 * MIB)
     connections = []
-    while len(connections) < 50 and not has_alarm(node):
+    # More channels would exceed the limit of their vhost.
+    while len(connections) < 8 and not has_alarm(node):
         connections.append(connection := node.connect())
         connection.send(b"".join(method_bytes(number, "channel.open") for number in range(1, 2001)))
         for _ in range(2000):
