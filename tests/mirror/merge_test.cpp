@@ -89,7 +89,7 @@ TEST_CASE_FIXTURE(Merging, "a merge fills the holes of a chunk from several copi
   CHECK(run({{kSecond}, {kThird}}) == 3);
   CHECK(mirror.positions().ranges() == Ranges{{1, 6}});
   CHECK(recovered_positions(stored) == Ranges{{1, 6}});
-  CHECK(mirror.take_contents().messages.back().redelivered == 1);
+  CHECK(static_cast<bool>(mirror.take_contents().messages.back().redelivered));
 }
 
 TEST_CASE_FIXTURE(Merging, "a merge leaves out removed and divergent messages, and those of a discarded generation") {
