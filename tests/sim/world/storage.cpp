@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cluster/raft/persistent_state.hpp"
 #include "shard/storage/run_store_job.hpp"
 #include "tests/sim/world/disk/damage.hpp"
 
@@ -182,6 +183,14 @@ std::string Storage::dry_run_recovery(const Now& now) const {
   const auto store = copy.store();
   auto recovered = shard::recover(*folder, *store, static_cast<ShardIndex>(shards_.size()), plan_.node, now, identity_);
   return recovered ? describe(*recovered) : "nothing: " + recovered.error().message;
+}
+
+bool Storage::may_lack_definitions(const Now& now) const {
+  Disk copy(disk_);
+  copy.set({});
+  const auto recovered = shard::recover(*copy.folder(kFolder), *copy.store(), static_cast<ShardIndex>(shards_.size()),
+                                        plan_.node, now, identity_);
+  return !recovered || !recovered->raft_state.contains(raft::record_key(RaftStateTag::hard_state));
 }
 
 std::optional<shard::RecoveredNode> Storage::start(const Now& now, const shard::RecoveryIdentity& identity) {

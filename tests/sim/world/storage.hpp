@@ -56,6 +56,8 @@ class Storage {
   std::uint64_t segments_kept() const { return plan_.node.segments_kept; }
   // Whether a store job of the shard is in progress.
   bool has_job(std::uint32_t shard) const { return shards_[shard].job.has_value(); }
+  // Whether the next recovery will give up the Raft log. Requires: no process runs.
+  bool may_lack_definitions(const Now& now) const;
   // Whether a disk operation has failed since the last start.
   bool failed() const { return failed_; }
   // As the server's DiskMonitor reports it.

@@ -189,6 +189,42 @@ void DiskWork::check_repairs() {
     world_.run_until(world_.sim_.now + kSecond);
     if (!await_repair()) return;
   }
+  const auto has_corrupt_values = [&](const auto& member) {
+    return std::ranges::any_of(member->storage->disk().values(), is_damaged);
+  };
+  if (rng_.one_in(2) && std::ranges::none_of(world_.members_, has_corrupt_values)) damage_all_but_one();
+}
+
+void DiskWork::damage_all_but_one() {
+  victim_ = nullptr;
+  world_.run_until(world_.sim_.now + 2 * kSecond);
+  Member& intact = world_.any();
+  if (!can_damage(intact) || !find_unrepaired().empty()) return;
+  for (const broker::QueueDefinition* queue : queues_of(intact.shard->catalog()))
+    if (queue->owner != intact.identity.self && !contains(queue->in_sync, intact.identity.self)) allow_loss(*queue);
+  ++world_.checks_.counts["damage to all nodes but one"];
+  for (const auto& member : world_.members_) {
+    if (!member->up()) continue;
+    Disk& disk = member->storage->disk();
+    disk.write_back();
+    // Ram nodes keep their votes only without a reboot, but for the checks lost writes mean lost power.
+    world_.mirrors_.on_crash(*member, true);
+    world_.crash(*member, CrashKind::process, world_.random_duration(kVictimAwayMax / 10));
+    if (member.get() == &intact) continue;
+    const Disk undamaged(disk);
+    const std::string text = damage_files(disk, rng_);
+    // A majority that has given up the controller's log would need an operator.
+    if (member->storage->may_lack_definitions(world_.clock(*member))) {
+      disk.restore(undamaged);
+      continue;
+    }
+    member->storage->expect_damage();
+    world_.restarts_.crashes(*member, CrashKind::power);
+    world_.delays_->on_damage(*member);
+    world_.sim_.log("damage at {}: {}", member->identity.name, text);
+  }
+  world_.run_until(world_.sim_.now + kSecond);
+  (void)await_repair();
 }
 
 }  // namespace warren::sim::multi_node

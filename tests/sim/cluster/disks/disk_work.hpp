@@ -1,4 +1,4 @@
-// The mix `disks`: sick disks, and damage to the data of one node at a time.
+// The mix `disks`: sick disks, and damage to the data of nodes.
 #pragma once
 
 #include <cstdint>
@@ -50,6 +50,8 @@ class DiskWork {
   // Describes a copy that is not intact or not in sync; empty: there is none.
   std::string find_unrepaired() const;
   bool await_repair();
+  // Damages the WALs of all nodes but one, so that elections must merge their copies.
+  void damage_all_but_one();
 
   World& world_;
   Rng rng_;
