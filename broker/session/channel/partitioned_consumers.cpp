@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/session/channel/consumers.hpp"
+#include "broker/session/checks/client_limits.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/client_events.hpp"
 #include "broker/session/methods/handlers.hpp"
@@ -123,15 +124,17 @@ void count_subscriptions(SessionState& session, PartitionedConsumer& consumer) {
   consumer.counted = {nullptr, [total = session.partition_subscriptions, own](void*) { *total -= own; }};
 }
 
-// Whether the connection stays within its limit if the consumer subscribes to the partitions that it lacks.
+// Whether the connection stays within its limits if the consumer subscribes to the partitions that it lacks.
 bool has_room_to_follow(MethodContext& ctx, ConsumerId id) {
   const ChannelConsumer& first = *ctx.channel.consumers.find(id);
   const QueueDefinition* queue = ctx.step.catalog.queue(first.queue.id);
   const std::shared_ptr<std::size_t>& total = ctx.session.partition_subscriptions;
-  if (queue == nullptr || !total || ctx.channel.pending_consumer() == id) return true;
+  if (queue == nullptr || ctx.channel.pending_consumer() == id) return true;
   const std::size_t wanted = queue->partitioning->partitions.size();
   const std::size_t present = first.first ? consumer_of(ctx, first).subscriptions.size() : 0;
-  return wanted <= present || *total + wanted - present <= limits::kPartitionSubscriptionsMax;
+  if (wanted <= present) return true;
+  if (total && *total + wanted - present > limits::kPartitionSubscriptionsMax) return false;
+  return !check_channel_memory(ctx.session, (wanted - present) * consumer_footprint_bytes(first.tag, {}), ctx.step);
 }
 
 // Subscribes to the partitions that the consumer lacks, also to retired ones, which may still have messages.
@@ -148,6 +151,8 @@ void add_subscriptions(MethodContext& ctx, PartitionedConsumer& consumer, const 
     start_subscription(ctx, *all.find(id), *partition);
   }
   count_subscriptions(ctx.session, consumer);
+  // All sessions follow a change of the partitions in one step, and each must see what the earlier ones have taken.
+  count_channels(ctx.session, ctx.session.counted_channels, ctx.step);
   consumer.shares.resize(subscriptions.size(), std::min<std::size_t>(subscriptions.size(), state.count));
   claim_share(ctx, consumer);
 }

@@ -2,6 +2,7 @@
 
 import signal
 
+from tests.support import partitioned
 from tests.support.clients import confirming
 from tests.support.doctor import find
 from tests.support.mirrored import declared_quorum, fill
@@ -98,3 +99,14 @@ def test_consumers_of_a_vhost_are_limited_in_bytes(cluster):
     successor = node.channel()
     for _ in range(100):
         successor.consume("q", arguments=large)
+
+
+def test_more_partitions_cancel_the_consumers_that_do_not_fit(cluster):
+    node = cluster.node("a", "--shards", "1", *cluster.configured("vm_memory_high_watermark.absolute = 100MB")).start()
+    partitioned.declare(node, 2)
+    channels = [node.channel() for _ in range(4)]
+    for channel in channels:
+        for number in range(60):
+            channel.consume("q", consumer_tag=str(number).ljust(200, "."))
+    node.ctl("set_partitions", "q", 256)
+    wait_for(lambda: 0 < sum(row["consumer_count"] for row in node.rows("list_channels", "consumer_count")) < 120)
