@@ -85,7 +85,8 @@ std::string usage(std::string_view program, const Operation& operation) {
                   operation.meaning, program, example_of(operation.name));
   if (operation.takes_vhost) text += option_help(kVhostOption);
   for (const Option& option : operation.options) text += option_help(option);
-  for (const Option& option : common_options()) text += option_help(option);
+  for (const Option& option : common_options())
+    if (std::ranges::count(operation.options, option.name, &Option::name) == 0) text += option_help(option);
   if (!std::empty(operation.columns)) text += columns_of(operation);
   return text;
 }

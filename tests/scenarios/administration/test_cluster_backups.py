@@ -125,5 +125,6 @@ def test_a_backup_names_the_queues_that_it_would_lack(cluster):
     partial = cluster.folder / "partial"
     text = a.ctl("backup", "--skip-unavailable", partial, output="Queues: 1. Messages: 7.\nIt lacks the messages")
     assert "queue 'plain'" in text and "queue 'plain'" in a.ctl("restore", partial)
+    a.ctl("restore_queue", partial, "plain", "--dry-run", exit_code=65, output="has no full copy")
     b.ctl("delete_queue", "plain")
     b.ctl("backup", backup, output="Queues: 1. Messages: 7.")

@@ -58,6 +58,8 @@ def test_a_queue_returns_from_the_directory_of_a_forgotten_node(cluster, kind):
     a.ctl("restore_queue", c.folder / "data", "m")
     assert drained(b) == bodies[1:]
     assert digests(c.folder / "data") == before
+    b.stop()
+    a.ctl("restore_queue", b.folder / "data", "m", "--dry-run", exit_code=65, output="has no full copy")
 
 
 def test_a_vhost_is_restored_under_another_name(cluster):
@@ -80,9 +82,14 @@ def test_a_restore_that_lacks_messages_fails_and_says_why(cluster):
     node.declare(queue="m", durable=True)
     node.declare(queue="small", durable=True, arguments={"x-max-length": 5, "x-overflow": "reject-publish"})
     bodies = [body.ljust(1000, b".") for body in numbered(200)]
+    generated = node.channel().queue(queue="", durable=True)
+    fill(node, [b"kept"], generated)
     fill(node, bodies)
     node.ctl("backup", backup)
-    node.ctl("restore_queue", backup, "m", "--to-queue", "small", exit_code=69, output="has refused messages")
+    node.ctl("restore_queue", backup, "m", "--to-queue", "small", exit_code=65, output="has refused messages")
+    node.ctl("restore_vhost", backup, "/", "--to-vhost", "new", exit_code=65, output=f"'{generated}' is left out")
+    node.ctl("restore_queue", backup, generated, "--to-queue", "named")
+    assert drained(node, "named") == [b"kept"]
 
     chunks = backup / "store/bodies"
     chunks.write_bytes(chunks.read_bytes().replace(bodies[100], bytes(1000)))

@@ -40,6 +40,10 @@ RestorePlan plan_restore(const JsonMap& saved, const std::optional<JsonMap>& pre
     const std::string_view saved_name = text_of(value.as_object(), "name");
     if (!flag_of(value.as_object(), "durable") || (only && saved_name != only->saved_name)) continue;
     const std::string name(only ? only->name : saved_name);
+    if (manage::names::is_reserved(name)) {
+      plan.reserved_names.push_back(name);
+      continue;
+    }
     plan.queues.push_back({std::string(saved_name), name, !present_queues.contains(name)});
     // A copy under another name must not collect the traffic of its original.
     if (name == saved_name) bound_queues.insert(saved_name);
@@ -67,11 +71,11 @@ RestorePlan plan_restore(const JsonMap& saved, const std::optional<JsonMap>& pre
     if (is_wanted && has_exchange(text_of(binding, "source"))) bindings.push_back(value);
   }
 
-  plan.before_messages["queues"] = std::move(queues);
-  plan.before_messages["exchanges"] = std::move(exchanges);
+  plan.definitions["queues"] = std::move(queues);
+  plan.definitions["exchanges"] = std::move(exchanges);
   // In a vhost that exists, they would also apply to queues that are not restored.
-  if (!present) plan.before_messages["policies"] = list_of(saved, "policies");
-  plan.after_messages["bindings"] = std::move(bindings);
+  if (!present) plan.definitions["policies"] = list_of(saved, "policies");
+  plan.definitions["bindings"] = std::move(bindings);
   return plan;
 }
 

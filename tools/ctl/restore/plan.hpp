@@ -17,9 +17,9 @@ struct RestoredQueue {
 
 struct RestorePlan {
   std::vector<RestoredQueue> queues;
-  // Two files for import_definitions. The bindings follow the messages, so that new messages do not overtake those.
-  JsonMap before_messages;
-  JsonMap after_messages;
+  std::vector<std::string> reserved_names;  // of wanted queues that cannot be declared, and are left out
+  // For import_definitions. The bindings must precede the messages, which may soon become dead letters.
+  JsonMap definitions;
 };
 
 // `saved` and `present` are the exported definitions of one vhost each; none: the cluster lacks that vhost.

@@ -43,10 +43,10 @@ class RestoreRun {
 
   Failure read_present_definitions();
   Failure make_plan();
+  void report_known_gaps();
   Failure refuse_used_queues() const;
   Failure carry_out();
   Failure copy_messages(const RestoredQueue& queue);
-  Failure import_file(const JsonMap& definitions) const;
   Failure send(const manage::OperationRequest& request) const;
   void add_row(const RestoredQueue& queue, std::uint64_t messages);
 
@@ -63,9 +63,7 @@ class RestoreRun {
 Result<RestoreReport, manage::AdminError> RestoreRun::run() {
   if (Failure failure = read_present_definitions()) return *failure;
   if (Failure failure = make_plan()) return *failure;
-  for (const std::string& line : saved_.damage()) report_.gaps.push_back("the data is damaged: " + line);
-  if (const std::uint64_t count = saved_.delayed_count(saved_vhost_); count != 0 && !arguments_.contains("queue"))
-    report_.gaps.push_back(fmt::format("messages that wait in delayed exchanges are left out: {}", count));
+  report_known_gaps();
   if (Failure failure = refuse_used_queues()) return *failure;
   if (flag_of(arguments_, "dry_run")) {
     for (const RestoredQueue& queue : plan_.queues)
@@ -92,15 +90,33 @@ RestoreRun::Failure RestoreRun::read_present_definitions() {
 RestoreRun::Failure RestoreRun::make_plan() {
   const std::string_view directory = text_of(arguments_, "directory");
   const std::optional<JsonMap> definitions = saved_.definitions(saved_vhost_);
+  if (!definitions && !saved_.damage().empty())
+    return restore_error(fmt::format("{} is damaged: {}", directory, saved_.damage().front()));
   if (!definitions) return restore_error(fmt::format("{} has no vhost '{}'", directory, saved_vhost_));
   std::optional<RestoredQueue> only;
   const std::string queue(text_of(arguments_, "queue"));
   if (arguments_.contains("queue")) only = {queue, text_or(arguments_, "to_queue", queue)};
   if (vhost_.empty() || (only && only->name.empty())) return restore_error("a name must not be empty");
   plan_ = plan_restore(*definitions, present_, only);
+  if (only && !plan_.reserved_names.empty())
+    return restore_error(fmt::format("the name '{}' is reserved: choose another one with --to-queue", only->name));
   if (only && plan_.queues.empty())
     return restore_error(fmt::format("{} has no durable queue '{}' in vhost '{}'", directory, queue, saved_vhost_));
   return {};
+}
+
+void RestoreRun::report_known_gaps() {
+  std::vector<std::string>& gaps = report_.gaps;
+  for (const std::string& line : saved_.damage()) gaps.push_back("the data is damaged: " + line);
+  if (const std::uint64_t count = saved_.delayed_count(saved_vhost_); count != 0 && !arguments_.contains("queue"))
+    gaps.push_back(fmt::format("messages that wait in delayed exchanges are left out: {}", count));
+  for (const std::string& name : plan_.reserved_names)
+    gaps.push_back(fmt::format("queue '{}' is left out, because its name is reserved: use restore_queue --to-queue",
+                               printable_text(name)));
+  for (const RestoredQueue& queue : plan_.queues)
+    if (saved_.is_incomplete(saved_vhost_, queue.saved_name))
+      gaps.push_back(fmt::format("queue '{}': the directory has no full copy of it; its messages were on another node",
+                                 printable_text(queue.saved_name)));
 }
 
 // A command that is repeated by mistake would add every message twice.
@@ -111,24 +127,28 @@ RestoreRun::Failure RestoreRun::refuse_used_queues() const {
   if (extended.empty() || flag_of(arguments_, "append")) return {};
   const manage::AdminResult rows = environment_.request({"list_queues", {{"vhost", vhost_}}});
   if (!rows) return rows.error();
+  std::string obstacles;
   for (const JsonValue& row : rows->as_array()) {
     const std::string_view name = text_of(row.as_object(), "name");
-    if (extended.contains(name) && integer_of(row.as_object(), "messages") != 0)
-      return restore_error(
-          fmt::format("queue '{}' in vhost '{}' has messages or is unavailable, so nothing was restored. Use --append "
-                      "to add the saved messages, or restore under another name",
-                      printable_text(name), vhost_));
+    const std::optional<std::int64_t> messages = integer_of(row.as_object(), "messages");
+    if (extended.contains(name) && messages != 0)
+      obstacles += fmt::format("\n  queue '{}' {}", printable_text(name), messages ? "has messages" : "is unavailable");
   }
-  return {};
+  if (obstacles.empty()) return {};
+  return restore_error(
+      fmt::format("nothing was restored, because in vhost '{}'{}\nRestore single queues, or under another name. Use "
+                  "--append to add to a queue that has messages.",
+                  vhost_, obstacles));
 }
 
 RestoreRun::Failure RestoreRun::carry_out() {
   report_.has_added_vhost = !present_;
   if (Failure failure = present_ ? Failure() : send({"add_vhost", {{"name", vhost_}}})) return failure;
-  if (Failure failure = import_file(plan_.before_messages)) return failure;
+  if (Failure failure = send({"import_definitions", {{"vhost", vhost_}, {"definitions", to_json(plan_.definitions)}}}))
+    return failure;
   for (const RestoredQueue& queue : plan_.queues)
     if (Failure failure = copy_messages(queue)) return failure;
-  return import_file(plan_.after_messages);
+  return {};
 }
 
 RestoreRun::Failure RestoreRun::copy_messages(const RestoredQueue& queue) {
@@ -154,22 +174,17 @@ RestoreRun::Failure RestoreRun::copy_messages(const RestoredQueue& queue) {
     return !failure;
   });
   if (in_batch != 0) send_batch();
-  if (failure) {
-    failure->message = fmt::format(
-        "the restore has stopped at queue '{}', after at least {} of its {} messages, and before the bindings: {}",
-        name, confirmed, total, failure->message);
-    return failure;
-  }
+  if (failure) failure->message = fmt::format("queue '{}' is restored only in part: {}", name, failure->message);
+  // A full queue is no reason to leave the other ones empty.
+  if (failure && failure->kind != "refused") return failure;
   add_row(queue, confirmed);
-  if (confirmed != total)
+  if (failure)
+    report_.gaps.push_back(failure->message);
+  else if (confirmed != total)
     report_.gaps.push_back(
         fmt::format("queue '{}': messages that are unreadable, or larger than {} MiB, are left out: {}", name,
                     manage::limits::kRestoredMessageBytesMax >> 20, total - confirmed));
   return {};
-}
-
-RestoreRun::Failure RestoreRun::import_file(const JsonMap& definitions) const {
-  return send({"import_definitions", {{"vhost", vhost_}, {"definitions", to_json(definitions)}}});
 }
 
 RestoreRun::Failure RestoreRun::send(const manage::OperationRequest& request) const {

@@ -11,17 +11,31 @@
 #include <utility>
 #include <variant>
 
+#include <charconv>
+#include <fstream>
+#include <set>
+#include "base/text/utf8.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "manage/definitions/export.hpp"
+#include "manage/protocol/names.hpp"
 #include "persist/disk/disk_file.hpp"
 #include "persist/disk/read_only_folder.hpp"
 #include "persist/store/file_store.hpp"
+#include "shard/backup/backup_definitions.hpp"
 #include "shard/storage/recovery.hpp"
 #include "shard/storage/run_store_job.hpp"
 
 namespace warren::ctl {
 namespace {
+
+// Empty if there is no such file.
+std::set<std::string> read_line_set(const std::string& path) {
+  std::set<std::string> lines;
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line);) lines.insert(line);
+  return lines;
+}
 
 std::uint64_t count_messages(const broker::QueueContents& contents) {
   std::uint64_t count = contents.messages.size();
@@ -58,14 +72,11 @@ struct SavedData::State {
   explicit State(const std::string& directory)
       : lock(::open((directory + "/lock").c_str(), O_RDONLY | O_CLOEXEC)), store_folder(directory + "/store") {}
 
-  // The queue or its partitions, as far as they have contents here.
+  // The queue or its partitions.
   std::vector<QueueId> parts_of(const std::string& vhost, std::string_view name) const {
     const broker::QueueDefinition* queue = catalog->find_queue(catalog->find_vhost(vhost)->id, name);
-    // JSON changes a name that is not UTF-8.
     if (queue == nullptr) return {};
-    std::vector<QueueId> parts = queue->is_partition() ? queue->partitioning->partitions : std::vector{queue->ref.id};
-    std::erase_if(parts, [this](QueueId id) { return !queues.contains(id); });
-    return parts;
+    return queue->is_partition() ? queue->partitioning->partitions : std::vector{queue->ref.id};
   }
 
   persist::FileDescriptor lock;  // see persist::FolderLock; a backup has none
@@ -74,6 +85,8 @@ struct SavedData::State {
   std::unique_ptr<broker::Catalog> catalog;
   std::map<QueueId, broker::QueueContents> queues;  // each is in the catalog
   std::vector<std::string> damage;
+  NodeId node;                     // whose data it is; none: that of a cluster
+  std::set<std::string> contents;  // the lines in which a backup describes itself
 };
 
 SavedData::SavedData(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -98,6 +111,11 @@ Result<std::unique_ptr<SavedData>, std::string> SavedData::open(const std::strin
   if (!disk) return disk.error().message;
   state->catalog = std::move(disk->catalog);
   state->damage = std::move(disk->damage);
+  state->contents = read_line_set(directory + "/contents");
+  const std::set<std::string> identity = read_line_set(directory + "/node");
+  for (const std::string& line : identity)
+    if (constexpr std::string_view kKey = "node "; line.starts_with(kKey))
+      std::from_chars(line.data() + kKey.size(), line.data() + line.size(), state->node.value);
   for (auto& [id, recovered] : disk->queues)
     if (const broker::QueueDefinition* queue = state->catalog->queue(id))
       state->queues[id] =
@@ -114,7 +132,28 @@ std::optional<JsonMap> SavedData::definitions(const std::string& vhost) const {
   std::string text;
   while (std::holds_alternative<manage::TextContinues>(source->step({}, {catalog, {}}, text))) {}
   auto value = read_json(text);
-  return value ? std::optional(std::move(value->as_object())) : std::nullopt;
+  if (!value) return std::nullopt;
+  catalog.for_each_queue(catalog.find_vhost(vhost)->id, [&](const broker::QueueDefinition& queue) {
+    if (!manage::names::is_reserved(queue.name) || !queue.survives_restart()) return;
+    value->at("queues").as_array().push_back(
+        JsonMap{{"name", queue.name}, {"durable", true}, {"auto_delete", false}, {"arguments", JsonMap()}});
+  });
+  return std::move(value->as_object());
+}
+
+bool SavedData::is_incomplete(const std::string& vhost, std::string_view queue) const {
+  shard::PlacedQueue named;
+  named.vhost = printable_text(vhost);
+  named.name = printable_text(queue);
+  if (state_->contents.contains("  " + named.text())) return true;  // see shard::Obstacles::text()
+  const NodeId node = state_->node;
+  return node && std::ranges::any_of(state_->parts_of(vhost, queue), [&](QueueId id) {
+           const broker::QueueDefinition* part = state_->catalog->queue(id);
+           // A node that stops in order loses its place, but keeps its copy with a stamp.
+           const auto copy = state_->queues.find(id);
+           const bool has_caught_up = copy != state_->queues.end() && copy->second.copy.stamp.epoch;
+           return !has_caught_up && (part == nullptr || (part->owner != node && !contains(part->in_sync, node)));
+         });
 }
 
 std::uint64_t SavedData::delayed_count(const std::string& vhost) const {
@@ -129,13 +168,14 @@ std::uint64_t SavedData::delayed_count(const std::string& vhost) const {
 
 std::uint64_t SavedData::message_count(const std::string& vhost, std::string_view queue) const {
   std::uint64_t count = 0;
-  for (const QueueId id : state_->parts_of(vhost, queue)) count += count_messages(state_->queues.at(id));
+  for (const QueueId id : state_->parts_of(vhost, queue))
+    if (state_->queues.contains(id)) count += count_messages(state_->queues.at(id));
   return count;
 }
 
 void SavedData::read_messages(const std::string& vhost, std::string_view queue, const Visit& visit) const {
   for (const QueueId id : state_->parts_of(vhost, queue))
-    if (!visit_messages(id, state_->queues.at(id), *state_->store, visit)) return;
+    if (state_->queues.contains(id) && !visit_messages(id, state_->queues.at(id), *state_->store, visit)) return;
 }
 
 }  // namespace warren::ctl

@@ -24,13 +24,16 @@ class SavedData {
 
   // The damage that open() has found. It is unknown whose messages that has taken.
   const std::vector<std::string>& damage() const;
-  // The definitions of a vhost, as export_definitions writes them. None: there is no such vhost.
+  // The definitions of a vhost, as export_definitions writes them, and its server-named queues. None: there is no such
+  // vhost.
   std::optional<JsonMap> definitions(const std::string& vhost) const;
 
   // The remaining functions require that definitions() has the vhost and the queue.
 
   // The messages that wait in the delayed exchanges of a vhost.
   std::uint64_t delayed_count(const std::string& vhost) const;
+  // Whether the backup has skipped the queue, or the node had no full copy of it or of one of its partitions.
+  bool is_incomplete(const std::string& vhost, std::string_view queue) const;
   std::uint64_t message_count(const std::string& vhost, std::string_view queue) const;
   // Visits the readable messages, those of each partition and priority in their order, until `visit` returns false.
   // Reads one chunk at a time.
