@@ -190,7 +190,7 @@ void DiskWork::check_repairs() {
     if (!await_repair()) return;
   }
   const auto has_corrupt_values = [&](const auto& member) {
-    return std::ranges::any_of(member->storage->disk().values(), is_damaged);
+    return member->up() && std::ranges::any_of(member->storage->disk().values(), is_damaged);
   };
   if (rng_.one_in(2) && std::ranges::none_of(world_.members_, has_corrupt_values)) damage_all_but_one();
 }
