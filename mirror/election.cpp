@@ -103,7 +103,7 @@ Election::Outcome Election::step(const Candidacy& candidacy, Instant now, Electi
   return outcome;
 }
 
-// What the most recent undamaged copy lacks below its end was removed, so the other copies count only beyond that.
+// Below its end, the most recent undamaged copy lacks only removed messages. So other copies count only beyond that.
 std::vector<MergeSource> Election::merge_sources(const Candidacy& candidacy) const {
   std::vector<Copy> copies = copies_of(candidacy, voters_of(candidacy.catalog, candidacy.queue));
   std::erase_if(copies, [&](const Copy& copy) {

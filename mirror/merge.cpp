@@ -15,7 +15,7 @@ namespace {
 // With this much in memory, the missing messages that a batch has not found yet are left to the next one.
 constexpr std::size_t kMergeBatchBytes = 8 << 20;
 
-// A node tells repairs apart by their sender and id. Those of damaged chunks have low ids, and the queue keeps the
+// A node identifies a repair by its sender and id. Those of damaged chunks have low ids, and the queue keeps the
 // merges of two shards apart.
 std::uint64_t merge_repair_id(QueueId queue, ReplicationId number) {
   return (std::uint64_t{1} << 63) | ((queue.value << 32) + number);

@@ -28,6 +28,7 @@ tools_tests = files(
   'ctl/print/sections_test.cpp',
   'ctl/print/sizes_test.cpp',
   'ctl/run_golden_test.cpp',
+  'ctl/restore/plan_test.cpp',
   'ctl/run_test.cpp',
   'ctl/usage_test.cpp',
   'logdump/wal_dump_test.cpp',
