@@ -108,6 +108,32 @@ struct ResultBuilder {
   AdminResult operator()(const broker::ClientError& error) { return admin_error(error); }
 };
 
+// Nodes answer at different instants. If a queue changes its owner meanwhile, neither of the two may have a row for it.
+// It is then listed from the catalog, like one whose node is unreachable.
+RequestStep list_all_queues(const ShardQuery& query, Rows rows, const AdminContext& context) {
+  const auto answered = std::make_shared<Rows>(std::move(rows));
+  const auto add_missing = [query, answered](const AdminContext& after_sort) {
+    CatalogScan scan{queues_in(after_sort.catalog, query.vhost)};
+    scan.on_queue = [query, answered](CatalogScan& self, const broker::QueueDefinition& queue,
+                                      const AdminContext& now) {
+      const bool is_reachable =
+          now.catalog.node_running(queue.owner) && !contains(now.condition.unreachable, queue.owner);
+      const QueueListing listing{now.catalog, queue, nullptr, {}, true};
+      if (queue.mirrors.empty() || !is_reachable || !matches_query(query, listing)) return;
+      Row row = queue_row(query, listing);
+      if (!std::ranges::binary_search(*answered, row.sort_key, {}, &Row::sort_key)) self.rows.push_back(std::move(row));
+    };
+    scan.finish = [query, answered](Rows& missing, const AdminContext& now) {
+      for (Row& row : missing) answered->push_back(std::move(row));
+      return list_down_queues(query, std::move(*answered), now);
+    };
+    return run_scan(std::move(scan), after_sort);
+  };
+  return compute_then(
+      answered->size() > limits::kShortRowsMax, [answered] { std::ranges::sort(*answered, {}, &Row::sort_key); },
+      context, add_missing);
+}
+
 }  // namespace
 
 bool has_registry(const AdminContext& context) {
@@ -129,7 +155,7 @@ RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& co
   if (finished.query.only.empty() && finished.query.samples.exceed_limit(rows.size()))
     return AdminResult(too_many_samples());
   merge_partitions(finished.query, context.catalog, !finished.local_only, rows);
-  if (finished.include_down) return list_down_queues(finished.query, std::move(rows), context);
+  if (finished.include_down) return list_all_queues(finished.query, std::move(rows), context);
   if (!finished.next_step) return rows_result(std::move(rows));
   const auto held = std::make_shared<Rows>(std::move(rows));
   return compute_then(

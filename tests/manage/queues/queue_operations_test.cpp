@@ -47,6 +47,25 @@ TEST_CASE("queues of a running but unreachable node are listed as unreachable") 
   CHECK(listed() == R"([{"name":"q","state":"unreachable"}])");
 }
 
+TEST_CASE("a replicated queue that no node reports, because its owner is just changing, is listed all the same") {
+  AdminFixture fixture;
+  REQUIRE(fixture.catalog.apply(broker::NodeUp{NodeId(2), 5, "h", 1}).ok());
+  broker::QueueDefinition queue;
+  queue.vhost = fixture.catalog.find_vhost("/")->id;
+  queue.name = "q";
+  queue.durable = true;
+  queue.type = broker::QueueType::quorum;
+  queue.arguments.set("x-queue-type", "quorum");
+  queue.owner = NodeId(1);
+  REQUIRE(fixture.catalog.apply(broker::DeclareQueue{queue}).ok());
+  const auto listed = [&](Rows answers) {
+    return to_json(*std::get<AdminResult>(
+        next_step(rows(fixture, "list_queues", {}), std::move(answers), admin_context(fixture))));
+  };
+  CHECK(listed({}) == R"([{"name":"q","messages":null}])");
+  CHECK(listed({Row{"/ q", JsonMap{{"name", "q"}, {"messages", 3}}}}) == R"([{"name":"q","messages":3}])");
+}
+
 TEST_CASE("a missing vhost has no rows") {
   const AdminFixture fixture;
   for (const char* operation : {"list_queues", "list_exchanges", "list_bindings", "list_consumers"})
