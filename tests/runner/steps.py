@@ -53,8 +53,9 @@ def scenarios(folder, *needs, jobs=SCENARIO_JOBS, options=""):
 
 
 def calm(step):
-    """For tests in which no node may fall silent. A low priority does not keep compilers from the memory and the disk."""
-    return dataclasses.replace(step, avoids=("build", "systems"))
+    """For tests in which no node may fall silent. A low priority does not keep compilers from the memory and the disk, nor
+    several simulators and sanitizers from the cores."""
+    return dataclasses.replace(step, avoids=("build", "compute", "systems"))
 
 
 def conformance(name, options, *needs, environment=""):
