@@ -49,7 +49,7 @@ TEST_CASE("queues of a running but unreachable node are listed as unreachable") 
 
 TEST_CASE("a replicated queue that no node reports, because its owner is just changing, is listed all the same") {
   AdminFixture fixture;
-  REQUIRE(fixture.catalog.apply(broker::NodeUp{NodeId(2), 5, "h", 1}).ok());
+  REQUIRE(fixture.catalog.apply(broker::NodeUp{NodeId(2), 8, "h", 2, {}, kFeatureLevel}).ok());
   broker::QueueDefinition queue;
   queue.vhost = fixture.catalog.find_vhost("/")->id;
   queue.name = "q";
