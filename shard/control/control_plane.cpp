@@ -16,6 +16,8 @@ namespace {
 constexpr Instant kStalledAfter_ms = 600;
 // A disk that has not answered for this time holds up only the publishers that need it.
 constexpr Instant kDiskStalledAfter_ms = 2000;
+// A busy disk can take several seconds for a sync. A short wait limit asks for early nacks, and does not change that.
+constexpr Instant kDiskHangsAfterMin_ms = 10'000;
 // When the disk of a peer has not answered for this time, this node tries its own, and repeats that at this interval.
 constexpr Instant kDiskProbeAfter_ms = 200;
 
@@ -81,8 +83,8 @@ void ControlPlane::on(ControlReceived& input) {
 void ControlPlane::on(DiskMeasured& input) {
   host_.controller().set_disk_status(input.status);
   // Only time distinguishes a disk that hangs from a busy one.
-  const Instant patience_ms = input.status.has_errors ? 0 : shard_.settings.controller.wait_limit_ms;
-  const bool has_failed = input.status.wait_ms >= std::max(patience_ms, kDiskStalledAfter_ms);
+  const Instant hangs_after_ms = std::max(shard_.settings.controller.wait_limit_ms, kDiskHangsAfterMin_ms);
+  const bool has_failed = input.status.wait_ms >= (input.status.has_errors ? kDiskStalledAfter_ms : hangs_after_ms);
   if (std::exchange(shard_.flow.alarms().causes.node_disk, has_failed) != has_failed) shard_.flow.update_alarms();
   share_node_states();
 }

@@ -11,9 +11,10 @@ from tests.support.doctor import problems
 from tests.support.mirrored import drained, fill, numbered
 from tests.support.ports import free_port
 from tests.support.sick_disk import FAILS, HANGS, SickDisks
-from tests.support.waiting import wait_for
+from tests.support.waiting import WITHIN, wait_for
 
 ALARM = "disk failure alarm set"
+HANG_FOUND_AFTER = 10  # seconds, if cluster_publish_timeout is shorter
 
 
 @pytest.fixture
@@ -92,15 +93,25 @@ def test_nodes_that_share_a_busy_disk_are_not_judged_failed(cluster, disks):
     assert [line for node in nodes for line in node.log().splitlines() if ALARM in line or "fails or hangs" in line] == []
 
 
+def test_a_short_wait_limit_does_not_make_a_busy_disk_a_failed_one(cluster, disks):
+    """A sync that takes longer than cluster_publish_timeout raises no alarm."""
+    a, *_ = cluster.form("disc", "disc", "disc", options=cluster.configured("cluster_publish_timeout = 2500"))
+    a.declare(queue="m", durable=True)
+    disks.set(a.process.pid, 3000)
+    fill(a, [b"slow"])
+    disks.set(a.process.pid, 0)
+    assert ALARM not in a.log()
+
+
 @pytest.mark.parametrize(("fault", "limit_ms"), [(HANGS, 2500), (FAILS, 60_000)], ids=["hang", "fail"])
 def test_a_failed_disk_raises_the_alarm_until_it_works(cluster, disks, fault, limit_ms):
-    """Errors raise the alarm at once, and a hang at cluster_publish_timeout. The node then continues by itself."""
+    """Errors raise the alarm at once, and a hang after some time. The node then continues by itself."""
     a, b, _ = cluster.form("disc", "disc", "disc", options=cluster.configured(f"cluster_publish_timeout = {limit_ms}"))
     a.declare(queue="m", durable=True)
     disks.set(a.process.pid, fault)
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        publisher = pool.submit(fill, a, [b"during"])
-        wait_for(lambda: [alarm["resource"] for alarm in b.status()["alarms"]] == ["disk_failure"], what="b lists the alarm")
+        publisher = pool.submit(fill, a, [b"during"], within=HANG_FOUND_AFTER + 2 * WITHIN)
+        wait_for(lambda: [alarm["resource"] for alarm in b.status()["alarms"]] == ["disk_failure"], HANG_FOUND_AFTER + WITHIN, "b lists the alarm")
         disks.set(a.process.pid, 0)
         publisher.result()
     wait_for(lambda: not b.status()["alarms"], what="the alarm has ended")
