@@ -164,16 +164,17 @@ void Liveness::update_quorum(const ClusterView& view, Instant now, StepEffects& 
   effects.raft_inputs.emplace_back(raft::RequiredMemberAlive{alive});
 }
 
-// Finds nodes that cannot answer until the cluster commits again, even if they are reachable. There are two cases. A
+// Finds nodes that cannot answer until the cluster commits again, even if they are reachable. There are three cases. A
 // batch waits while its sender is marked as down. And it waits until its receiver has the catalog of its sender, which
-// may not happen while there is no leader.
+// may not happen while there is no leader. And a new process serves nothing before the catalog lists it.
 void Liveness::find_out_of_step(const ClusterView& view, Instant now) {
   const bool is_marked_down = view.has_registered() && !view.self()->running && view.is_serving;
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     const NodeStatus* status = peer_statuses_.find(node.id);
     const bool has_other_catalog = status != nullptr && status->revision && status->revision != view.catalog.revision();
     const bool lacks_leader = has_other_catalog && !view.raft.leader && view.has_registered();
-    if (node.id != self_ && (node.may_return || (node.running && (is_marked_down || lacks_leader))))
+    if (node.id != self_ &&
+        (node.may_return || (node.running && (is_marked_down || lacks_leader || outages_.seems_ended(node)))))
       out_of_step_since_.try_emplace(node.id, now);
     else
       out_of_step_since_.erase(node.id);
@@ -181,15 +182,16 @@ void Liveness::find_out_of_step(const ClusterView& view, Instant now) {
 }
 
 // Finds nodes that will not return. One that the catalog still lists as running is not given up while its queues may
-// fail over, or the publishes that wait for them would be dropped just before that.
+// fail over, or the publishes that wait for them would be dropped just before that. On busy disks, a majority can
+// need several seconds to elect a leader and commit.
 void Liveness::find_lost_peers(const ClusterView& view, Instant now) {
-  const bool awaits_majority = !view.is_majority_reachable() && view.may_regain_quorum();
+  const bool may_fail_over = view.is_majority_reachable() || view.may_regain_quorum();
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (!node.may_return)
       excluded_.erase(node.id);
     else if (view.raft.configuration.find(node.id) == nullptr)
       excluded_.insert(node.id);
-    if (outages_.seems_ended(node) && !awaits_majority)
+    if (outages_.seems_ended(node) && !may_fail_over)
       replaceable_since_.try_emplace(node.id, now);
     else
       replaceable_since_.erase(node.id);

@@ -110,7 +110,7 @@ class Liveness {
   NodeStatus own_status_;
   std::map<NodeId, Instant> unreachable_since_;
   std::map<NodeId, Instant> out_of_step_since_;  // see find_out_of_step()
-  // Nodes that seem to have ended, and since when the cluster has had the chance to mark them as down.
+  // Nodes that seem to have ended, and since when no majority has been in sight that could mark them as down.
   std::map<NodeId, Instant> replaceable_since_;
   std::set<NodeId> excluded_;     // down since a forced recovery has continued without them
   Instant nodes_changed_at_ = 0;  // when the catalog last changed a node, for example by a part of a failover

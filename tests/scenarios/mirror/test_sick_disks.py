@@ -1,5 +1,7 @@
 """The syncs of one node of three hang or fail. Clients of a quorum queue continue."""
 
+import concurrent.futures
+
 import pytest
 
 from tests.support.amqp.expectations import WITHIN
@@ -9,6 +11,7 @@ from tests.support.sick_disk import FAILS, HANGS, SickDisks
 BEFORE, DURING = numbered(10, "before "), numbered(10, "during ")
 # Seconds. It takes this long only if the other disks are busy, as on a machine that does other work (decision 73).
 HANG_FOUND_WITHIN = 10
+BUSY_FOR = 3  # seconds; longer than a node is awaited whose queues cannot fail over
 
 
 @pytest.fixture
@@ -52,3 +55,20 @@ def test_clients_of_a_leader_whose_syncs_hang_reach_the_next_owner(cluster, disk
     after = numbered(10, "after ")
     fill(a, after)
     assert drained(a) == BEFORE + DURING + after, "the messages"
+
+
+def test_publishes_wait_for_a_failover_that_busy_disks_delay(cluster, disks):
+    """The owner is killed, and the other nodes need seconds to commit that. No publish gets a nack meanwhile."""
+    a, b, c = declared_quorum(cluster.form("disc", "disc", "disc"))
+    fill(b, BEFORE)
+    await_equal_copies(a, 3)
+    for node in (b, c):
+        disks.set(node.process.pid, HANGS)
+    a.kill()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        publisher = pool.submit(fill, b, DURING)
+        assert not concurrent.futures.wait([publisher], BUSY_FOR).done, "the publisher has got an answer"
+        for node in (b, c):
+            disks.set(node.process.pid, 0)
+        publisher.result()
+    assert drained(c) == BEFORE + DURING, "the messages"
