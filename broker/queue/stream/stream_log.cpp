@@ -10,6 +10,9 @@ namespace {
 
 // Smaller chunks would cost more memory in the index than they save.
 constexpr std::int64_t kStreamChunkBytesMin = 4 << 10;
+// Each commit repeats a map of offsets up to this size. Damage to its first record would otherwise cost all messages of
+// former owners their offsets.
+constexpr std::size_t kRepeatedOffsetsBytesMax = 128;
 
 }  // namespace
 
@@ -95,7 +98,11 @@ void StreamLog::record_offsets(bool mirrors_have_map, QueueEffects& effects) {
   storage_->track_offsets() = offsets_;
   ByteBuffer& encoded = effects.streams->encoded_offsets;
   encoded.clear();
-  offsets_.encode(encoded, mirrors_have_map ? last_run : all_runs);
+  offsets_.encode(encoded, all_runs);
+  if (mirrors_have_map && encoded.size() > kRepeatedOffsetsBytesMax) {
+    encoded.clear();
+    offsets_.encode(encoded, last_run);
+  }
   if (is_durable_) effects.wal.offsets(ref_.id, encoded.view());
   if (!is_mirrored_) return;
   // A mirror must not know this owner's run before it has the same messages.
