@@ -31,11 +31,16 @@ inline constexpr Feature kSharedBodies = {
 inline constexpr Feature kGuardedConversions = {
     "guarded_conversions", 2, "after a restart or failover, a mirrored queue is converted only with a mirror in sync"};
 
+// Without it, a node that returns after an election loses the messages that the winner has lacked.
+inline constexpr Feature kRetainedCopies = {
+    "retained_copies", 2, "a node keeps its copy of a queue until the owner has compared it and has no need for it"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "everything that the first release of Warren has"},
     kSharedBodies,
     kGuardedConversions,
+    kRetainedCopies,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

@@ -75,6 +75,7 @@ enum class CommandTag : std::uint8_t {
   set_decommissioning = 54,
   end_login = 55,
   veto_deletion = 56,
+  set_retained = 57,
 };
 
 // Types of Raft state in the catalog's table: the first byte of a key. Above all definition tags.

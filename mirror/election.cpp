@@ -1,8 +1,10 @@
 #include "mirror/election.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 
+#include "base/features.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/members.hpp"
 
@@ -53,15 +55,38 @@ std::vector<NodeId> voters_of(const broker::Catalog& catalog, const broker::Queu
   return nodes;
 }
 
+// The nodes with a copy of a queue with members that have no vote. No confirm has relied on them as members, but they
+// may have been in sync before a conversion.
+std::vector<NodeId> non_members_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  std::vector<NodeId> nodes;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    const bool is_listed = contains(queue.group->joining, node.id) || contains(queue.retained->former_mirrors, node.id);
+    if (is_listed && may_have_copy(node, queue.owner)) nodes.push_back(node.id);
+  });
+  return nodes;
+}
+
+// The unmerged copies that the winner can merge now. A stream appends their messages later, while it serves.
+std::vector<NodeId> mergeable_nodes(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  std::vector<NodeId> nodes;
+  if (queue.type == broker::QueueType::stream) return nodes;
+  for (const broker::UnmergedCopy& copy : queue.retained->unmerged)
+    if (copy.node != queue.owner && catalog.node_reachable(copy.node)) nodes.push_back(copy.node);
+  return nodes;
+}
+
 }  // namespace
 
 bool Election::is_needed(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Trust trust) {
   // The first epoch has no predecessor whose confirms could be missing.
   if (queue.ref.epoch == broker::kFirstEpoch) return false;
-  if (queue.has_members()) return broker::seats_of(queue) > 1;
+  if (!mergeable_nodes(catalog, queue).empty()) return true;
+  if (queue.has_members())
+    return broker::seats_of(queue) > 1 || (trust != Trust::verified && !non_members_of(catalog, queue).empty());
   // A verified copy of a classic queue has not been through a restart since it caught up, and so has lost nothing.
   if (trust == Trust::verified || !queue.survives_restart()) return false;
-  return !queue.mirrors.empty() || (catalog.node_count() > 1 && catalog.has_mirror_policy(queue.ref.id));
+  return !queue.mirrors.empty() || !queue.retained->empty() ||
+         (catalog.node_count() > 1 && catalog.has_mirror_policy(queue.ref.id));
 }
 
 void Election::on_peer_changed(NodeId node) {
@@ -82,11 +107,13 @@ Election::Outcome Election::step(const Candidacy& candidacy, Instant now, Electi
     const std::vector<Copy> copies = copies_of(candidacy, others);
     std::erase_if(others, [this](NodeId node) { return answers_.contains(node); });
     has_given_up_waiting_ = false;
+    unheard_.clear();
     const NodeId chosen = queue.has_members() ? choose_member(candidacy, copies, others, now)
                                               : choose_mirror(candidacy, copies, others, now);
     if (!chosen) ask(candidacy, others, now, effects);
     if (!chosen) return Outcome::open;
     if (chosen == queue.owner) {
+      if (awaits_unmerged(candidacy, now, effects)) return Outcome::open;
       if (is_damaged(candidacy.own)) return Outcome::won_with_damage;
       return has_given_up_waiting_ ? Outcome::won_without_all : Outcome::won;
     }
@@ -103,20 +130,52 @@ Election::Outcome Election::step(const Candidacy& candidacy, Instant now, Electi
   return outcome;
 }
 
-// Below its end, the most recent undamaged copy lacks only removed messages. So other copies count only beyond that.
+bool Election::awaits_unmerged(const Candidacy& candidacy, Instant now, ElectionEffects& effects) {
+  std::vector<NodeId> silent = mergeable_nodes(candidacy.catalog, candidacy.queue);
+  std::erase_if(silent, [this](NodeId node) { return answers_.contains(node); });
+  if (silent.empty() || has_come(began_at_ + kShortWait_ms, now)) return false;
+  ask(candidacy, silent, now, effects);
+  return true;
+}
+
 std::vector<MergeSource> Election::merge_sources(const Candidacy& candidacy) const {
-  std::vector<Copy> copies = copies_of(candidacy, voters_of(candidacy.catalog, candidacy.queue));
+  const broker::QueueDefinition& queue = candidacy.queue;
+  std::vector<MergeSource> sources;
+  for (const broker::UnmergedCopy& copy : queue.retained->unmerged) {
+    const auto answer = answers_.find(copy.node);
+    if (answer == answers_.end() || !contains(mergeable_nodes(candidacy.catalog, queue), copy.node)) continue;
+    if (std::optional<MergeSource> source = merge_source_of(copy, answer->second.copy))
+      sources.push_back(*std::move(source));
+  }
+  if (!is_damaged(candidacy.own)) return sources;
+
+  std::vector<Copy> copies = copies_of(candidacy, voters_of(candidacy.catalog, queue));
   std::erase_if(copies, [&](const Copy& copy) {
-    return copy.node == candidacy.queue.owner || copy.state.copy == broker::kDroppedCopy;
+    if (copy.node == queue.owner) return true;
+    // Damage may have taken the stamp of a copy, and left its messages. A node without a copy reports no end.
+    const StampResponse& answer = answers_.at(copy.node);
+    const bool has_lost_stamp = answer.copy == broker::kDroppedCopy && answer.known_end != 0;
+    return copy.state.copy == broker::kDroppedCopy && !has_lost_stamp;
   });
+  // Below its end, the most recent undamaged copy lacks only removed messages. So other copies count only beyond that.
   const auto best = std::ranges::max_element(
       copies, {}, [](const Copy& copy) { return std::pair(!is_damaged(copy.state), copy.state.copy.stamp); });
-  std::vector<MergeSource> sources;
   for (const Copy& copy : copies) {
     const bool is_covered = copy.node != best->node && !is_damaged(best->state);
-    sources.push_back({copy.node, is_covered ? best->state.known_end : 0});
+    sources.push_back({copy.node, broker::PositionSet::all_from(is_covered ? best->state.known_end : 1)});
   }
   return sources;
+}
+
+bool Election::list_unmerged(const Candidacy& candidacy, Instant now, ElectionEffects effects) {
+  const broker::QueueDefinition& queue = candidacy.queue;
+  if (unheard_.empty() || candidacy.catalog.feature_level() < kRetainedCopies.level) return true;
+  broker::RetainedCopies copies = with_unmerged(queue, unheard_, candidacy.own.copy, candidacy.messages);
+  if (copies == *queue.retained) return true;
+  if (listing_.is_due(queue, now))
+    effects.proposals.add(broker::SetRetained{queue.ref, queue.mirrors_version, std::move(copies)});
+  deadline_ = std::min(deadline_, listing_.repeats_at());
+  return false;
 }
 
 void Election::ask(const Candidacy& candidacy, const std::vector<NodeId>& others, Instant now,
@@ -181,7 +240,14 @@ NodeId Election::choose_member(const Candidacy& candidacy, const std::vector<Cop
     const Instant wait_ms = is_short ? std::min(kShortWait_ms, candidacy.member_wait_ms) : candidacy.member_wait_ms;
     if (!has_waited_for(candidacy, silent, wait_ms, now)) return {};
     has_given_up_waiting_ = !is_short;
+    unheard_ = silent;
   }
+  // Damage can also take the offsets of a stream's messages. A merge has no place for those, so they are appended
+  // later.
+  if (candidacy.queue.type == broker::QueueType::stream && is_damaged(candidacy.own))
+    unheard_ = voters_of(catalog, candidacy.queue);
+  if (!is_verified(candidacy.own))
+    std::ranges::copy(non_members_of(catalog, candidacy.queue), std::back_inserter(unheard_));
   // Rule 2. An undamaged copy normally beats every damaged one. But if a whole majority is damaged or gone, no intact
   // copy need have the last messages, and the most recent copy is the best guess.
   const auto damaged = std::ranges::count_if(copies, [](const Copy& one) { return is_damaged(one.state); });
@@ -225,8 +291,19 @@ NodeId Election::choose_mirror(const Candidacy& candidacy, const std::vector<Cop
   // A node that is still away may have a later copy than all these. A damaged owner waits long for it, unless a copy
   // here is known to be a full replacement.
   const Instant wait_ms = has_damage && best == nullptr ? kLongWait_ms : kShortWait_ms;
-  if (!has_waited_for(candidacy, absent_nodes(candidacy.catalog, own.node), wait_ms, now)) return {};
-  return best == nullptr ? own.node : best->node;
+  const std::vector<NodeId> absent = absent_nodes(candidacy.catalog, own.node);
+  if (!has_waited_for(candidacy, absent, wait_ms, now)) return {};
+  // Damage may have taken messages that only an absent node still has. If the catalog cannot protect that copy yet, the
+  // wait ends only with the return or the removal of the node.
+  const bool may_need_absent = has_damage && (best == nullptr || !was_in_sync(*best));
+  if (may_need_absent && !absent.empty() && candidacy.catalog.feature_level() < kRetainedCopies.level) return {};
+  candidacy.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.id != own.node && candidacy.queue.is_stored_on(node.id) && !answers_.contains(node.id))
+      unheard_.push_back(node.id);
+  });
+  // A verified successor would hold no election, and so would not list the absent copies.
+  if (best == nullptr || (may_need_absent && !unheard_.empty())) return own.node;
+  return best->node;
 }
 
 bool Election::has_come(Instant time, Instant now) {

@@ -9,6 +9,7 @@
 //   2. all members have answered, and no undamaged copy has a higher stamp.
 //
 // A member that stays away must not stop the queue for good, so after a wait a majority of undamaged copies decides.
+// The winner then lists the missing copies as unmerged (retained_copies.hpp).
 //
 // The owner of a classic queue was in sync, so it has every confirmed message unless its disk has lost some. It holds
 // an election only if its copy comes from the disk, and gives way only to a copy that proves this one to be outdated,
@@ -30,6 +31,7 @@
 #include "broker/queue/storage/queue_messages.hpp"
 #include "mirror/merge.hpp"
 #include "mirror/messages.hpp"
+#include "mirror/retained_copies.hpp"
 #include "mirror/stored_in_sync.hpp"
 
 namespace warren::mirror {
@@ -89,9 +91,9 @@ class Election {
 
   enum class Outcome : std::uint8_t {
     open,             // no result yet
-    won,              // the candidate may take the stamp of its epoch and serve
+    won,              // the candidate may serve, after a Merge with merge_sources() and list_unmerged()
     won_without_all,  // likewise, but the wait has ended for a member that may have a better copy
-    won_with_damage,  // no better copy exists; a Merge with merge_sources() must precede the stamp
+    won_with_damage,  // likewise, but its copy is damaged
     conceded,         // another copy is better; returned once, and then `open` until the epoch ends
   };
 
@@ -119,8 +121,11 @@ class Election {
   Instant deadline() const { return deadline_; }
   // The node with the better copy, after Outcome::conceded.
   NodeId winner() const { return winner_.value_or(NodeId()); }
-  // The copies that may have messages which the candidate has lost, after Outcome::won_with_damage.
+  // The copies that may have confirmed messages which the candidate lacks; usually none. Requires, like the next
+  // function: the last step() has returned a win.
   std::vector<MergeSource> merge_sources(const Candidacy& candidacy) const;
+  // Returns whether the catalog protects the copies that have missed this election, and otherwise proposes that.
+  bool list_unmerged(const Candidacy& candidacy, Instant now, ElectionEffects effects);
 
  private:
   struct Copy {
@@ -137,6 +142,9 @@ class Election {
                        Instant now);
   NodeId choose_mirror(const Candidacy& candidacy, const std::vector<Copy>& copies, const std::vector<NodeId>& silent,
                        Instant now);
+  // Asks the reachable nodes whose copies an earlier election has left unmerged. Returns whether the winner still waits
+  // for one.
+  bool awaits_unmerged(const Candidacy& candidacy, Instant now, ElectionEffects& effects);
   // Returns whether that time has come, and otherwise makes sure of a step() then.
   bool has_come(Instant time, Instant now);
   // Whether the wait is over for all these nodes. One that is away gets `wait_ms` from its loss. One that is reachable
@@ -148,6 +156,8 @@ class Election {
   std::map<NodeId, StampResponse> answers_;
   std::map<NodeId, Instant> asked_at_;  // the last request to each node
   bool has_given_up_waiting_ = false;   // the last choice was made after a crash, without some member
+  std::vector<NodeId> unheard_;         // the last choice has no proof that it can do without their copies
+  ProposalTimer listing_;               // of them
   std::optional<NodeId> winner_;        // the node to which the candidate has conceded; never changes again
   Instant conceded_at_ = kNever;        // when that was last proposed
 };

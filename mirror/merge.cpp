@@ -36,9 +36,9 @@ Merge::Merge(QueueRef queue, NodeId self, std::vector<MergeSource> sources, Repl
 
 void Merge::on(NodeId from, const MirrorPositions& reported) {
   if (from != awaited_ || reported.replication_id != request_id_ || reporting_sources_ == sources_.size()) return;
-  const Position first = sources_[reporting_sources_].first;
-  for (const broker::PositionRange& range : reported.ranges)
-    if (range.last >= first) reported_.push_back({std::max(range.first, first), range.last});
+  const broker::PositionSet wanted =
+      broker::PositionSet::from_ranges(reported.ranges).within(sources_[reporting_sources_].wanted);
+  std::ranges::copy(wanted.ranges(), std::back_inserter(reported_));
   if (!reported.last) return;
   awaited_ = {};
   ++reporting_sources_;
@@ -80,7 +80,7 @@ Merge::Outcome Merge::step(const MergeTarget& target, Instant now, std::vector<O
   if (!reported_.empty()) find_missing(target);
   for (;; begin_batch()) {
     // Paging may have made new chunks since the last step.
-    want_replaced_chunks(target.messages);
+    if (target.keeps_positions) want_replaced_chunks(target.messages);
     if (request_wanted(now, outbound)) return Outcome::open;
     if (!found_.empty()) return Outcome::has_batch;
     if (missing_.empty()) return Outcome::complete;
@@ -93,7 +93,8 @@ void Merge::find_missing(const MergeTarget& target) {
                                     .below(broker::first_position(queue_.epoch))
                                     .without(target.messages.positions())
                                     .without(target.reserved);
-  if (const std::optional<broker::OffsetMap> offsets = target.messages.meta().offsets)
+  if (const std::optional<broker::OffsetMap> offsets = target.messages.meta().offsets;
+      offsets && target.keeps_positions)
     missing = missing.without(offsets->unused_positions());
   missing_.assign(missing.ranges().rbegin(), missing.ranges().rend());
 }

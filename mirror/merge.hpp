@@ -1,5 +1,5 @@
-// A damaged copy that wins its election first fetches the messages that only other copies have. Otherwise its
-// catch-ups would erase them there (docs/internals/election.md).
+// The winner of an election that may lack confirmed messages first fetches the messages that only other copies have.
+// Otherwise its catch-ups would erase them there (docs/internals/election.md).
 #pragma once
 
 #include <cstddef>
@@ -14,10 +14,10 @@
 
 namespace warren::mirror {
 
-// Another copy, whose messages from this position on are wanted.
+// Another copy, and the positions at which its messages are wanted.
 struct MergeSource {
   NodeId node;
-  Position first = 0;
+  broker::PositionSet wanted = broker::PositionSet::all_from(1);
   friend bool operator==(const MergeSource&, const MergeSource&) = default;
 };
 
@@ -25,6 +25,9 @@ struct MergeSource {
 struct MergeTarget {
   const broker::QueueMessages& messages;
   const broker::PositionSet& reserved;  // see MirrorEffects
+  // The messages return to their positions. Otherwise a batch has only missing messages, and also those for which a
+  // stream has no offsets.
+  bool keeps_positions = true;
 };
 
 // Asks each source for its positions, and then fetches the missing messages in batches. It uses the requests of a
@@ -33,8 +36,8 @@ struct MergeTarget {
 // A chunk cannot take a message back, and must be replaced. So a batch also has the other messages of each chunk that
 // spans a missing one. The candidate gets those by a request to its own node.
 //
-// A merge keeps nothing on the disk. The copy counts as damaged until the end, so after an interruption the next
-// election begins another merge, for what is still missing.
+// A merge keeps nothing on the disk. The copy stays damaged, or its source unmerged, until the end, so after an
+// interruption the next election begins another merge, for what is still missing.
 class Merge {
  public:
   // The missing messages in one batch.

@@ -11,6 +11,7 @@ mirror_sources = files(
   'owner_transfers.cpp',
   'quorum.cpp',
   'replicator.cpp',
+  'retained_copies.cpp',
   'verification.cpp',
 )
 mirror_lib = static_library('mirror', mirror_sources, include_directories: root_include, cpp_pch: '../broker/catalog/pch/broker.hpp', dependencies: broker_dep)

@@ -50,8 +50,13 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
   if (hosted == nullptr) {
     // The candidate for a classic queue asks every node, and would wait 30 s for one that stays silent.
     const broker::QueueDefinition* queue = catalog_.queue(message.queue.id);
-    if (std::holds_alternative<StampRequest>(message.content) && queue != nullptr && !queue->has_members())
+    // An unmerged copy of any queue is asked until it answers, also if damage has left nothing of it.
+    const bool is_awaited = queue != nullptr && (!queue->has_members() || !queue->retained->unmerged.empty());
+    if (std::holds_alternative<StampRequest>(message.content) && is_awaited)
       effects.outbound_replication.push_back({from, {message.queue, StampResponse{broker::kDroppedCopy}}});
+    const auto* start = std::get_if<StartReplication>(&message.content);
+    if (start != nullptr && queue != nullptr && !queue->retained->unmerged.empty())
+      effects.outbound_replication.push_back({from, {message.queue, MirrorPositions{start->replication_id}}});
     return;
   }
   // The fence. A former owner gets no ack, and so confirms nothing. A new owner whose epoch this node has not learned

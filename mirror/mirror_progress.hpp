@@ -180,6 +180,7 @@ struct MirrorProgress {
   bool join_proposed = false;
   bool removal_proposed = false;  // only for a member that is in sync; cleared like join_proposed
   bool is_offline = false;        // a member that is down or unreachable; then the state is disconnected
+  bool is_unmerged = false;       // see broker::UnmergedCopy; then it is disconnected
   bool is_member = false;         // it counts for the majority: the queue has members, and this one is not joining
   bool is_leaving = false;        // a member that should go
   // Only if the queue has members: the last batch that was timed took more than broker::timeouts::kMirrorLag_ms to

@@ -95,6 +95,8 @@ void Replicator::set_mirrors(const QueueDefinition& definition, bool may_catch_u
     // will be; in the second case it is made again.
     if (changed) progress.join_proposed = progress.removal_proposed = false;
     progress.is_offline &= quorum_.has_members();
+    progress.is_unmerged = definition.retained->is_unmerged(progress.node);
+    if (progress.is_unmerged) progress.state = MirrorProgress::State::disconnected;
   }
 }
 
@@ -150,7 +152,7 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
   pending_confirms_.add(confirms_, next_write, batch_index_, now.instant_ms);
   for (MirrorProgress& progress : mirrors_) {
     if (progress.restart_at <= now.instant_ms) progress.restart_at = 0;
-    const bool must_rest = progress.is_offline || progress.restart_at != 0 ||
+    const bool must_rest = progress.is_offline || progress.is_unmerged || progress.restart_at != 0 ||
                            contains(effects.stalled, progress.node) ||
                            (quorum_.has_members() && contains(effects.overloaded, progress.node));
     if (progress.state == MirrorProgress::State::disconnected && !must_rest && !is_candidate_)

@@ -132,7 +132,7 @@ class Replicator {
   // owner has them. Numbered publishes are not nacked; their producer is asked to send them again. Drops pending
   // deliveries, because the next owner delivers those messages.
   void reject_pending(std::vector<broker::AddressedEvent>& out);
-  // Another node has become the owner, and reject_pending() will follow. Sends the pending deliveries. If they need no
+  // The epoch has ended, and reject_pending() will follow. Sends the pending deliveries. If they need no
   // ack, the next owner may lack their messages, and only then does a session accept them.
   void release_doubtful_deliveries(std::vector<broker::AddressedEvent>& out) const;
   // Releases held events without waiting for mirrors.

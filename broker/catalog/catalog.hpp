@@ -245,6 +245,7 @@ class Catalog {
 
   // Commands about owners and mirrors.
   ApplyResult execute(const SetInSync& command);
+  ApplyResult execute(const SetRetained& command);
   ApplyResult execute(const TransferOwner& command);
   ApplyResult execute(const SyncMirrors& command);
 

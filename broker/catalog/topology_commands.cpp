@@ -134,6 +134,7 @@ CheckError Catalog::TopologyCommands::execute(const DeclareQueue& command) {
   definition.ref = {QueueId(++catalog_.counters_.queue.value), kFirstEpoch};
   definition.move = {};
   definition.history = {};
+  definition.retained = {};
   definition.partitioning = {};
   PolicyList::Match policy;
   if (vhost->policies.sets_mirrors() || vhost->policies.sets_partitions())

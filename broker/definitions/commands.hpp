@@ -295,6 +295,16 @@ struct ChangeMembers {
   QueueRef decided_in() const { return queue; }
 };
 
+// Replaces QueueDefinition::retained. The winner of an election adds the copies that it could not ask, before it
+// serves. A serving owner takes out those that it does not need any more. Requires: the feature kRetainedCopies.
+struct SetRetained {
+  QueueRef queue;
+  std::uint64_t mirrors_version = 0;  // as in SetInSync
+  RetainedCopies copies = {};
+
+  QueueRef decided_in() const { return queue; }
+};
+
 // Makes an in-sync mirror the owner, and the owner of that epoch a mirror. Operators propose it too, so in another
 // epoch it fails with a reason.
 struct TransferOwner {
@@ -400,8 +410,8 @@ using CommandVariant =
                  ClearTopicPermission, SetVhostLimits, SetPolicy, ClearPolicy, SetInSync, TransferOwner, SyncMirrors,
                  SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors, SetPartitions,
                  MoveSlots, EndHandOver, MoveQueue, SetMember, ConvertQueue, SetProgress, DeleteOwnedQueue,
-                 ChangeMembers, SetNodeHealth, StartRebalance, EndRebalance, SetDecommissioning, EndLogin,
-                 VetoDeletion>;
+                 ChangeMembers, SetNodeHealth, StartRebalance, EndRebalance, SetDecommissioning, EndLogin, VetoDeletion,
+                 SetRetained>;
 using Command = OutOfLine<CommandVariant>;
 
 }  // namespace warren::broker

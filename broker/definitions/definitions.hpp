@@ -233,6 +233,43 @@ struct QueueMove {
   friend bool operator==(const QueueMove&, const QueueMove&) = default;
 };
 
+// A copy that has missed an election whose winner may have lacked confirmed messages (docs/internals/election.md). It
+// gets no batches, which would erase these messages, until an owner has merged it.
+struct UnmergedCopy {
+  static constexpr std::size_t kGapsMax = 16;
+
+  NodeId node;
+  // The winner's stamp; zero if the winner was damaged. Only a copy with a higher stamp can have more.
+  Epoch stamp_epoch = {};
+  std::uint64_t stamp_batch = 0;
+  // The first and the last position of each range in which the winner had no messages, ascending.
+  std::vector<Position> gaps = {};
+  friend bool operator==(const UnmergedCopy&, const UnmergedCopy&) = default;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.node.value);
+    visit.number(2, self.stamp_epoch.value);
+    visit.number(3, self.stamp_batch);
+    visit.numbers(4, self.gaps, 2 * kGapsMax);
+  }
+};
+
+// The copies of a durable queue that stay as they are, because each may be the last one with a confirmed message. Only
+// an owner that has won its election releases one, or the removal of its node. Empty below the feature kRetainedCopies.
+struct RetainedCopies {
+  // The nodes that have lost their place as a mirror or as the owner of a classic queue, and have not got one again.
+  std::vector<NodeId> former_mirrors = {};
+  std::vector<UnmergedCopy> unmerged = {};  // one for each node, which may also have any other role
+  friend bool operator==(const RetainedCopies&, const RetainedCopies&) = default;
+
+  bool empty() const { return former_mirrors.empty() && unmerged.empty(); }
+  bool is_unmerged(NodeId node) const {
+    return std::ranges::find(unmerged, node, &UnmergedCopy::node) != unmerged.end();
+  }
+  bool has(NodeId node) const { return contains(former_mirrors, node) || is_unmerged(node); }
+};
+
 struct QueueDefinition {
   QueueRef ref;
   VhostId vhost;
@@ -253,7 +290,7 @@ struct QueueDefinition {
   // In the order in which they joined. Of a classic queue: the mirrors that have every confirmed message. With members:
   // those that have caught up and follow closely, which makes them good candidates, but proves nothing.
   std::vector<NodeId> in_sync = {};
-  std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors, in_sync or group
+  std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors, in_sync, group or retained
   // The last mirrors_version in which a mirror has entered the in-sync set. Only classic queues set it.
   // Only nodes of version 0.4.0 read it.
   std::uint64_t last_synced_version = 0;
@@ -264,6 +301,7 @@ struct QueueDefinition {
   Sparse<EpochHistory> history = {};
   Sparse<Partitioning> partitioning = {};
   Sparse<MemberGroup> group = {};
+  Sparse<RetainedCopies> retained = {};
 
   // Whether the owner and the mirrors are fixed nodes, of which a majority must have each message.
   bool has_members() const {
@@ -279,6 +317,8 @@ struct QueueDefinition {
   bool exclusive() const { return static_cast<bool>(exclusive_owner.id); }
   bool mirrored_by(NodeId node) const { return std::find(mirrors.begin(), mirrors.end(), node) != mirrors.end(); }
   bool has_copy_on(NodeId node) const { return owner == node || mirrored_by(node); }
+  // Also counts a retained copy, which gets no new messages.
+  bool is_stored_on(NodeId node) const { return has_copy_on(node) || retained->has(node); }
   // Returns whether the queue and its messages survive a restart of its node. An exclusive queue ends with its
   // connection.
   bool survives_restart() const { return durable && !exclusive(); }

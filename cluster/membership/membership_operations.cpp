@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/catalog/assignment/moves.hpp"
 #include "cluster/membership/formation_messages.hpp"
 
 namespace warren::cluster {
@@ -39,6 +40,21 @@ bool is_member_with(const FormationResponse& other, const MembershipView& view) 
   using enum MemberState;
   return view.catalog().find_node(other.name) != nullptr &&
          (other.membership == member || (other.membership == unknown && view.is_up_to_date()));
+}
+
+// Returns the refusal to remove a node that may have messages which damaged queues lack; none: there is no such queue.
+std::optional<MembershipFailure> loss_of_last_copies(const broker::Catalog& catalog,
+                                                     const broker::NodeDefinition& node) {
+  std::vector<QueueName> queues;
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
+      if (broker::may_have_lost_messages(queue, node.id)) queues.push_back({vhost.name, queue.name});
+    });
+  });
+  if (queues.empty()) return std::nullopt;
+  return MembershipFailure{MembershipErrorKind::would_lose,
+                           "node " + node.name + " may have the last copies of messages of these damaged queues:",
+                           node.name, std::move(queues)};
 }
 
 }  // namespace
@@ -118,6 +134,8 @@ void MembershipOperations::run(std::uint64_t request, const ForgetNode& command,
   if (!command.offline && node->id == self_.self) return reply(membership_error(still_running, node->name));
   std::vector<QueueName> queues = view.durable_queues_of(node->id);
   if (!queues.empty() && !command.accept_loss) return reply(queues_would_be_lost(node->name, std::move(queues)));
+  if (auto loss = loss_of_last_copies(view.catalog(), *node); loss && !command.accept_loss)
+    return reply(*std::move(loss));
   // The removal needs a committed log entry. The node that stopped last is a majority by itself.
   effects.force_recovery = command.offline && !has_majority;
   effects.proposals.push_back({request, broker::RemoveNode{node->id, node->incarnation}});

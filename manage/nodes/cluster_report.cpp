@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "broker/catalog/assignment/mirror_spec.hpp"
+#include "broker/catalog/assignment/moves.hpp"
 #include "manage/replication/member_state.hpp"
 
 namespace warren::manage {
@@ -26,6 +27,8 @@ void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& 
                  std::map<NodeId, NodeQueues>& all) {
   for (const NodeId node : queue.mirrors) ++all[node].mirrors;
   for (const NodeId node : queue.in_sync) ++all[node].mirrors_in_sync;
+  for (const broker::UnmergedCopy& copy : queue.retained->unmerged)
+    all[copy.node].last_copies += broker::may_have_lost_messages(queue, copy.node);
   if (queue.has_members()) return count_members(catalog, queue, all);
   const auto may_be_truncated = [&] {
     const auto policy = catalog.policy_of(queue.ref.id);

@@ -24,6 +24,7 @@ struct NodeQueues {
   std::size_t members = 0;         // mirrors of queues with members, which keep their seats while the node is down
   std::size_t only_mirrors = 0;    // no other mirror of their queues is in sync
   std::size_t needed_members = 0;  // mirrors without which their queues have no majority
+  std::size_t last_copies = 0;     // unmerged copies that may have messages which damage has taken from their queues
 
   std::size_t queues() const { return failing_over + truncated + unavailable + deleted + paused; }
 };

@@ -184,12 +184,16 @@ class ClusterRules {
     if (held.members != 0)
       problem.text += fmt::format(" Quorum queues and streams that lack a copy: {}.", held.members);
     if (!can_remove || member.running) return problem;
+    std::string loss;
+    if (held.queues() != 0) loss = fmt::format("its queues ({}), with the messages that no mirror has", held.queues());
+    if (held.last_copies != 0)
+      loss += fmt::format("{}the messages that damaged queues ({}) could get back from it",
+                          loss.empty() ? "" : ", and ", held.last_copies);
     problem.remedies.push_back(
         {"If it will never return, remove it.",
-         {held.durable == 0 ? ctl_command({"forget_cluster_node"}, {member.name})
-                            : ctl_command({"forget_cluster_node", "--accept-loss"}, {member.name})},
-         held.queues() == 0 ? ""
-                            : fmt::format("its queues ({}), with the messages that no mirror has", held.queues())});
+         {held.durable + held.last_copies == 0 ? ctl_command({"forget_cluster_node"}, {member.name})
+                                               : ctl_command({"forget_cluster_node", "--accept-loss"}, {member.name})},
+         std::move(loss)});
     return problem;
   }
 

@@ -142,6 +142,16 @@ JsonValue node_names(const QueueListing& listing) {
   return names;
 }
 
+// Null if the queue has no retained copies.
+JsonValue retained_nodes(const QueueListing& listing) {
+  if (listing.definition.retained->empty()) return {};
+  JsonList names;
+  listing.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (listing.definition.retained->has(node.id)) names.emplace_back(node.name);
+  });
+  return names;
+}
+
 // A mirror leaves its queue when its node goes down, so only the policy knows how many there should be.
 std::size_t copies_by_policy(const QueueListing& listing) {
   using Mode = broker::MirrorSpec::Mode;
@@ -388,6 +398,7 @@ constexpr QueueColumn kQueueColumns[] = {
     {.spec = unless_null("synchronised_slave_nodes"),
      .value = node_names<&broker::QueueDefinition::in_sync>,
      .source = CellSource::catalog},
+    {.spec = unless_null("retained_nodes"), .value = retained_nodes, .source = CellSource::catalog},
     {.spec = unless_null("copies_wanted"),
      .value = copies_wanted,
      .source = CellSource::catalog,

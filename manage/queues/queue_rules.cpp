@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "broker/catalog/assignment/mirror_spec.hpp"
+#include "broker/catalog/assignment/moves.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/definitions/mirror_keys.hpp"
 #include "broker/queue/arguments.hpp"
@@ -214,7 +215,27 @@ Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinitio
   return problem;
 }
 
+namespace {
+
+// The owner merges a copy by itself as soon as it can reach its node.
+void find_unmerged_copies(const ExaminedQueue& examined, ProblemList& problems) {
+  for (const broker::UnmergedCopy& copy : examined.definition.retained->unmerged) {
+    if (examined.catalog.node_reachable(copy.node)) continue;
+    const bool was_damaged = broker::may_have_lost_messages(examined.definition, copy.node);
+    problems.add("copy_not_merged", was_damaged ? Severity::warning : Severity::notice, [&] {
+      return about_queue(
+          examined.catalog, examined.definition,
+          {fmt::format("has continued without node {}, which may have messages that the other nodes have lost.",
+                       node_name(examined.catalog, copy.node)),
+           {{"Start that node with its data, and do not remove it. The queue then gets such messages back."}}});
+    });
+  }
+}
+
+}  // namespace
+
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
+  find_unmerged_copies(examined, problems);
   if (examined.definition.is_delayed()) return find_delayed_problems(examined, problems);
   QueueRules rules(examined, problems);
   rules.examine_mirrors();

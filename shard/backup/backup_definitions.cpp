@@ -105,6 +105,7 @@ void reduce_to_single_node(broker::QueueDefinition& queue) {
   queue.in_sync.clear();
   queue.syncing = false;
   queue.history = {};
+  queue.retained = {};
   queue.move = {};
   if (!queue.has_members()) return;
   broker::MemberGroup& group = queue.group.edit();

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "broker/catalog/codec/catalog_snapshot.hpp"
+#include "shard/queues/ownership.hpp"
 
 namespace warren::shard {
 namespace {
@@ -129,6 +130,16 @@ void ControllerHost::persist_snapshot(const raft::Snapshot& snapshot) {
   broker::CatalogImage image;
   registry::RegistryStore store;
   if (snapshot.bytes && !read_snapshot(snapshot, content, image, store)) return;
+  if (snapshot.bytes && applied_.index != 0) {
+    if (const broker::QueueDefinition* queue = find_disowned_queue(catalog_, image, settings_.identity.self)) {
+      fatal_error_ = fmt::format(
+          "controller: this node cannot follow the leader, whose log lacks committed changes of queue '{}'. Another "
+          "node has probably been put back to an old snapshot of its disk. Save the data folder of this node for "
+          "'warrenctl restore_queue'. Then replace the node",
+          queue->name);
+      return;
+    }
+  }
   if (snapshot.bytes) store_divergent(image);
   if (snapshot.bytes) write_all_definitions(image, store, snapshot.last.index);
   wal_tracker_.write_definition(cluster::applied_write(

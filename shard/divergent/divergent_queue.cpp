@@ -141,7 +141,7 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
   if (last > known) found.epochs.push_back({known, last, broker::next_epoch_offset(counters.epoch_offset, self)});
   former.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     former.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& definition) {
-      if (definition.owner != self && !definition.mirrored_by(self)) return;
+      if (!definition.is_stored_on(self)) return;
       DivergentQueue queue{vhost.name, definition, last,
                            divergent_epochs(found, definition, winner.queue(definition.ref.id)),
                            definition.ref.id > found.last_shared_queue};

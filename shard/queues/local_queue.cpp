@@ -33,6 +33,7 @@ void LocalQueue::load(broker::QueueContents contents, Epoch contested) {
 }
 
 bool LocalQueue::on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, const Now& now) {
+  if (release != nullptr && release->on(from, reply, now)) return true;
   if (const auto* answer = std::get_if<mirror::StampResponse>(&reply)) {
     if (candidate != nullptr) candidate->election.on(from, *answer);
     return candidate != nullptr;

@@ -1,11 +1,12 @@
 // A queue that this shard owns, with everything that its host keeps about it.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <vector>
 
-#include <algorithm>
 #include "broker/catalog/catalog.hpp"
 #include "broker/counts/queue_traffic.hpp"
 #include "broker/queue/queue.hpp"
@@ -22,10 +23,17 @@ struct Candidate {
   explicit Candidate(Instant now) : election(now) {}
 
   Instant deadline() const { return merge ? std::min(merge->deadline(), resumes_at) : election.deadline(); }
+  // The next win begins another one, for the messages that are still missing.
+  void cancel_merge() {
+    if (merge) sources.clear();
+    merge.reset();
+  }
 
   mirror::Election election;
-  std::optional<mirror::Merge> merge;  // while there is one, the election rests
-  Instant resumes_at = kNever;         // of a merge whose batch has to wait
+  std::optional<mirror::Merge> merge;        // while there is one, the election rests
+  Instant resumes_at = kNever;               // of a merge whose batch has to wait
+  std::vector<mirror::MergeSource> sources;  // of that merge, or else of the last one, which is complete
+  std::uint64_t merged_count = 0;            // the messages that the complete merges have added
 };
 
 struct LocalQueue {
@@ -47,6 +55,7 @@ struct LocalQueue {
   std::shared_ptr<const DeadLetterSource> dead_letters;  // null: dead messages are dropped
   std::unique_ptr<mirror::Replicator> replicator;        // null: it has no mirrors
   std::unique_ptr<Candidate> candidate;                  // null: the election is over, or none was needed
+  std::unique_ptr<mirror::CopyRelease> release;          // null: it is a candidate, or has no retained copies
   std::unique_ptr<mirror::Verification> verification;    // null: none
   std::unique_ptr<broker::QueueTraffic> traffic;         // null: no message yet
   Instant transfer_retry_ms = kNever;                    // when to try again to move to the owner that a policy wants

@@ -32,4 +32,19 @@ std::vector<broker::OwnerChanged> owner_changes(const std::vector<QueueOwnership
   return moves;
 }
 
+const broker::QueueDefinition* find_disowned_queue(const broker::Catalog& former, const broker::CatalogImage& next,
+                                                   NodeId self) {
+  if (former.queue_count() == 0 || former.counters().generations.ids != next.generations().ids) return nullptr;
+  broker::Catalog later;
+  (void)next.restore(later);
+  for (const QueueOwnership& before : ownership_of(former)) {
+    const broker::QueueDefinition* queue = former.queue(before.queue.id);
+    if (!queue->survives_restart() || !queue->is_stored_on(self)) continue;
+    const broker::QueueDefinition* there = later.queue(before.queue.id);
+    const bool was_deleted = there == nullptr && before.queue.id <= later.counters().queue;
+    if (!was_deleted && (same_queue(before, later) == nullptr || there->ref.epoch < before.queue.epoch)) return queue;
+  }
+  return nullptr;
+}
+
 }  // namespace warren::shard

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/catalog/catalog.hpp"
+#include "broker/catalog/codec/catalog_image.hpp"
 
 namespace warren::shard {
 
@@ -25,5 +26,11 @@ const broker::QueueDefinition* same_queue(const QueueOwnership& before, const br
 
 // Returns the queues that exist in both, but with another epoch.
 std::vector<broker::OwnerChanged> owner_changes(const std::vector<QueueOwnership>& before, const broker::Catalog& now);
+
+// Returns a durable queue with a copy on `self` which proves that `next` has another history: it never had this queue,
+// or has not reached its epoch. Raft cannot see that if the leader has compacted the entries that differ. Null: there
+// is none, or `next` is of another generation. Requires: `next` is from a later entry of the log than `former`.
+const broker::QueueDefinition* find_disowned_queue(const broker::Catalog& former, const broker::CatalogImage& next,
+                                                   NodeId self);
 
 }  // namespace warren::shard

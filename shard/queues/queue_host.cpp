@@ -168,6 +168,7 @@ void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects eff
 }
 
 void QueueHost::on_deleted(QueueId id, HostEffects effects) {
+  lacking_at_promotion_.erase(id);
   mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
   const OpenQueue hosted = open(id, effects);
   const broker::QueueStats stats = hosted ? hosted->queue->stats() : broker::QueueStats();
@@ -372,6 +373,7 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     // apply_policy() will mark it again.
     if (hosted->lacks_settings) continue;
     if (hosted->candidate != nullptr) step_election(*hosted, now, effects);
+    if (hosted->release != nullptr) step_release(hosted, now, effects);
     broker::QueueEffects out = hosted.last_effects();
     const broker::OwnerProposals proposals(effects.proposals);
     out.proposals = &proposals;
@@ -436,9 +438,10 @@ void QueueHost::apply_peer_changes(LocalQueue& hosted, HostEffects effects) {
     }
     if (hosted.candidate != nullptr) {
       hosted.candidate->election.on_peer_changed(change.node);
-      hosted.candidate->merge.reset();
+      hosted.candidate->cancel_merge();
     }
-    touched |= hosted.candidate != nullptr;
+    if (hosted.release != nullptr) hosted.release->on_peer_changed(change.node);
+    touched |= hosted.candidate != nullptr || hosted.release != nullptr;
     touched |= apply_peer_change(change, *hosted.queue, hosted.replicator.get(), out);
   }
   if (!touched) return;
@@ -452,6 +455,7 @@ Instant QueueHost::deadline_of(const LocalQueue& hosted) const {
   deadline = std::min(deadline, gate_.deadline(hosted.ref.id));
   if (hosted.replicator != nullptr) deadline = std::min(deadline, hosted.replicator->deadline());
   if (hosted.candidate != nullptr) deadline = std::min(deadline, hosted.candidate->deadline());
+  if (hosted.release != nullptr) deadline = std::min(deadline, hosted.release->deadline());
   if (!transfers_.empty()) deadline = std::min(deadline, transfers_.deadline(hosted.ref.id));
   deadline = std::min(deadline, hosted.transfer_retry_ms);
   if (hosted.verification != nullptr) deadline = std::min(deadline, hosted.verification->deadline());
@@ -488,6 +492,7 @@ void QueueHost::check_invariants(const LocalQueue& hosted) const {
   if (replicator != nullptr) replicator->check_invariants(catalog_.queue(id));
   WARREN_CHECK(mirrors_.find(id) == nullptr, "a shard has a queue or its mirror");
   WARREN_CHECK(hosted.candidate == nullptr || !transfers_.contains(id), "a candidate does not transfer its queue");
+  WARREN_CHECK(hosted.candidate == nullptr || hosted.release == nullptr, "a candidate releases no copy");
   WARREN_CHECK(!hosted.dirty || std::ranges::count(dirty_, id) != 0, "a queue with an open batch is listed");
   WARREN_CHECK(!hosted.is_pending || std::ranges::count(pending_, id) != 0, "a queue that waits for the WAL is listed");
   // The rest is established by end_batch().

@@ -198,7 +198,8 @@ class QueueHost {
   // The node is online again: the queues of which it is a member replicate to it, and may have their majority.
   void on_peer_found(NodeId node) {
     if (catalog_.node_reachable(node)) absences_.on_found(node);
-    if (catalog_.counters().has_had_members || elections_ != 0) sweep_.add(PeerEvent{PeerEvent::Kind::found, node});
+    if (catalog_.counters().has_had_members || elections_ != 0 || has_had_releases_)
+      sweep_.add(PeerEvent{PeerEvent::Kind::found, node});
   }
   // Handles a message between an owner and a mirror.
   void on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects);
@@ -392,10 +393,15 @@ class QueueHost {
   void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition, HostEffects effects);
   void begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
   void step_election(LocalQueue& hosted, const Now& now, HostEffects effects);
-  void step_merge(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
+  // Returns whether the merge is complete.
+  bool step_merge(LocalQueue& hosted, const Now& now, HostEffects effects);
   void apply_merge_batch(QueueId id, const Now& now, HostEffects effects);
   void begin_serving(LocalQueue& hosted, const Now& now, HostEffects effects);
   void end_election(LocalQueue& hosted);
+  void report_unsynced_promotion(QueueId id);
+  // `merged`: see CopyRelease.
+  void update_release(LocalQueue& hosted, const broker::QueueDefinition& definition, std::vector<NodeId> merged = {});
+  void step_release(const OpenQueue& hosted, const Now& now, HostEffects effects);
   void finish_replication(LocalQueue& hosted, broker::Majority majority, const Now& now, HostEffects effects);
   void check_preferred_owner(LocalQueue& hosted, const Now& now);
   // The messages of the queue or mirror here; null: neither is.
@@ -441,8 +447,10 @@ class QueueHost {
   broker::CatalogVersion nodes_version_;
   mirror::Absences absences_;
   std::map<QueueId, mirror::StoredInSync> last_in_sync_;
-  std::size_t elections_ = 0;  // the queues that have one
+  std::map<QueueId, std::uint64_t> lacking_at_promotion_;  // the missing messages of candidates that were not in sync
+  std::size_t elections_ = 0;                              // the queues that have one
   bool is_registered_ = true;
+  bool has_had_releases_ = false;  // a queue here has had a CopyRelease, which may wait for a node
   LogLines log_;
   broker::DroppedMessages dropped_;
   QueueStatistics statistics_;

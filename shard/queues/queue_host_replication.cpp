@@ -33,8 +33,10 @@ bool is_marked_down(const broker::Catalog& catalog, NodeId self) {
 }
 
 // A mirror of a classic queue may lose its place to an empty one while its node is paused or restarts. Until another
-// mirror is in sync, its copy is the only one besides the owner's, and the next election may need it.
-bool may_be_needed(const mirror::Mirror& former, const broker::QueueDefinition& queue) {
+// mirror is in sync, its copy is the only one besides the owner's, and the next election may need it. The catalog says
+// so, except for a mirror that has lost its place before the feature kRetainedCopies.
+bool may_be_needed(const mirror::Mirror& former, const broker::QueueDefinition& queue, NodeId self) {
+  if (queue.retained->has(self)) return true;
   return former.copy().trust != broker::Trust::damaged && former.copy().stamp.epoch && !queue.has_members() &&
          !queue.mirrors.empty() && queue.in_sync.empty();
 }
@@ -54,11 +56,33 @@ LogLine election_line(const broker::Catalog& catalog, const broker::QueueDefinit
           LogLevel::warning, LogCategory::mirroring};
 }
 
+void log_win(const broker::Catalog& catalog, const broker::QueueDefinition& queue, mirror::Election::Outcome outcome,
+             std::uint64_t merged_count, LogLines& log) {
+  using Outcome = mirror::Election::Outcome;
+  const auto add = [&](std::string_view text) { log.push_back(election_line(catalog, queue, text)); };
+  if (outcome == Outcome::won_without_all)
+    add(fmt::format(
+        "continues without a member that has stayed away. If another member has lost its last writes unnoticed, "
+        "confirmed messages may be missing{}",
+        queue.retained->unmerged.empty() ? "" : " until the absent one returns"));
+  if (outcome == Outcome::won_with_damage) {
+    add(fmt::format(
+        "continues with a damaged copy, because no other one is as recent; messages added from other copies: {}",
+        merged_count));
+    log.back().fault = LastingFault::data_damaged;
+  } else if (merged_count != 0) {
+    add(fmt::format("messages added from a node that had missed an election: {}", merged_count));
+  }
+}
+
 }  // namespace
 
 void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects) {
   const bool is_here = static_cast<bool>(open(definition.ref.id, effects));
   deletions_.on_epoch(definition.ref);
+  if (const LocalQueue* former = find(definition.ref.id);
+      is_here && former->ref != definition.ref && former->replicator)
+    former->replicator->release_doubtful_deliveries(effects.session_events);
   if (definition.owner == self)
     reconcile_as_owner(definition, now, effects);
   else
@@ -71,20 +95,20 @@ void QueueHost::reconcile_as_mirror(const broker::QueueDefinition& definition, N
                                     HostEffects effects) {
   const QueueId id = definition.ref.id;
   const bool is_mirror = contains(definition.mirrors, self);
-  if (const mirror::Replicator* former = replicator(id)) former->release_doubtful_deliveries(effects.session_events);
+  lacking_at_promotion_.erase(id);
   mirror::Mirror* mirror = mirrors_.find(id);
   if (was_owner || (mirror == nullptr && (is_mirror || !is_registered_))) {
     broker::QueueContents contents =
         was_owner ? take_contents(id, effects) : first_contents(definition, self, is_registered_);
     mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, catalog_.policy_of(id).get()),
                  std::move(contents));
-  } else if (mirror != nullptr && (is_mirror || may_be_needed(*mirror, definition)) &&
+  } else if (mirror != nullptr && (is_mirror || may_be_needed(*mirror, definition, self)) &&
              mirror->ref().epoch != definition.ref.epoch) {
     // This fences the former owner: the mirror acks none of its batches from now on, so it can confirm nothing more.
     mirror->set_epoch(definition.ref);
   }
   mirror = mirrors_.find(id);
-  const bool is_kept = is_mirror || (mirror != nullptr && may_be_needed(*mirror, definition));
+  const bool is_kept = is_mirror || (mirror != nullptr && may_be_needed(*mirror, definition, self));
   if (!is_kept && is_registered_ && !is_marked_down(catalog_, self))
     mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
 }
@@ -106,6 +130,8 @@ void QueueHost::reconcile_as_owner(const broker::QueueDefinition& definition, co
     hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + broker::timeouts::kStayAfterMove_s);
   if (is_new_epoch) begin_epoch(*hosted, definition, now, effects);
   update_replicator(*hosted, definition, effects);
+  if (hosted->candidate == nullptr) report_unsynced_promotion(id);
+  update_release(*hosted, definition);
   // A conversion changes its type, and a new slot map its role among the partitions.
   const bool may_have_changed =
       std::exchange(hosted->has_members, definition.has_members()) != definition.has_members() ||
@@ -116,9 +142,14 @@ void QueueHost::reconcile_as_owner(const broker::QueueDefinition& definition, co
   mark_dirty(*hosted);
 }
 
+// Its election may still find a former mirror with the messages, so they count as lost only when the queue serves.
 void QueueHost::on_unsynced_promotion(QueueId id) {
-  if (const mirror::Mirror* mirror = mirrors_.find(id))
-    removals_.record(broker::RemovalReason::unsynced_promotion, id, mirror->missing_count());
+  if (const mirror::Mirror* mirror = mirrors_.find(id)) lacking_at_promotion_[id] = mirror->missing_count();
+}
+
+void QueueHost::report_unsynced_promotion(QueueId id) {
+  if (const auto lacking = lacking_at_promotion_.extract(id))
+    removals_.record(broker::RemovalReason::unsynced_promotion, id, lacking.mapped());
 }
 
 broker::QueueContents QueueHost::take_contents(QueueId id, HostEffects effects) {
@@ -166,10 +197,10 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
   const broker::QueueDefinition* queue = catalog_.queue(hosted.ref.id);
   // The queue is kept while the catalog changes to another generation.
   if (queue == nullptr || queue->ref != hosted.ref || !is_registered_) {
-    hosted.candidate->merge.reset();
+    hosted.candidate->cancel_merge();
     return hosted.candidate->election.rest();
   }
-  if (hosted.candidate->merge) return step_merge(hosted, *queue, now, effects);
+  if (hosted.candidate->merge && !step_merge(hosted, now, effects)) return;
   const mirror::StampResponse own{hosted.copy, mirrors_.has_stopped_in_order()};
   const auto in_sync = last_in_sync_.find(hosted.ref.id);
   const mirror::Candidacy candidacy{.catalog = catalog_,
@@ -189,46 +220,43 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
                                         fmt::format("the copy on this node is {}; node {} takes over", reason,
                                                     catalog_.node(hosted.candidate->election.winner())->name)));
   }
-  if (outcome == Outcome::won_without_all)
-    log_.push_back(election_line(catalog_, *queue,
-                                 "continues without a member that has stayed away. If another member has lost its "
-                                 "last writes unnoticed, confirmed messages may be missing"));
-  if (outcome != Outcome::won_with_damage) return begin_serving(hosted, now, effects);
-  hosted.candidate->merge.emplace(hosted.ref, queue->owner, hosted.candidate->election.merge_sources(candidacy),
-                                  last_replication_id_);
-  step_merge(hosted, *queue, now, effects);
+  Candidate& candidate = *hosted.candidate;
+  if (auto sources = candidate.election.merge_sources(candidacy); !sources.empty() && sources != candidate.sources) {
+    candidate.sources = sources;
+    candidate.merge.emplace(hosted.ref, queue->owner, std::move(sources), last_replication_id_);
+    if (!step_merge(hosted, now, effects)) return;
+  }
+  if (!candidate.election.list_unmerged(candidacy, now.instant_ms, effects.of_election())) return;
+  log_win(catalog_, *queue, outcome, candidate.merged_count, log_);
+  begin_serving(hosted, now, effects);
 }
 
-void QueueHost::step_merge(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now,
-                           HostEffects effects) {
+bool QueueHost::step_merge(LocalQueue& hosted, const Now& now, HostEffects effects) {
   using Outcome = mirror::Merge::Outcome;
   const QueueId id = hosted.ref.id;
   Candidate& candidate = *hosted.candidate;
   candidate.resumes_at = kNever;
   switch (candidate.merge->step({hosted.paged.messages, divergent_.reserved(id)}, now.instant_ms,
                                 effects.outbound_replication)) {
-    case Outcome::open: return;
-    case Outcome::timed_out: hosted.candidate = std::make_unique<Candidate>(now.instant_ms); return;
+    case Outcome::open: return false;
+    case Outcome::timed_out: hosted.candidate = std::make_unique<Candidate>(now.instant_ms); return false;
     case Outcome::has_batch: break;
     case Outcome::complete:
-      log_.push_back(election_line(
-          catalog_, definition,
-          fmt::format(
-              "continues with a damaged copy, because no other one is as recent; messages added from other copies: {}",
-              candidate.merge->merged_count())));
-      log_.back().fault = LastingFault::data_damaged;
-      return begin_serving(hosted, now, effects);
+      candidate.merged_count += candidate.merge->merged_count();
+      candidate.merge.reset();
+      return true;
   }
   if (gate_.refuses(id)) {
     // Since the end of their wait, consumers may have reached the Queue object that the batch would replace. Only a new
     // epoch makes them subscribe again.
-    candidate.merge.reset();
+    candidate.cancel_merge();
     candidate.election.withdraw(now.instant_ms);
   } else if (effects.is_disk_behind || mirrors_.is_paging_behind() || deletions_.contains(id)) {
     candidate.resumes_at = now.instant_ms + kMergePause_ms;
   } else {
     merging_.push_back(id);
   }
+  return false;
 }
 
 // A queue only appends messages, but a mirror takes them at any position. So the contents pass through one, into a new
@@ -251,7 +279,13 @@ void QueueHost::apply_merge_batch(QueueId id, const Now& now, HostEffects effect
 }
 
 void QueueHost::begin_serving(LocalQueue& hosted, const Now& now, HostEffects effects) {
+  const broker::QueueDefinition& definition = *catalog_.queue(hosted.ref.id);
+  std::vector<NodeId> merged;
+  if (definition.type != broker::QueueType::stream)
+    for (const mirror::MergeSource& source : hosted.candidate->sources) merged.push_back(source.node);
   end_election(hosted);
+  report_unsynced_promotion(hosted.ref.id);
+  update_release(hosted, definition, std::move(merged));
   hosted.take_stamp(hosted.replicator == nullptr ? 0 : hosted.replicator->last_batch_index(), effects.wal);
   if (hosted.replicator != nullptr) hosted.replicator->on_elected(hosted.is_durable ? effects.next_write : 0);
   // Its timer starts a transfer that the catalog has asked for meanwhile.
@@ -262,6 +296,43 @@ void QueueHost::end_election(LocalQueue& hosted) {
   if (hosted.candidate == nullptr) return;
   hosted.candidate.reset();
   --elections_;
+}
+
+// ---- retained copies ----
+
+void QueueHost::update_release(LocalQueue& hosted, const broker::QueueDefinition& definition,
+                               std::vector<NodeId> merged) {
+  if (hosted.candidate != nullptr || definition.retained->empty()) return hosted.release.reset();
+  if (hosted.release == nullptr)
+    hosted.release = std::make_unique<mirror::CopyRelease>(std::move(merged), last_replication_id_);
+  has_had_releases_ = true;
+}
+
+void QueueHost::step_release(const OpenQueue& hosted, const Now& now, HostEffects effects) {
+  const broker::QueueDefinition* queue = catalog_.queue(hosted->ref.id);
+  if (queue == nullptr || queue->ref != hosted->ref) return hosted->release.reset();
+  const broker::PositionSet reserved = divergent_.reserved(hosted->ref.id);
+  const mirror::ServingOwner owner{.catalog = catalog_,
+                                   .queue = *queue,
+                                   .messages = hosted->paged.messages,
+                                   .reserved = reserved,
+                                   .replicator = hosted->replicator.get(),
+                                   .last_write = effects.wal.empty() ? effects.next_write - 1 : effects.next_write,
+                                   .durable_write = effects.durable_write,
+                                   .may_append = phase_of(*hosted) == broker::QueuePhase::serving &&
+                                                 !effects.is_disk_behind && !mirrors_.is_paging_behind()};
+  std::vector<broker::AddressedCommand> publishes;
+  for (broker::QueuedMessage& queued :
+       hosted->release->step(owner, now.instant_ms, effects.outbound_replication, effects.proposals)) {
+    broker::Enqueue publish;
+    publish.message = std::move(queued.message);
+    publishes.push_back({hosted->ref, std::move(publish)});
+  }
+  if (publishes.empty()) return;
+  broker::QueueEffects out = hosted.last_effects();
+  hosted->queue->step(publishes, now, out);
+  log_.push_back(election_line(
+      catalog_, *queue, fmt::format("messages added from a node that had missed an election: {}", publishes.size())));
 }
 
 // ---- the owner's side of replication ----

@@ -109,7 +109,7 @@ void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool pa
   for (const QueueId id : may_need_chunks_) {
     LocalQueue* hosted = find(id);
     // A merge may replace the chunk, and the reply would then lack messages that the new one has.
-    if (hosted != nullptr && hosted->candidate != nullptr && hosted->copy.trust == broker::Trust::damaged) continue;
+    if (hosted != nullptr && hosted->candidate != nullptr) continue;
     const bool may_read_dead = !paging_is_behind && !dead_letter_lines_.has_line(id);
     if (hosted != nullptr && hosted->queue->take_chunk_requests(ahead, loads, may_read_dead) && paging_is_behind)
       recheck_chunks_.push_back(id);

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <variant>
 
@@ -82,10 +83,10 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
   }
 
   // The repair waits for every node that may have a copy, even one that is away: it may be the last one with these
-  // messages. That concerns only members, because a mirror of a classic queue is dropped when its node is down. A
-  // joining node that is away is not awaited.
+  // messages. A joining node that is away is not awaited.
   std::vector<NodeId> silent = queue->mirrors;
   silent.push_back(queue->owner);
+  std::ranges::copy(queue->retained->former_mirrors, std::back_inserter(silent));
   std::erase_if(silent, [&](NodeId node) { return node == self_ || contains(repair.answered, node); });
   std::erase_if(silent,
                 [&](NodeId node) { return !catalog_.node_reachable(node) && contains(queue->group->joining, node); });

@@ -69,7 +69,7 @@ void QueueManifest::put_queue(const broker::QueueDefinition& queue, const broker
   entry.arguments = fixed_arguments(queue.arguments);
   entry.lacks_arguments |= entry.arguments.size() != queue.arguments.size();
   broker::VhostDefinition vhost{queue.vhost, catalog.vhost(queue.vhost)->name};
-  if (queue.owner != self_ && !queue.mirrored_by(self_)) {
+  if (!queue.is_stored_on(self_)) {
     vhost = {kOtherNodesVhost, std::string(kOtherNodesVhostName)};
     entry.vhost = kOtherNodesVhost;
     entry.name = std::to_string(queue.ref.id.value);

@@ -231,7 +231,22 @@ TEST_CASE_FIXTURE(Candidate, "a damaged winner merges the intact copy, and a dam
   election.on(kSecond, copy_at(9, Trust::damaged));
   REQUIRE(answer(kThird, intact) == Outcome::won_with_damage);
   CHECK(election.merge_sources({catalog, queue, source.queue.messages(), own, absences}) ==
-        std::vector<MergeSource>{{kSecond, 50}, {kThird, 0}});
+        std::vector<MergeSource>{{kSecond, broker::PositionSet::all_from(50)}, {kThird}});
+}
+
+TEST_CASE_FIXTURE(Candidate, "a winner waits briefly for a copy that has missed an earlier election, and merges it") {
+  queue.retained.edit().unmerged = {{kThird, Epoch(1), 4, {7, 9}}};
+  const auto sources = [&] { return election.merge_sources({catalog, queue, source.queue.messages(), own, absences}); };
+  REQUIRE(answer(kSecond, copy_at(10)) == Outcome::open);
+  SUBCASE("it is ahead of the winner of that election") {
+    CHECK(answer(kThird, copy_at(5, Trust::unverified, 1)) == Outcome::won);
+    CHECK(sources() == std::vector<MergeSource>{{kThird, broker::PositionSet::from_ranges({{7, 9}})}});
+  }
+  SUBCASE("it is not") {
+    CHECK(answer(kThird, copy_at(4, Trust::unverified, 1)) == Outcome::won);
+    CHECK(sources().empty());
+  }
+  SUBCASE("it stays silent") { CHECK(wait(Election::kShortWait_ms) == Outcome::won); }
 }
 
 TEST_CASE_FIXTURE(Candidate, "a candidate that has withdrawn asks for a new epoch, and wins no more") {

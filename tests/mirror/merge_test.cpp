@@ -95,7 +95,7 @@ TEST_CASE_FIXTURE(Merging, "a merge fills the holes of a chunk from several copi
 TEST_CASE_FIXTURE(Merging, "a merge leaves out removed and divergent messages, and those of a discarded generation") {
   readable[kSecond] = {1, 2, 3, broker::first_position(kQueue.epoch)};
   reserved.append(3, 3);
-  CHECK(run({{kSecond, 2}}) == 1);
+  CHECK(run({{kSecond, broker::PositionSet::all_from(2)}}) == 1);
   CHECK(mirror.positions().ranges() == Ranges{{2, 2}});
 }
 

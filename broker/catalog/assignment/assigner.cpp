@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/features.hpp"
 #include "base/limits.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/member_commands.hpp"
@@ -79,6 +80,20 @@ void settle_move(const Catalog& catalog, QueueAssignment& assignment) {
     return;
   }
   drop(assignment, std::exchange(move, {}).from);
+}
+
+// The catalog sees no messages, so it cannot know whether a node that loses its place has the last copy of one. A
+// member needs no such care: it leaves only when its owner proposes that.
+RetainedCopies retained_after(const Catalog& catalog, const QueueDefinition& queue, const QueueAssignment& next) {
+  RetainedCopies copies = *queue.retained;
+  if (catalog.feature_level() >= kRetainedCopies.level && queue.survives_restart() && !queue.has_members()) {
+    copies.former_mirrors.push_back(queue.owner);
+    std::ranges::copy(queue.mirrors, std::back_inserter(copies.former_mirrors));
+  }
+  std::erase_if(copies.former_mirrors, [&](NodeId node) {
+    return node == next.owner || contains(next.mirrors, node) || catalog.node(node) == nullptr;
+  });
+  return copies;
 }
 
 }  // namespace
@@ -180,6 +195,8 @@ void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
   QueueDefinition& definition = queue.definition;
   if (!definition.has_members()) settle_move(catalog_, assignment);
   const bool is_same_move = std::exchange(definition.move, assignment.move) == assignment.move;
+  if (RetainedCopies copies = retained_after(catalog_, definition, assignment); copies != *definition.retained)
+    definition.retained.edit() = std::move(copies);
   if (definition.owner != assignment.owner) bump_epoch(queue, assignment.owner);
   if (definition.mirrors == assignment.mirrors && definition.in_sync == assignment.in_sync && is_same_move) return;
   // A mirror that leaves the in-sync set within an epoch misses later messages of that epoch. If a forced recovery
@@ -198,6 +215,16 @@ void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
   // A sync that an operator has requested ends when all mirrors are in sync.
   definition.syncing &= definition.in_sync.size() < definition.mirrors.size();
   ++definition.mirrors_version;
+}
+
+void Catalog::Assigner::set_retained(QueueRecord& queue, RetainedCopies copies) {
+  QueueDefinition& definition = queue.definition;
+  std::erase_if(copies.former_mirrors, [this](NodeId node) { return catalog_.node(node) == nullptr; });
+  std::erase_if(copies.unmerged, [this](const UnmergedCopy& copy) { return catalog_.node(copy.node) == nullptr; });
+  definition.retained = {};
+  if (!copies.empty()) definition.retained.edit() = std::move(copies);
+  ++definition.mirrors_version;
+  changes_.push_back(MirrorsChanged{definition.ref.id, definition.mirrors, definition.in_sync, definition.syncing});
 }
 
 void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
@@ -219,9 +246,11 @@ void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
 
 void Catalog::Assigner::concede(QueueRecord& queue, NodeId to) {
   const NodeId from = queue.definition.owner;
-  // The best copy of a classic queue may be that of a former mirror, which keeps it only while the queue has mirrors.
+  // The best copy of a classic queue may be that of a former mirror. Unless that is retained, it is kept only while the
+  // queue has mirrors.
   const bool is_mirror = queue.definition.mirrored_by(to);
-  const bool may_have_copy = is_mirror || (!queue.definition.has_members() && !queue.definition.mirrors.empty());
+  const bool is_kept = queue.definition.retained->has(to) || !queue.definition.mirrors.empty();
+  const bool may_have_copy = is_mirror || (!queue.definition.has_members() && is_kept);
   // The winner may have dropped its copy since its answer, even if it is a mirror again by now.
   const bool is_outdated = queue.definition.unmirrored_epoch == queue.definition.ref.epoch;
   if (!may_have_copy || is_outdated || contains(queue.definition.group->joining, to) || !catalog_.node_running(to) ||
@@ -259,6 +288,9 @@ void Catalog::Assigner::remove_node(NodeId node, NodeExit reason) {
     return !definition.mirrors.empty() && (definition.owner == node || contains(definition.mirrors, node));
   };
   for (QueueRecord* queue : queues(held)) remove_node(*queue, node, reason);
+  if (reason != NodeExit::removal) return;
+  const auto retains = [&](const QueueRecord& queue) { return queue.definition.retained->has(node); };
+  for (QueueRecord* queue : queues(retains)) set_retained(*queue, *queue->definition.retained);
 }
 
 // A queue that stays with the node for lack of a successor is left to remove_node(). It would otherwise be selected by

@@ -29,6 +29,8 @@ class Catalog::Assigner {
   // Sets owner, mirrors, in-sync set and move, and reports the changes. A new owner begins a new epoch. The move of a
   // classic queue ends here if it is complete or impossible.
   void apply(QueueRecord& queue, QueueAssignment assignment);
+  // Sets the retained copies, without those on nodes that have been removed, and reports the change.
+  void set_retained(QueueRecord& queue, RetainedCopies copies);
   // The owner has found a better copy than its own on this node, which becomes the owner (docs/internals/election.md).
   // If that node cannot take over any more, the owner gets a new epoch instead, and so holds another election.
   void concede(QueueRecord& queue, NodeId to);

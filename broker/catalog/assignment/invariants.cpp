@@ -24,6 +24,9 @@ void check_mirrors(const Catalog& catalog, const QueueDefinition& queue) {
     WARREN_CHECK(node->running || queue.has_members() || !catalog.node_running(queue.owner),
                  "the mirrors of a classic queue run while its owner does");
   }
+  for (const NodeId node : queue.retained->former_mirrors)
+    WARREN_CHECK(!queue.has_copy_on(node) && std::ranges::count(queue.retained->former_mirrors, node) == 1,
+                 "a former mirror has no other place");
   WARREN_CHECK(is_subset(queue.in_sync, queue.mirrors), "the in-sync set consists of mirrors");
   WARREN_CHECK(queue.mirrors.empty() || queue.mirrors_version != 0, "a list of mirrors has a version");
   WARREN_CHECK(!queue.syncing || queue.in_sync.size() < queue.mirrors.size(), "a request to sync ends with its work");

@@ -47,14 +47,16 @@ std::string_view lost_protection(const Catalog& catalog, const QueueDefinition& 
 
 // Whether the owner of a classic queue may be a candidate that still waits for a better copy. A conversion would make
 // it the only member, which wins at once. The catalog does not see elections, but a restart empties the in-sync set,
-// and only a winner fills it again. Without any mirror, the better copy can only be on a node that is down.
+// and only a winner fills it again. Without any mirror, the better copy can only be a retained one, or on a node that
+// is down.
 bool may_await_better_copy(const Catalog& catalog, const QueueDefinition& queue) {
   if (queue.has_members() || queue.ref.epoch == kFirstEpoch || !queue.in_sync.empty()) return false;
   bool is_any_down = false;
   catalog.for_each_node([&](const NodeDefinition& node) {
     is_any_down |= !node.running && node.incarnation != 0 && node.kind != NodeKind::witness;
   });
-  return !queue.mirrors.empty() || (is_any_down && catalog.has_mirror_policy(queue.ref.id));
+  return !queue.mirrors.empty() || !queue.retained->former_mirrors.empty() ||
+         (is_any_down && catalog.has_mirror_policy(queue.ref.id));
 }
 
 CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queue, QueueType type) {

@@ -63,7 +63,13 @@ CheckError check_move(const Catalog& catalog, const QueueDefinition& queue, cons
                              obstacle);
 }
 
+bool may_have_lost_messages(const QueueDefinition& queue, NodeId node) {
+  return std::ranges::any_of(queue.retained->unmerged,
+                             [&](const UnmergedCopy& copy) { return copy.node == node && !copy.stamp_epoch; });
+}
+
 bool needs_node(const Catalog& catalog, const QueueDefinition& queue, NodeId node) {
+  if (may_have_lost_messages(queue, node)) return true;
   if (queue.exclusive() || !queue.has_copy_on(node)) return false;
   if (queue.has_members()) return true;
   // The messages of a transient queue are gone with the process of its owner.

@@ -32,4 +32,7 @@ bool needs_node(const Catalog& catalog, const QueueDefinition& queue, NodeId nod
 // decommissioned.
 CheckError check_dispensable(const Catalog& catalog, const NodeDefinition& node);
 
+// Whether the queue has continued with a damaged copy while this node was away, and has not merged its copy yet.
+bool may_have_lost_messages(const QueueDefinition& queue, NodeId node);
+
 }  // namespace warren::broker

@@ -28,6 +28,15 @@ Catalog::ApplyResult Catalog::execute(const SetInSync& command) {
   return applied;
 }
 
+// No effect if the proposal refers to older mirrors: the replacement of a released copy may have failed since.
+Catalog::ApplyResult Catalog::execute(const SetRetained& command) {
+  CatalogChanges applied;
+  QueueRecord* queue = topology_.queue(command.queue.id);
+  if (queue != nullptr && queue->definition.mirrors_version == command.mirrors_version)
+    Assigner(*this, applied.changes).set_retained(*queue, command.copies);
+  return applied;
+}
+
 Catalog::ApplyResult Catalog::execute(const TransferOwner& command) {
   CatalogChanges applied;
   QueueRecord* queue = topology_.queue(command.queue);

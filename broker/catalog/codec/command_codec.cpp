@@ -231,6 +231,14 @@ void fields(IsCommand<ChangeMembers> auto& command, auto& visit) {
   visit.number(5, command.node.value);
 }
 
+void fields(IsCommand<SetRetained> auto& command, auto& visit) {
+  visit.number(1, command.queue.id.value);
+  visit.number(2, command.queue.epoch.value);
+  visit.number(3, command.mirrors_version);
+  visit.numbers(4, command.copies.former_mirrors, limits::kNodesMax);
+  visit.records(5, command.copies.unmerged, limits::kNodesMax);
+}
+
 void fields(IsCommand<SetNodeHealth> auto& command, auto& visit) {
   visit.number(1, command.node.value);
   visit.number(2, command.incarnation);
@@ -367,6 +375,7 @@ constexpr CommandTag tag_of(const ClearParameter&) { return CommandTag::clear_pa
 constexpr CommandTag tag_of(const SetPartitions&) { return CommandTag::set_partitions; }
 constexpr CommandTag tag_of(const MoveSlots&) { return CommandTag::move_slots; }
 constexpr CommandTag tag_of(const EndHandOver&) { return CommandTag::end_hand_over; }
+constexpr CommandTag tag_of(const SetRetained&) { return CommandTag::set_retained; }
 constexpr CommandTag tag_of(const VetoDeletion&) { return CommandTag::veto_deletion; }
 constexpr CommandTag tag_of(const MoveQueue&) { return CommandTag::move_queue; }
 constexpr CommandTag tag_of(const StartRebalance&) { return CommandTag::start_rebalance; }

@@ -148,6 +148,12 @@ void fields(IsOne<MemberGroup> auto& group, Visitor& visit) {
   visit.number(32, group.vacant_seats);
 }
 
+template <class Visitor>
+void fields(IsOne<RetainedCopies> auto& copies, Visitor& visit) {
+  visit.numbers(46, copies.former_mirrors, limits::kNodesMax);
+  visit.records(47, copies.unmerged, limits::kNodesMax);
+}
+
 void sparse_fields(const auto& sparse, CatalogFieldWriter& visit) { fields(*sparse, visit); }
 void sparse_fields(auto& sparse, CatalogFieldReader& visit) {
   auto read = *sparse;
@@ -209,6 +215,7 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.flag(43, queue.move.takes_over);
   visit.number(44, queue.last_synced_version);
   visit.number(45, queue.unmirrored_epoch.value);
+  sparse_fields(queue.retained, visit);
 }
 
 // Writes the type plus one; zero means none.

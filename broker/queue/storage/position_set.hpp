@@ -22,6 +22,8 @@ class PositionSet {
   PositionSet() = default;
   // Accepts ranges in any order, also if they touch or overlap.
   static PositionSet from_ranges(std::vector<PositionRange> ranges);
+  // Returns every position from `first` on that a message can have.
+  static PositionSet all_from(Position first) { return from_ranges({{first, ~Position{0} >> 1}}); }
 
   // Requires: all positions in the set are below `first`.
   void append(Position first, Position last);
@@ -32,9 +34,12 @@ class PositionSet {
   std::uint64_t count() const;
   // Returns the positions that `other` does not have.
   PositionSet without(const PositionSet& other) const;
+  // Returns the positions that `other` has too.
+  PositionSet within(const PositionSet& other) const { return without(without(other)); }
   // Returns the positions below `end`.
   PositionSet below(Position end) const;
   const std::vector<PositionRange>& ranges() const { return ranges_; }
+  friend bool operator==(const PositionSet&, const PositionSet&) = default;
 
  private:
   std::vector<PositionRange> ranges_;

@@ -47,7 +47,7 @@ raft::EntryType entry_type_of(const broker::Command& command) {
   if (const auto* deletion = std::get_if<DeleteOwnedQueue>(&command))
     return deletion->cause == DeletionCause::request ? kDefinitions : kTopology;
   const bool topology = is_one_of<DeleteExclusiveQueues, SetInSync, ChangeMembers, TransferOwner, SyncMirrors,
-                                  ReassignMirrors, EndHandOver, VetoDeletion>(command);
+                                  ReassignMirrors, EndHandOver, VetoDeletion, SetRetained>(command);
   return topology ? kTopology : kDefinitions;
 }
 

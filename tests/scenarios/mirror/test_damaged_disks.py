@@ -10,6 +10,7 @@ import pytest
 
 from tests.support.backlogs import PAGED
 from tests.support.clients import PERSISTENT
+from tests.support.doctor import find
 from tests.support.mirrored import (
     await_equal_copies,
     declared,
@@ -61,6 +62,10 @@ def await_repair(cluster, nodes):
 def check_contents(node, bodies):
     for queue in (MIRRORED, QUORUM):
         assert drained(node, queue) == bodies, f"the messages of {queue}"
+    check_stream(node, bodies)
+
+
+def check_stream(node, bodies):
     channel = node.channel()
     channel.call("basic.qos", prefetch_count=1000)
     channel.consume(STREAM, arguments={"x-stream-offset": "first"})
@@ -68,6 +73,10 @@ def check_contents(node, bodies):
         delivery = channel.expect("basic.deliver")
         assert delivery.body == body, "the next message of the stream"
         channel.send("basic.ack", delivery_tag=delivery.delivery_tag)
+
+
+def queues_retained_on(node, asked):
+    return {name for name, nodes in asked.queues(columns=("name", "retained_nodes")) if node.name in (nodes or [])}
 
 
 def crash_all(nodes):
@@ -257,6 +266,33 @@ def test_a_damaged_owner_without_a_mirror_in_sync_merges_the_copies(cluster):
         node.await_serving()
     await_equal_copies(a, 3)
     assert drained(b) == OLD + NEW, "the messages"
+
+
+def test_a_node_that_has_missed_an_election_brings_its_messages_back(cluster):
+    """Two nodes serve from old copies. When the third one returns, every queue gets what only that one has, and nothing acked."""
+    a, b, c = nodes = with_queues(cluster, "cluster_down_after = 3000\n")  # longer than the snapshot takes
+    c.kill()
+    cluster.await_running(a, b)
+    fill_all(a, OLD)  # so b has stored that c is down
+    b.freeze()
+    take_snapshot(b)
+    b.thaw()
+    fill_all(a, NEW)
+    crash_all([a, b])
+    return_to_snapshot(b)
+    for node in (b, c):
+        node.launch()
+    cluster.await_running(b.await_serving(), c.await_serving())
+    wait_for(lambda: queues_retained_on(a, b) == set(QUEUES), what="the copies of a are retained")
+    assert drained(b, QUORUM) == OLD, "the messages without a"
+    assert find(b, "copy_not_merged"), "the report of doctor"
+
+    a.start()
+    wait_for(lambda: not queues_retained_on(a, b), what="they are merged")
+    await_repair(cluster, nodes)
+    assert drained(b, QUORUM) == NEW, "the messages of the quorum queue"
+    assert drained(b, MIRRORED) == OLD + NEW, "the messages of the mirrored queue"
+    check_stream(b, OLD + NEW)
 
 
 def test_a_corrupt_chunk_is_repaired_when_it_is_read(cluster):

@@ -67,11 +67,13 @@ def test_a_paused_mirror_keeps_its_copy_until_its_successor_has_one(cluster):
     await_mirrors(a, "a", spare.short, "")
     mirror.thaw_and_rejoin()
     await_mirrors(mirror, "a", spare.short, "")
+    assert a.rows("list_queues", "retained_nodes") == [{"retained_nodes": [mirror.name]}], "the listing"
     a.kill()
     cluster.await_running(mirror, spare)
     mirror.ctl("forget_cluster_node", "--accept-loss", a.name)
     wait_for(lambda: queue_nodes(mirror)[0] == mirror.short, what="the former mirror owns the queue")
     assert drained(mirror) == OLD + large, "the messages"
+    assert "a mirror that was not in sync" not in spare.log(), "a false report of a loss"
 
 
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM], ids=["crash", "stop"])

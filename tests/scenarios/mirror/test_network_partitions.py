@@ -8,6 +8,7 @@ import pytest
 from tests.support.amqp.expectations import Timeout
 from tests.support.clients import PERSISTENT, confirming
 from tests.support.cluster import SHORT_WAIT
+from tests.support.doctor import follow
 from tests.support.events import Listener
 from tests.support.load import History, Publisher
 from tests.support.mirrored import (
@@ -182,6 +183,16 @@ def test_divergent_messages_survive_restarts(cluster):
     await_divergent(a, len(AT_B))
     policy(a, ha_sync_mode="automatic")
     check_all_messages((a, b), (AT_A, AT_B), (b,))
+
+
+def test_divergent_messages_are_given_up_with_their_queue(cluster):
+    """The remedy of doctor for divergent messages that nobody needs announces their loss, and ends their wait."""
+    a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT), max_length=len(AT_A), overflow="reject-publish")
+    with cut((a, b)):
+        publish_on_each_side(([a], [b]), (AT_A, AT_B))
+    cluster.await_running(a, b)
+    follow(a, "divergent_messages", 1, loses=True)
+    wait_for(lambda: f"{len(AT_B)} dropped" in b.log(), what="the loss is logged")
 
 
 @pytest.mark.checklist("mirroring", 6)

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "broker/catalog/codec/catalog_snapshot.hpp"
 #include "tests/broker/session/surroundings.hpp"
 
 namespace warren::ownership_test {
@@ -43,6 +44,28 @@ TEST_CASE("unchanged, deleted and renamed queues have not moved") {
   OwnershipFixture after("other");
   after.apply(broker::DeleteQueue{after.a.id});
   CHECK(owner_changes(ownership_of(before.catalog), after.catalog).empty());
+}
+
+TEST_CASE("a later catalog of another history is recognised by a queue that it never had, or by an epoch") {
+  OwnershipFixture before;
+  const auto disowned_by = [&](const OwnershipFixture& later) {
+    broker::CatalogImage image;
+    REQUIRE(image.read_snapshot(broker::catalog_snapshot(later.catalog)));
+    const broker::QueueDefinition* queue = find_disowned_queue(before.catalog, image, NodeId(2));
+    return queue == nullptr ? std::string() : queue->name;
+  };
+  OwnershipFixture after;
+  after.apply(broker::DeleteQueue{after.c.id});
+  CHECK(disowned_by(after).empty());
+  CHECK(disowned_by(OwnershipFixture("other")) == "c");
+  SUBCASE("a queue") {
+    before.declare_queue("new", NodeId(2), true);
+    CHECK(disowned_by(after) == "new");
+  }
+  SUBCASE("an epoch") {
+    before.apply(broker::TransferOwner{before.a.id, before.a.epoch, NodeId(1)});
+    CHECK(disowned_by(after) == "a");
+  }
 }
 
 }  // namespace warren::ownership_test

@@ -470,4 +470,22 @@ TEST_CASE("the last copy of a queue does not leave when the other members are re
   CHECK(world.queue().group->leaving.empty());
 }
 
+TEST_CASE("a mirror that loses its place is retained until it has one again, is released, or its node is removed") {
+  MembersFixture f(QueueType::classic);
+  PolicyDefinition policy;
+  policy.name = policy.pattern = "q";
+  policy.definition.set("ha-mode", "all");
+  f.apply(SetPolicy{"/", policy});
+  f.start('c');  // A node that starts becomes a mirror at once, without a later ReassignMirrors.
+  REQUIRE(f.queue().mirrored_by(node_id('c')));
+  const SetRetained outdated{f.queue().ref, f.queue().mirrors_version};
+  f.kill('c');
+  f.apply(outdated);
+  CHECK(f.queue().retained->former_mirrors == std::vector{node_id('c')});
+  SUBCASE("it returns") { f.start('c'); }
+  SUBCASE("it is released") { f.apply(SetRetained{f.queue().ref, f.queue().mirrors_version}); }
+  SUBCASE("it is removed") { f.apply(RemoveNode{node_id('c')}); }
+  CHECK(f.queue().retained->empty());
+}
+
 }  // namespace warren::broker

@@ -1,0 +1,224 @@
+#include "mirror/retained_copies.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <utility>
+#include <variant>
+
+#include "broker/catalog/assignment/mirror_spec.hpp"
+#include "mirror/replicator.hpp"
+
+namespace warren::mirror {
+
+using broker::PositionRange;
+using broker::PositionSet;
+using broker::UnmergedCopy;
+
+namespace {
+
+constexpr Instant kRepeatProposalAfter_ms = 5000;
+constexpr Instant kAskUnmergedEach_ms = 1000;
+// A release that waits for a disk looks again after this time.
+constexpr Instant kAwaitDisk_ms = 20;
+
+broker::Stamp stamp_of(const UnmergedCopy& copy) { return {copy.stamp_epoch, copy.stamp_batch}; }
+
+std::vector<PositionRange> gaps_of(const UnmergedCopy& copy) {
+  std::vector<PositionRange> gaps;
+  for (std::size_t at = 0; at + 1 < copy.gaps.size(); at += 2) gaps.push_back({copy.gaps[at], copy.gaps[at + 1]});
+  return gaps;
+}
+
+// The record of a queue has room for only a few gaps, so those with the fewest messages between them are joined. A
+// merge may bring such messages back after they were acked.
+std::vector<Position> joined_gaps(const std::vector<PositionRange>& gaps) {
+  if (gaps.empty()) return {};
+  std::vector<PositionRange> between;
+  for (std::size_t at = 1; at < gaps.size(); ++at) between.push_back({gaps[at - 1].last, gaps[at].first});
+  std::ranges::stable_sort(between, std::greater{}, [](const PositionRange& one) { return one.last - one.first; });
+  between.resize(std::min(between.size(), UnmergedCopy::kGapsMax - 1));
+  std::vector<Position> bounds{gaps.front().first, gaps.back().last};
+  for (const PositionRange& one : between) bounds.insert(bounds.end(), {one.first, one.last});
+  std::ranges::sort(bounds);
+  return bounds;
+}
+
+// Returns the positions of former epochs at which the winner may lack confirmed messages.
+std::vector<PositionRange> find_gaps(const broker::QueueMessages& messages, bool has_damage) {
+  const PositionSet lacking =
+      PositionSet::all_from(1).below(broker::first_position(messages.ref().epoch)).without(messages.positions());
+  std::vector<PositionRange> gaps = lacking.ranges();
+  // An undamaged copy can have lost only its last writes. Its other gaps are removed messages.
+  if (!has_damage && gaps.size() > UnmergedCopy::kGapsMax)
+    gaps.erase(gaps.begin(), gaps.end() - UnmergedCopy::kGapsMax);
+  return gaps;
+}
+
+// Whether the policy wants a mirror, even if only on a node that is down.
+bool wants_mirror(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  using Mode = broker::MirrorSpec::Mode;
+  if (!catalog.has_mirror_policy(queue.ref.id)) return false;
+  const broker::MirrorSpec spec = broker::mirror_spec(catalog, catalog.policy_of(queue.ref.id).get());
+  if (spec.mode == Mode::exactly) return spec.count > 1;
+  return spec.mode == Mode::all || std::ranges::any_of(spec.nodes, [&](NodeId node) { return node != queue.owner; });
+}
+
+// A node that is away stays listed: its release would free no disk, and it usually gets its place back.
+bool is_replaced(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId node) {
+  if (queue.mirrors.empty()) return !wants_mirror(catalog, queue);
+  return queue.in_sync.size() == queue.mirrors.size() && catalog.node_reachable(node);
+}
+
+}  // namespace
+
+// ---- elections ----
+
+broker::RetainedCopies with_unmerged(const broker::QueueDefinition& queue, std::span<const NodeId> nodes,
+                                     const broker::CopyState& own, const broker::QueueMessages& messages) {
+  const bool has_damage = own.trust == broker::Trust::damaged;
+  const broker::Stamp stamp = has_damage ? broker::Stamp() : own.stamp;
+  broker::RetainedCopies copies = *queue.retained;
+  for (const NodeId node : nodes) {
+    auto copy = std::ranges::find(copies.unmerged, node, &UnmergedCopy::node);
+    if (copy == copies.unmerged.end())
+      copy = copies.unmerged.insert(copy, {node});
+    else if (!has_damage && stamp >= stamp_of(*copy))
+      continue;  // The copy has got nothing since the earlier election, so the new gaps are removed messages.
+    std::vector<PositionRange> gaps = gaps_of(*copy);
+    std::ranges::copy(find_gaps(messages, has_damage), std::back_inserter(gaps));
+    *copy = {node, stamp.epoch, stamp.batch, joined_gaps(PositionSet::from_ranges(std::move(gaps)).ranges())};
+  }
+  return copies;
+}
+
+std::optional<MergeSource> merge_source_of(const UnmergedCopy& copy, const broker::CopyState& state) {
+  if (copy.stamp_epoch && state.stamp <= stamp_of(copy)) return std::nullopt;
+  return MergeSource{copy.node, PositionSet::from_ranges(gaps_of(copy))};
+}
+
+bool ProposalTimer::is_due(const broker::QueueDefinition& queue, Instant now) {
+  if (mirrors_version_ == queue.mirrors_version && now < repeats_at_) return false;
+  mirrors_version_ = queue.mirrors_version;
+  repeats_at_ = now + kRepeatProposalAfter_ms;
+  return true;
+}
+
+// ---- a serving owner ----
+
+bool CopyRelease::on(NodeId from, const ReplicationBody& reply, const Now& now) {
+  if (examination_ == nullptr || examination_->copy.node != from) return false;
+  if (const auto* answer = std::get_if<StampResponse>(&reply)) examination_->state = answer->copy;
+  if (!examination_->merge) return true;
+  if (const auto* positions = std::get_if<MirrorPositions>(&reply)) examination_->merge->on(from, *positions);
+  if (const auto* messages = std::get_if<RepairResponse>(&reply)) examination_->merge->on(from, *messages, now);
+  return true;
+}
+
+void CopyRelease::on_peer_changed(NodeId node) {
+  if (examination_ != nullptr && examination_->copy.node == node) examination_.reset();
+}
+
+std::vector<broker::QueuedMessage> CopyRelease::step(const ServingOwner& owner, Instant now,
+                                                     std::vector<OutboundReplication>& outbound,
+                                                     broker::OwnerProposals proposals) {
+  const broker::QueueDefinition& queue = owner.queue;
+  deadline_ = kNever;
+  std::erase_if(merged_, [&](NodeId node) { return !queue.retained->is_unmerged(node); });
+  if (!needs_election_) choose_copy(owner);
+  if (examination_ != nullptr)
+    if (std::vector<broker::QueuedMessage> batch = examine(owner, now, outbound); !batch.empty()) return batch;
+
+  const bool releases_merged = !merged_.empty() && are_merged_messages_safe(owner, now);
+  const auto is_spare = [&](NodeId node) { return is_replaced(owner.catalog, queue, node); };
+  if (!needs_election_ && !releases_merged && std::ranges::none_of(queue.retained->former_mirrors, is_spare)) return {};
+  const bool is_due = proposal_.is_due(queue, now);
+  deadline_ = std::min(deadline_, proposal_.repeats_at());
+  if (!is_due) return {};
+  // The next epoch would not know which copies are merged already, so their release comes first.
+  if (needs_election_ && !releases_merged) {
+    proposals.add(broker::TransferOwner{queue.ref.id, queue.ref.epoch, NodeId(), true});
+    return {};
+  }
+  broker::RetainedCopies rest = *queue.retained;
+  std::erase_if(rest.former_mirrors, is_spare);
+  if (releases_merged) std::erase_if(rest.unmerged, [&](const auto& copy) { return contains(merged_, copy.node); });
+  proposals.add(broker::SetRetained{queue.ref, queue.mirrors_version, std::move(rest)});
+  return {};
+}
+
+void CopyRelease::choose_copy(const ServingOwner& owner) {
+  const std::vector<UnmergedCopy>& copies = owner.queue.retained->unmerged;
+  if (examination_ != nullptr && std::ranges::count(copies, examination_->copy) != 0) return;
+  const auto next = std::ranges::find_if(copies, [&](const UnmergedCopy& copy) {
+    return !contains(merged_, copy.node) && owner.catalog.node_reachable(copy.node);
+  });
+  examination_ = next == copies.end() ? nullptr : std::make_unique<Examination>(Examination{*next});
+}
+
+std::vector<broker::QueuedMessage> CopyRelease::examine(const ServingOwner& owner, Instant now,
+                                                        std::vector<OutboundReplication>& outbound) {
+  auto& [copy, asks_at, state, merge] = *examination_;
+  if (!state && copy.node != owner.queue.owner) {
+    if (asks_at <= now) {
+      outbound.push_back({copy.node, {owner.queue.ref, StampRequest{}}});
+      asks_at = now + kAskUnmergedEach_ms;
+    }
+    deadline_ = asks_at;
+    return {};
+  }
+  if (!merge) {
+    std::optional<MergeSource> source = state ? merge_source_of(copy, *state) : std::nullopt;
+    if (!source) {
+      end_examination(now);
+      return {};
+    }
+    source->wanted = source->wanted.without(appended_);
+    merge.emplace(owner.queue.ref, owner.queue.owner, std::vector{*std::move(source)}, last_id_);
+  }
+  switch (merge->step({owner.messages, owner.reserved, false}, now, outbound)) {
+    case Merge::Outcome::open: deadline_ = merge->deadline(); return {};
+    case Merge::Outcome::complete: end_examination(now); return {};
+    case Merge::Outcome::timed_out:
+      examination_.reset();
+      deadline_ = now;
+      return {};
+    case Merge::Outcome::has_batch: break;
+  }
+  if (owner.queue.type != broker::QueueType::stream) {
+    needs_election_ = true;
+    examination_.reset();
+    return {};
+  }
+  deadline_ = owner.may_append ? now + 1 : now + kAwaitDisk_ms;
+  if (!owner.may_append) return {};
+  std::vector<broker::QueuedMessage> batch = merge->take_batch();
+  std::vector<PositionRange> positions = appended_.ranges();
+  for (const broker::QueuedMessage& queued : batch) positions.push_back({queued.position, queued.position});
+  appended_ = PositionSet::from_ranges(std::move(positions));
+  return batch;
+}
+
+void CopyRelease::end_examination(Instant now) {
+  merged_.push_back(examination_->copy.node);
+  merged_end_.reset();
+  examination_.reset();
+  deadline_ = now;  // for the next copy
+}
+
+// Until the merged messages are on this disk and on the in-sync mirrors, the next owner may lack them again.
+bool CopyRelease::are_merged_messages_safe(const ServingOwner& owner, Instant now) {
+  const Replicator* replicator = owner.replicator;
+  if (!merged_end_) merged_end_ = {owner.last_write, replicator == nullptr ? 0 : replicator->last_batch_index()};
+  if (owner.durable_write < merged_end_->write) {
+    deadline_ = std::min(deadline_, now + kAwaitDisk_ms);
+    return false;
+  }
+  const auto lacks_them = [&](const MirrorProgress& one) {
+    return one.in_sync && !one.is_offline && !one.is_unmerged &&
+           (!one.has_caught_up() || one.durable_batch() < merged_end_->batch);
+  };
+  return replicator == nullptr || std::ranges::none_of(replicator->mirrors(), lacks_them);
+}
+
+}  // namespace warren::mirror
