@@ -178,7 +178,7 @@ void ClusterChecks::check_disk_of_ram_node(const Member& member, const shard::Re
     if (entity.type == EntityType::vhost || !exists_in(stored, entity)) continue;
     if (entity.type != EntityType::queue) return fail(entity.name);
     const broker::QueueDefinition* queue = stored.find_queue(stored.find_vhost("/")->id, entity.name);
-    if (queue->owner != self && !queue->mirrored_by(self)) fail(entity.name);
+    if (!queue->is_stored_on(self)) fail(entity.name);
   }
 }
 
@@ -280,17 +280,10 @@ void ClusterChecks::check_exclusive_queue(const Member& any, const Entity& queue
     sim_.fail("an exclusive queue lives as long as its connection", "{} is gone", queue.name);
 }
 
-void ClusterChecks::check_messages() {
-  for (std::size_t number = 0; number < publishes_.size(); ++number) {
-    const Publish& publish = publishes_[number];
-    if (!publish.confirmed || publish.acked || publish.seen || publish.may_be_lost) continue;
-    const bool is_declared_again = publish.is_divergent && abandoned_queues_.contains(publish.queue);
-    if (lost_queues_.contains(publish.queue) && !is_declared_again) continue;
-    const std::optional<std::size_t> target = entities_[publish.queue].dead_letters;
-    // Dead letters of transient messages are published once, without a confirm.
-    if (target && (publish.transient || lost_queues_.contains(*target))) continue;
-    sim_.fail("a confirmed message is not lost", "message {} of {} is gone", number, entities_[publish.queue].name);
-  }
+bool ClusterChecks::has_ended_with_queue(const Publish& publish) const {
+  const bool is_declared_again = publish.is_divergent && abandoned_queues_.contains(publish.queue);
+  const std::optional<std::size_t> target = entities_[publish.queue].dead_letters;
+  return (lost_queues_.contains(publish.queue) && !is_declared_again) || (target && lost_queues_.contains(*target));
 }
 
 }  // namespace warren::sim::multi_node

@@ -53,7 +53,6 @@ struct Publish {
   bool acked = false;  // a client acked it, or received it without acks
   bool seen = false;
   bool transient = false;
-  bool may_be_lost = false;   // MirrorChecks allows its loss
   bool is_divergent = false;  // persistent, and confirmed by a generation that was abandoned
   std::uint64_t sender = 0;   // connection of a client
   Epoch epoch = {};           // of the queue, as the client's node knew it
@@ -61,6 +60,11 @@ struct Publish {
   // flag.
   std::uint64_t dead_letter_got_in = 0;
   bool dead_letter_marked = false;
+  // Facts for the LossJudge.
+  bool has_outlived_holders = false;         // every process that had to keep it in memory has ended
+  bool is_of_losing_side = false;            // published or confirmed in a generation that was abandoned
+  bool precedes_unsynced_promotion = false;  // later its owner was removed while no mirror was in sync
+  bool is_unknown_to_recovery = false;       // force_boot ran on a node that had missed changes of its queue
 };
 
 // Stands for the generation of a node that others have replaced as the owner of a queue, and that does not know it yet.
@@ -97,6 +101,7 @@ class ClusterChecks {
   void check_disc_node_alive(const Member& by, Micros disc_seen_at);
   // An operator asked to remove the node: its queues may be deleted, now or later.
   void on_leaving(NodeId node) { leaving_.insert(node); }
+  bool is_leaving(NodeId node) const { return leaving_.contains(node); }
 
   // An operator has erased or discarded the data directory of the node.
   void on_data_erased(NodeId node) { erased_.insert(node); }
@@ -108,7 +113,8 @@ class ClusterChecks {
 
   // Requires: all live nodes have the same catalog.
   void check_definitions(const Member& any);
-  void check_messages();
+  // Whether its queue, or the target of its dead letter, is gone. False before check_definitions().
+  bool has_ended_with_queue(const Publish& publish) const;
   // Whether what this generation of the log has committed may be lost.
   static bool is_abandoned(std::uint64_t generation, const Member& any);
   // The port of this running node has refused connections for so long that its process may count as ended.

@@ -69,7 +69,7 @@ void World::check_end_of_mix() {
   slow_clients_ = 0;
   if (!sim_.failed() && mix_ == Mix::mirrors) check_mirrors_at_end();
   if (!sim_.failed()) drain_queues();
-  if (!sim_.failed()) checks_.check_messages();
+  if (!sim_.failed()) losses_.check_end();
 }
 
 DiskSettings World::quick_disk() const {
@@ -139,11 +139,8 @@ bool World::force_recovery() {
   ++checks_.counts["forced recoveries"];
   sim_.log("{}: forced recovery requested", best->identity.name);
   if (mix_ == Mix::membership) checks_.on_majority_lost(best->shard->catalog());
-  if (mix_ == Mix::mirrors) mirrors_.allow_loss_of_unknown(best->shard->catalog());
-  if (delays_) delays_->excuse();
-  if (streams_) streams_->excuse();
-  if (links_) links_->excuse();
-  if (swarm_) swarm_->excuse();
+  if (mix_ == Mix::mirrors) mirrors_.on_forced_recovery(best->shard->catalog());
+  losses_.on_forced_recovery();
   feed(*best, shard::ForceRecovery{});
   return true;
 }
@@ -190,8 +187,8 @@ bool World::has_converged(std::string* why) const {
     for (const ShardThread& thread : member.threads) {
       if (broker::catalog_snapshot(thread.shard->catalog()) != bytes) return missing("has another catalog");
       // A full queue needs consumers, which a swarm adds only later.
-      const bool is_excused = swarm_ && replays_to_full_queue(*thread.shard);
-      if (thread.shard->is_replaying() && !is_excused) return missing("has divergent messages to replay");
+      const bool awaits_consumers = swarm_ && replays_to_full_queue(*thread.shard);
+      if (thread.shard->is_replaying() && !awaits_consumers) return missing("has divergent messages to replay");
     }
     if (!member.shard->serving() && !node.decommissioning) return missing("does not serve");
     if (member.controller()->rejection_reason()) return missing("rejects definitions");

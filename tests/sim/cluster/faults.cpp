@@ -48,12 +48,14 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
       burst_rng_(seed),
       thread_rng_(Rng(~seed).next()),
       restart_rng_(Rng(seed).next()),
+      upgrade_rng_(broker::hash_number(seed ^ 0x1e7e1)),
       mix_(mix == Mix::failovers || mix == Mix::quorum || mix == Mix::disks ? Mix::mirrors : mix),
       with_story_(with_story),
       sim_(with_story),
       checks_(sim_),
+      losses_(sim_, checks_),
       network_(rng_.next()),
-      mirrors_(sim_, checks_, members_),
+      mirrors_(sim_, checks_, losses_, members_),
       restarts_(sim_),
       keys_(sim_, checks_.counts) {
   sim_.now = kSecond;
@@ -97,6 +99,7 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
                           : 2 + rng_.below(quorum_ || links_ || swarm_ || mix == Mix::pauses ? 4 : 6);
   if (elastic_ && !two) ++nodes;
   create_members(nodes);
+  if (mix != Mix::membership && !is_elastic && !is_for_counting) plan_upgrade();
   if (elastic_) elastic_->choose_zones();
   if (mix == Mix::pauses) pauses_.emplace(*this, rng_.next());
   if (is_for_counting || pauses_) return;
@@ -175,12 +178,14 @@ void World::form_by_operator() {
 
 void World::start(Member& member) {
   if (member.up() || !member.member) return;
+  upgrade_at_times(member);
   choose_shards(member);
   std::optional<shard::RecoveredNode> recovered = member.storage->start(
       clock(member), {member.identity.self, member.identity.generation, false, !member.identity.known_nodes.empty()});
   if (!recovered) return sim_.fail("a disk without faults can be recovered", "{}", member.identity.name);
   if (with_story_) sim_.log("{} finds on its disk:\n{}", member.identity.name, describe(*recovered));
   restarts_.starts(member, *recovered);
+  if (mix_ == Mix::mirrors) losses_.on_recovery(member, *recovered);
   // Damage may take any record of a manifest, also one that erases another.
   if (!member.disc() && !member.storage->has_damage()) checks_.check_disk_of_ram_node(member, *recovered);
   member.identity.incarnation = ++processes_ + 5000;

@@ -26,11 +26,11 @@ void World::reset_and_refuse_connections(Member& member) {
     schedule(duration, 0, Deferred{0, [this, a = member.index, b = peer->index] { network_.admit(a, b); }});
     if (refuses) {
       report_refusal(member, *peer);
-      excuse_if_refusal_lasts(member, *peer);
+      note_if_refusal_lasts(member, *peer);
     }
     if (is_refused) {
       report_refusal(*peer, member);
-      excuse_if_refusal_lasts(*peer, member);
+      note_if_refusal_lasts(*peer, member);
     }
   }
 }
@@ -41,11 +41,11 @@ void World::report_refusal(const Member& refusing, Member& observer) {
 }
 
 // Nothing distinguishes a process that refuses connections and stays silent from one that has ended.
-void World::excuse_if_refusal_lasts(const Member& refusing, Member& observer) {
-  const auto excuse = [this, &observer, node = refusing.identity.self, since = sim_.now + kMilli] {
+void World::note_if_refusal_lasts(const Member& refusing, Member& observer) {
+  const auto note = [this, &observer, node = refusing.identity.self, since = sim_.now + kMilli] {
     if (observer.heard_at[node] <= since) checks_.on_given_up(node);
   };
-  schedule((group_.detector.give_up_after_ms() - 1) * kMilli, 0, Deferred{0, excuse});
+  schedule((group_.detector.give_up_after_ms() - 1) * kMilli, 0, Deferred{0, note});
 }
 
 }  // namespace warren::sim::multi_node

@@ -38,6 +38,23 @@ void World::choose_settings() {
            timeouts_.ended_after_ms, timeouts_.publish_ms, static_cast<int>(scenario_));
 }
 
+// In a fifth of the seeds the founder has the first feature level, and keeps the cluster at it.
+void World::plan_upgrade() {
+  if (!upgrade_rng_.one_in(5)) return;
+  members_.front()->identity.feature_level = kFirstFeatureLevel;
+  ++checks_.counts["runs with two feature levels"];
+  sim_.log("the founder has the first feature level until it is upgraded");
+}
+
+// The level then rises among the elections that follow a restart. It may also have risen because the node was removed.
+void World::upgrade_at_times(Member& member) {
+  cluster::NodeIdentity& identity = member.identity;
+  if (identity.feature_level == kFeatureLevel || processes_ == 0) return;
+  if (!checks_.is_leaving(NodeId(1)) && identity.self == NodeId(1) && upgrade_rng_.one_in(2)) return;
+  identity.feature_level = kFeatureLevel;
+  sim_.log("{} is upgraded", identity.name);
+}
+
 // Kills or stops the process within this time, unless the faults have ended by then.
 void World::restart_soon(Member& member, Micros within) {
   const auto delay = static_cast<Micros>(restart_rng_.below(static_cast<std::uint64_t>(within) + 1));
@@ -62,7 +79,7 @@ void World::restart_some_nodes() {
 void World::on_log_line(Member& member, std::string_view line) {
   sim_.log("{} logs: {}", member.identity.name, line);
   if (mix_ == Mix::mirrors) mirrors_.on_log_line(line);
-  if (streams_) streams_->on_log_line(line);
+  losses_.on_log_line(line);
   if (mix_ == Mix::mirrors && scenario_ != Scenario::restarts && !is_healing_) disturb_replay(member, line);
   if (scenario_ == Scenario::restarts && line.starts_with("partition: "))
     sim_.fail("restarts alone do not split the cluster", "{} logs: {}", member.identity.name, line);

@@ -202,7 +202,7 @@ void World::remove_node(Member& at) {
     if (elastic_) return elastic_->decommission(at, *member);
     sim_.log("{} is asked to remove {}", at.identity.name, member->identity.name);
     checks_.on_leaving(member->identity.self);
-    if (quorum_) quorum_->on_removal(at, member->identity.self);
+    losses_.on_forget_requested(member->identity.self);
     return propose(at, broker::RemoveNode{member->identity.self}, {.leaver = member->identity.self});
   }
   Member& member = any();

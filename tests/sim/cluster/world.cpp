@@ -127,6 +127,7 @@ void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
       std::holds_alternative<shard::ControlReceived>(input) || std::holds_alternative<shard::Tick>(input);
   if (const auto* durable = std::get_if<shard::WalDurable>(&input); durable != nullptr && quorum_)
     quorum_->on_durable(member, index, durable->write);
+  if (const auto* read = std::get_if<shard::ChunkReply>(&input)) losses_.on_chunk_read(member.identity.self, *read);
   member.threads[index].shard->step(std::move(input), clock(member), effects_);
   member.threads[index].shard->check_invariants();
   const bool has_controller = index == shard::kControllerShard;
@@ -134,6 +135,7 @@ void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
   // Most steps are heartbeats, which change no queue.
   const bool is_quiet =
       is_routine && catalog.version() == version && effects_.wal_writes.empty() && effects_.peer_batches.empty();
+  if (mix_ == Mix::mirrors) losses_.on_step(member, index, effects_);
   if (quorum_) quorum_->observe(member, index, effects_);
   if (delays_) delays_->observe(member);
   if (swarm_) swarm_->observe(member, index);

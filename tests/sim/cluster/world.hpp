@@ -21,6 +21,7 @@
 #include "tests/sim/cluster/disks/disk_work.hpp"
 #include "tests/sim/cluster/elastic/elastic_work.hpp"
 #include "tests/sim/cluster/links/link_work.hpp"
+#include "tests/sim/cluster/losses/loss_judge.hpp"
 #include "tests/sim/cluster/membership/node_process.hpp"
 #include "tests/sim/cluster/mirrors/mirror_checks.hpp"
 #include "tests/sim/cluster/mirrors/restart_check.hpp"
@@ -161,7 +162,7 @@ class World {
   void reset_and_refuse_connections(Member& member);
   // `observer` finds that the port of this process refuses connections, after the messages that are on their way.
   void report_refusal(const Member& refusing, Member& observer);
-  void excuse_if_refusal_lasts(const Member& refusing, Member& observer);
+  void note_if_refusal_lasts(const Member& refusing, Member& observer);
 
   // disks/sick_disks.cpp
   // For a while the syncs of this node hang, fail or are slow, or those of all nodes are slow.
@@ -176,6 +177,8 @@ class World {
 
   // restarts.cpp
   void choose_settings();
+  void plan_upgrade();
+  void upgrade_at_times(Member& member);
   void restart_soon(Member& member, Micros within);
   void restart_some_nodes();
   void on_log_line(Member& member, std::string_view line);
@@ -336,10 +339,12 @@ class World {
   Rng burst_rng_;
   Rng thread_rng_;   // for shards and their threads
   Rng restart_rng_;  // for settings and restarts (restarts.cpp)
+  Rng upgrade_rng_;
   Mix mix_;
   bool with_story_;
   SimContext sim_;
   ClusterChecks checks_;
+  LossJudge losses_;
   Network network_;
   std::vector<std::unique_ptr<Member>> members_;
   MemberIndex anchor_ = 0;  // the node whose cluster all others join in the end

@@ -22,7 +22,8 @@ bool has_delay_targets(const Member& at) {
 
 }  // namespace
 
-DelayWork::DelayWork(World& world, std::uint64_t seed) : world_(world), rng_(seed), checks_(world.sim_) {}
+DelayWork::DelayWork(World& world, std::uint64_t seed)
+    : world_(world), rng_(seed), checks_(world.sim_, world.losses_) {}
 
 void DelayWork::start() {
   std::string why;
@@ -92,10 +93,10 @@ void DelayWork::check_end() {
     if (client.connected()) world_.disconnect(client);
   }
   // A queue is deleted with its last member.
-  is_excused_ |= !has_delay_targets(*world_.leader());
-  ++world_.checks_.counts[is_excused_ ? "delayed exchanges excused" : "delayed exchanges checked"];
+  const bool is_excused = !has_delay_targets(*world_.leader()) || world_.losses_.accepts_any_loss();
+  ++world_.checks_.counts[is_excused ? "delayed exchanges excused" : "delayed exchanges checked"];
   world_.checks_.counts["delayed messages"] += static_cast<long>(checks_.published());
-  if (!is_excused_ && !world_.wait_for(kDelaysSettleMax, [this] { return unsettled().empty(); }) &&
+  if (!is_excused && !world_.wait_for(kDelaysSettleMax, [this] { return unsettled().empty(); }) &&
       !world_.sim_.failed())
     world_.sim_.fail("every confirmed delayed message arrives", "{}", unsettled());
 }

@@ -21,8 +21,6 @@ class DelayWork {
   void observe(const Member& member);
   // The node may lose the readings by which it knows of the steps of its wall clock.
   void on_damage(const Member& member);
-  // An operator has given up nodes, so confirmed messages may be lost.
-  void excuse() { is_excused_ = true; }
   // Requires: the cluster has converged.
   void check_end();
 
@@ -44,7 +42,6 @@ class DelayWork {
   DelayChecks checks_;
   std::deque<DelayClient> clients_;
   std::map<MemberIndex, WallClock> clocks_;
-  bool is_excused_ = false;
 };
 
 }  // namespace warren::sim::multi_node

@@ -13,6 +13,7 @@ namespace {
 constexpr Micros kVictimAwayMax = 1500 * kMilli;
 constexpr Micros kRepairMax = 90 * kSecond;
 constexpr Micros kQuietLogWithin = 5 * kSecond;
+constexpr Micros kBeyondEveryWait = mirror::Election::kLongWait_ms * kMilli + 4 * kSecond;
 
 std::vector<const broker::QueueDefinition*> queues_of(const broker::Catalog& catalog) {
   std::vector<const broker::QueueDefinition*> queues;
@@ -87,7 +88,6 @@ void DiskWork::damage(Member& member, bool prefers_snapshot) {
   for (const auto& other : world_.members_)
     if (other->up()) other->storage->disk().write_back();
   victim_ = &member;
-  allow_losses();
   Disk& disk = member.storage->disk();
   member.storage->expect_damage();
   const auto report = [&](const char* kind, const std::string& text) {
@@ -96,12 +96,16 @@ void DiskWork::damage(Member& member, bool prefers_snapshot) {
     world_.sim_.log("damage at {}: {}", member.identity.name, text);
     return true;
   };
-  if (!prefers_snapshot && rng_.one_in(3) && report("chunks", damage_chunks(disk, rng_)) && !rng_.one_in(4)) return;
+  if (!prefers_snapshot && rng_.one_in(3) && report("chunks", damage_chunks(disk, rng_))) {
+    world_.losses_.on_damage(member, LossJudge::Damage::chunks);
+    if (!rng_.one_in(4)) return;
+  }
   const bool restores = can_restore(member) && rng_.one_in(prefers_snapshot ? 2 : 4);
   const Micros away = world_.random_duration(rng_.one_in(2) ? kVictimAwayMax : kVictimAwayMax / 10);
   // For the checks, a node that loses what it had written has lost power.
   world_.crash(member, CrashKind::power, away);
   world_.delays_->on_damage(member);
+  world_.losses_.on_damage(member, restores ? LossJudge::Damage::old_snapshot : LossJudge::Damage::files);
   if (restores) {
     disk.restore(*snapshots_[member.index].disk);
     report("the whole disk", "the disk is an old snapshot");
@@ -110,45 +114,13 @@ void DiskWork::damage(Member& member, bool prefers_snapshot) {
   }
 }
 
-// ---- what may be lost ----
-
-// A classic queue chooses its owner without a majority, so damage and another fault together may be too much for it.
-bool DiskWork::is_protected(const broker::QueueDefinition& queue) const {
-  if (queue.has_members() && queue.name.starts_with(kQuorumPrefix)) return broker::members_of(queue).size() >= 2;
-  if (queue.type == broker::QueueType::stream || queue.name.starts_with(kDelayExchange))
-    return broker::members_of(queue).size() >= 2;
-  const NodeId victim = victim_->identity.self;
-  if (!is_only_fault_) return false;
-  return queue.owner != victim || !queue.in_sync.empty();
-}
-
-void DiskWork::allow_losses() {
-  if (!has_victim()) return;
-  for (const auto& member : world_.members_) {
-    if (!member->up() || member->controller()->status().applied == 0) continue;
-    // The victim's catalog may be from an old snapshot. As the leader, it is the first to know of a change.
-    if (member.get() == victim_ && victim_ != world_.leader()) continue;
-    for (const broker::QueueDefinition* queue : queues_of(member->shard->catalog()))
-      if (!is_protected(*queue)) allow_loss(*queue);
-  }
-}
-
-void DiskWork::allow_loss(const broker::QueueDefinition& queue) {
-  if (queue.type == broker::QueueType::stream) world_.streams_->excuse();
-  if (queue.name.starts_with(kDelayExchange) || std::ranges::count(kDelayTargets, queue.name) != 0)
-    world_.delays_->excuse();
-  const std::vector<Entity>& entities = world_.checks_.entities();
-  const auto entity = std::ranges::find(entities, queue.name, &Entity::name);
-  if (entity != entities.end() && entity->of_client)
-    world_.mirrors_.on_only_copy_damaged(static_cast<std::size_t>(entity - entities.begin()));
-}
-
 // ---- repairs ----
 
 std::string DiskWork::find_unrepaired() const {
   std::string why;
   if (world_.sim_.failed() || !world_.has_converged(&why)) return why;
   for (const broker::QueueDefinition* queue : queues_of(world_.leader()->shard->catalog())) {
+    if (!queue->retained->unmerged.empty()) return fmt::format("{} has an unmerged copy", queue->name);
     // Mirrors that are synchronised by hand never catch up.
     const std::vector<NodeId> nodes = queue->has_members() ? broker::members_of(*queue) : [&] {
       std::vector<NodeId> holders = queue->in_sync;
@@ -181,6 +153,7 @@ void DiskWork::check_repairs() {
     // Chunks that no other copy had stay corrupt, and a mirror would need them.
     if (has_victim() && std::ranges::any_of(victim_->storage->disk().values(), is_damaged)) return;
     victim_ = nullptr;
+    world_.losses_.on_repaired();
     is_only_fault_ = true;
     Member& member = world_.any();
     if (!world_.wait_for(kQuietLogWithin, [&] { return can_damage(member); })) continue;
@@ -200,8 +173,8 @@ void DiskWork::damage_all_but_one() {
   world_.run_until(world_.sim_.now + 2 * kSecond);
   Member& intact = world_.any();
   if (!can_damage(intact) || !find_unrepaired().empty()) return;
-  for (const broker::QueueDefinition* queue : queues_of(intact.shard->catalog()))
-    if (queue->owner != intact.identity.self && !contains(queue->in_sync, intact.identity.self)) allow_loss(*queue);
+  world_.losses_.on_repaired();
+  const bool stays_away = rng_.one_in(6);
   ++world_.checks_.counts["damage to all nodes but one"];
   for (const auto& member : world_.members_) {
     if (!member->up()) continue;
@@ -209,7 +182,8 @@ void DiskWork::damage_all_but_one() {
     disk.write_back();
     // Ram nodes keep their votes only without a reboot, but for the checks lost writes mean lost power.
     world_.mirrors_.on_crash(*member, true);
-    world_.crash(*member, CrashKind::process, world_.random_duration(kVictimAwayMax / 10));
+    const bool is_late = stays_away && member.get() == &intact;
+    world_.crash(*member, CrashKind::process, is_late ? kBeyondEveryWait : world_.random_duration(kVictimAwayMax / 10));
     if (member.get() == &intact) continue;
     const Disk undamaged(disk);
     const std::string text = damage_files(disk, rng_);
@@ -221,6 +195,7 @@ void DiskWork::damage_all_but_one() {
     member->storage->expect_damage();
     world_.restarts_.crashes(*member, CrashKind::power);
     world_.delays_->on_damage(*member);
+    world_.losses_.on_damage(*member, LossJudge::Damage::files);
     world_.sim_.log("damage at {}: {}", member->identity.name, text);
   }
   world_.run_until(world_.sim_.now + kSecond);

@@ -25,8 +25,6 @@ class DiskWork {
   void on_confirmed_by_some(const std::set<NodeId>& holders);
   // Call regularly.
   void take_snapshots();
-  // Call regularly, and after each change of a catalog. Allows the losses that the present damage may cause.
-  void allow_losses();
   // Whether a node has damage that may not be repaired yet.
   bool has_victim() const { return victim_ != nullptr; }
   // Requires: the faults have ended, and the cluster has converged. Damages further nodes, each after the repair of the
@@ -45,12 +43,11 @@ class DiskWork {
   bool can_restore(const Member& member) const;
   // Requires: can_damage().
   void damage(Member& member, bool prefers_snapshot);
-  bool is_protected(const broker::QueueDefinition& queue) const;
-  void allow_loss(const broker::QueueDefinition& queue);
   // Describes a copy that is not intact or not in sync; empty: there is none.
   std::string find_unrepaired() const;
   bool await_repair();
-  // Damages the WALs of all nodes but one, so that elections must merge their copies.
+  // Damages the WALs of all nodes but one, so that elections must merge their copies. At times the intact node
+  // misses them.
   void damage_all_but_one();
 
   World& world_;

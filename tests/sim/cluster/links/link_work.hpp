@@ -24,8 +24,6 @@ class LinkWork {
   // Moves the bytes of all links, and schedules the next turn.
   void turn();
   void on_crash(const Member& member, CrashKind kind);
-  // An operator has given up nodes, so confirmed messages may be lost.
-  void excuse() { is_excused_ = true; }
   // Requires: the cluster has converged.
   void check_end();
 
@@ -58,7 +56,6 @@ class LinkWork {
   std::set<std::string> deleted_;
   bool is_publishing_ = false;
   bool has_forked_ = false;  // each side of a forced recovery runs all links, and one loses its changes
-  bool is_excused_ = false;
 };
 
 }  // namespace warren::sim::multi_node

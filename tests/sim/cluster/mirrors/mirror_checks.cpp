@@ -173,9 +173,9 @@ void MirrorChecks::on_queue_changed(std::size_t number, const broker::QueueDefin
            definition.ref.epoch.value, definition.mirrors_version, to_text(nodes), to_text(definition.mirrors));
   // The owner was removed, and no mirror was in sync.
   const bool removed = !watched.nodes.empty() && catalog.node(watched.nodes.front()) == nullptr;
-  if (removed && !contains(watched.nodes, definition.owner)) allow_loss_of_all(number);
+  if (removed && !contains(watched.nodes, definition.owner)) on_unsynced_promotion(number);
   std::erase_if(watched.holders, [&](const Process& holder) { return !contains(nodes, holder.first); });
-  if (watched.holders.empty()) allow_loss_of_transient(number);
+  if (watched.holders.empty()) on_holders_ended(number);
   const bool new_epoch = watched.epoch != definition.ref.epoch;
   for (const NodeId node : nodes) {
     const Member* member = running(node);
@@ -199,23 +199,24 @@ void MirrorChecks::on_crash(const Member& member, bool power) {
   for (auto& [entity, watched] : watched_) {
     watched.holders.erase({member.identity.self, member.identity.incarnation});
     // A member may stay in the in-sync set across a restart, without the transient messages from before a conversion.
-    if (watched.holders.empty() || checks_.entities()[entity].is_converted) allow_loss_of_transient(entity);
+    if (watched.holders.empty() || checks_.entities()[entity].is_converted) on_holders_ended(entity);
   }
   // The holders of messages are tracked for the newest generation only.
   if (member.seen_generation == generation_) return;
   for (const auto& [number, generation] : published_in_) {
     Publish& publish = checks_.publishes()[number];
-    publish.may_be_lost |= publish.transient && generation == member.seen_generation;
+    publish.has_outlived_holders |= generation == member.seen_generation;
   }
 }
 
-void MirrorChecks::allow_loss_of_transient(std::size_t entity) {
-  for (Publish& publish : checks_.publishes()) publish.may_be_lost |= publish.queue == entity && publish.transient;
+void MirrorChecks::on_holders_ended(std::size_t entity) {
+  for (Publish& publish : checks_.publishes()) publish.has_outlived_holders |= publish.queue == entity;
 }
 
-void MirrorChecks::allow_loss_of_all(std::size_t entity) {
+void MirrorChecks::on_unsynced_promotion(std::size_t entity) {
   for (Publish& publish : checks_.publishes())
-    publish.may_be_lost |= publish.queue == entity || checks_.entities()[publish.queue].dead_letters == entity;
+    publish.precedes_unsynced_promotion |=
+        publish.queue == entity || checks_.entities()[publish.queue].dead_letters == entity;
 }
 
 // ---- messages ----
@@ -275,9 +276,14 @@ void MirrorChecks::drained(std::size_t number, bool redelivered) {
   const Publish& publish = checks_.publishes()[number];
   const std::string& name = checks_.entities()[publish.queue].name;
   // Divergent messages are republished to the owner, and once more if the first result is unknown.
-  const bool replayed = replayed_.contains(number) && (!name.starts_with(kQuorumPrefix) || republished_.contains(name));
+  // After force_boot, a quorum queue also accepts the open publishes again, because both sides may have served it.
+  const bool may_repeat = !name.starts_with(kQuorumPrefix) || republished_.contains(name) || losses_.accepts_any_loss();
+  const bool replayed = replayed_.contains(number) && may_repeat;
   if (replayed) ++checks_.counts["divergent messages replayed"];
   if (replayed && (redelivered || !publish.seen)) return;
+  // The merged copy is the earlier one, and has the flag.
+  if (merged_repeats_.erase(number) != 0) return;
+  if (redelivered && losses_.has_merged_late(name)) return void(merged_repeats_.insert(number));
   if (publish.seen) sim_.fail("a message is stored once", "message {} of {} was drained twice", number, name);
   if (expected_redelivered_.contains(number) && !redelivered)
     sim_.fail("unacked messages come back as redelivered", "message {} of {} is not", number, name);
@@ -288,7 +294,7 @@ void MirrorChecks::drained(std::size_t number, bool redelivered) {
   if (last > number) sim_.fail("publishers keep their order", "{} has {} before {}", name, last, number);
 }
 
-void MirrorChecks::allow_loss(const cluster::LogGeneration& last) {
+void MirrorChecks::note_generations(const cluster::LogGeneration& last) {
   // Both sides of a forced recovery may have accepted a message without confirming it.
   for (const auto& [number, generation] : published_in_)
     if (has_forked_ && !confirmed_.contains(number)) replayed_.insert(number);
@@ -302,10 +308,10 @@ void MirrorChecks::allow_loss(const cluster::LogGeneration& last) {
     if (is_abandoned(published_in_[number])) out_of_order_.insert(number);
     // A node that abandoned its generation republishes what it had accepted, but a restart loses transient messages.
     publish.is_divergent = is_abandoned(generation) && !publish.transient && publish.epoch;
-    // It was unroutable there: only the other side had declared the queue.
-    publish.may_be_lost |= !publish.epoch && (is_abandoned(generation) || is_abandoned(published_in_[number]));
+    publish.is_of_losing_side = is_abandoned(generation) || is_abandoned(published_in_[number]);
     if (publish.is_divergent) ++checks_.counts["divergent messages to replay"];
-    publish.may_be_lost |= publish.transient && (generation != last.id || is_abandoned(published_in_[number]));
+    // The holders are tracked for the newest generation only.
+    publish.has_outlived_holders |= generation != last.id;
   }
 }
 
@@ -319,7 +325,7 @@ void MirrorChecks::on_log_line(std::string_view line) {
                          : "republished after force_boot"];
 }
 
-void MirrorChecks::allow_loss_of_unknown(const broker::Catalog& catalog) {
+void MirrorChecks::on_forced_recovery(const broker::Catalog& catalog) {
   for (Publish& publish : checks_.publishes()) {
     const broker::QueueDefinition* queue = find(catalog, checks_.entities()[publish.queue]);
     const auto watched = watched_.find(publish.queue);
@@ -327,7 +333,7 @@ void MirrorChecks::allow_loss_of_unknown(const broker::Catalog& catalog) {
     // The nodes may have been removed from the in-sync set without this one knowing it.
     const bool set_has_changed = std::pair(queue->ref.epoch, queue->mirrors_version) <
                                  std::pair(watched->second.epoch, watched->second.mirrors_version);
-    publish.may_be_lost |= publish.epoch > queue->ref.epoch || set_has_changed;
+    publish.is_unknown_to_recovery |= publish.epoch > queue->ref.epoch || set_has_changed;
     // The former owner then republishes the epoch (decision 24).
     if (set_has_changed) replayed_.insert(static_cast<std::size_t>(&publish - checks_.publishes().data()));
   }
@@ -349,6 +355,7 @@ bool MirrorChecks::equal(const broker::QueueDefinition& queue, const std::string
   // The owner was removed without knowing it, or has another node id now.
   if (owner == nullptr) return *why = fmt::format("{} has no owner", name), !queue.in_sync.empty() ? false : true;
   if (!owner->host_of(queue).has(id)) return *why = fmt::format("{} is not at its owner", name), false;
+  if (!queue.retained->unmerged.empty()) return *why = fmt::format("{} has an unmerged copy", name), false;
   const broker::PositionSet has = owner->host_of(queue).queue(id).messages().positions();
   for (const NodeId node : queue.mirrors) {
     const Member* mirror = running(node);

@@ -1,4 +1,4 @@
-// Checks of mirrored queues: which nodes may own them, which messages they may lose, and that mirrors are equal.
+// Checks of mirrored queues: which nodes may own them, and that mirrors are equal.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "tests/sim/cluster/cluster_checks.hpp"
+#include "tests/sim/cluster/losses/loss_judge.hpp"
 #include "tests/sim/cluster/member.hpp"
 
 namespace warren::sim::multi_node {
@@ -35,8 +36,8 @@ class MirrorChecks {
   using Members = std::vector<std::unique_ptr<Member>>;
 
   // Requires: all arguments outlive it.
-  MirrorChecks(SimContext& sim, ClusterChecks& checks, const Members& members)
-      : sim_(sim), checks_(checks), members_(members) {}
+  MirrorChecks(SimContext& sim, ClusterChecks& checks, const LossJudge& losses, const Members& members)
+      : sim_(sim), checks_(checks), losses_(losses), members_(members) {}
 
   // ---- during the run ----
 
@@ -44,8 +45,6 @@ class MirrorChecks {
   void observe(const Member& member, ShardIndex index);
   // The process is about to end. `power`: it loses everything that is not durable.
   void on_crash(const Member& member, bool power);
-  // Damage may have hit the only copy of the queue that has all messages so far.
-  void on_only_copy_damaged(std::size_t entity) { allow_loss_of_all(entity); }
   // The message is about to be sent.
   void published(std::size_t publish, const Member& server);
   void confirmed(std::size_t publish, const Member& server);
@@ -75,12 +74,12 @@ class MirrorChecks {
   void expect_redelivery(const std::set<std::size_t>& publishes, const broker::Catalog& catalog);
   // A client has received this message while it drains the queues.
   void drained(std::size_t publish, bool redelivered);
-  // Finds the messages that may be lost. Call before ClusterChecks::check_messages().
-  void allow_loss(const cluster::LogGeneration& last);
+  // Finds the messages of other generations than the last one. Call before the queues are drained.
+  void note_generations(const cluster::LogGeneration& last);
   // Finds reports of divergent messages that were republished in the log of a node.
   void on_log_line(std::string_view line);
-  // The node with this catalog is about to force a recovery: messages that it cannot know of may be lost.
-  void allow_loss_of_unknown(const broker::Catalog& catalog);
+  // The node with this catalog is about to force a recovery. Finds the messages that it cannot know of.
+  void on_forced_recovery(const broker::Catalog& catalog);
 
  private:
   // Node id and incarnation.
@@ -116,9 +115,9 @@ class MirrorChecks {
   static const broker::QueueDefinition* find(const broker::Catalog& catalog, const Entity& entity);
   const Member* running(NodeId id) const;
   void on_queue_changed(std::size_t entity, const broker::QueueDefinition& definition, const broker::Catalog& catalog);
-  void allow_loss_of_transient(std::size_t entity);
+  void on_holders_ended(std::size_t entity);
   void check_one_copy(std::size_t publish, bool redelivered);
-  void allow_loss_of_all(std::size_t entity);
+  void on_unsynced_promotion(std::size_t entity);
   bool equal(const broker::QueueDefinition& queue, const std::string& name, std::string* why) const;
   // Whether the owner has some of these messages in that epoch.
   bool is_at_owner(const broker::QueueDefinition& queue, QueueRef ref, const broker::PositionSet& some) const;
@@ -127,6 +126,7 @@ class MirrorChecks {
 
   SimContext& sim_;
   ClusterChecks& checks_;
+  const LossJudge& losses_;
   const Members& members_;
   std::uint64_t generation_ = 0;  // of the newest catalog
   Revision revision_;
@@ -146,6 +146,7 @@ class MirrorChecks {
   std::set<std::size_t> out_of_order_;                   // publishes that were republished
   std::map<std::size_t, broker::PositionSet> contents_;  // by entity
   std::map<std::pair<MemberIndex, std::size_t>, StaleMirror> stale_mirrors_;
+  std::set<std::size_t> merged_repeats_;  // drained publishes that may come once more
   std::set<std::size_t> expected_redelivered_;
   std::vector<Trigger> triggers_;
   std::set<std::tuple<QueueRef, NodeId, std::uint64_t>> catching_up_;  // with the replication id

@@ -162,7 +162,7 @@ void World::check_mirrors_at_end() {
   const bool may_pause = !handling.preferred.empty() || (handling.mode == cluster::NetsplitMode::pause_minority &&
                                                          leader()->shard->catalog().node_count() <= 2);
   if (!may_pause) mirrors_.check_contents(leader()->shard->catalog());
-  mirrors_.allow_loss(leader()->controller()->generation());
+  mirrors_.note_generations(leader()->controller()->generation());
 }
 
 bool World::wait_for_equal_mirrors() {

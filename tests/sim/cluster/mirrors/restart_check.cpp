@@ -16,8 +16,6 @@ broker::PositionSet positions_of(const mirror::Mirror& copy) {
   return broker::PositionSet::from_ranges(std::move(ranges));
 }
 
-namespace {
-
 broker::PositionSet positions_of(const broker::RecoveredQueue& recovered) {
   constexpr std::size_t kLevels = 1;
   const broker::QueueContents contents = broker::load_contents(recovered, kLevels, {});
@@ -27,8 +25,6 @@ broker::PositionSet positions_of(const broker::RecoveredQueue& recovered) {
   for (const broker::QueuedMessage& queued : contents.messages) ranges.push_back({queued.position, queued.position});
   return broker::PositionSet::from_ranges(std::move(ranges));
 }
-
-}  // namespace
 
 void RestartCheck::crashes(const Member& member, CrashKind kind) {
   std::erase_if(positions_, [&](const auto& one) { return one.first.first == member.index; });

@@ -95,14 +95,6 @@ void QuorumWork::on_synced(const Member& member, Wal& wal, shard::WriteNumber wr
     synced_[wal.unsynced.front().second].insert(member.identity.self);
 }
 
-void QuorumWork::on_removal(const Member& at, NodeId node) {
-  for (const broker::QueueDefinition* queue : all_queues(at.shard->catalog())) {
-    if (!queue->has_members() || broker::members_of(*queue) != std::vector{node}) continue;
-    if (queue->type == broker::QueueType::stream) world_.streams_->excuse();
-    if (queue->name.starts_with(kDelayExchange)) world_.delays_->excuse();
-  }
-}
-
 std::optional<std::size_t> QuorumWork::on_written(const Member& member, const broker::Message& message) {
   if (!message.routing_key().starts_with(kQuorumPrefix)) return std::nullopt;
   std::size_t publish = 0;
@@ -112,7 +104,6 @@ std::optional<std::size_t> QuorumWork::on_written(const Member& member, const br
 }
 
 void QuorumWork::on_new_catalog(const broker::Catalog& catalog) {
-  if (world_.disks_) world_.disks_->allow_losses();
   // A forced recovery chooses members without regard to what they have.
   has_forked_ |= !catalog.counters().generations.ids.empty();
   for (const broker::QueueDefinition* queue : all_queues(catalog)) {
@@ -135,10 +126,10 @@ void QuorumWork::check_majority(std::size_t number) {
   const std::string& queue = world_.checks_.entities()[publish.queue].name;
   const Group& group = groups_[queue];
   // A member that catches up does not get the messages that have left the queue meanwhile.
-  if (has_forked_ || publish.acked || publish.may_be_lost) return;
+  if (has_forked_ || publish.acked) return;
   const auto has_it = [&](NodeId node) { return synced_[number].contains(node); };
   const auto copies = static_cast<std::size_t>(std::ranges::count_if(group.members, has_it));
-  if (copies < group.needed_copies)
+  if (copies < group.needed_copies && !world_.losses_.accepts_loss({queue, number}))
     world_.sim_.fail("a confirmed message is on a majority of the members", "message {} of {} is on {} of {}", number,
                      queue, copies, group.members.size());
 }

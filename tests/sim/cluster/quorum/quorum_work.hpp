@@ -36,8 +36,6 @@ class QuorumWork {
   void on_durable(const Member& member, ShardIndex index, shard::WriteNumber write);
   // Checks that a majority of the members has the message on disk.
   void on_confirmed(std::size_t publish);
-  // An operator asks that node to remove another one, which may have the only complete copy of a queue.
-  void on_removal(const Member& at, NodeId node);
 
  private:
   // A quorum queue, by the newest catalog that any node has seen.

@@ -11,8 +11,8 @@ std::size_t StreamChecks::on_published(std::optional<std::size_t> previous) {
 }
 
 void StreamChecks::on_delivered(std::size_t message, std::uint64_t offset, std::optional<std::uint64_t> expected) {
-  if (offset >= end() && !is_excused_) on_new_offset();
-  if (is_excused_) return;
+  if (offset >= end() && !is_excused()) on_new_offset();
+  if (is_excused()) return;
   if (expected && (has_retention_ ? offset < *expected : offset != *expected))
     return sim_.fail("a reader continues behind its last delivery", "{}: offset {}, not {}", name_, offset, *expected);
   if (const std::size_t known = by_offset_.emplace(offset, message).first->second; known != message)

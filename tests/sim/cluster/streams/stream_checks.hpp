@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/cluster/losses/loss_judge.hpp"
 #include "tests/sim/sim_context.hpp"
 
 namespace warren::sim::multi_node {
@@ -15,8 +16,8 @@ namespace warren::sim::multi_node {
 class StreamChecks {
  public:
   // `has_retention`: readers may miss messages at the front.
-  StreamChecks(SimContext& sim, std::string name, bool has_retention)
-      : sim_(sim), name_(std::move(name)), has_retention_(has_retention) {}
+  StreamChecks(SimContext& sim, LossJudge& losses, std::string name, bool has_retention)
+      : sim_(sim), losses_(losses), name_(std::move(name)), has_retention_(has_retention) {}
 
   const std::string& name() const { return name_; }
   bool has_retention() const { return has_retention_; }
@@ -25,12 +26,15 @@ class StreamChecks {
 
   // Returns the number of the message. `previous`: the last one of the same channel.
   std::size_t on_published(std::optional<std::size_t> previous);
-  void on_confirmed(std::size_t message) { messages_[message].is_confirmed = true; }
+  void on_confirmed(std::size_t message) {
+    messages_[message].is_confirmed = true;
+    losses_.on_confirmed({name_, message});
+  }
   // `expected`: the offset at which the reader continues; none: any.
   void on_delivered(std::size_t message, std::uint64_t offset, std::optional<std::uint64_t> expected);
-  // An operator has given up the promises of the stream.
-  void excuse() { is_excused_ = true; }
-  bool is_excused() const { return is_excused_; }
+  void on_deleted() { is_deleted_ = true; }
+  // Its offsets prove nothing any more. The LossJudge still checks each erasure of its messages.
+  bool is_excused() const { return is_deleted_ || losses_.accepts_new_offsets(name_); }
   // Requires: a reader has just read everything up to `end`.
   void check_complete(std::uint64_t end) const;
 
@@ -44,9 +48,10 @@ class StreamChecks {
   };
 
   SimContext& sim_;
+  LossJudge& losses_;
   std::string name_;
   bool has_retention_;
-  bool is_excused_ = false;
+  bool is_deleted_ = false;
   std::vector<Published> messages_;
   std::map<std::uint64_t, std::size_t> by_offset_;
 };

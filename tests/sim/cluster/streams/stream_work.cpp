@@ -30,7 +30,7 @@ void StreamWork::start() {
 }
 
 void StreamWork::declare(std::string name, amqp::Table arguments) {
-  StreamChecks& stream = streams_.emplace_back(world_.sim_, name, !arguments.empty());
+  StreamChecks& stream = streams_.emplace_back(world_.sim_, world_.losses_, name, !arguments.empty());
   stream.on_new_offset = [this, &stream] { lose_power_at_times(stream); };
   Member& at = *world_.members_.front();
   broker::QueueDefinition queue;
@@ -62,15 +62,6 @@ void StreamWork::lose_power_at_times(const StreamChecks& stream) {
   for (const NodeId node : queue->in_sync) world_.crash_later(node, CrashKind::power, 0, kSecond / 2);
 }
 
-void StreamWork::on_log_line(std::string_view line) {
-  for (StreamChecks& stream : streams_)
-    if (line.ends_with("be republished") && line.find(stream.name()) != line.npos) stream.excuse();
-}
-
-void StreamWork::excuse() {
-  for (StreamChecks& stream : streams_) stream.excuse();
-}
-
 std::optional<std::uint64_t> StreamWork::committed_end(const StreamChecks& stream) const {
   const broker::QueueDefinition* queue = world_.leader() == nullptr ? nullptr : find_stream(*world_.leader(), stream);
   const Member* owner = queue == nullptr ? nullptr : world_.running(queue->owner);
@@ -99,7 +90,7 @@ void StreamWork::check_end() {
   }
   // The last member was removed from the cluster.
   for (StreamChecks& stream : streams_)
-    if (find_stream(*world_.leader(), stream) == nullptr) stream.excuse();
+    if (find_stream(*world_.leader(), stream) == nullptr) stream.on_deleted();
   if (clients_.empty() || !await_readers()) return;
   for (StreamClient& client : clients_)
     if (client.connected()) world_.disconnect(client);

@@ -20,10 +20,6 @@ class StreamWork {
   void start();
   // At times, crashes the owner of a stream or lets it hand the stream over.
   void disturb(const Member& at);
-  // Divergent messages get new offsets.
-  void on_log_line(std::string_view line);
-  // An operator has forced a recovery.
-  void excuse();
   // Requires: the cluster has converged.
   void check_end();
 

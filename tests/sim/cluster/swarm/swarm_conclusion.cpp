@@ -57,9 +57,9 @@ void SwarmWork::check_end() {
   for (swarm::SwarmClient& client : clients_)
     if (client.connected()) world_.disconnect(client);
   if (!check_exclusive_queues_end() || !probe_through_every_node()) return;
-  ++shared_.counts[is_excused_           ? "balances given up by an operator"
-                   : history_.has_forked ? "balances after a fork"
-                                         : "complete balances"];
+  ++shared_.counts[world_.losses_.accepts_any_loss() ? "balances given up by an operator"
+                   : history_.has_forked             ? "balances after a fork"
+                                                     : "complete balances"];
   std::optional<Violation> violation;
   const bool has_settled = world_.wait_for(kSwarmSettleMax, [&] {
     violation = unsettled();
@@ -164,7 +164,7 @@ std::optional<Violation> SwarmWork::unsettled() {
         return Violation{"divergent messages are republished", member->identity.name + " still has some"};
   if (delayed != 0 && !is_any_full)
     return Violation{std::string(kEmpties), fmt::format("delayed exchanges keep {} messages", delayed)};
-  if (violation || is_excused_) return violation;
+  if (violation || world_.losses_.accepts_any_loss()) return violation;
   for (swarm::ExchangeHistory& exchange : history_.exchanges)
     exchange.is_gone = catalog.find_exchange(vhost, exchange.name) == nullptr;
   broker::RemovalCounts removed = removed_by_ended_;

@@ -29,8 +29,6 @@ class SwarmWork {
   void observe(const Member& member, ShardIndex index) { watch_.observe(member, index); }
   // Call before the process of the node ends.
   void on_process_end(const Member& member);
-  // An operator has forced a recovery, which gives up messages.
-  void excuse() { is_excused_ = true; }
   // Ends the faults that only this mix has, and the requests of its clients.
   void heal();
   // Declares the queues and delayed exchanges again for which divergent messages wait, as their application would.
@@ -77,7 +75,6 @@ class SwarmWork {
   std::deque<swarm::SwarmClient> clients_;  // in the order of World::connections_
   broker::RemovalCounts removed_by_ended_;  // processes
   bool has_faults_;
-  bool is_excused_ = false;
 };
 
 }  // namespace warren::sim::multi_node

@@ -22,7 +22,7 @@ void World::on_event(Member&, CheckTimeouts& event) {
   declare_awaited_queues();
   report_disks();
   if (elastic_) elastic_->shut_down_removed();
-  if (disks_) disks_->take_snapshots(), disks_->allow_losses();
+  if (disks_) disks_->take_snapshots();
   // While the links of the scenario are slow, no other event may end it.
   if (target_ && sim_.now > target_->until) release_target();
   for (const auto& member : members_) {

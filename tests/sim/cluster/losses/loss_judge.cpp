@@ -1,0 +1,143 @@
+#include "tests/sim/cluster/losses/loss_judge.hpp"
+
+#include <algorithm>
+
+#include "broker/catalog/assignment/members.hpp"
+
+namespace warren::sim::multi_node {
+
+// ---- verdicts ----
+
+// Each row is a line of docs/reference/message-loss.md.
+std::optional<std::string_view> LossJudge::reason_for_loss(const MessageKey& message) const {
+  const CopyFate fate = ledger_.fate_of(message);
+  if (const Publish* publish = publish_of(message)) {
+    const std::optional<std::size_t> target = checks_.entities()[publish->queue].dead_letters;
+    if (checks_.has_ended_with_queue(*publish)) return "its queue is gone";
+    if (publish->transient && publish->has_outlived_holders) return "transient";
+    if (publish->transient && target) return "a transient dead letter";
+    if (publish->is_of_losing_side && (publish->transient || !publish->epoch)) return "not stored by the losing side";
+    if (publish->precedes_unsynced_promotion) return "its owner was removed";
+    if (publish->is_unknown_to_recovery) return "force_boot";
+    if (target)
+      if (const auto reason = reason_for_loss({checks_.entities()[*target].name, message.number})) return reason;
+  } else if (has_forced_recovery_) {
+    return "force_boot";
+  }
+  if (fate == CopyFate::corrupt || fate == CopyFate::destroyed) return "every copy is damaged";
+  if (fate == CopyFate::forgotten) return "its last node was removed";
+  // This is outside the fault model, and only retained copies make up for it.
+  if (has_old_snapshot_at_first_level_ && ledger_.has_copy(message, CopyFate::destroyed))
+    return "old snapshot at level 1";
+  return std::nullopt;
+}
+
+bool LossJudge::accepts_loss(const MessageKey& message) {
+  const std::optional<std::string_view> reason = reason_for_loss(message);
+  if (reason && accepted_.insert(message).second) ++checks_.counts[fmt::format("lost: {}", *reason)];
+  return reason.has_value();
+}
+
+bool LossJudge::accepts_new_offsets(const std::string& stream) const {
+  return has_forced_recovery_ || has_old_snapshot_at_first_level_ || republished_.contains(stream) ||
+         merged_late_.contains(stream) || without_intact_member_.contains(stream) ||
+         decided_without_holder_.contains(stream);
+}
+
+const Publish* LossJudge::publish_of(const MessageKey& message) const {
+  if (message.number >= checks_.publishes().size()) return nullptr;
+  const Publish& publish = checks_.publishes()[message.number];
+  return checks_.entities()[publish.queue].name == message.queue ? &publish : nullptr;
+}
+
+// ---- checks ----
+
+void LossJudge::check(const CopyLedger::EndedCopies& ended) {
+  for (const auto& [message, is_dropped_early] : ended) {
+    const Publish* publish = publish_of(message);
+    const bool is_owed = publish == nullptr ? confirmed_.contains(message) : publish->confirmed && !publish->acked;
+    // CopyLedger has a transient message only where it was paged out.
+    if (!is_owed || (publish != nullptr && publish->transient)) continue;
+    if (ledger_.fate_of(message) == CopyFate::erased && !accepts_loss(message))
+      return sim_.fail("no node erases the last intact copy", "{}", describe(message));
+    // The first level keeps a former mirror only while the queue has other ones.
+    if (is_dropped_early && level_ >= kRetainedCopies.level && ledger_.intact_copies(message) == 1 &&
+        !reason_for_loss(message))
+      return sim_.fail("a mirrored message keeps its second copy", "{}", describe(message));
+  }
+}
+
+void LossJudge::check_end() {
+  for (std::size_t number = 0; number < checks_.publishes().size(); ++number) {
+    const Publish& publish = checks_.publishes()[number];
+    const MessageKey message{checks_.entities()[publish.queue].name, number};
+    if (publish.confirmed && !publish.acked && !publish.seen && !accepts_loss(message))
+      return sim_.fail("a confirmed message is not lost", "{}", describe(message));
+  }
+}
+
+// ---- facts ----
+
+void LossJudge::on_step(const Member& member, ShardIndex index, const shard::ShardEffects& effects) {
+  const broker::Catalog& catalog = member.shard->catalog();
+  // Before its first entry, the catalog of a node may be a manifest, or damaged.
+  if (index == shard::kControllerShard && catalog.revision() != member.seen_revision &&
+      member.controller()->status().applied != 0)
+    on_catalog(catalog);
+  check(ledger_.on_step(member, index, effects));
+}
+
+void LossJudge::on_recovery(const Member& member, const shard::RecoveredNode& recovered) {
+  check(ledger_.on_recovery(member, recovered));
+}
+
+void LossJudge::on_catalog(const broker::Catalog& catalog) {
+  level_ = std::max(level_, catalog.feature_level());
+  std::erase_if(to_forget_, [&](NodeId node) {
+    if (catalog.node(node) != nullptr || catalog.counters().node < node) return false;
+    ledger_.on_forgotten(node);
+    for (const auto& [id, queue] : assignments_)
+      if (queue.members == std::vector{node}) without_intact_member_.insert(queue.name);
+    return true;
+  });
+  const broker::VhostDefinition* vhost = catalog.find_vhost("/");
+  if (vhost == nullptr) return;
+  catalog.for_each_queue_and_partition(vhost->id, [&](const broker::QueueDefinition& queue) {
+    Assignment& known = assignments_[queue.ref.id];
+    const std::pair version{queue.ref.epoch, queue.mirrors_version};
+    if (version <= known.version) return;
+    known = {version, queue.name, queue.has_members() ? broker::members_of(queue) : std::vector<NodeId>()};
+    ledger_.on_assignment(queue);
+    if (queue.retained->empty()) return;
+    std::string nodes;
+    for (const NodeId node : queue.retained->former_mirrors) nodes += fmt::format(" {}", node.value);
+    for (const auto& copy : queue.retained->unmerged) nodes += fmt::format(" {} (unmerged)", copy.node.value);
+    sim_.log("{} in version {} retains{}", queue.name, queue.mirrors_version, nodes);
+    if (!damaged_.empty() && !queue.retained->unmerged.empty()) decided_without_holder_.insert(queue.name);
+  });
+  find_queues_without_intact_member();
+}
+
+void LossJudge::on_damage(const Member& member, Damage damage) {
+  damage == Damage::chunks ? ledger_.on_chunks_damaged(member) : ledger_.on_damage(member.identity.self);
+  damaged_.insert(member.identity.self);
+  has_old_snapshot_at_first_level_ |= damage == Damage::old_snapshot && level_ == kFirstFeatureLevel;
+  find_queues_without_intact_member();
+}
+
+void LossJudge::find_queues_without_intact_member() {
+  for (const auto& [id, queue] : assignments_)
+    if (!queue.members.empty() &&
+        std::ranges::all_of(queue.members, [&](NodeId one) { return damaged_.contains(one); }))
+      without_intact_member_.insert(queue.name);
+}
+
+void LossJudge::on_log_line(std::string_view line) {
+  const std::size_t begin = line.find('\'') + 1;
+  const std::string_view queue = line.substr(begin, line.find('\'', begin) - begin);
+  if (line.ends_with("be republished")) republished_.emplace(queue);
+  if (line.find("had missed an election") != line.npos && merged_late_.emplace(queue).second)
+    ++checks_.counts["queues with a late merge"];
+}
+
+}  // namespace warren::sim::multi_node
