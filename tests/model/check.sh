@@ -1,5 +1,5 @@
 #!/bin/bash
-# Searches all states of replication.pml within small bounds, and checks that each broken variant loses a message.
+# Searches all states of the models within small bounds, and checks that each broken variant loses a message.
 #
 #   check.sh           takes about 40 seconds of CPU time
 #   check.sh --large   adds larger bounds, and takes about two minutes
@@ -14,7 +14,7 @@ esac
 ensure_packages spin gcc
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
-cp "$ROOT/tests/model/replication.pml" "$folder"
+cp "$ROOT"/tests/model/*.pml "$folder"
 cd "$folder"
 passed=0
 failed=0
@@ -23,12 +23,12 @@ failed=0
 search() {
   local gcc_options=$1
   shift
-  rm -f pan pan.* replication.pml.trail
+  rm -f pan pan.* "$model.trail"
   # All steps use shared state, so partial order reduction would only cost time.
   {
-    spin "${@/#/-D}" -a replication.pml &&
+    spin "${@/#/-D}" -a "$model" &&
       gcc $gcc_options -w -DSAFETY -DNOREDUCE -DMEMLIM=4096 -o pan pan.c &&
-      ./pan -n -w23
+      ./pan -n -w23 -m1000000
   } >search.log 2>&1 || true
 }
 
@@ -37,7 +37,7 @@ is_complete_without_errors() {
   grep -q 'errors: 0$' search.log && ! grep -qiE 'not completed|depth too small|out of memory|MEMLIM' search.log
 }
 
-has_lost_message() { grep -q 'assertion violated.*last_missing_in' search.log; }
+has_lost_message() { grep -qE 'assertion violated.*(last_missing_in|owed)' search.log; }
 
 # report TEST DESCRIPTION: counts and prints the result of the last search.
 report() {
@@ -56,18 +56,19 @@ report() {
 # expect_no_loss MACRO...
 expect_no_loss() {
   search '-O1 -DNOBOUNDCHECK' "$@"
-  report is_complete_without_errors "no loss with $*"
-  if [ -f replication.pml.trail ]; then
-    spin "${@/#/-D}" -t -T replication.pml | grep -E '^(node|the controller) ' || true
+  report is_complete_without_errors "$model: no loss with $*"
+  if [ -f "$model.trail" ]; then
+    spin "${@/#/-D}" -t -T "$model" | grep -E '^(node|the controller) ' || true
   fi
 }
 
 # expect_loss VARIANT MACRO...: these searches end early, so optimizing would take longer than it saves.
 expect_loss() {
   search -O0 "$@"
-  report has_lost_message "loss with $*"
+  report has_lost_message "$model: loss with $*"
 }
 
+model=replication.pml
 expect_no_loss EPOCHS=3 MESSAGES=2
 expect_no_loss EPOCHS=4 MESSAGES=1
 expect_no_loss EPOCHS=3 MESSAGES=1 RESTARTS=2
@@ -93,6 +94,16 @@ expect_loss CONFIRM_REPEAT_AT_ONCE EPOCHS=3 MESSAGES=1
 expect_loss TRUST_UNVERIFIED_COPY EPOCHS=2 MESSAGES=1 FAULTS=1
 expect_loss CHANGE_MEMBERS_EARLY EPOCHS=2 MESSAGES=1 CHANGES=2 NODES=4
 expect_loss IGNORE_NEW_MEMBERS EPOCHS=2 MESSAGES=1 CHANGES=1 FAULTS=1
+
+model=classic.pml
+expect_no_loss FAULTS=1
+expect_no_loss FIRST_LEVEL FAULTS=0
+
+expect_loss SKIP_MERGE
+expect_loss FORGET_ABSENT_COPY
+expect_loss RELEASE_AS_CANDIDATE
+expect_loss CONVERT_DURING_ELECTION
+expect_loss IGNORE_UNMIRRORED_EPOCH FIRST_LEVEL FAULTS=0
 
 echo "$passed passed, $failed failed, 0 skipped"
 [ "$failed" = 0 ]
