@@ -21,7 +21,9 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
     update_quorum(view, now, effects);
   }
   // The detector forgets a node that stops being a peer, and does not report it as reachable if it becomes one again.
-  std::erase_if(unreachable_since_, [this](const auto& entry) { return !detector_.is_unreachable(entry.first); });
+  if (const auto* cluster = std::get_if<ClusterMembers>(&input))
+    std::erase_if(unreachable_since_,
+                  [&](const auto& entry) { return !warren::contains(cluster->members, entry.first); });
   own_status_.serves = view.is_serving && !view.is_shutting_down;
   own_status_.last_log = view.has_definitions() ? view.raft.last : raft::LogId{};
   own_status_.generation = view.generation.id;
@@ -41,15 +43,15 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
 
 void Liveness::report(const DetectorEffects& found, const ClusterView& view, Instant now, StepEffects& effects) {
   for (const NodeId node : found.became_reachable) {
-    const auto silent = unreachable_since_.extract(node);
-    if (silent.empty() || view.catalog.node(node) == nullptr) continue;
+    const auto silent = unreachable_since_.find(node);
+    if (silent == unreachable_since_.end() || view.catalog.node(node) == nullptr) continue;
     const std::string name = view.name_of(node);
     effects.output.log_lines.push_back(
-        fmt::format("peer: node {} reachable again after {} ms", name, now - silent.mapped()));
+        fmt::format("peer: node {} reachable again after {} ms", name, now - silent->second));
     effects.output.node_events.emplace_back(PeerReachability{name, true});
   }
   for (const NodeId node : found.became_unreachable) {
-    unreachable_since_[node] = now;
+    unreachable_since_.try_emplace(node, now);
     if (view.catalog.node(node) == nullptr) continue;
     const std::string name = view.name_of(node);
     effects.output.log_lines.push_back(
@@ -87,6 +89,9 @@ void Liveness::step(const NodesChanged&, const ClusterView& view, Instant now, S
 void Liveness::step(const SignOfLife& input, const ClusterView& view, Instant now, StepEffects& effects) {
   outages_.on_sign_of_life(input.node);
   step(MessageReceived{input.node}, view, now, effects);
+  // Only a message ends the silence. The detector also gives a new chance to a node that is marked as up, but one that
+  // reaches only the leader achieves that again and again, and its clients here would wait without a limit.
+  unreachable_since_.erase(input.node);
 }
 
 // The node becomes unreachable, and if it was the leader an election begins, without a timeout. That makes the failover
@@ -205,9 +210,9 @@ AbsentPeers Liveness::absent_peers(const broker::Catalog& catalog, Instant now) 
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (node.id == self_ || (!node.running && !node.may_return)) return;
     Instant absent_ms = 0;
-    for (const std::map<NodeId, Instant>* since : {&unreachable_since_, &out_of_step_since_})
-      if (const auto found = since->find(node.id); found != since->end())
-        absent_ms = std::max(absent_ms, now - found->second);
+    if (const auto since = out_of_step_since_.find(node.id); since != out_of_step_since_.end())
+      absent_ms = now - since->second;
+    if (detector_.is_unreachable(node.id)) absent_ms = std::max(absent_ms, now - unreachable_since_.at(node.id));
     const bool is_unreachable =
         node.running && (absent_ms >= Outages::kQuorumGrace_ms || outages_.was_replaced_long_ago(node, now));
     const auto replaceable = replaceable_since_.find(node.id);

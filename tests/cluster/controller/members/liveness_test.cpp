@@ -110,6 +110,18 @@ TEST_CASE("a silent node is given up at the wait limit, and until it is back") {
   CHECK(given_up().empty());
 }
 
+TEST_CASE("being marked as up does not restart the wait for a node that stays silent") {
+  ControllerCluster cluster;
+  cluster.settings.wait_limit_ms = 5000;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
+  Controller& observer = *cluster.node(2).controller;
+  cluster.block_link(2, 3);
+  cluster.advance(4000);
+  observer.on_node_up(NodeId(3), cluster.now);
+  cluster.advance(2000);
+  CHECK(observer.absent_peers(cluster.now).given_up == std::vector{NodeId(3)});
+}
+
 TEST_CASE("a node that has ended is not given up while the majority for its failover is only silent") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
