@@ -79,10 +79,9 @@ void Resender::answer(ProducerId id, std::uint64_t first, std::uint64_t last, bo
   last = std::min(last, producer->first + producer->kept.size() - 1);
   for (std::uint64_t number = std::max(first, producer->first); number <= last; ++number) {
     KeptPublish& publish = producer->kept[number - producer->first];
+    if (std::exchange(publish.is_answered, true)) continue;
     if (publish.sequence != 0 && is_confirmed) answer_publisher<broker::PublishConfirmed>(publish);
     if (publish.sequence != 0 && !is_confirmed) answer_publisher<broker::PublishRejected>(publish);
-    publish.sequence = 0;
-    publish.is_answered = true;
   }
   if (is_confirmed) unnumbered_at_.erase(producer->queue.id);
   has_freed_ |= kept_bytes_ > kKeptBytesMax;

@@ -84,7 +84,7 @@ class Resender {
     broker::MessageRef message;
     SessionRef publisher;
     broker::ChannelRef channel;
-    std::uint64_t sequence = 0;  // of the publisher; 0: it wants no confirm, or has got it
+    std::uint64_t sequence = 0;  // of the publisher; 0: it wants no confirm
     Epoch first_sent_in;
     bool redelivered = false;
     bool is_migrated = false;

@@ -97,6 +97,16 @@ TEST_CASE("the new owner gets the unanswered publishes in order, also those with
   CHECK(test.resender.idle());
 }
 
+TEST_CASE("the repeat of a nacked publish does not pass for one without a confirm, and gets no second answer") {
+  ResenderFixture test;
+  for (const std::uint64_t sequence : {70, 71}) test.publish(sequence);
+  test.resender.on_reply(broker::PublishRejected{kProducer, 2, 2}, 0);
+  test.fail_over();
+  CHECK(std::get<broker::Enqueue>(test.pending.requeued_commands.at(1).command).wants_confirm());
+  test.resender.on_reply(broker::PublishConfirmed{kProducer, 1, 2}, 0);
+  CHECK(test.take_answers() == "nack 71-71;ack 70-70;");
+}
+
 TEST_CASE("a repeated publish is flagged if the former owner may continue in a partition") {
   ResenderFixture test;
   test.publish(70);
