@@ -2,6 +2,8 @@
 #include <algorithm>
 
 #include "broker/catalog/codec/catalog_snapshot.hpp"
+#include "broker/queue/arguments.hpp"
+#include "tests/sim/cluster/swarm/features.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {
@@ -20,10 +22,24 @@ bool is_node(const Member& member, const broker::NodeDefinition& node) {
   return member.identity.self == node.id && member.identity.name == node.name;
 }
 
+// Any other queue rejects a replay only while it lacks a majority, and must get over that without consumers.
+bool can_be_full(const broker::Catalog& catalog, const shard::DivergentQueue& former) {
+  const broker::VhostDefinition* vhost = catalog.find_vhost(former.vhost);
+  const broker::QueueDefinition* queue =
+      vhost == nullptr ? nullptr : catalog.find_queue(vhost->id, former.definition.name);
+  if (queue == nullptr) return former.definition.is_delayed();
+  const auto policy = catalog.policy_of(queue->ref.id);
+  const broker::QueueSettings settings = broker::settings_of(*queue, policy ? &policy->settings : nullptr);
+  const auto can_be_reached = [](std::optional<std::int64_t> limit) { return limit && *limit < swarm::kUnreached; };
+  return queue->type != broker::QueueType::stream &&
+         (can_be_reached(settings.max_length) || can_be_reached(settings.max_length_bytes));
+}
+
 bool replays_to_full_queue(const shard::Shard& shard) {
   bool is_rejected = false;
-  shard.queues().divergent().for_each(
-      [&](const shard::HeldMessages& held) { is_rejected |= held.obstacle == manage::ReplayObstacle::rejected; });
+  shard.queues().divergent().for_each([&](const shard::HeldMessages& held) {
+    is_rejected |= held.obstacle == manage::ReplayObstacle::rejected && can_be_full(shard.catalog(), held.queue);
+  });
   return is_rejected;
 }
 

@@ -116,8 +116,12 @@ void QuorumWork::on_new_catalog(const broker::Catalog& catalog) {
     const bool has_changed = !std::ranges::is_permutation(members, std::exchange(group.members, members));
     group.needed_copies =
         broker::majority_of(*queue) - std::min<std::size_t>(queue->group->vacant_seats, broker::majority_of(*queue));
-    if (has_changed)
-      for (const std::size_t number : group.confirmed) check_majority(number);
+    if (!has_changed) continue;
+    // A new member cannot get a message that only an unmerged copy has. The judge of losses follows that copy.
+    for (const std::size_t number : group.confirmed) {
+      const auto has_it = [&](const broker::UnmergedCopy& copy) { return synced_[number].contains(copy.node); };
+      if (std::ranges::none_of(queue->retained->unmerged, has_it)) check_majority(number);
+    }
   }
 }
 
