@@ -108,10 +108,14 @@ Election::Outcome Election::step(const Candidacy& candidacy, Instant now, Electi
     std::erase_if(others, [this](NodeId node) { return answers_.contains(node); });
     has_given_up_waiting_ = false;
     unheard_.clear();
+    awaited_.clear();
     const NodeId chosen = queue.has_members() ? choose_member(candidacy, copies, others, now)
                                               : choose_mirror(candidacy, copies, others, now);
-    if (!chosen) ask(candidacy, others, now, effects);
-    if (!chosen) return Outcome::open;
+    if (!chosen) {
+      ask(candidacy, others, now, effects);
+      (void)retain(queue, with_awaited(candidacy.catalog, queue, awaited_), now, effects);
+      return Outcome::open;
+    }
     if (chosen == queue.owner) {
       if (awaits_unmerged(candidacy, now, effects)) return Outcome::open;
       if (is_damaged(candidacy.own)) return Outcome::won_with_damage;
@@ -149,6 +153,17 @@ std::vector<MergeSource> Election::merge_sources(const Candidacy& candidacy) con
   }
   if (!is_damaged(candidacy.own)) return sources;
 
+  const std::vector<Copy> copies = other_copies(candidacy);
+  const Copy* best = find_best_intact(copies);
+  for (const Copy& copy : copies) {
+    const bool is_covered = best != nullptr && copy.node != best->node;
+    sources.push_back({copy.node, broker::PositionSet::all_from(is_covered ? best->state.known_end : 1)});
+  }
+  return sources;
+}
+
+std::vector<Election::Copy> Election::other_copies(const Candidacy& candidacy) const {
+  const broker::QueueDefinition& queue = candidacy.queue;
   std::vector<Copy> copies = copies_of(candidacy, voters_of(candidacy.catalog, queue));
   std::erase_if(copies, [&](const Copy& copy) {
     if (copy.node == queue.owner) return true;
@@ -157,20 +172,30 @@ std::vector<MergeSource> Election::merge_sources(const Candidacy& candidacy) con
     const bool has_lost_stamp = answer.copy == broker::kDroppedCopy && answer.known_end != 0;
     return copy.state.copy == broker::kDroppedCopy && !has_lost_stamp;
   });
-  // Below its end, the most recent undamaged copy lacks only removed messages. So other copies count only beyond that.
-  const auto best = std::ranges::max_element(
-      copies, {}, [](const Copy& copy) { return std::pair(!is_damaged(copy.state), copy.state.copy.stamp); });
-  for (const Copy& copy : copies) {
-    const bool is_covered = copy.node != best->node && !is_damaged(best->state);
-    sources.push_back({copy.node, broker::PositionSet::all_from(is_covered ? best->state.known_end : 1)});
-  }
-  return sources;
+  return copies;
+}
+
+const Election::Copy* Election::find_best_intact(const std::vector<Copy>& copies) {
+  const Copy* best = nullptr;
+  for (const Copy& copy : copies)
+    if (!is_damaged(copy.state) && (best == nullptr || copy.state.copy.stamp > best->state.copy.stamp)) best = &copy;
+  return best;
 }
 
 bool Election::list_unmerged(const Candidacy& candidacy, Instant now, ElectionEffects effects) {
   const broker::QueueDefinition& queue = candidacy.queue;
   if (unheard_.empty() || candidacy.catalog.feature_level() < kRetainedCopies.level) return true;
-  broker::RetainedCopies copies = with_unmerged(queue, unheard_, candidacy.own.copy, candidacy.messages);
+  // A damaged winner has merged the intact copy, except for messages of a stream whose offsets it has lost.
+  const bool has_merged_all = is_damaged(candidacy.own) && queue.type != broker::QueueType::stream;
+  const std::vector<Copy> others = other_copies(candidacy);
+  const Copy* intact = has_merged_all ? find_best_intact(others) : nullptr;
+  const Position complete_below = intact == nullptr ? 1 : std::max<Position>(intact->state.known_end, 1);
+  return retain(queue, with_unmerged(queue, unheard_, candidacy.own.copy, candidacy.messages, complete_below), now,
+                effects);
+}
+
+bool Election::retain(const broker::QueueDefinition& queue, broker::RetainedCopies copies, Instant now,
+                      ElectionEffects& effects) {
   if (copies == *queue.retained) return true;
   if (listing_.is_due(queue, now))
     effects.proposals.add(broker::SetRetained{queue.ref, queue.mirrors_version, std::move(copies)});
@@ -235,7 +260,10 @@ NodeId Election::choose_member(const Candidacy& candidacy, const std::vector<Cop
     const auto has_last_writes = [](const Copy& one) {
       return is_verified(one.state) || (!is_damaged(one.state) && one.state.has_stopped_in_order);
     };
-    if (!is_majority([](const Copy& one) { return !is_damaged(one.state); })) return {};
+    if (!is_majority([](const Copy& one) { return !is_damaged(one.state); })) {
+      if (!may_get_vote && std::ranges::any_of(copies, is_damaged, &Copy::state)) awaited_ = silent;
+      return {};
+    }
     const bool is_short = is_majority(has_last_writes);
     const Instant wait_ms = is_short ? std::min(kShortWait_ms, candidacy.member_wait_ms) : candidacy.member_wait_ms;
     if (!has_waited_for(candidacy, silent, wait_ms, now)) return {};
@@ -292,6 +320,7 @@ NodeId Election::choose_mirror(const Candidacy& candidacy, const std::vector<Cop
   // here is known to be a full replacement.
   const Instant wait_ms = has_damage && best == nullptr ? kLongWait_ms : kShortWait_ms;
   const std::vector<NodeId> absent = absent_nodes(candidacy.catalog, own.node);
+  if (has_damage && best == nullptr) awaited_ = absent;
   if (!has_waited_for(candidacy, absent, wait_ms, now)) return {};
   // Damage may have taken messages that only an absent node still has. If the catalog cannot protect that copy yet, the
   // wait ends only with the return or the removal of the node.

@@ -145,6 +145,13 @@ class Election {
   // Asks the reachable nodes whose copies an earlier election has left unmerged. Returns whether the winner still waits
   // for one.
   bool awaits_unmerged(const Candidacy& candidacy, Instant now, ElectionEffects& effects);
+  // The copies of the other voters that have answered, and may have messages.
+  std::vector<Copy> other_copies(const Candidacy& candidacy) const;
+  // Returns the most recent undamaged one, or null. Below its known end, that copy lacks only removed messages.
+  static const Copy* find_best_intact(const std::vector<Copy>& copies);
+  // Returns whether the catalog has these copies, and otherwise proposes them.
+  bool retain(const broker::QueueDefinition& queue, broker::RetainedCopies copies, Instant now,
+              ElectionEffects& effects);
   // Returns whether that time has come, and otherwise makes sure of a step() then.
   bool has_come(Instant time, Instant now);
   // Whether the wait is over for all these nodes. One that is away gets `wait_ms` from its loss. One that is reachable
@@ -157,7 +164,8 @@ class Election {
   std::map<NodeId, Instant> asked_at_;  // the last request to each node
   bool has_given_up_waiting_ = false;   // the last choice was made after a crash, without some member
   std::vector<NodeId> unheard_;         // the last choice has no proof that it can do without their copies
-  ProposalTimer listing_;               // of them
+  std::vector<NodeId> awaited_;         // damage has made the last step wait for them
+  ProposalTimer listing_;               // of the nodes in both lists
   std::optional<NodeId> winner_;        // the node to which the candidate has conceded; never changes again
   Instant conceded_at_ = kNever;        // when that was last proposed
 };

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/features.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "mirror/replicator.hpp"
 
@@ -45,9 +46,9 @@ std::vector<Position> joined_gaps(const std::vector<PositionRange>& gaps) {
 }
 
 // Returns the positions of former epochs at which the winner may lack confirmed messages.
-std::vector<PositionRange> find_gaps(const broker::QueueMessages& messages, bool has_damage) {
+std::vector<PositionRange> find_gaps(const broker::QueueMessages& messages, bool has_damage, Position from) {
   const PositionSet lacking =
-      PositionSet::all_from(1).below(broker::first_position(messages.ref().epoch)).without(messages.positions());
+      PositionSet::all_from(from).below(broker::first_position(messages.ref().epoch)).without(messages.positions());
   std::vector<PositionRange> gaps = lacking.ranges();
   // An undamaged copy can have lost only its last writes. Its other gaps are removed messages.
   if (!has_damage && gaps.size() > UnmergedCopy::kGapsMax)
@@ -75,7 +76,8 @@ bool is_replaced(const broker::Catalog& catalog, const broker::QueueDefinition& 
 // ---- elections ----
 
 broker::RetainedCopies with_unmerged(const broker::QueueDefinition& queue, std::span<const NodeId> nodes,
-                                     const broker::CopyState& own, const broker::QueueMessages& messages) {
+                                     const broker::CopyState& own, const broker::QueueMessages& messages,
+                                     Position complete_below) {
   const bool has_damage = own.trust == broker::Trust::damaged;
   const broker::Stamp stamp = has_damage ? broker::Stamp() : own.stamp;
   broker::RetainedCopies copies = *queue.retained;
@@ -83,17 +85,32 @@ broker::RetainedCopies with_unmerged(const broker::QueueDefinition& queue, std::
     auto copy = std::ranges::find(copies.unmerged, node, &UnmergedCopy::node);
     if (copy == copies.unmerged.end())
       copy = copies.unmerged.insert(copy, {node});
-    else if (!has_damage && stamp >= stamp_of(*copy))
+    else if (!has_damage && !copy->gaps.empty() && stamp >= stamp_of(*copy))
       continue;  // The copy has got nothing since the earlier election, so the new gaps are removed messages.
     std::vector<PositionRange> gaps = gaps_of(*copy);
-    std::ranges::copy(find_gaps(messages, has_damage), std::back_inserter(gaps));
+    std::ranges::copy(find_gaps(messages, has_damage, complete_below), std::back_inserter(gaps));
     *copy = {node, stamp.epoch, stamp.batch, joined_gaps(PositionSet::from_ranges(std::move(gaps)).ranges())};
   }
   return copies;
 }
 
+broker::RetainedCopies with_awaited(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                                    std::span<const NodeId> nodes) {
+  broker::RetainedCopies copies = *queue.retained;
+  if (catalog.feature_level() < kRetainedCopies.level || !queue.survives_restart()) return copies;
+  for (const NodeId node : nodes) {
+    if (catalog.node_reachable(node) || !queue.is_stored_on(node)) continue;
+    const auto copy = std::ranges::find(copies.unmerged, node, &UnmergedCopy::node);
+    if (copy == copies.unmerged.end())
+      copies.unmerged.push_back({node});
+    else
+      *copy = {.node = node, .gaps = copy->gaps};  // no stamp can make a copy dispensable after damage
+  }
+  return copies;
+}
+
 std::optional<MergeSource> merge_source_of(const UnmergedCopy& copy, const broker::CopyState& state) {
-  if (copy.stamp_epoch && state.stamp <= stamp_of(copy)) return std::nullopt;
+  if (copy.gaps.empty() || (copy.stamp_epoch && state.stamp <= stamp_of(copy))) return std::nullopt;
   return MergeSource{copy.node, PositionSet::from_ranges(gaps_of(copy))};
 }
 
@@ -131,7 +148,15 @@ std::vector<broker::QueuedMessage> CopyRelease::step(const ServingOwner& owner, 
 
   const bool releases_merged = !merged_.empty() && are_merged_messages_safe(owner, now);
   const auto is_spare = [&](NodeId node) { return is_replaced(owner.catalog, queue, node); };
-  if (!needs_election_ && !releases_merged && std::ranges::none_of(queue.retained->former_mirrors, is_spare)) return {};
+  const bool has_news = needs_election_ || releases_merged || owner.repair_sources != nullptr;
+  if (!has_news && std::ranges::none_of(queue.retained->former_mirrors, is_spare)) return {};
+  broker::RetainedCopies rest = *queue.retained;
+  if (owner.repair_sources != nullptr)
+    rest = with_awaited(owner.catalog, queue, *owner.repair_sources);
+  else
+    std::erase_if(rest.former_mirrors, is_spare);
+  if (releases_merged) std::erase_if(rest.unmerged, [&](const auto& copy) { return contains(merged_, copy.node); });
+  if (!needs_election_ && rest == *queue.retained) return {};
   const bool is_due = proposal_.is_due(queue, now);
   deadline_ = std::min(deadline_, proposal_.repeats_at());
   if (!is_due) return {};
@@ -140,9 +165,6 @@ std::vector<broker::QueuedMessage> CopyRelease::step(const ServingOwner& owner, 
     proposals.add(broker::TransferOwner{queue.ref.id, queue.ref.epoch, NodeId(), true});
     return {};
   }
-  broker::RetainedCopies rest = *queue.retained;
-  std::erase_if(rest.former_mirrors, is_spare);
-  if (releases_merged) std::erase_if(rest.unmerged, [&](const auto& copy) { return contains(merged_, copy.node); });
   proposals.add(broker::SetRetained{queue.ref, queue.mirrors_version, std::move(rest)});
   return {};
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -22,9 +23,19 @@ namespace warren::mirror {
 class Replicator;
 
 // Returns the retained copies of the queue after an election that these nodes have missed. `own` and `messages`: the
-// winner's copy. If the catalog has the result already, a further call returns the same.
+// winner's copy, which lacks only removed messages below `complete_below`. If the catalog has the result already, a
+// further call returns the same.
 broker::RetainedCopies with_unmerged(const broker::QueueDefinition& queue, std::span<const NodeId> nodes,
-                                     const broker::CopyState& own, const broker::QueueMessages& messages);
+                                     const broker::CopyState& own, const broker::QueueMessages& messages,
+                                     Position complete_below);
+
+// Returns the retained copies of the queue while damage makes an election or a repair wait for these nodes. Those that
+// are away become unmerged copies without gaps, so that no command gives them up unnoticed.
+broker::RetainedCopies with_awaited(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                                    std::span<const NodeId> nodes);
+
+// The queues with a chunk under repair, each with the nodes that alone may still have messages of it.
+using OpenRepairs = std::map<QueueId, std::vector<NodeId>>;
 
 // Returns the part of an unmerged copy that must be merged, now that its state is known. None: it cannot have more.
 std::optional<MergeSource> merge_source_of(const broker::UnmergedCopy& copy, const broker::CopyState& state);
@@ -50,13 +61,14 @@ struct ServingOwner {
   const Replicator* replicator = nullptr;  // null: the queue has no mirrors
   std::uint64_t last_write = 0;            // the WAL write that has the last record so far
   std::uint64_t durable_write = 0;
-  bool may_append = true;  // the queue and its disk can take a batch of messages
+  bool may_append = true;                               // the queue and its disk can take a batch of messages
+  const std::vector<NodeId>* repair_sources = nullptr;  // its entry in OpenRepairs; null: it has none
 };
 
 // Releases the retained copies of one queue, from the end of its election to the end of the epoch.
 //
-// A former mirror is released when its successors are in sync. An unmerged copy is examined when its node is reachable,
-// one at a time:
+// A former mirror is released when its successors are in sync, and no chunk is under repair. An unmerged copy is
+// examined when its node is reachable, one at a time:
 //
 //   its stamp is not higher, or it has no message in the gaps   it is released
 //   it has such messages                                        the queue asks for a new epoch, whose candidate merges

@@ -206,6 +206,7 @@ void Shard::repair_chunks() {
     repairs_.step(now_, repair_effects());
     for (const ChunkReply& reply : repairs_.take_replies()) deliver_chunk(reply);
   }
+  if (!repairs_.idle() || queues_.has_open_repairs()) queues_.set_open_repairs(repairs_.open_repairs());
   // Answers to other nodes do not wait for work of the queues here.
   if (!pending_.outbound_replication.empty()) forwarder_.send_replication();
 }

@@ -225,7 +225,8 @@ void find_unmerged_copies(const ExaminedQueue& examined, ProblemList& problems) 
     problems.add("copy_not_merged", was_damaged ? Severity::warning : Severity::notice, [&] {
       return about_queue(
           examined.catalog, examined.definition,
-          {fmt::format("has continued without node {}, which may have messages that the other nodes have lost.",
+          {fmt::format("{} node {}, which may have messages that the other nodes have lost.",
+                       copy.gaps.empty() ? "waits for" : "has continued without",
                        node_name(examined.catalog, copy.node)),
            {{"Start that node with its data, and do not remove it. The queue then gets such messages back."}}});
     });

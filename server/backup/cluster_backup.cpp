@@ -139,6 +139,10 @@ void BackupAttempt::check_owners(const std::string& why_outdated, const std::map
       obstacles_.add(fmt::format("node {}: {}", node.name, error->second), queue);
     } else if (!open_parts_.contains(node.id)) {
       obstacles_.add(fmt::format("the owner, node {}, has just returned", node.name), queue);
+    } else if (const auto holder = members_.members.find(queue.last_copy); holder != members_.members.end()) {
+      const broker::NodeDefinition& absent = holder->second.node;
+      obstacles_.add(fmt::format("damage has taken messages that node {} may still have", absent.name), queue);
+      if (!absent.running) obstacles_.set_lasting();
     }
   }
 }

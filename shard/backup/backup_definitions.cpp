@@ -10,6 +10,7 @@
 #include "base/check.hpp"
 #include "base/text/utf8.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
+#include "broker/catalog/assignment/moves.hpp"
 #include "broker/catalog/codec/definition_records.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
@@ -86,6 +87,8 @@ bool DefinitionReducer::reduce_queue(QueueId id, broker::DefinitionWrite& record
                  .vhost = vhosts_[queue.vhost.value],
                  .name = printable_text(queue.name),
                  .type = queue.type};
+  for (const broker::UnmergedCopy& copy : queue.retained->unmerged)
+    if (broker::may_have_lost_messages(queue, copy.node)) queues_[id].last_copy = copy.node;
   reduce_to_single_node(queue);
   record.value = broker::encode(queue);
   return true;

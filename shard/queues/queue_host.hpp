@@ -287,6 +287,9 @@ class QueueHost {
   std::uint32_t on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects);
   // Returns the chunks that have waited at the gate. They must be passed to on_chunk_loaded() again.
   std::vector<ChunkReply> take_released_chunks() { return gate_.take_released_chunks(); }
+  // These queues keep the copies that their repairs may need.
+  void set_open_repairs(mirror::OpenRepairs repairs);
+  bool has_open_repairs() const { return !open_repairs_.empty(); }
 
   bool has(QueueId id) const { return queues_.contains(id); }
   bool has_any(QueueId id) const { return has(id) || mirrors_.find(id) != nullptr; }
@@ -449,6 +452,7 @@ class QueueHost {
   std::map<QueueId, mirror::StoredInSync> last_in_sync_;
   std::map<QueueId, std::uint64_t> lacking_at_promotion_;  // the missing messages of candidates that were not in sync
   std::size_t elections_ = 0;                              // the queues that have one
+  mirror::OpenRepairs open_repairs_;
   bool is_registered_ = true;
   bool has_had_releases_ = false;  // a queue here has had a CopyRelease, which may wait for a node
   LogLines log_;

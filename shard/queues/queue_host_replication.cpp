@@ -300,9 +300,23 @@ void QueueHost::end_election(LocalQueue& hosted) {
 
 // ---- retained copies ----
 
+void QueueHost::set_open_repairs(mirror::OpenRepairs repairs) {
+  if (repairs == open_repairs_) return;
+  mirror::OpenRepairs affected = std::exchange(open_repairs_, repairs);
+  affected.merge(repairs);
+  for (const auto& [id, sources] : affected) {
+    LocalQueue* hosted = find(id);
+    const broker::QueueDefinition* definition = catalog_.queue(id);
+    if (hosted == nullptr || definition == nullptr) continue;
+    update_release(*hosted, *definition);
+    if (hosted->release != nullptr) mark_dirty(*hosted);
+  }
+}
+
 void QueueHost::update_release(LocalQueue& hosted, const broker::QueueDefinition& definition,
                                std::vector<NodeId> merged) {
-  if (hosted.candidate != nullptr || definition.retained->empty()) return hosted.release.reset();
+  const bool is_needed = !definition.retained->empty() || open_repairs_.contains(hosted.ref.id);
+  if (hosted.candidate != nullptr || !is_needed) return hosted.release.reset();
   if (hosted.release == nullptr)
     hosted.release = std::make_unique<mirror::CopyRelease>(std::move(merged), last_replication_id_);
   has_had_releases_ = true;
@@ -312,6 +326,7 @@ void QueueHost::step_release(const OpenQueue& hosted, const Now& now, HostEffect
   const broker::QueueDefinition* queue = catalog_.queue(hosted->ref.id);
   if (queue == nullptr || queue->ref != hosted->ref) return hosted->release.reset();
   const broker::PositionSet reserved = divergent_.reserved(hosted->ref.id);
+  const auto repair = open_repairs_.find(hosted->ref.id);
   const mirror::ServingOwner owner{.catalog = catalog_,
                                    .queue = *queue,
                                    .messages = hosted->paged.messages,
@@ -320,7 +335,8 @@ void QueueHost::step_release(const OpenQueue& hosted, const Now& now, HostEffect
                                    .last_write = effects.wal.empty() ? effects.next_write - 1 : effects.next_write,
                                    .durable_write = effects.durable_write,
                                    .may_append = phase_of(*hosted) == broker::QueuePhase::serving &&
-                                                 !effects.is_disk_behind && !mirrors_.is_paging_behind()};
+                                                 !effects.is_disk_behind && !mirrors_.is_paging_behind(),
+                                   .repair_sources = repair == open_repairs_.end() ? nullptr : &repair->second};
   std::vector<broker::AddressedCommand> publishes;
   for (broker::QueuedMessage& queued :
        hosted->release->step(owner, now.instant_ms, effects.outbound_replication, effects.proposals)) {

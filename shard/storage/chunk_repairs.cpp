@@ -87,11 +87,18 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
   std::vector<NodeId> silent = queue->mirrors;
   silent.push_back(queue->owner);
   std::ranges::copy(queue->retained->former_mirrors, std::back_inserter(silent));
+  for (const broker::UnmergedCopy& copy : queue->retained->unmerged)
+    if (!contains(silent, copy.node)) silent.push_back(copy.node);
   std::erase_if(silent, [&](NodeId node) { return node == self_ || contains(repair.answered, node); });
   std::erase_if(silent,
                 [&](NodeId node) { return !catalog_.node_reachable(node) && contains(queue->group->joining, node); });
   repair.began_at = std::min(repair.began_at, now.instant_ms);
-  const bool is_given_up = repair.waiting.empty() && now.instant_ms >= repair.began_at + kUnawaitedRepairFor_ms;
+  if (std::ranges::none_of(silent, [&](NodeId node) { return catalog_.node_reachable(node); }))
+    repair.last_sources = silent;
+  // A former mirror may be released as soon as it is back, long before the next scrub.
+  const bool awaits_return = !repair.last_sources.empty() && repairs_.size() <= kUnawaitedRepairsMax / 2;
+  const bool is_given_up =
+      repair.waiting.empty() && !awaits_return && now.instant_ms >= repair.began_at + kUnawaitedRepairFor_ms;
   // A reader that loses messages reports that itself.
   if (silent.empty() && repair.waiting.empty() && !std::exchange(repair.has_reported_lack, true))
     effects.log.push_back(fault_line(LastingFault::data_damaged,
@@ -113,6 +120,16 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
   }
   deadline_ = std::min(deadline_, repair.asked_at + kAskAgain_ms);
   return false;
+}
+
+mirror::OpenRepairs ChunkRepairs::open_repairs() const {
+  mirror::OpenRepairs open;
+  for (const auto& [key, repair] : repairs_) {
+    std::vector<NodeId>& nodes = open[key.queue];
+    for (const NodeId node : repair.last_sources)
+      if (!repair.is_complete && !contains(nodes, node)) nodes.push_back(node);
+  }
+  return open;
 }
 
 std::optional<broker::PositionSet> ChunkRepairs::missing_of(const broker::ChunkKey& key, const Repair& repair) const {

@@ -69,6 +69,7 @@ class ChunkRepairs {
   // chosen.
   void take_rewrites(std::vector<broker::ChunkWrite>& rewrites);
   const RepairCounts& counts() const { return counts_; }
+  mirror::OpenRepairs open_repairs() const;
 
  private:
   struct Repair {
@@ -79,6 +80,7 @@ class ChunkRepairs {
     std::vector<NodeId> answered = {};                     // these nodes are not asked again
     std::map<Position, broker::StoredMessage> found = {};  // from the damaged read and from the answers
     std::vector<broker::ChunkRequest> waiting = {};        // the reads that get their reply when the repair ends
+    std::vector<NodeId> last_sources = {};                 // they were away when all other nodes had answered
     bool has_reported_lack = false;                        // the log says that no other copy has the missing messages
     bool is_complete = false;  // `found` has every message of the chunk, and waits for the store
   };

@@ -41,14 +41,15 @@ struct Winner : broker::session::testing::SessionFixture {
     messages.load(std::move(contents));
   }
   // Returns the gaps of the third node's copy.
-  std::vector<Position> win_without_third(const broker::CopyState& own) {
-    queue.retained.edit() = with_unmerged(queue, std::vector{kThird}, own, messages);
-    CHECK(with_unmerged(queue, std::vector{kThird}, own, messages) == *queue.retained);
+  std::vector<Position> win_without_third(const broker::CopyState& own, Position complete_below = 1) {
+    queue.retained.edit() = with_unmerged(queue, std::vector{kThird}, own, messages, complete_below);
+    CHECK(with_unmerged(queue, std::vector{kThird}, own, messages, complete_below) == *queue.retained);
     return queue.retained->unmerged.at(0).gaps;
   }
   // Returns the number of messages to append.
   std::size_t step() {
-    const ServingOwner owner{catalog, queue, messages, reserved, nullptr, last_write, durable_write};
+    const ServingOwner owner{catalog,    queue,         messages, reserved,      nullptr,
+                             last_write, durable_write, true,     repair_sources};
     return release.step(owner, now.instant_ms, outbound, proposals).size();
   }
   std::size_t answer(const ReplicationBody& reply) {
@@ -78,6 +79,7 @@ struct Winner : broker::session::testing::SessionFixture {
   CopyRelease release{{}, last_id};
   std::uint64_t last_write = 0;
   std::uint64_t durable_write = 0;
+  const std::vector<NodeId>* repair_sources = nullptr;
   std::vector<OutboundReplication> outbound;
 };
 
@@ -142,6 +144,29 @@ TEST_CASE_FIXTURE(Winner,
   now.instant_ms = release.deadline();
   step();
   CHECK(proposals.size() == 2);
+}
+
+TEST_CASE_FIXTURE(Winner, "a damaged winner has no gaps where an intact copy shows that the messages were removed") {
+  have({7, 9});
+  CHECK(win_without_third(state_at(5, Trust::damaged), 6) == std::vector<Position>{6, 6, 8, 8, 10, kLastOld});
+}
+
+TEST_CASE_FIXTURE(Winner, "a copy that was only awaited gets its gaps from the winner") {
+  queue.retained.edit().unmerged = {{kThird}};
+  CHECK_FALSE(merge_source_of(queue.retained->unmerged.front(), state_at(9)));
+  have({1, 2, 3});
+  CHECK(win_without_third(state_at(5)) == std::vector<Position>{4, kLastOld});
+}
+
+TEST_CASE_FIXTURE(Winner, "no former mirror is released while a chunk is under repair") {
+  queue.retained.edit().former_mirrors = {kThird};
+  const std::vector<NodeId> none;
+  repair_sources = &none;
+  step();
+  CHECK(proposals.empty());
+  repair_sources = nullptr;
+  step();
+  CHECK(has_released_all());
 }
 
 }  // namespace warren::retained_copies_test

@@ -295,6 +295,49 @@ def test_a_node_that_has_missed_an_election_brings_its_messages_back(cluster):
     check_stream(b, OLD + NEW)
 
 
+def check_not_given_up(asked, absent):
+    """Doctor names the absent node, and its removal needs consent."""
+    wait_for(lambda: "waits for node" in str(find(asked, "copy_not_merged")), what="doctor reports the wait")
+    asked.ctl("forget_cluster_node", absent.name, exit_code=69, output="may have the last copies")
+
+
+def test_a_node_for_which_an_election_waits_is_not_given_up(cluster):
+    """Two members have lost the same message. The third one cannot be removed by mistake, and brings it back."""
+    a, b, c = declared_quorum(cluster.form("disc", "disc", "disc"))
+    fill(a, OLD)
+    await_equal_copies(a, 3)
+    fill(a, NEW)
+    await_equal_copies(a, 3)
+    for node in (c, b, a):
+        node.stop()
+    for node in (a, b):
+        corrupt_wal(node)
+        node.launch()
+    cluster.await_running(a.await_serving(), b.await_serving())
+    check_not_given_up(a, c)
+    c.start()
+    await_equal_copies(a, 3)
+    assert drained(a) == OLD + NEW, "the messages"
+
+
+def test_a_node_for_which_a_repair_waits_is_not_given_up(cluster):
+    """Only an absent mirror has a corrupt chunk intact. Its copy outlasts the policy, and no backup calls itself complete."""
+    a, b, _ = cluster.form("disc", "disc", "disc", options=cluster.configured(SCRUBBED))
+    policy(a, "nodes", [a.name, b.name])
+    a.declare(queue=MIRRORED, durable=True)
+    bodies = padded(1000, "stored ")
+    fill(a, bodies)
+    await_equal_copies(a, 2)
+    b.stop()
+    corrupt_stored_message(a, bodies[500])
+    check_not_given_up(a, b)
+    a.ctl("backup", cluster.folder / "backup", exit_code=69, output=f"node {b.name} may still have")
+    a.ctl("clear_policy", "ha")
+    b.start()
+    wait_for(lambda: not queues_retained_on(b, a), what="the copy is released")
+    assert drained(a) == bodies, "the messages"
+
+
 def test_a_corrupt_chunk_is_repaired_when_it_is_read(cluster):
     """An owner that cannot read a chunk gets its messages from another copy, and its consumer misses none."""
     a, _, _ = with_queues(cluster, PAGED)
