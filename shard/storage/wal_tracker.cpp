@@ -45,6 +45,14 @@ void WalTracker::ensure_buffer() {
   records_.begin(std::move(buffer));
 }
 
+bool WalTracker::needs_sync() const {
+  if (has_durable_definitions_ || !confirms_.empty()) return true;
+  // Replication waits for writes with a stamp, and the store for those that replace a chunk.
+  if (!records_.stamps().empty() || records_.has_dropped_chunk()) return true;
+  const auto enqueues = [](const broker::WalRecordWriter::TouchedQueue& queue) { return queue.first != 0; };
+  return !records_.direct_runs().empty() || std::ranges::any_of(records_.touched(), enqueues);
+}
+
 std::optional<ByteBuffer> WalTracker::take_write() {
   if (!records_.begun() || (records_.empty() && has_definitions_seq_)) {
     WARREN_CHECK(confirms_.empty(), "confirms that wait for the WAL have a write to wait for");

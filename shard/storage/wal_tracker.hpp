@@ -82,8 +82,9 @@ class WalTracker {
   broker::WalRecordWriter& records() { return records_; }
   // The write that will have what is being recorded now.
   WriteNumber next_write() const { return last_write_ + 1; }
-  // Whether the current write needs a sync soon: it has more than transient definitions.
-  bool needs_sync() const { return has_durable_definitions_ || !records_.touched().empty() || !confirms_.empty(); }
+  // Whether the current write needs a sync soon. Nothing waits for transient definitions, or for the deliveries and
+  // acks of a queue without mirrors: a power loss before their sync only causes redeliveries.
+  bool needs_sync() const;
   // Returns what has been recorded, if there is anything. The confirms for it wait until it is durable.
   std::optional<ByteBuffer> take_write();
   // Takes the buffer of a finished write back, for reuse.

@@ -201,7 +201,7 @@ TEST_CASE("only writes with definitions are numbered") {
   }
 }
 
-TEST_CASE("only a write of transient definitions needs no sync") {
+TEST_CASE("a write of transient definitions, deliveries and acks needs no sync, unless something waits for it") {
   WalTracker tracker(enabled_settings());
   tracker.write_definition({"a", "1", false});
   tracker.write_transient_definition({"b", "2", false});
@@ -209,7 +209,12 @@ TEST_CASE("only a write of transient definitions needs no sync") {
   tracker.take_write();
   tracker.write_transient_definition({"c", "3", false});
   CHECK_FALSE(tracker.needs_sync());
+  tracker.records().delivered(kOne, 0, 2);
   tracker.records().removed(kOne, 1, 1);
+  CHECK_FALSE(tracker.needs_sync());
+  SUBCASE("a confirm") { tracker.events_when_durable().emplace_back(); }
+  SUBCASE("replication") { tracker.records().stamp(kOne, {}); }
+  SUBCASE("the store") { tracker.records().chunk_dropped(kOne, 0, 1, 2); }
   CHECK(tracker.needs_sync());
 }
 
