@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <iterator>
+#include <map>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -108,6 +111,17 @@ bool matches(const BindingDefinition& binding, std::uint32_t flags, const Header
   return !any;
 }
 
+// The key in the index for a header with this value. Values that are equal for same_value() have the same one. Only
+// integers and strings have keys of their own; every other value has that of the name alone.
+std::uint64_t index_key(std::string_view name, const amqp::Value& value) {
+  const std::uint64_t of_name = hash_text(name);
+  if (const auto number = integer_of(value)) return hash_number(of_name + static_cast<std::uint64_t>(*number));
+  const std::string* bytes = bytes_of(value);
+  return bytes == nullptr ? of_name : hash_text(*bytes, of_name);
+}
+
+// Finds the bindings that may match by the headers of the message, and compares only those. A binding with `any` is in
+// the index for each of its conditions. One with `all` needs to be there for only one, and takes the rarest.
 class HeadersExchange final : public ExchangeType {
  public:
   HeadersExchange() : ExchangeType(RouteDependence::message) {}
@@ -115,15 +129,29 @@ class HeadersExchange final : public ExchangeType {
   void add(Binding& binding) override {
     const amqp::Value* match = binding.definition.arguments.find(kMatchArgument);
     binding.type_data = match == nullptr ? kAll : find_mode(*match->text())->flags;
-    bindings_.push_back(binding);
+    std::vector<std::uint64_t> keys = keys_of(binding);
+    if ((binding.type_data & kAny) == 0)
+      keys = {std::ranges::min(keys, {}, [this](std::uint64_t key) { return bindings_at(key).size(); })};
+    for (const std::uint64_t key : keys) index_[key].push_back(&binding);
   }
-  void remove(Binding& binding) override { bindings_.erase(bindings_.iterator_to(binding)); }
+
+  void remove(Binding& binding) override {
+    for (const std::uint64_t key : keys_of(binding)) {
+      const auto entry = index_.find(key);
+      if (entry == index_.end()) continue;
+      const auto found = std::ranges::equal_range(entry->second, binding.number, {}, &Binding::number);
+      entry->second.erase(found.begin(), found.end());
+      if (entry->second.empty()) index_.erase(entry);
+    }
+  }
+
   void route(const RoutingInput& input, RouteSink& sink) const override {
-    if (bindings_.empty()) return;
+    if (index_.empty()) return;
     headers_.read(input.headers());
-    for (const Binding& binding : bindings_) {
-      sink.spend(1 + binding.definition.arguments.size());
-      if (matches(binding.definition, binding.type_data, headers_)) sink.add(binding);
+    collect_candidates(input.headers(), sink);
+    for (const Binding* binding : candidates_) {
+      sink.spend(binding->definition.arguments.size());
+      if (matches(binding->definition, binding->type_data, headers_)) sink.add(*binding);
     }
   }
 
@@ -141,8 +169,49 @@ class HeadersExchange final : public ExchangeType {
   }
 
  private:
-  IntrusiveList<Binding, &Binding::type_links> bindings_;
-  mutable HeaderIndex headers_;  // scratch data; a catalog and its exchanges belong to one shard
+  using Bindings = std::vector<const Binding*>;  // ascending by number
+  // The key of the bindings that match every message.
+  static constexpr std::uint64_t kUnconditional = 1;
+
+  // Empty only for a binding that matches nothing.
+  static std::vector<std::uint64_t> keys_of(const Binding& binding) {
+    std::vector<std::uint64_t> keys;
+    for (const auto& [name, wanted] : binding.definition.arguments.entries)
+      if (is_condition(name, binding.type_data)) keys.push_back(index_key(name, wanted));
+    if (keys.empty() && (binding.type_data & kAny) == 0) keys.push_back(kUnconditional);
+    return keys;
+  }
+
+  std::span<const Binding* const> bindings_at(std::uint64_t key) const {
+    const auto entry = index_.find(key);
+    if (entry == index_.end()) return {};
+    return entry->second;
+  }
+
+  // Each key is looked up once, however many headers have it. The order of the result does not depend on the index,
+  // which can differ between nodes.
+  void collect_candidates(const amqp::Table& headers, RouteSink& sink) const {
+    keys_.assign(1, kUnconditional);
+    for (const auto& [name, value] : headers.entries)
+      for (const std::uint64_t key : {hash_text(name), index_key(name, value)})
+        if (index_.contains(key)) keys_.push_back(key);
+    std::ranges::sort(keys_);
+    keys_.erase(std::unique(keys_.begin(), keys_.end()), keys_.end());
+
+    candidates_.clear();
+    for (const std::uint64_t key : keys_) std::ranges::copy(bindings_at(key), std::back_inserter(candidates_));
+    sink.spend(headers.size() + candidates_.size());
+    if (!std::ranges::is_sorted(candidates_, {}, &Binding::number))
+      std::ranges::sort(candidates_, {}, &Binding::number);
+    candidates_.erase(std::unique(candidates_.begin(), candidates_.end()), candidates_.end());
+  }
+
+  // By index_key(); no list is empty. A tree, because clients could choose keys that crowd a hash table.
+  std::map<std::uint64_t, Bindings> index_;
+  // Scratch data; a catalog and its exchanges belong to one shard.
+  mutable HeaderIndex headers_;
+  mutable std::vector<std::uint64_t> keys_;
+  mutable Bindings candidates_;
 };
 
 std::string print_as_erlang(const amqp::Value& value) {

@@ -82,6 +82,25 @@ TEST_CASE("a message without headers is routed like one with an empty table") {
   CHECK(world.route("h", "key") == Names{"everything"});
 }
 
+TEST_CASE("bindings that share conditions match in their order, also after some are removed") {
+  CatalogFixture world;
+  world.declare_exchange("h", "headers");
+  const std::vector<Table> arguments{table({{"a", 1}, {"b", 2}}), table({{"a", 1}, {"b", 2}}),
+                                     table({{"x-match", "any"}, {"b", 2}, {"a", 1}, {"a", 1}}),
+                                     table({{"a", amqp::Void{}}}), table({})};
+  Names queues{"q0", "q1", "q2", "q3", "q4"};
+  for (std::size_t i = 0; i < queues.size(); ++i) {
+    world.declare_queue(queues[i]);
+    world.bind("h", queues[i], "", arguments[i]);
+  }
+  CHECK(world.route_with_headers("h", table({{"b", 2}})) == Names{"q2", "q4"});
+  for (; !queues.empty(); queues.erase(queues.begin())) {
+    CHECK(world.route_with_headers("h", table({{"b", 2}, {"a", 1}})) == queues);
+    world.apply(DeleteQueue{world.catalog().find_queue(world.catalog().find_vhost("/")->id, queues.front())->ref.id});
+  }
+  CHECK(world.route_with_headers("h", table({{"a", 1}})).empty());
+}
+
 TEST_CASE("the last value counts if a header occurs twice") {
   CHECK(matches(table({{"a", 2}}), table({{"a", 1}, {"a", 2}})));
   CHECK_FALSE(matches(table({{"a", 1}}), table({{"a", 1}, {"a", 2}})));
