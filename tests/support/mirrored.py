@@ -133,6 +133,18 @@ def fill(node, bodies, queue="m", within=WITHIN):
     channel.connection.close()
 
 
+def fill_and_page_out(owner, bodies, queue="m"):
+    """Like fill(), for a megabyte and the settings PAGED. Returns a body that the owner has only on its disk.
+
+    A message stays in memory until the commit of its chunk has ended. The next commit begins only then."""
+    path, middle, split = owner.folder / "data/store/bodies", bodies[len(bodies) // 2], len(bodies) * 2 // 3
+    for part in (bodies[:split], bodies[split:]):
+        fill(owner, part, queue)
+        body = middle if middle in part else part[len(part) // 2]
+        wait_for(lambda body=body: path.exists() and body in path.read_bytes(), what="the messages are written")
+    return middle
+
+
 def numbered(count, prefix="x"):
     return [f"{prefix}{number}".encode() for number in range(count)]
 

@@ -17,6 +17,7 @@ from tests.support.mirrored import (
     declared_quorum,
     drained,
     fill,
+    fill_and_page_out,
     numbered,
     policy,
 )
@@ -270,26 +271,30 @@ def test_a_damaged_owner_without_a_mirror_in_sync_merges_the_copies(cluster):
 
 def test_a_node_that_has_missed_an_election_brings_its_messages_back(cluster):
     """Two nodes serve from old copies. When the third one returns, every queue gets what only that one has, and nothing acked."""
-    a, b, c = nodes = with_queues(cluster, "cluster_down_after = 3000\n")  # longer than the snapshot takes
+    patient = "cluster_down_after = 3000\n"  # longer than the snapshot takes
+    a, b, c = nodes = with_queues(cluster, patient)
+    # The controller may commit at any time. A node without copies keeps the entries that the snapshot lacks.
+    policy(a, "nodes", [node.name for node in nodes], ha_sync_mode="automatic")
+    d = cluster.node("d", *cluster.configured(patient)).start("--join", f"localhost:{a.cluster_port}")
+    cluster.await_running(a, b, c, d)
     c.kill()
-    cluster.await_running(a, b)
-    fill_all(a, OLD)  # so b has stored that c is down
+    cluster.await_running(a, b, d)
+    fill_all(a, OLD)
     b.freeze()
     take_snapshot(b)
     b.thaw()
     fill_all(a, NEW)
-    crash_all([a, b])
+    crash_all([a, b, d])
     return_to_snapshot(b)
-    for node in (b, c):
-        node.launch()
-    cluster.await_running(b.await_serving(), c.await_serving())
+    cluster.await_running(*[node.await_serving() for node in [node.launch() for node in (b, c, d)]])
     wait_for(lambda: queues_retained_on(a, b) == set(QUEUES), what="the copies of a are retained")
     assert drained(b, QUORUM) == OLD, "the messages without a"
     assert find(b, "copy_not_merged"), "the report of doctor"
 
     a.start()
     wait_for(lambda: not queues_retained_on(a, b), what="they are merged")
-    await_repair(cluster, nodes)
+    for queue in QUEUES:
+        await_equal_copies(b, 3, queue)
     assert drained(b, QUORUM) == NEW, "the messages of the quorum queue"
     assert drained(b, MIRRORED) == OLD + NEW, "the messages of the mirrored queue"
     check_stream(b, OLD + NEW)
@@ -343,8 +348,7 @@ def test_a_corrupt_chunk_is_repaired_when_it_is_read(cluster):
     a, _, _ = with_queues(cluster, PAGED)
     for repairs, queue in enumerate((MIRRORED, QUORUM)):
         bodies = padded(1000, f"{queue} ")
-        fill(a, bodies, queue)
-        corrupt_stored_message(a, bodies[500])
+        corrupt_stored_message(a, fill_and_page_out(a, bodies, queue))
         assert drained(a, queue) == bodies, f"the messages of {queue}"
         assert a.log().count(REPAIRED) > repairs, "the repair is not logged"
 

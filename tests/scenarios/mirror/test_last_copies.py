@@ -12,6 +12,7 @@ from tests.support.mirrored import (
     declared_quorum,
     drained,
     fill,
+    fill_and_page_out,
     numbered,
     policy,
     queue_nodes,
@@ -101,10 +102,8 @@ def with_bad_sector(cluster, *kinds):
     cluster.environment |= disks.environment
     a, *_ = declared_quorum(cluster.form(*kinds, options=cluster.configured(PAGED)))
     bodies = [body.ljust(1000, b".") for body in numbered(1000, "stored ")]
-    fill(a, bodies)
-    path = a.folder / "data/store/bodies"
-    wait_for(lambda: path.exists() and bodies[500] in path.read_bytes(), what="the message is paged out")
-    disks.break_sector(path, path.read_bytes().find(bodies[500]))
+    body, path = fill_and_page_out(a, bodies), a.folder / "data/store/bodies"
+    disks.break_sector(path, path.read_bytes().find(body))
     return disks, a, bodies
 
 
@@ -112,7 +111,7 @@ def test_an_unreadable_chunk_is_fetched_from_another_copy(cluster):
     """A sector that answers with an I/O error is repaired like one with wrong bytes."""
     _, a, bodies = with_bad_sector(cluster, "disc", "disc", "disc")
     await_equal_copies(a, 3)
-    assert "Input/output error; repaired from another copy" in a.log(), a.log()
+    wait_for(lambda: "Input/output error; repaired from another copy" in a.log(), what="the repair is logged")
     assert drained(a) == bodies, "the messages"
 
 
