@@ -107,9 +107,10 @@ class ClusterRules {
         problems_.add("queue_without_node", Severity::critical, [&] {
           return Problem{fmt::format("Queue '{}' in vhost '{}' is unavailable: its node has returned without its data.",
                                      queue.name, vhost.name),
-                         {{"Delete the queue, so that clients can declare it again.",
+                         {{"Delete the queue, so that clients can declare it again. If you have a backup or the former "
+                           "data directory, restore_queue then brings its messages back.",
                            {ctl_command({"delete_queue", "-p", vhost.name}, {queue.name})},
-                           "the bindings of the queue; its messages are already lost"}},
+                           "the bindings of the queue"}},
                          vhost.name};
         });
       });
@@ -173,8 +174,8 @@ class ClusterRules {
 
   Problem link_refused(const MemberStatus& member) const {
     return {fmt::format("Nodes {} and {} refuse to connect: {}.", cluster_.node, member.name, member.refusal),
-            {{"Correct that on the node that is configured differently, and restart it. All members need the same "
-              "cluster secret, and the same use of TLS between nodes."}}};
+            {{"Correct that, and restart the node. Each member needs its own data directory, the same cluster secret, "
+              "and the same use of TLS between nodes. If a node has started without its data, run doctor there."}}};
   }
 
   Problem node_down(const MemberStatus& member, bool can_remove) const {
@@ -190,7 +191,7 @@ class ClusterRules {
       loss += fmt::format("{}the messages that damaged queues ({}) could get back from it",
                           loss.empty() ? "" : ", and ", held.last_copies);
     problem.remedies.push_back(
-        {"If it will never return, remove it.",
+        {"If it will never return, remove it. Keep its data directory for restore_queue.",
          {held.durable + held.last_copies == 0 ? ctl_command({"forget_cluster_node"}, {member.name})
                                                : ctl_command({"forget_cluster_node", "--accept-loss"}, {member.name})},
          std::move(loss)});

@@ -53,7 +53,7 @@ class MemberRules {
     if (size < wanted && spare_node() != nullptr)
       return add("members_missing", Severity::warning, [&] {
         return Problem{fmt::format("has only {} of its {} members.", size, wanted),
-                       {{"The cluster adds members by itself within seconds, unless a node has an alarm, an upgrade is "
+                       {{"The cluster adds members by itself after a delay, unless a node has an alarm, an upgrade is "
                          "unfinished, or the reconciliation is off. This adds one at once.",
                          {add_command(spare_node()->name)}}}};
       });

@@ -132,13 +132,13 @@ RestoreRun::Failure RestoreRun::refuse_used_queues() const {
     const std::string_view name = text_of(row.as_object(), "name");
     const std::optional<std::int64_t> messages = integer_of(row.as_object(), "messages");
     if (extended.contains(name) && messages != 0)
-      obstacles += fmt::format("\n  queue '{}' {}", printable_text(name), messages ? "has messages" : "is unavailable");
+      obstacles += fmt::format("\n  queue '{}' {}", printable_text(name),
+                               messages ? "has messages: use --append to add to them"
+                                        : "is unavailable: start its node, or remove that node or the queue");
   }
   if (obstacles.empty()) return {};
-  return restore_error(
-      fmt::format("nothing was restored, because in vhost '{}'{}\nRestore single queues, or under another name. Use "
-                  "--append to add to a queue that has messages.",
-                  vhost_, obstacles));
+  return restore_error(fmt::format("nothing was restored, because in vhost '{}'{}\nOr choose another name with {}.",
+                                   vhost_, obstacles, arguments_.contains("queue") ? "--to-queue" : "--to-vhost"));
 }
 
 RestoreRun::Failure RestoreRun::carry_out() {
