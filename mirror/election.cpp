@@ -276,6 +276,10 @@ NodeId Election::choose_member(const Candidacy& candidacy, const std::vector<Cop
     unheard_ = voters_of(catalog, candidacy.queue);
   if (!is_verified(candidacy.own))
     std::ranges::copy(non_members_of(catalog, candidacy.queue), std::back_inserter(unheard_));
+  // An undamaged copy may have lost its last writes unnoticed, so a damaged one that is ahead is merged and not cut.
+  for (const Copy& copy : copies)
+    if (!is_damaged(candidacy.own) && copy.state.copy.stamp > copies.front().state.copy.stamp)
+      unheard_.push_back(copy.node);
   // Rule 2. An undamaged copy normally beats every damaged one. But if a whole majority is damaged or gone, no intact
   // copy need have the last messages, and the most recent copy is the best guess.
   const auto damaged = std::ranges::count_if(copies, [](const Copy& one) { return is_damaged(one.state); });
@@ -330,6 +334,8 @@ NodeId Election::choose_mirror(const Candidacy& candidacy, const std::vector<Cop
     if (node.id != own.node && candidacy.queue.is_stored_on(node.id) && !answers_.contains(node.id))
       unheard_.push_back(node.id);
   });
+  for (const Copy& copy : copies)
+    if (!has_damage && copy.state.copy.stamp > own.state.copy.stamp) unheard_.push_back(copy.node);
   // A verified successor would hold no election, and so would not list the absent copies.
   if (best == nullptr || (may_need_absent && !unheard_.empty())) return own.node;
   return best->node;

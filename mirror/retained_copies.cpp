@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/features.hpp"
+#include "base/limits.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "mirror/replicator.hpp"
 
@@ -56,6 +57,20 @@ std::vector<PositionRange> find_gaps(const broker::QueueMessages& messages, bool
   return gaps;
 }
 
+// The entry for a wait. It is apart from that for a missed election, whose stamp keeps acked messages from returning.
+bool is_awaited(const UnmergedCopy& copy) { return copy.gaps.empty(); }
+
+// Whether a chunk may be corrupt without an open repair, because a restart has ended that. With mirrors, the catch-up
+// of a successor would find it again.
+bool may_have_forgotten_repair(const ServingOwner& owner) {
+  const broker::ChunkIndex* chunks = owner.messages.chunks();
+  if (chunks == nullptr || owner.queue.has_members() || !owner.queue.mirrors.empty()) return false;
+  const auto is_inherited = [&](broker::Level, Position first, const broker::ChunkIndex::Chunk&) {
+    return broker::epoch_of(first) < owner.queue.ref.epoch;
+  };
+  return chunks->find_from({}, is_inherited).has_value();
+}
+
 // Whether the policy wants a mirror, even if only on a node that is down.
 bool wants_mirror(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
   using Mode = broker::MirrorSpec::Mode;
@@ -67,6 +82,7 @@ bool wants_mirror(const broker::Catalog& catalog, const broker::QueueDefinition&
 
 // A node that is away stays listed: its release would free no disk, and it usually gets its place back.
 bool is_replaced(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId node) {
+  if (std::ranges::count(queue.retained->unmerged, UnmergedCopy{node}) != 0) return false;
   if (queue.mirrors.empty()) return !wants_mirror(catalog, queue);
   return queue.in_sync.size() == queue.mirrors.size() && catalog.node_reachable(node);
 }
@@ -82,15 +98,19 @@ broker::RetainedCopies with_unmerged(const broker::QueueDefinition& queue, std::
   const broker::Stamp stamp = has_damage ? broker::Stamp() : own.stamp;
   broker::RetainedCopies copies = *queue.retained;
   for (const NodeId node : nodes) {
-    auto copy = std::ranges::find(copies.unmerged, node, &UnmergedCopy::node);
+    auto copy =
+        std::ranges::find_if(copies.unmerged, [&](const auto& one) { return one.node == node && !is_awaited(one); });
+    // A release examines the first entry of a node, which must be this one.
     if (copy == copies.unmerged.end())
-      copy = copies.unmerged.insert(copy, {node});
-    else if (!has_damage && !copy->gaps.empty() && stamp >= stamp_of(*copy))
+      copy = copies.unmerged.insert(std::ranges::find_if(copies.unmerged, is_awaited), {node});
+    else if (!has_damage && stamp >= stamp_of(*copy))
       continue;  // The copy has got nothing since the earlier election, so the new gaps are removed messages.
     std::vector<PositionRange> gaps = gaps_of(*copy);
     std::ranges::copy(find_gaps(messages, has_damage, complete_below), std::back_inserter(gaps));
     *copy = {node, stamp.epoch, stamp.batch, joined_gaps(PositionSet::from_ranges(std::move(gaps)).ranges())};
   }
+  // The record of a queue has room for one entry for each node. Those that do not fit are for waits.
+  copies.unmerged.resize(std::min<std::size_t>(copies.unmerged.size(), limits::kNodesMax));
   return copies;
 }
 
@@ -100,17 +120,15 @@ broker::RetainedCopies with_awaited(const broker::Catalog& catalog, const broker
   if (catalog.feature_level() < kRetainedCopies.level || !queue.survives_restart()) return copies;
   for (const NodeId node : nodes) {
     if (catalog.node_reachable(node) || !queue.is_stored_on(node)) continue;
-    const auto copy = std::ranges::find(copies.unmerged, node, &UnmergedCopy::node);
-    if (copy == copies.unmerged.end())
-      copies.unmerged.push_back({node});
-    else
-      *copy = {.node = node, .gaps = copy->gaps};  // no stamp can make a copy dispensable after damage
+    const UnmergedCopy awaited{node};
+    if (std::ranges::count(copies.unmerged, awaited) == 0 && copies.unmerged.size() < limits::kNodesMax)
+      copies.unmerged.push_back(awaited);
   }
   return copies;
 }
 
 std::optional<MergeSource> merge_source_of(const UnmergedCopy& copy, const broker::CopyState& state) {
-  if (copy.gaps.empty() || (copy.stamp_epoch && state.stamp <= stamp_of(copy))) return std::nullopt;
+  if (is_awaited(copy) || (copy.stamp_epoch && state.stamp <= stamp_of(copy))) return std::nullopt;
   return MergeSource{copy.node, PositionSet::from_ranges(gaps_of(copy))};
 }
 
@@ -155,13 +173,15 @@ std::vector<broker::QueuedMessage> CopyRelease::step(const ServingOwner& owner, 
     rest = with_awaited(owner.catalog, queue, *owner.repair_sources);
   else
     std::erase_if(rest.former_mirrors, is_spare);
-  if (releases_merged) std::erase_if(rest.unmerged, [&](const auto& copy) { return contains(merged_, copy.node); });
+  const std::size_t released = std::erase_if(rest.unmerged, [&](const UnmergedCopy& copy) {
+    return releases_merged && contains(merged_, copy.node) && !(is_awaited(copy) && may_have_forgotten_repair(owner));
+  });
   if (!needs_election_ && rest == *queue.retained) return {};
   const bool is_due = proposal_.is_due(queue, now);
   deadline_ = std::min(deadline_, proposal_.repeats_at());
   if (!is_due) return {};
   // The next epoch would not know which copies are merged already, so their release comes first.
-  if (needs_election_ && !releases_merged) {
+  if (needs_election_ && released == 0) {
     proposals.add(broker::TransferOwner{queue.ref.id, queue.ref.epoch, NodeId(), true});
     return {};
   }

@@ -242,7 +242,7 @@ struct UnmergedCopy {
   // The winner's stamp; zero if the winner was damaged. Only a copy with a higher stamp can have more.
   Epoch stamp_epoch = {};
   std::uint64_t stamp_batch = 0;
-  // The first and the last position of each range in which the winner had no messages, ascending.
+  // The first and the last position of each range that the winner lacked, ascending. Empty: the copy is only awaited.
   std::vector<Position> gaps = {};
   friend bool operator==(const UnmergedCopy&, const UnmergedCopy&) = default;
 
@@ -260,7 +260,7 @@ struct UnmergedCopy {
 struct RetainedCopies {
   // The nodes that have lost their place as a mirror or as the owner of a classic queue, and have not got one again.
   std::vector<NodeId> former_mirrors = {};
-  std::vector<UnmergedCopy> unmerged = {};  // one for each node, which may also have any other role
+  std::vector<UnmergedCopy> unmerged = {};  // of nodes in any role; each has at most one with gaps and one without
   friend bool operator==(const RetainedCopies&, const RetainedCopies&) = default;
 
   bool empty() const { return former_mirrors.empty() && unmerged.empty(); }

@@ -27,8 +27,10 @@ void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& 
                  std::map<NodeId, NodeQueues>& all) {
   for (const NodeId node : queue.mirrors) ++all[node].mirrors;
   for (const NodeId node : queue.in_sync) ++all[node].mirrors_in_sync;
-  for (const broker::UnmergedCopy& copy : queue.retained->unmerged)
-    all[copy.node].last_copies += broker::may_have_lost_messages(queue, copy.node);
+  if (!queue.retained->unmerged.empty())
+    catalog.for_each_node([&](const broker::NodeDefinition& node) {
+      all[node.id].last_copies += broker::may_have_lost_messages(queue, node.id);
+    });
   if (queue.has_members()) return count_members(catalog, queue, all);
   const auto may_be_truncated = [&] {
     const auto policy = catalog.policy_of(queue.ref.id);

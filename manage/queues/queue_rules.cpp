@@ -219,8 +219,10 @@ namespace {
 
 // The owner merges a copy by itself as soon as it can reach its node.
 void find_unmerged_copies(const ExaminedQueue& examined, ProblemList& problems) {
+  std::vector<NodeId> reported;
   for (const broker::UnmergedCopy& copy : examined.definition.retained->unmerged) {
-    if (examined.catalog.node_reachable(copy.node)) continue;
+    if (examined.catalog.node_reachable(copy.node) || contains(reported, copy.node)) continue;
+    reported.push_back(copy.node);
     const bool was_damaged = broker::may_have_lost_messages(examined.definition, copy.node);
     problems.add("copy_not_merged", was_damaged ? Severity::warning : Severity::notice, [&] {
       return about_queue(

@@ -117,6 +117,18 @@ void BackupAttempt::cut() {
   }
 }
 
+// A copy without gaps is only kept for a repair. If its node runs, the export finds any damage that is left.
+void check_last_copies(const shard::PlacedQueue& queue, const BackupMembers& members, shard::Obstacles& obstacles) {
+  for (const broker::UnmergedCopy& copy : queue.last_copies) {
+    const auto holder = members.members.find(copy.node);
+    if (holder == members.members.end()) continue;
+    const broker::NodeDefinition& node = holder->second.node;
+    if (node.running && copy.gaps.empty()) continue;
+    obstacles.add(fmt::format("damage has taken messages that node {} may still have", node.name), queue);
+    if (!node.running) obstacles.set_lasting();
+  }
+}
+
 void BackupAttempt::check_owners(const std::string& why_outdated, const std::map<NodeId, std::string>& unmarked) {
   if (!why_outdated.empty()) obstacles_.add(why_outdated);
   for (const auto& [id, queue] : definitions_.queues) {
@@ -139,11 +151,8 @@ void BackupAttempt::check_owners(const std::string& why_outdated, const std::map
       obstacles_.add(fmt::format("node {}: {}", node.name, error->second), queue);
     } else if (!open_parts_.contains(node.id)) {
       obstacles_.add(fmt::format("the owner, node {}, has just returned", node.name), queue);
-    } else if (const auto holder = members_.members.find(queue.last_copy); holder != members_.members.end()) {
-      const broker::NodeDefinition& absent = holder->second.node;
-      obstacles_.add(fmt::format("damage has taken messages that node {} may still have", absent.name), queue);
-      if (!absent.running) obstacles_.set_lasting();
     }
+    check_last_copies(queue, members_, obstacles_);
   }
 }
 

@@ -88,7 +88,7 @@ bool DefinitionReducer::reduce_queue(QueueId id, broker::DefinitionWrite& record
                  .name = printable_text(queue.name),
                  .type = queue.type};
   for (const broker::UnmergedCopy& copy : queue.retained->unmerged)
-    if (broker::may_have_lost_messages(queue, copy.node)) queues_[id].last_copy = copy.node;
+    if (broker::may_have_lost_messages(queue, copy.node)) queues_[id].last_copies.push_back(copy);
   reduce_to_single_node(queue);
   record.value = broker::encode(queue);
   return true;

@@ -22,7 +22,7 @@ struct PlacedQueue {
   std::string vhost;  // printable, like the name
   std::string name;
   broker::QueueType type = broker::QueueType::classic;
-  NodeId last_copy = {};  // a node that may have messages which damage has taken from the owner; usually none
+  std::vector<broker::UnmergedCopy> last_copies = {};  // these may have messages that damage has taken from the owner
 
   // Names it for an operator, such as "queue 'orders' in vhost '/'".
   std::string text() const;

@@ -151,11 +151,12 @@ TEST_CASE_FIXTURE(Winner, "a damaged winner has no gaps where an intact copy sho
   CHECK(win_without_third(state_at(5, Trust::damaged), 6) == std::vector<Position>{6, 6, 8, 8, 10, kLastOld});
 }
 
-TEST_CASE_FIXTURE(Winner, "a copy that was only awaited gets its gaps from the winner") {
+TEST_CASE_FIXTURE(Winner, "an election keeps the entry of an awaited copy, and lists its own one first") {
   queue.retained.edit().unmerged = {{kThird}};
   CHECK_FALSE(merge_source_of(queue.retained->unmerged.front(), state_at(9)));
   have({1, 2, 3});
   CHECK(win_without_third(state_at(5)) == std::vector<Position>{4, kLastOld});
+  CHECK(queue.retained->unmerged.back() == broker::UnmergedCopy{kThird});
 }
 
 TEST_CASE_FIXTURE(Winner, "no former mirror is released while a chunk is under repair") {

@@ -220,7 +220,7 @@ def test_a_damaged_owner_with_an_unconfirmed_message_gives_way_to_its_mirrors(cl
     corrupt_wal(a)
     start_owner_last(nodes)
     await_equal_copies(a, 3)
-    assert drained(b) == OLD + NEW, "the messages"
+    assert drained(b) in (OLD + NEW, [*OLD, *NEW, b"unconfirmed"]), "the messages"
 
 
 def test_a_mirror_that_is_replaced_while_it_restarts_still_repairs_the_owner(cluster):
@@ -341,6 +341,28 @@ def test_a_node_for_which_a_repair_waits_is_not_given_up(cluster):
     b.start()
     wait_for(lambda: not queues_retained_on(b, a), what="the copy is released")
     assert drained(a) == bodies, "the messages"
+
+
+def test_an_awaited_copy_outlasts_a_restart_of_the_owner(cluster):
+    """The owner forgets its repair, but the former mirror still supplies the message later, and brings no acked one back."""
+    a, b, c = cluster.form("disc", "disc", "disc", options=cluster.configured(PAGED))
+    policy(a, "nodes", [a.name, b.name])
+    a.declare(queue=MIRRORED, durable=True)
+    bodies = padded(1000, "stored ")
+    body = fill_and_page_out(a, bodies)
+    await_equal_copies(a, 2)
+    b.stop()
+    corrupt_stored_message(a, body)
+    channel = a.channel()
+    channel.consume(MIRRORED)
+    channel.send("basic.ack", delivery_tag=channel.expect("basic.deliver").delivery_tag)
+    check_not_given_up(a, b)
+    a.ctl("clear_policy", "ha")
+    a.stop()
+    a.start()
+    cluster.await_running(a, b.start(), c)
+    assert drained(a) == bodies[1:], "the messages"
+    wait_for(lambda: not queues_retained_on(b, a), what="the copy is released")
 
 
 def test_a_corrupt_chunk_is_repaired_when_it_is_read(cluster):
