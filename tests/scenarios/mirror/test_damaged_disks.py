@@ -271,30 +271,29 @@ def test_a_damaged_owner_without_a_mirror_in_sync_merges_the_copies(cluster):
 
 def test_a_node_that_has_missed_an_election_brings_its_messages_back(cluster):
     """Two nodes serve from old copies. When the third one returns, every queue gets what only that one has, and nothing acked."""
-    patient = "cluster_down_after = 3000\n"  # longer than the snapshot takes
-    a, b, c = nodes = with_queues(cluster, patient)
-    # The controller may commit at any time. A node without copies keeps the entries that the snapshot lacks.
-    policy(a, "nodes", [node.name for node in nodes], ha_sync_mode="automatic")
-    d = cluster.node("d", *cluster.configured(patient)).start("--join", f"localhost:{a.cluster_port}")
-    cluster.await_running(a, b, c, d)
+    a, b, c = nodes = with_queues(cluster, "cluster_down_after = 3000\n")  # longer than the snapshot takes
+    # The snapshot must lack only messages. The last entry of the controller is the end of c, which deletes this queue.
+    c.channel().call("queue.declare", queue="of c", exclusive=True)
     c.kill()
-    cluster.await_running(a, b, d)
+    cluster.await_running(a, b)
+    wait_for(lambda: "of c" not in dict(b.queues(columns=("name", "node"))), what="c counts as ended")
     fill_all(a, OLD)
     b.freeze()
     take_snapshot(b)
     b.thaw()
     fill_all(a, NEW)
-    crash_all([a, b, d])
+    crash_all([a, b])
     return_to_snapshot(b)
-    cluster.await_running(*[node.await_serving() for node in [node.launch() for node in (b, c, d)]])
+    for node in (b, c):
+        node.launch()
+    cluster.await_running(b.await_serving(), c.await_serving())
     wait_for(lambda: queues_retained_on(a, b) == set(QUEUES), what="the copies of a are retained")
     assert drained(b, QUORUM) == OLD, "the messages without a"
     assert find(b, "copy_not_merged"), "the report of doctor"
 
     a.start()
     wait_for(lambda: not queues_retained_on(a, b), what="they are merged")
-    for queue in QUEUES:
-        await_equal_copies(b, 3, queue)
+    await_repair(cluster, nodes)
     assert drained(b, QUORUM) == NEW, "the messages of the quorum queue"
     assert drained(b, MIRRORED) == OLD + NEW, "the messages of the mirrored queue"
     check_stream(b, OLD + NEW)
