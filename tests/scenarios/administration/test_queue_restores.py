@@ -29,7 +29,7 @@ def test_a_deleted_queue_returns_with_its_bindings_and_unchanged_messages(cluste
     planned = node.rows("restore_queue", backup, "m", "--dry-run")
     assert planned == [{"vhost": "/", "name": "m", "action": "create", "messages": 3}] and node.queues() == []
     assert node.rows("restore_queue", backup, "m") == planned
-    node.ctl("restore_queue", backup, "m", exit_code=65, output="Use --append")
+    node.ctl("restore_queue", backup, "m", exit_code=65, output="use --append")
     node.ctl("restore_queue", backup, "other", exit_code=65, output="has no durable queue 'other'")
     node.ctl("restore_queue", backup, "m", "--to-queue", "copy")
     node.ctl("restore_queue", backup, "m", "--to-queue", "copy", "--append")
