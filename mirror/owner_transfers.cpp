@@ -24,8 +24,10 @@ bool reaches_all_running_nodes(const broker::Catalog& catalog) {
 bool OwnerTransfers::is_possible(const broker::QueueDefinition& definition, NodeId to) const {
   const broker::NodeDefinition* node = catalog_.node(to);
   if (definition.has_members() && !broker::has_majority(catalog_, definition)) return false;
-  return warren::contains(definition.in_sync, to) && node != nullptr && node->running && !node->draining &&
-         node->health != broker::NodeHealth::failed_disk;
+  if (node == nullptr || !node->running || !warren::contains(definition.in_sync, to)) return false;
+  // The decommission of a drained node waits for an owner that is leaving, so that owner must not wait for it in turn.
+  const bool must_take_over = node->decommissioning && warren::contains(definition.group->leaving, definition.owner);
+  return (!node->draining || must_take_over) && node->health != broker::NodeHealth::failed_disk;
 }
 
 void OwnerTransfers::start(QueueId queue, NodeId to, Instant begin, const Now& now) {
