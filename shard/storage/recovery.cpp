@@ -50,6 +50,7 @@ class Recovery {
   // a later one could not, such as that a copy is damaged: the evidence goes when the WAL is recycled.
   bool needs_checkpoint() const { return misplaced_ || has_conclusions_; }
   bool is_misplaced() const { return misplaced_; }
+  bool has_damaged_copies() const { return has_damaged_copies_; }
   // Moves the result out. Requires: nothing is misplaced.
   RecoveredNode result();
   // Moves the contents of the WALs to the store.
@@ -108,6 +109,7 @@ class Recovery {
   StoreJob garbage_;                       // erases the data without references
   bool undamaged_ = true;                  // nothing is damaged, so data without references is garbage
   bool may_lack_definitions_ = false;      // or Raft state, because of damage
+  bool has_damaged_copies_ = false;        // this pass has marked them
   bool has_conclusions_ = false;           // see needs_checkpoint()
   std::vector<std::string> log_;
 };
@@ -341,6 +343,7 @@ void Recovery::mark_copies_damaged() {
   // counts: those in the log that is not applied yet, or with an incomplete catalog all ids.
   const QueueId last = may_lack_definitions_ ? kAllQueues : next_catalog().counters().queue;
   damaged_through_ = std::max(damaged_through_, last);
+  has_damaged_copies_ = true;
   has_conclusions_ = true;
 }
 
@@ -561,12 +564,14 @@ Result<RecoveredNode, IoError> recover(persist::Folder& folder, persist::Store& 
                                        const StorageSettings& settings, const Now& now,
                                        const RecoveryIdentity& identity) {
   std::vector<std::string> log;
+  bool has_damaged_copies = false;
   for (bool is_first = true;; is_first = false) {
     Recovery recovery(folder, store, shards, settings, now, identity);
     if (persist::IoResult outcome = recovery.read(); !outcome) return std::move(outcome.error());
     // The store reports its own damage in each pass.
     for (std::string& line : recovery.take_log())
       if (is_first || std::ranges::count(log, line) == 0) log.push_back(std::move(line));
+    has_damaged_copies |= recovery.has_damaged_copies();
     if (is_first && recovery.needs_checkpoint()) {
       if (persist::IoResult outcome = recovery.move_wals_to_store(); !outcome) return std::move(outcome.error());
       continue;
@@ -574,6 +579,10 @@ Result<RecoveredNode, IoError> recover(persist::Folder& folder, persist::Store& 
     if (recovery.is_misplaced())
       return IoError{persist::IoErrorKind::failed, "cannot move the contents of the WALs to the store"};
     RecoveredNode recovered = recovery.result();
+    // The last queues may have left no trace, not even of their declaration. This is not stored, because it would also
+    // apply to every queue that is declared after this start.
+    if (has_damaged_copies)
+      for (RecoveredShard& shard : recovered.shards) shard.wal.damaged_through = kAllQueues;
     recovered.log = std::move(log);
     return recovered;
   }
