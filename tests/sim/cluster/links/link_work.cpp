@@ -153,7 +153,9 @@ std::map<shovel::LinkKey, int> LinkWork::instances() const {
   for (const auto& [index, host] : hosts_)
     if (const Member& member = *world_.members_[index]; !member.frozen(world_.sim_.now))
       host->for_each([&](const shovel::LinkStatus&, const shovel::Link* link, const shovel::Plan& plan) {
-        if (link != nullptr || member.serving) counts[plan.key] += link != nullptr;
+        // A node that has joined only a discarded generation keeps its definitions, which no cluster must follow.
+        const bool is_orphan = world_.leader() != nullptr && !world_.is_in_catalog(member);
+        if (link != nullptr || (member.serving && !is_orphan)) counts[plan.key] += link != nullptr;
       });
   return counts;
 }
