@@ -99,7 +99,14 @@ bool has_broken_connection(NodeId node, const ClusterView& view) {
 }  // namespace
 
 void HealthMonitor::step(const CheckHealth& input, const ClusterView& view, Instant now, StepEffects& effects) {
-  if (!view.has_peers) return dissents_.clear();
+  if (!view.has_peers) {
+    // Health only says which node should own a queue. The last node of a cluster must not keep a verdict for ever.
+    const broker::NodeDefinition* self = view.self();
+    if (self != nullptr && self->running && self->health != NodeHealth::healthy && view.is_leader() &&
+        !view.proposals.is_unapplied(proposal_))
+      proposal_ = effects.propose({broker::SetNodeHealth{self->id, self->incarnation, NodeHealth::healthy}});
+    return dissents_.clear();
+  }
   // A follower notes the waits too, because it may lead in the next moment. A failed disk excuses no later wait.
   std::vector<NodeDisk> disks = known_disks(input.own_disk, view);
   std::erase_if(longest_waits_, [&](const auto& entry) {
