@@ -311,7 +311,8 @@ Instant Shard::deadline() const {
       {timers_.next_ms(), store_deadline, reconciler_.change_deadline(), reconciler_.clocks().deadline(),
        order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(), shard_sender_.windows().deadline(now),
        queries_.deadline(now), sessions_.deadline(), resender_.deadline(), queues_.removals().deadline(),
-       repairs_.deadline(), scrubber_.deadline(), control_->deadline()});
+       repairs_.idle() && queues_.has_open_repairs() ? now_.instant_ms : repairs_.deadline(), scrubber_.deadline(),
+       control_->deadline()});
   if (!reconciler_.is_changing_generation())
     next = std::min(next, std::max(reconciler_.replay().deadline(), now + kReplayRetry_ms));
   return next;

@@ -150,18 +150,22 @@ void ChunkRepairs::reply_to_waiting(Repair& repair, bool is_repaired) {
   }
 }
 
+// A repair stays until its rewrite is durable, which the next call shows: the store runs one job at a time. Meanwhile
+// it answers the reads of the old chunk, and no other copy is released.
 void ChunkRepairs::take_rewrites(std::vector<broker::ChunkWrite>& rewrites) {
-  std::erase_if(repairs_, [&](const auto& entry) {
-    const auto& [key, repair] = entry;
+  const auto is_over = [&](const broker::ChunkKey& key, Repair& repair) {
     if (!repair.is_complete || !repair.waiting.empty()) return false;
     const std::optional<broker::PositionSet> missing = missing_of(key, repair);
-    if (!missing || !missing->empty()) return true;
+    if (!missing || !missing->empty() || contains(repair.answered, self_)) return true;
     const broker::ChunkIndex& chunks = *host_.messages_of(key.queue)->chunks();
     broker::ChunkWrite& write = rewrites.emplace_back(broker::ChunkWrite{key, {}});
     for (const auto& [position, one] : repair.found)
       if (chunks.find_holding(key.level, position) == key.first) write.messages.push_back(one);
-    return true;
-  });
+    repair.answered.push_back(self_);  // this node has the messages now
+    return false;
+  };
+  for (auto at = repairs_.begin(); at != repairs_.end();)
+    at = is_over(at->first, at->second) ? repairs_.erase(at) : std::next(at);
 }
 
 // ---- messages between nodes ----

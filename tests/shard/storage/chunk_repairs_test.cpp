@@ -97,6 +97,7 @@ TEST_CASE_FIXTURE(DamagedCopy,
   CHECK_FALSE(replies.front().error);
   CHECK(keys_of(replies.front().messages) == "bc");
   CHECK(keys_of(take_rewrites().at(0).messages) == "bc");
+  CHECK(take_rewrites().empty());
   CHECK(repairs.counts().repaired_chunks == 1);
   CHECK(repairs.idle());
 }
@@ -106,6 +107,7 @@ TEST_CASE_FIXTURE(DamagedCopy, "a chunk that cannot be read is written again fro
   CHECK_FALSE(read(false, persist::IoErrorKind::failed));
   ask(other);
   CHECK(keys_of(take_rewrites().at(0).messages) == "bc");
+  CHECK(take_rewrites().empty());
   CHECK(repairs.idle());
 }
 
@@ -153,6 +155,7 @@ TEST_CASE_FIXTURE(DamagedCopy, "a scrub starts a repair without waiting for it")
     Copy other("abc");
     ask(other);
     CHECK(keys_of(take_rewrites().at(0).messages) == "bc");
+    CHECK(take_rewrites().empty());
   }
   SUBCASE("which ends if no copy answers") {
     now.instant_ms += 10'000;
@@ -169,6 +172,18 @@ TEST_CASE_FIXTURE(DamagedCopy, "a chunk whose messages have left during its repa
   run(queue.id, broker::Purge{broker::testing::kConsumerSession, broker::testing::kChannel});
   CHECK(take_rewrites().empty());
   CHECK(repairs.idle());
+}
+
+TEST_CASE_FIXTURE(DamagedCopy, "a repair stays open and answers reads until its rewrite is durable") {
+  Copy other("abc");
+  read(true);
+  ask(other);
+  CHECK(take_rewrites().size() == 1);
+  CHECK(repairs.open_repairs().contains(queue.id));
+  CHECK(read());
+  CHECK(keys_of(repairs.take_replies().at(0).messages) == "bc");
+  CHECK(take_rewrites().empty());
+  CHECK(repairs.open_repairs().empty());
 }
 
 }  // namespace warren::chunk_repairs_test
