@@ -139,6 +139,24 @@ def take_snapshot(node):
     subprocess.run(["cp", "-a", "--sparse=always", node.folder / "data", node.folder / "snapshot"], check=True)
 
 
+def take_live_snapshot(node):
+    """Copies the files of an idle node. A pause could cause an election of the controller, which the snapshot would lack."""
+
+    def change_times():
+        return {path: path.stat().st_mtime_ns for path in (node.folder / "data").rglob("*")}
+
+    def is_copied_unchanged():
+        shutil.rmtree(node.folder / "snapshot", ignore_errors=True)
+        try:
+            before = change_times()
+            take_snapshot(node)
+            return change_times() == before
+        except (FileNotFoundError, subprocess.CalledProcessError):  # the node has renamed or removed a file
+            return False
+
+    wait_for(is_copied_unchanged, what="the files stay as they are during a copy")
+
+
 def return_to_snapshot(node):
     shutil.rmtree(node.folder / "data")
     (node.folder / "snapshot").rename(node.folder / "data")
@@ -271,16 +289,14 @@ def test_a_damaged_owner_without_a_mirror_in_sync_merges_the_copies(cluster):
 
 def test_a_node_that_has_missed_an_election_brings_its_messages_back(cluster):
     """Two nodes serve from old copies. When the third one returns, every queue gets what only that one has, and nothing acked."""
-    a, b, c = nodes = with_queues(cluster, "cluster_down_after = 3000\n")  # longer than the snapshot takes
+    a, b, c = nodes = with_queues(cluster, "cluster_down_after = 3000\n")  # no short stall marks a node as down
     # The snapshot must lack only messages. The last entry of the controller is the end of c, which deletes this queue.
     c.channel().call("queue.declare", queue="of c", exclusive=True)
     c.kill()
     cluster.await_running(a, b)
     wait_for(lambda: "of c" not in dict(b.queues(columns=("name", "node"))), what="c counts as ended")
     fill_all(a, OLD)
-    b.freeze()
-    take_snapshot(b)
-    b.thaw()
+    take_live_snapshot(b)
     fill_all(a, NEW)
     crash_all([a, b])
     return_to_snapshot(b)
