@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 #include <memory>
 #include <variant>
 
@@ -14,9 +15,9 @@ namespace {
 
 // A request may be lost with its connection, and a member that was away may be back.
 constexpr Instant kAskAgain_ms = 500;
-// A repair for which no reader waits ends after this time. The next read or scrub finds the damage again.
-constexpr Instant kUnawaitedRepairFor_ms = 10'000;
-// No further such repair begins, because each keeps the messages of a chunk in memory.
+// After this time, a repair for which no reader waits gives way to a postponed one.
+constexpr Instant kTurn_ms = 10'000;
+// Further such repairs are postponed, because each keeps the messages of a chunk in memory.
 constexpr std::size_t kUnawaitedRepairsMax = 64;
 
 // Whether messages would be given up if this read lacked them: it is for a delivery or for the catch-up of a mirror.
@@ -27,6 +28,10 @@ bool needs_all_messages(const broker::ChunkRequest& load) {
 
 // A read that the device has refused, as opposed to one that has returned wrong bytes. It may succeed later.
 bool is_unreadable(const persist::IoError& error) { return error.kind != persist::IoErrorKind::corrupt; }
+
+broker::ChunkKey last_key_of(QueueId queue) {
+  return {queue, std::numeric_limits<broker::Level>::max(), std::numeric_limits<Position>::max()};
+}
 
 const broker::ChunkIndex* index_with(const broker::QueueMessages* messages, const broker::ChunkKey& key) {
   const broker::ChunkIndex* chunks = messages == nullptr ? nullptr : messages->chunks();
@@ -39,29 +44,49 @@ const broker::ChunkIndex* index_with(const broker::QueueMessages* messages, cons
 
 // ---- chunks of this node ----
 
+void ChunkRepairs::Repair::add_read(const std::vector<broker::StoredMessage>& messages) {
+  for (broker::StoredMessage one : messages) {
+    one.shared_body = {};
+    if (one.message) found.emplace(Position{one.position}, std::move(one));
+  }
+}
+
 bool ChunkRepairs::on_damaged(ChunkReply& reply) {
+  if (is_second_read(reply.load)) return false;
   const broker::ChunkKey key{reply.load.queue.id, reply.load.level, reply.load.first};
   // A chunk may have been erased while it was read.
   if (index_with(host_.messages_of(key.queue), key) == nullptr) return false;
   const bool waits = needs_all_messages(reply.load) && !is_unreadable(*reply.error);
-  if (!waits && !repairs_.contains(key) && repairs_.size() >= kUnawaitedRepairsMax) return false;
+  counts_.damaged_chunks += !repairs_.contains(key) && !postponed_.contains(key);
+  if (!waits && !repairs_.contains(key) && repairs_.size() >= kUnawaitedRepairsMax) {
+    postponed_.emplace(key, *reply.error);
+    return false;
+  }
+  postponed_.erase(key);
   const auto [at, is_new] = repairs_.try_emplace(key, Repair{last_id_ + 1, *reply.error});
   if (waits) at->second.error = *reply.error;
   last_id_ += is_new;
-  counts_.damaged_chunks += is_new;
-  // If only a shared body is damaged, the other messages were read.
-  for (broker::StoredMessage one : reply.messages) {
-    one.shared_body = {};
-    if (one.message) at->second.found.emplace(Position{one.position}, std::move(one));
-  }
+  at->second.add_read(reply.messages);
   if (waits) at->second.waiting.push_back(reply.load);
   return waits;
 }
 
 void ChunkRepairs::step(const Now& now, RepairEffects effects) {
   deadline_ = kNever;
+  resume_postponed();
   for (auto at = repairs_.begin(); at != repairs_.end();)
     at = step(at->first, at->second, now, effects) ? repairs_.erase(at) : std::next(at);
+  if (!postponed_.empty()) deadline_ = std::min(deadline_, now.instant_ms + kAskAgain_ms);
+}
+
+void ChunkRepairs::resume_postponed() {
+  while (!postponed_.empty() && repairs_.size() < kUnawaitedRepairsMax) {
+    auto next = postponed_.upper_bound(last_resumed_);
+    if (next == postponed_.end()) next = postponed_.begin();
+    last_resumed_ = next->first;
+    repairs_.emplace(next->first, Repair{++last_id_, std::move(next->second)});
+    postponed_.erase(next);
+  }
 }
 
 bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& now, RepairEffects& effects) {
@@ -76,38 +101,41 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
   };
   if (missing->empty()) {
     reply_to_waiting(repair, true);
-    if (std::exchange(repair.is_complete, true)) return false;
+    if (repair.is_complete()) return false;
+    const bool has_reread = std::exchange(repair.phase, Phase::complete) == Phase::reread;
     ++counts_.repaired_chunks;
-    effects.log.push_back({line("repaired from another copy"), LogLevel::warning});
+    effects.log.push_back(
+        {line(has_reread ? "repaired after a second read" : "repaired from another copy"), LogLevel::warning});
     return false;
   }
 
-  // The repair waits for every node that may have a copy, even one that is away: it may be the last one with these
-  // messages. A joining node that is away is not awaited.
-  std::vector<NodeId> silent = queue->mirrors;
-  silent.push_back(queue->owner);
-  std::ranges::copy(queue->retained->former_mirrors, std::back_inserter(silent));
-  for (const broker::UnmergedCopy& copy : queue->retained->unmerged)
-    if (!contains(silent, copy.node)) silent.push_back(copy.node);
-  std::erase_if(silent, [&](NodeId node) { return node == self_ || contains(repair.answered, node); });
-  std::erase_if(silent,
-                [&](NodeId node) { return !catalog_.node_reachable(node) && contains(queue->group->joining, node); });
-  repair.began_at = std::min(repair.began_at, now.instant_ms);
+  const std::vector<NodeId> silent = silent_nodes(*queue, repair);
   if (std::ranges::none_of(silent, [&](NodeId node) { return catalog_.node_reachable(node); }))
     repair.last_sources = silent;
-  // A former mirror may be released as soon as it is back, long before the next scrub.
-  const bool awaits_return = !repair.last_sources.empty() && repairs_.size() <= kUnawaitedRepairsMax / 2;
-  const bool is_given_up =
-      repair.waiting.empty() && !awaits_return && now.instant_ms >= repair.began_at + kUnawaitedRepairFor_ms;
-  // A reader that loses messages reports that itself.
-  if (silent.empty() && repair.waiting.empty() && !std::exchange(repair.has_reported_lack, true))
-    effects.log.push_back(fault_line(LastingFault::data_damaged,
-                                     line(fmt::format("no other copy has {} of its messages", missing->count()))));
-  // The read of an unreadable chunk is repeated several times a second. Its repair stays for its whole time, or each of
-  // these reads would ask the other copies, and be logged.
-  if (is_given_up || (silent.empty() && !is_unreadable(repair.error))) {
-    reply_to_waiting(repair, false);
+  repair.began_at = std::min(repair.began_at, now.instant_ms);
+  const bool has_had_turn = repair.waiting.empty() && now.instant_ms >= repair.began_at + kTurn_ms;
+  if (!silent.empty() && has_had_turn && !postponed_.empty()) {
+    postponed_.emplace(key, repair.error);
     return true;
+  }
+  // The read that has found the damage may be older than the rewrite of an earlier repair, whose source is released by
+  // now. It may also have failed only once.
+  if (silent.empty() && repair.phase == Phase::asking && !is_unreadable(repair.error)) {
+    repair.phase = Phase::rereading;
+    effects.loads.push_back(
+        {.queue = queue->ref, .level = key.level, .first = key.first, .for_mirror = self_, .for_repair = repair.id});
+  }
+  if (silent.empty() && repair.phase != Phase::rereading) {
+    // A reader that loses messages reports that itself.
+    if (repair.waiting.empty() && !std::exchange(repair.has_reported_lack, true))
+      effects.log.push_back(fault_line(LastingFault::data_damaged,
+                                       line(fmt::format("no other copy has {} of its messages", missing->count()))));
+    // The read of an unreadable chunk is repeated several times a second. Its repair stays for a whole turn, or each of
+    // these reads would ask the other copies, and be logged.
+    if (has_had_turn || !is_unreadable(repair.error)) {
+      reply_to_waiting(repair, false);
+      return true;
+    }
   }
   if (repair.asked_at == kNever || now.instant_ms >= repair.asked_at + kAskAgain_ms) {
     repair.asked_at = now.instant_ms;
@@ -122,13 +150,30 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
   return false;
 }
 
+// The repair waits for every node that may have a copy, even one that is away: it may be the last one with these
+// messages. A joining node that is away is not awaited.
+std::vector<NodeId> ChunkRepairs::silent_nodes(const broker::QueueDefinition& queue, const Repair& repair) const {
+  std::vector<NodeId> silent = queue.mirrors;
+  silent.push_back(queue.owner);
+  std::ranges::copy(queue.retained->former_mirrors, std::back_inserter(silent));
+  for (const broker::UnmergedCopy& copy : queue.retained->unmerged)
+    if (!contains(silent, copy.node)) silent.push_back(copy.node);
+  std::erase_if(silent, [&](NodeId node) { return node == self_ || contains(repair.answered, node); });
+  std::erase_if(silent,
+                [&](NodeId node) { return !catalog_.node_reachable(node) && contains(queue.group->joining, node); });
+  return silent;
+}
+
 mirror::OpenRepairs ChunkRepairs::open_repairs() const {
   mirror::OpenRepairs open;
   for (const auto& [key, repair] : repairs_) {
     std::vector<NodeId>& nodes = open[key.queue];
     for (const NodeId node : repair.last_sources)
-      if (!repair.is_complete && !contains(nodes, node)) nodes.push_back(node);
+      if (!repair.is_complete() && !contains(nodes, node)) nodes.push_back(node);
   }
+  // A queue may have very many postponed repairs, so only its first one is visited.
+  for (auto at = postponed_.begin(); at != postponed_.end(); at = postponed_.upper_bound(last_key_of(at->first.queue)))
+    open.try_emplace(at->first.queue);
   return open;
 }
 
@@ -140,6 +185,13 @@ std::optional<broker::PositionSet> ChunkRepairs::missing_of(const broker::ChunkK
     if (chunks->find_holding(key.level, position) && !repair.found.contains(position))
       missing.append(position, position);
   return missing;
+}
+
+void ChunkRepairs::on_second_read(const ChunkReply& reply) {
+  const auto at = repairs_.find({reply.load.queue.id, reply.load.level, reply.load.first});
+  if (at == repairs_.end() || at->second.id != reply.load.for_repair || at->second.phase != Phase::rereading) return;
+  at->second.add_read(reply.messages);
+  at->second.phase = Phase::reread;
 }
 
 void ChunkRepairs::reply_to_waiting(Repair& repair, bool is_repaired) {
@@ -154,14 +206,14 @@ void ChunkRepairs::reply_to_waiting(Repair& repair, bool is_repaired) {
 // it answers the reads of the old chunk, and no other copy is released.
 void ChunkRepairs::take_rewrites(std::vector<broker::ChunkWrite>& rewrites) {
   const auto is_over = [&](const broker::ChunkKey& key, Repair& repair) {
-    if (!repair.is_complete || !repair.waiting.empty()) return false;
+    if (!repair.is_complete() || !repair.waiting.empty()) return false;
     const std::optional<broker::PositionSet> missing = missing_of(key, repair);
-    if (!missing || !missing->empty() || contains(repair.answered, self_)) return true;
+    if (!missing || !missing->empty() || repair.phase == Phase::rewriting) return true;
     const broker::ChunkIndex& chunks = *host_.messages_of(key.queue)->chunks();
     broker::ChunkWrite& write = rewrites.emplace_back(broker::ChunkWrite{key, {}});
     for (const auto& [position, one] : repair.found)
       if (chunks.find_holding(key.level, position) == key.first) write.messages.push_back(one);
-    repair.answered.push_back(self_);  // this node has the messages now
+    repair.phase = Phase::rewriting;
     return false;
   };
   for (auto at = repairs_.begin(); at != repairs_.end();)
@@ -245,6 +297,7 @@ void ChunkRepairs::on(NodeId from, QueueRef queue, const mirror::RepairRequest& 
 }
 
 void ChunkRepairs::on_chunk_loaded(const ChunkReply& reply, const Now& now, RepairEffects effects) {
+  if (is_second_read(reply.load)) return on_second_read(reply);
   const auto at = supplies_.find({reply.load.for_mirror, reply.load.for_repair});
   if (at == supplies_.end()) return;
   Supply& supply = at->second;

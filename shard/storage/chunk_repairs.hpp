@@ -37,7 +37,11 @@ struct RepairEffects {
 // The class has both sides. A *repair* begins when a read finds a corrupt chunk. It asks all other copies, collects
 // their answers until it has every message, and then has the chunk written again. A reader that needs the messages gets
 // its reply only then, so the queue notices nothing but a slow read. If every copy has answered and messages are still
-// missing, the reader gets the error. A *supply* collects the answer to a repair of another node.
+// missing, the chunk is read once more, and only then the reader gets the error. A *supply* collects the answer to a
+// repair of another node.
+//
+// Damage is not forgotten before every copy has answered, because the open repair keeps these copies from being
+// released. To bound their memory, repairs for which no reader waits take turns; the others are *postponed*.
 //
 // A chunk that the device refuses to read is repaired in the same way, but its messages are never given up, because the
 // error may pass. Its reader does not wait here: it repeats the read until that succeeds, or finds the new chunk.
@@ -50,7 +54,7 @@ class ChunkRepairs {
 
   // A read has failed, or found a corrupt chunk. Returns whether it has taken the reply, which take_replies() then
   // returns with as many messages as there are. Otherwise the reader continues with what it has got; a repair may still
-  // begin.
+  // begin, now or later.
   bool on_damaged(ChunkReply& reply);
   // Handles a RepairRequest or RepairResponse. Returns false for any other message, and for the answer to a request
   // that is not from here.
@@ -60,7 +64,7 @@ class ChunkRepairs {
 
   // Asks other copies, and ends the repairs that have their result. Must be called in every step unless idle().
   void step(const Now& now, RepairEffects effects);
-  bool idle() const { return repairs_.empty(); }
+  bool idle() const { return repairs_.empty() && postponed_.empty(); }
   // When step() is due without input.
   Instant deadline() const { return idle() ? kNever : deadline_; }
   // The replies that have waited. One that still has an error lacks messages that no copy has.
@@ -72,6 +76,13 @@ class ChunkRepairs {
   mirror::OpenRepairs open_repairs() const;
 
  private:
+  enum class Phase : std::uint8_t {
+    asking,     // the other copies
+    rereading,  // they lack messages, and the second read of the chunk is open
+    reread,     // that read is answered
+    complete,   // `found` has every message of the chunk, and waits for the next job of the store
+    rewriting,  // that job is running
+  };
   struct Repair {
     std::uint64_t id = 0;
     persist::IoError error;                                // of the read that has found the damage
@@ -82,7 +93,11 @@ class ChunkRepairs {
     std::vector<broker::ChunkRequest> waiting = {};        // the reads that get their reply when the repair ends
     std::vector<NodeId> last_sources = {};                 // they were away when all other nodes had answered
     bool has_reported_lack = false;                        // the log says that no other copy has the missing messages
-    bool is_complete = false;  // `found` has every message of the chunk, and waits for the store
+    Phase phase = Phase::asking;
+
+    bool is_complete() const { return phase >= Phase::complete; }
+    // Adds what a read of this node has returned. If only a shared body is damaged, that is all the other messages.
+    void add_read(const std::vector<broker::StoredMessage>& messages);
   };
   // The answer to another node while its chunks are being read.
   struct Supply {
@@ -97,8 +112,15 @@ class ChunkRepairs {
   };
   using SupplyKey = std::pair<NodeId, std::uint64_t>;  // the node and the id of its repair
 
-  // Returns whether the repair is over.
+  void resume_postponed();
+  // Returns whether the repair is over or postponed.
   bool step(const broker::ChunkKey& key, Repair& repair, const Now& now, RepairEffects& effects);
+  // The nodes whose answer the repair still needs.
+  std::vector<NodeId> silent_nodes(const broker::QueueDefinition& queue, const Repair& repair) const;
+  bool is_second_read(const broker::ChunkRequest& load) const {
+    return load.for_repair != 0 && load.for_mirror == self_;
+  }
+  void on_second_read(const ChunkReply& reply);
   // The messages of the chunk that the repair lacks. None: the queue has no such stored chunk any more.
   std::optional<broker::PositionSet> missing_of(const broker::ChunkKey& key, const Repair& repair) const;
   void reply_to_waiting(Repair& repair, bool is_repaired);
@@ -113,7 +135,9 @@ class ChunkRepairs {
   const broker::Catalog& catalog_;
   const QueueHost& host_;
   NodeId self_;
-  std::map<broker::ChunkKey, Repair> repairs_;  // at most one for each read in progress, and a few more
+  std::map<broker::ChunkKey, Repair> repairs_;              // at most one for each read in progress, and a few more
+  std::map<broker::ChunkKey, persist::IoError> postponed_;  // at most one for each stored chunk; none is in repairs_
+  broker::ChunkKey last_resumed_ = {};                      // the turns follow the order of the keys
   std::map<SupplyKey, Supply> supplies_;
   std::vector<ChunkReply> replies_;
   std::uint64_t last_id_;

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -64,6 +65,18 @@ struct DamagedCopy : Copy {
     const bool waits = repairs.on_damaged(reply);
     step();
     return waits;
+  }
+  void answer_second_read(bool is_intact) {
+    REQUIRE(loads.size() == 1);
+    ChunkReply reply{std::exchange(loads, {}).front(), {}, {}};
+    if (is_intact) {
+      reply.messages = job.writes.front().messages;
+    } else {
+      reply.error = persist::IoError{persist::IoErrorKind::corrupt, "corrupt"};
+      CHECK_FALSE(repairs.on_damaged(reply));
+    }
+    repairs.on_chunk_loaded(reply, now, repair_effects());
+    step();
   }
   void ask(Copy& other) {
     other.receive_from(*this);
@@ -128,6 +141,7 @@ TEST_CASE_FIXTURE(DamagedCopy, "only the messages that no copy has are lost") {
   Copy other("ab");
   read();
   ask(other);
+  answer_second_read(false);
   const std::vector<ChunkReply> replies = repairs.take_replies();
   REQUIRE(replies.size() == 1);
   CHECK(replies.front().error);
@@ -151,16 +165,16 @@ TEST_CASE_FIXTURE(DamagedCopy, "a reader waits for a copy that does not answer, 
 
 TEST_CASE_FIXTURE(DamagedCopy, "a scrub starts a repair without waiting for it") {
   CHECK_FALSE(read(true));
-  SUBCASE("which succeeds") {
-    Copy other("abc");
-    ask(other);
-    CHECK(keys_of(take_rewrites().at(0).messages) == "bc");
-    CHECK(take_rewrites().empty());
-  }
-  SUBCASE("which ends if no copy answers") {
-    now.instant_ms += 10'000;
+  SUBCASE("whose source answers at once") {}
+  SUBCASE("whose source answers late") {
+    sent.clear();
+    now.instant_ms += 600'000;
     step();
   }
+  Copy other("abc");
+  ask(other);
+  CHECK(keys_of(take_rewrites().at(0).messages) == "bc");
+  CHECK(take_rewrites().empty());
   CHECK(repairs.take_replies().empty());
   CHECK(repairs.idle());
 }
@@ -184,6 +198,53 @@ TEST_CASE_FIXTURE(DamagedCopy, "a repair stays open and answers reads until its 
   CHECK(keys_of(repairs.take_replies().at(0).messages) == "bc");
   CHECK(take_rewrites().empty());
   CHECK(repairs.open_repairs().empty());
+}
+
+TEST_CASE_FIXTURE(DamagedCopy, "a read that is older than a finished repair loses no message") {
+  Copy released("");
+  CHECK(read());
+  ask(released);
+  CHECK(repairs.take_replies().empty());
+  answer_second_read(true);
+  const ChunkReply reply = repairs.take_replies().at(0);
+  CHECK_FALSE(reply.error);
+  CHECK(keys_of(reply.messages) == "bc");
+}
+
+TEST_CASE("repairs that must take turns stay open until the last chunk is written again") {
+  const std::string keys(500, 'k');
+  Copy damaged(keys);
+  damaged.host.paging().page_out(1 << 20, damaged.now, damaged.job);
+  damaged.host.on_job_committed(damaged.job);
+  for (const broker::ChunkWrite& write : damaged.job.writes) {
+    ChunkReply reply{{.queue = damaged.queue, .level = 0, .first = write.key.first, .for_scrub = true},
+                     {},
+                     persist::IoError{persist::IoErrorKind::corrupt, "corrupt"}};
+    damaged.repairs.on_damaged(reply);
+  }
+  const std::size_t chunks = damaged.job.writes.size();
+
+  // The other copy does not answer.
+  std::set<Position> asked;
+  for (int turn = 0; turn < 6; ++turn) {
+    damaged.step();
+    CHECK(damaged.sent.size() < chunks);
+    for (const mirror::OutboundReplication& one : std::exchange(damaged.sent, {}))
+      asked.insert(std::get<mirror::RepairRequest>(one.message.content).ranges.front().first);
+    damaged.now.instant_ms += 10'000;
+  }
+  CHECK(asked.size() == chunks);
+
+  Copy other(keys);
+  std::vector<broker::ChunkWrite> rewrites;
+  for (int round = 0; round < 20 && damaged.repairs.open_repairs().contains(damaged.queue.id); ++round) {
+    other.receive_from(damaged);
+    damaged.receive_from(other);
+    damaged.repairs.take_rewrites(rewrites);
+  }
+  CHECK(rewrites.size() == chunks);
+  CHECK(damaged.repairs.counts().damaged_chunks == chunks);
+  CHECK(damaged.repairs.idle());
 }
 
 }  // namespace warren::chunk_repairs_test
