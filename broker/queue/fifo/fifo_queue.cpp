@@ -173,9 +173,11 @@ Instant FifoQueue::deletion_due() const {
 void FifoQueue::end_use_batch(const Now& now, QueueEffects& effects) {
   // The mirrors of an abandoned queue keep its last nodes. They show the next owner that the queue had consumers.
   if (!is_abandoned()) messages_.record_consumer_nodes(use_->nodes());
+  // Without a majority the gate answers a basic.get, so the queue does not see that it is used.
+  if (effects.majority == Majority::lost) touch(now.instant_ms);
   if (deletion_due() > now.instant_ms) return;
   use_->on_deletion_requested(now.instant_ms);
-  if (effects.majority == Majority::lost) return touch(now.instant_ms);
+  if (effects.majority == Majority::lost) return;
   effects.deletions.push_back({messages_.ref(), is_abandoned() ? DeletionCause::auto_delete : DeletionCause::expiry});
 }
 

@@ -142,6 +142,20 @@ TEST_CASE("a queue does not expire if a command that has waited for the same bat
   CHECK(f.deletions.empty());
 }
 
+TEST_CASE("a batch without a majority counts as a use, because the gate may have answered a basic.get") {
+  QueueFixture f({.expires_ms = 100});
+  f.effects.majority = broker::Majority::lost;
+  f.advance(90);
+  f.end_batch();
+  f.effects.majority = broker::Majority::online;
+  f.advance(90);
+  f.end_batch();
+  CHECK(f.deletions.empty());
+  f.advance(10);
+  f.end_batch();
+  CHECK(f.deletions.size() == 1);
+}
+
 TEST_CASE("an unused queue keeps its messages, and asks for its deletion again until it is used") {
   QueueFixture f({.auto_delete = true});
   f.cancel(1, f.consume(1));
