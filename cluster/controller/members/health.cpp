@@ -28,6 +28,8 @@ constexpr Instant kWaitCountsFor_ms = 10'000;
 constexpr std::uint64_t kRequestsPerCommit = 3;
 // A busy device may delay only some of the nodes that share it. So several disks that wait get this long to answer.
 constexpr std::uint32_t kSharedWaitMax_ms = 10'000;
+// A wait of this length is a stall of the device, and more than the usual time of a commit.
+constexpr std::uint64_t kStall_us = 100'000;
 
 struct NodeDisk {
   NodeId node;
@@ -69,7 +71,10 @@ NodeHealth disk_health(NodeId node, const std::vector<NodeDisk>& disks, const Cl
     if (other == node) continue;
     waits_us.push_back(std::max(std::uint64_t{recent_wait_ms} * 1000, std::uint64_t{status.sync_us}));
     // The speed of a disk that has not synced recently is unknown.
-    if (status.sync_us != 0) syncs_us.push_back(status.sync_us);
+    if (status.sync_us == 0) continue;
+    // On a device that stalls now and then, a busy node does most of its syncs between the stalls, whereas an idle one
+    // probes during them. Their medians alone would make the idle node look slow.
+    syncs_us.push_back(waits_us.back() >= kStall_us ? waits_us.back() : status.sync_us);
   }
   const std::uint32_t sync_us = own->status.sync_us;
   const std::uint32_t wait_ms = own->status.wait_ms;

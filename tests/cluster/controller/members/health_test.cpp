@@ -156,4 +156,15 @@ TEST_CASE("two disks of five that wait at once count as failed only after ten se
   CHECK(leader.run(200) == "2:failed 3:failed");
 }
 
+TEST_CASE_FIXTURE(JudgingLeader, "slow syncs do not count while the other disks stall for as long") {
+  disks[2] = DiskStatus{200'000, 0};
+  for (int stall = 0; stall < 10; ++stall) {
+    disks[0] = disks[1] = DiskStatus{1000, 300};
+    CHECK(run(100) == "");
+    disks[0] = disks[1] = kFast;
+    CHECK(run(4000) == "");
+  }
+  CHECK(run(10'000) == "3:slow");
+}
+
 }  // namespace warren::health_test
