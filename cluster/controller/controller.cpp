@@ -115,9 +115,7 @@ void Controller::on_applied(const CommittedCommand& item, bool changed, std::opt
   dispatcher_.step(parts_.proposals, CommandApplied{item, changed, std::move(error)}, now);
 }
 
-void Controller::on_batch_applied(raft::Index index, Instant now) {
-  dispatcher_.step(parts_.proposals, BatchApplied{index}, now);
-}
+void Controller::on_batch_applied(raft::Index index, Instant now) { dispatcher_.on_batch_applied(index, now); }
 
 void Controller::on_snapshot_installed(const raft::Snapshot& snapshot, ControllerSnapshot content, Instant now) {
   parts_.raft_driver.set_applied_configuration(snapshot.configuration);

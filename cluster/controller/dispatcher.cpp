@@ -1,5 +1,6 @@
 #include "cluster/controller/dispatcher.hpp"
 
+#include <algorithm>
 #include <type_traits>
 
 #include "base/check.hpp"
@@ -8,6 +9,8 @@ namespace warren::cluster {
 namespace {
 
 constexpr Instant kUpdateEach_ms = 100;
+// Moves that end within this time are replaced together.
+constexpr Instant kNextMovesAfter_ms = 5;
 
 }  // namespace
 
@@ -59,6 +62,11 @@ void Dispatcher::step_raft(raft::Input input, Instant now) {
 std::vector<CommittedItem> Dispatcher::take_committed(Instant now) {
   if (effects_.committed.empty() && parts_.raft_driver.deadline() <= now) step_raft(raft::Tick{}, now);
   return std::exchange(effects_.committed, {});
+}
+
+void Dispatcher::on_batch_applied(raft::Index index, Instant now) {
+  step(parts_.proposals, BatchApplied{index}, now);
+  if (parts_.placement.has_moves()) next_update_at_ = std::min(next_update_at_, now + kNextMovesAfter_ms);
 }
 
 void Dispatcher::on(const raft::RoleChanged& event, Instant now) {

@@ -36,6 +36,8 @@ class Dispatcher {
   bool has_effects() const { return !effects_.empty(); }
   // Takes only the committed items. If there are none, it asks Raft for the next one.
   std::vector<CommittedItem> take_committed(Instant now);
+  // The committed entries up to this one are in the catalog.
+  void on_batch_applied(raft::Index index, Instant now);
 
  private:
   void carry_out(StepEffects& effects, Instant now);

@@ -30,6 +30,8 @@ class NodeWatch {
   // The next time at which request() changes although no node does; kNever: none.
   Instant next_change(Instant now) const;
 
+  // Whether the sizes of the queues that this node owns are known.
+  bool reports_sizes(NodeId node) const { return nodes_.contains(node) && nodes_.at(node).space.is_measured; }
   // These two require that observe() has seen the node.
   bool has_disk_alarm(NodeId node) const;
   // Whether it has divergent messages that it has not republished yet.

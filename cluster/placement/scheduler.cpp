@@ -12,8 +12,10 @@
 namespace warren::cluster {
 namespace {
 
-// The rate of a catch-up is limited per queue, so this limits the load on the network and the disk of a node.
-constexpr std::size_t kArrivalsPerNodeMax = 4;
+// The copies that arrive at one node are limited in bytes. The rate of a catch-up is limited per queue, so from some
+// size on a larger copy causes no more load on the network and the disk, and does not count for more.
+constexpr std::uint64_t kLargeCopyBytes = 4 << 20;
+constexpr std::uint64_t kArrivingBytesMax = 4 * kLargeCopyBytes;
 // Each move in progress pauses its queue briefly, and they must fit into one command that cancels them.
 constexpr std::size_t kMovesMax = 64;
 // One step looks at this many waiting moves for those that can begin.
@@ -190,20 +192,27 @@ void MoveScheduler::review_moves(const ClusterView& view, Instant now, StepEffec
   }
 }
 
+std::uint64_t MoveScheduler::arrival_bytes(const broker::QueueDefinition& queue, std::uint64_t bytes) const {
+  return watch_.reports_sizes(queue.owner) ? std::min(bytes, kLargeCopyBytes) : kLargeCopyBytes;
+}
+
 void MoveScheduler::begin_moves(const ClusterView& view, StepEffects& effects) {
   // Until the earlier proposals are applied, the catalog does not show where copies are arriving.
   if (waiting_.empty() || view.proposals.is_unapplied(last_proposal_)) return;
-  std::map<NodeId, std::size_t> arrivals;
+  std::map<NodeId, std::uint64_t> arriving_bytes;
   for (const auto& [id, move] : moving_)
-    if (const broker::QueueDefinition* queue = view.catalog.queue(id)) ++arrivals[receiving_node(*queue)];
+    if (const broker::QueueDefinition* queue = view.catalog.queue(id))
+      arriving_bytes[receiving_node(*queue)] += move.copy_to ? arrival_bytes(*queue, move.bytes) : kLargeCopyBytes;
   // Returns whether the move needs no further attempt. The next round finds another one for a queue that has changed.
   const auto try_to_begin = [&](const PlannedMove& planned) {
     const broker::QueueDefinition* queue = view.catalog.queue(planned.queue);
     if (queue == nullptr || queue->mirrors_version != planned.mirrors_version) return true;
-    if (moving_.size() >= kMovesMax || (planned.adds_copy && arrivals[planned.move.to] >= kArrivalsPerNodeMax))
+    const std::uint64_t bytes = arrival_bytes(*queue, planned.bytes);
+    if (moving_.size() >= kMovesMax ||
+        (planned.adds_copy && arriving_bytes[planned.move.to] + bytes > kArrivingBytesMax))
       return false;
     if (broker::check_move(view.catalog, *queue, planned.move)) return true;
-    if (planned.adds_copy) ++arrivals[planned.move.to];
+    if (planned.adds_copy) arriving_bytes[planned.move.to] += bytes;
     effects.output.log_lines.push_back({move_log_line(view, *queue, planned), LogLevel::info, LogCategory::mirroring});
     last_proposal_ = effects.propose({broker::MoveQueue{planned.queue, planned.move, planned.mirrors_version}});
     moving_[planned.queue] = {last_proposal_, planned.adds_copy ? planned.move.to : NodeId(), planned.bytes};

@@ -34,6 +34,8 @@ class MoveScheduler {
   // A policy may want more members now.
   void on_policies_changed(Instant now) { plan_by(now + settings_.trigger_interval_ms); }
 
+  // Whether a change of the catalog may let further moves begin.
+  bool has_moves() const { return !moving_.empty() || !waiting_.empty(); }
   const PlacementSettings& settings() const { return settings_; }
 
  private:
@@ -57,6 +59,8 @@ class MoveScheduler {
   void end_round(const ClusterView& view, Instant now, StepEffects& effects);
   void report_lack_of_room(const Planner& planner, const ClusterView& view, StepEffects& effects);
   void review_moves(const ClusterView& view, Instant now, StepEffects& effects);
+  // What a copy of this size counts against the limit of its destination.
+  std::uint64_t arrival_bytes(const broker::QueueDefinition& queue, std::uint64_t bytes) const;
   void begin_moves(const ClusterView& view, StepEffects& effects);
   // Drains and then removes a node that no queue needs any more.
   void finish_decommission(const broker::NodeDefinition& node, const ClusterView& view, Instant now,

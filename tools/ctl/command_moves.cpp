@@ -10,7 +10,7 @@
 namespace warren::ctl {
 namespace {
 
-constexpr std::int64_t kMovePollInterval_ms = 200;
+constexpr std::int64_t kMovePollInterval_ms = 50;
 // The node that is asked may restart meanwhile.
 constexpr std::int64_t kNodeAwayMax_ms = 30'000;
 constexpr std::int64_t kProgressBarWidth = 20;
