@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/bytes.hpp"
+#include "base/spliced_bytes.hpp"
 #include "persist/io_error.hpp"
 
 namespace warren::persist {
@@ -32,7 +33,7 @@ struct StoreBatch {
   struct Put {
     StoreTable table;
     std::string key;
-    ByteBuffer value;
+    SplicedBytes value;
   };
   struct Erase {  // a missing key is no error
     StoreTable table;

@@ -287,7 +287,7 @@ void Shard::collect_storage_effects(ShardEffects& effects) {
   if (!settings_.storage.enabled) return;
   if (!reconciler_.clocks().idle()) reconciler_.clocks().record(queues_, now_, host_effects().wal);
   effects.wal_needs_sync = wal_tracker_.needs_sync();
-  if (std::optional<ByteBuffer> write = wal_tracker_.take_write()) effects.wal_writes.push_back(*std::move(write));
+  if (std::optional<SplicedBytes> write = wal_tracker_.take_write()) effects.wal_writes.push_back(*std::move(write));
   std::vector<broker::ChunkRequest>& requests = store_scheduler_.chunk_requests();
   queues_.request_chunks(requests, store_scheduler_.is_paging() && queues_.paging().is_overfull());
   if (replica_.queues_run() && scrubber_.is_due(now_.instant_ms)) scrubber_.step(now_.instant_ms, requests);

@@ -14,6 +14,7 @@
 #include "base/log_line.hpp"
 #include "base/out_of_line.hpp"
 #include "base/record_tags.hpp"
+#include "base/spliced_bytes.hpp"
 #include "base/time.hpp"
 #include "broker/session/output.hpp"
 #include "broker/session/session.hpp"
@@ -261,7 +262,7 @@ struct SendToPeer {
 struct ShardEffects {
   // At most one write, to append to the WAL. Its first persist::kBatchHeaderBytes are reserved for the batch header.
   // Writes are numbered from 1; the driver reports WalDurable.
-  std::vector<ByteBuffer> wal_writes;
+  std::vector<SplicedBytes> wal_writes;
   bool wal_needs_sync = true;               // false: nothing waits for that write, so its sync may be late
   std::vector<StoreJob> jobs;               // at most one; the driver responds with StoreJobDone
   std::vector<broker::ChunkRequest> loads;  // the driver responds to each with ChunkReply

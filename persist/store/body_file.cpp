@@ -15,6 +15,7 @@ constexpr std::string_view kName = "bodies";
 constexpr std::uint64_t kBodyPageBytes = 4096;
 constexpr std::uint64_t kSmallBytesMax = kBodyPageBytes / 2;
 constexpr std::uint64_t kStagedBytesMax = 1 << 20;
+static_assert(kStagedBytesMax % kBodyPageBytes == 0, "pages are written as a whole");
 
 bool is_small(const BodyLocation& value) { return value.bytes <= kSmallBytesMax; }
 
@@ -56,8 +57,9 @@ std::optional<BodyFile::Overlap> BodyFile::restore(std::vector<BodyLocation> val
   return std::nullopt;
 }
 
-BodyLocation BodyFile::add(std::string_view value) {
-  BodyLocation at{0, static_cast<std::uint32_t>(value.size()), crc32c(0, value)};
+BodyLocation BodyFile::add(const SplicedBytes& value) {
+  BodyLocation at{0, static_cast<std::uint32_t>(value.size()), 0};
+  value.for_each_piece([&](std::string_view piece) { at.checksum = crc32c(at.checksum, piece); });
   if (!is_small(at)) {
     const std::uint64_t first = pages_.take(pages_for(value.size()));
     at.offset = first * kBodyPageBytes;
@@ -69,24 +71,31 @@ BodyLocation BodyFile::add(std::string_view value) {
   if (!shared_page_) shared_page_ = pages_.take(1);
   ++values_in_page_[*shared_page_];
   at.offset = *shared_page_ * kBodyPageBytes + shared_bytes_.size();
-  shared_bytes_.append(value);
+  value.for_each_piece([&](std::string_view piece) { shared_bytes_.buffer().append(piece); });
   return at;
 }
 
 void BodyFile::finish_shared_page() {
   if (!shared_page_) return;
-  stage(*shared_page_, shared_bytes_.view());
+  stage(*shared_page_, shared_bytes_);
   shared_page_.reset();
-  shared_bytes_.clear();
+  shared_bytes_.buffer().clear();
 }
 
-// Collects contiguous pages, so that they are written at once.
-void BodyFile::stage(std::uint64_t page, std::string_view value) {
-  if (value.empty()) return;
+// Collects contiguous pages, so that they are written at once. A long value is written in parts.
+void BodyFile::stage(std::uint64_t page, const SplicedBytes& value) {
+  if (value.size() == 0) return;
   const std::uint64_t offset = page * kBodyPageBytes;
-  if (offset != staged_offset_ + staged_.size() || staged_.size() >= kStagedBytesMax) write_staged();
+  if (offset != staged_offset_ + staged_.size()) write_staged();
   if (staged_.empty()) staged_offset_ = offset;
-  staged_.append(value);
+  value.for_each_piece([this](std::string_view piece) {
+    while (!piece.empty()) {
+      if (staged_.size() == kStagedBytesMax) write_staged();
+      const std::string_view part = piece.substr(0, kStagedBytesMax - staged_.size());
+      staged_.append(part);
+      piece.remove_prefix(part.size());
+    }
+  });
   const std::uint64_t padding = pages_for(staged_.size()) * kBodyPageBytes - staged_.size();
   std::memset(staged_.extend(padding), 0, padding);
 }
@@ -94,9 +103,8 @@ void BodyFile::stage(std::uint64_t page, std::string_view value) {
 void BodyFile::write_staged() {
   if (!staged_.empty() && !write_error_)
     if (IoResult outcome = write(staged_offset_, staged_.view()); !outcome) write_error_ = std::move(outcome.error());
+  staged_offset_ += staged_.size();
   staged_.clear();
-  // The memory for one large message must not stay.
-  if (staged_.capacity() > 4 * kStagedBytesMax) staged_.release();
 }
 
 IoResult BodyFile::write(std::uint64_t offset, std::string_view bytes) {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/bytes.hpp"
+#include "base/spliced_bytes.hpp"
 #include "persist/file.hpp"
 #include "persist/store/free_pages.hpp"
 
@@ -38,7 +39,7 @@ class BodyFile {
   std::optional<Overlap> restore(std::vector<BodyLocation> values);
 
   // Places a value, which can be read after the next successful flush().
-  BodyLocation add(std::string_view value);
+  BodyLocation add(const SplicedBytes& value);
   // Makes all added values durable. After an error they must be released.
   IoResult flush();
   // Frees the space of a value.
@@ -57,7 +58,7 @@ class BodyFile {
 
  private:
   explicit BodyFile(Folder& folder) : folder_(&folder) {}
-  void stage(std::uint64_t page, std::string_view value);
+  void stage(std::uint64_t page, const SplicedBytes& value);
   void write_staged();
   IoResult write(std::uint64_t offset, std::string_view bytes);
   void finish_shared_page();
@@ -68,7 +69,7 @@ class BodyFile {
   std::unordered_map<std::uint64_t, std::uint32_t> values_in_page_;  // of pages with small values
 
   std::optional<std::uint64_t> shared_page_;  // takes more small values until the next flush
-  ByteBuffer shared_bytes_;
+  SplicedBytes shared_bytes_;
   ByteBuffer staged_;  // whole pages, not written yet
   std::uint64_t staged_offset_ = 0;
   std::optional<IoError> write_error_;  // of a write since the last flush

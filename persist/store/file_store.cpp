@@ -109,9 +109,8 @@ IoResult FileStore::commit(const StoreBatch& batch) {
   for (const auto& erase : batch.erases) changes.push_back({checked_index_key(erase.table, erase.key)});
   for (const auto& put : batch.puts)
     changes.push_back({checked_index_key(put.table, put.key),
-                       put.table == StoreTable::bodies
-                           ? encode_location(added.emplace_back(body_file_.add(put.value.view())))
-                           : std::string(put.value.view())});
+                       put.table == StoreTable::bodies ? encode_location(added.emplace_back(body_file_.add(put.value)))
+                                                       : put.value.joined()});
   if (IoResult outcome = added.empty() ? Done{} : body_file_.flush(); !outcome) {
     release(added);
     return outcome;

@@ -78,7 +78,7 @@ std::optional<SegmentHeader> read_segment_headers(std::string_view bytes) {
 
 void write_batch_header(const SegmentHeader& segment, const BatchHeader& batch, char* to) {
   store_big<std::uint32_t>(to, batch_magic(segment));
-  store_big<std::uint32_t>(to + 8, payload_crc(segment, {to + kBatchHeaderBytes, batch.payload_bytes}));
+  store_big<std::uint32_t>(to + 8, batch.payload_crc);
   store_big<std::uint32_t>(to + 12, batch.payload_bytes);
   store_big<std::uint64_t>(to + 16, segment.number);
   store_big<std::uint64_t>(to + 24, batch.first_lsn);

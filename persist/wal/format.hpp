@@ -82,11 +82,12 @@ std::optional<SegmentHeader> read_segment_header(std::string_view bytes);
 // Reads the newer intact copy; none if both are damaged. Requires: kSegmentHeadersBytes.
 std::optional<SegmentHeader> read_segment_headers(std::string_view bytes);
 
-// Writes the header in front of its payload, with the checksums of both.
+// Writes all kBatchHeaderBytes, with the checksum of the header.
 void write_batch_header(const SegmentHeader& segment, const BatchHeader& batch, char* to);
 // Reads the batch header at this LSN of the segment; none if its checksum is wrong. Does not check the payload.
 // Requires: kBatchHeaderBytes.
 std::optional<BatchHeader> read_batch_header(const SegmentHeader& segment, std::uint64_t begin, std::string_view bytes);
+// For a payload in several pieces, crc32c() continues the checksum of the first one.
 std::uint32_t payload_crc(const SegmentHeader& segment, std::string_view payload);
 // The first four bytes of every batch in the segment.
 std::uint32_t batch_magic(const SegmentHeader& segment);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "persist/crc32c.hpp"
 
 namespace warren::persist {
 namespace {
@@ -33,6 +34,17 @@ IoResult write_without_read(File& file, std::uint64_t offset, std::string_view b
   if (const std::uint64_t last_page = end / kPageBytes * kPageBytes; last_page >= offset && last_page != end)
     if (IoResult outcome = file.write(last_page, {kZeros.data(), kZeros.size()}); !outcome) return outcome;
   return file.write(offset, bytes);
+}
+
+// Requires: the first piece begins with the space for the header.
+std::uint32_t payload_crc_of(const SegmentHeader& segment, const SplicedBytes& batch, std::uint64_t payload_bytes) {
+  std::optional<std::uint32_t> crc;
+  batch.for_each_piece([&](std::string_view piece) {
+    const std::string_view part = piece.substr(crc ? 0 : kBatchHeaderBytes, payload_bytes);
+    crc = crc ? crc32c(*crc, part) : payload_crc(segment, part);
+    payload_bytes -= part.size();
+  });
+  return crc.value_or(0);
 }
 
 }  // namespace
@@ -73,15 +85,15 @@ ByteBuffer WalWriter::new_buffer() {
   return buffer;
 }
 
-AppendResult WalWriter::append(ByteBuffer batch) {
-  WARREN_CHECK(batch.size() >= kBatchHeaderBytes, "a batch has space for its header");
+AppendResult WalWriter::append(SplicedBytes batch) {
+  WARREN_CHECK(batch.buffer().size() >= kBatchHeaderBytes, "a batch has space for its header");
   const std::uint64_t payload_bytes = batch.size() - kBatchHeaderBytes;
   WARREN_CHECK(payload_bytes <= kBatchPayloadBytesMax, "a batch has at most kBatchPayloadBytesMax bytes");
   const std::uint64_t padding = batch_bytes(payload_bytes) - batch.size();
-  std::memset(batch.extend(padding), 0, padding);
+  std::memset(batch.buffer().extend(padding), 0, padding);
 
   unsynced_.push_back({std::move(batch), next_lsn_, payload_bytes});
-  next_lsn_ += unsynced_.back().buffer.size();
+  next_lsn_ += unsynced_.back().bytes.size();
   AppendResult result;
   if (!error_)
     if (IoResult outcome = write(unsynced_.back(), result.new_segment); !outcome) (void)fail(outcome.error());
@@ -91,16 +103,23 @@ AppendResult WalWriter::append(ByteBuffer batch) {
 
 // Writes a batch to the current segment, or to a new one if it does not fit.
 IoResult WalWriter::write(UnsyncedBatch& retained, bool& new_segment) {
-  const std::string_view bytes = retained.buffer.view();
+  SplicedBytes& bytes = retained.bytes;
   new_segment = file_ == nullptr || (offset_ + bytes.size() > file_bytes_ && !pool_.awaits_file());
   if (new_segment)
     if (IoResult outcome = start_segment(retained.first_lsn, bytes.size()); !outcome) return outcome;
   live_.back().bytes = std::max<std::uint64_t>(live_.back().bytes, offset_ + bytes.size());
-  const BatchHeader header{0, static_cast<std::uint32_t>(retained.payload_bytes), retained.first_lsn, durable_lsn_};
-  write_batch_header(header_, header, retained.buffer.data());
+  const BatchHeader header{payload_crc_of(header_, bytes, retained.payload_bytes),
+                           static_cast<std::uint32_t>(retained.payload_bytes), retained.first_lsn, durable_lsn_};
+  write_batch_header(header_, header, bytes.buffer().data());
   if (unsynced_files_.empty() || unsynced_files_.back() != file_) unsynced_files_.push_back(file_);
-  IoResult written =
-      pool_.delegates_files() ? write_without_read(*file_, offset_, bytes) : file_->write(offset_, bytes);
+  // A crash between two pieces leaves a batch with a wrong checksum, as does any other torn write.
+  IoResult written = Done{};
+  std::uint64_t offset = offset_;
+  bytes.for_each_piece([&](std::string_view piece) {
+    if (!written) return;
+    written = pool_.delegates_files() ? write_without_read(*file_, offset, piece) : file_->write(offset, piece);
+    offset += piece.size();
+  });
   if (!written) return written;
   offset_ += bytes.size();
   written_lsn_ = retained.first_lsn + bytes.size();
@@ -109,7 +128,7 @@ IoResult WalWriter::write(UnsyncedBatch& retained, bool& new_segment) {
 
 void WalWriter::start_writeback() {
   if (error_ || file_ == nullptr || unsynced_.empty()) return;
-  const std::uint64_t bytes = unsynced_.back().buffer.size();
+  const std::uint64_t bytes = unsynced_.back().bytes.size();
   file_->start_writeback(offset_ - bytes, bytes);
 }
 
@@ -176,7 +195,7 @@ void WalWriter::finish_sync(SyncTask task, IoResult outcome) {
   durable_lsn_ = std::max(durable_lsn_, task.end_lsn_);
   while (!unsynced_.empty() && unsynced_.front().first_lsn < durable_lsn_) {
     UnsyncedBatch done = unsynced_.pop_front();
-    recycle_buffer(std::move(done.buffer));
+    recycle_buffer(std::move(done.bytes.buffer()));
   }
   task.files_.clear();
   if (unsynced_files_.capacity() == 0) unsynced_files_ = std::move(task.files_);

@@ -10,6 +10,7 @@
 #include "base/bytes.hpp"
 #include "base/ring.hpp"
 #include "base/rng.hpp"
+#include "base/spliced_bytes.hpp"
 #include "persist/wal/format.hpp"
 #include "persist/wal/segment_pool.hpp"
 #include "persist/wal/wal.hpp"
@@ -57,7 +58,7 @@ class WalWriter {
   ByteBuffer new_buffer();
   // Appends a batch and, unless there is an error, writes it. After a retry() the batch may be in a later segment than
   // returned. Requires: a buffer from new_buffer(), a payload of at most kBatchPayloadBytesMax.
-  AppendResult append(ByteBuffer batch);
+  AppendResult append(SplicedBytes batch);
   // Starts writing the last batch to the disk, if it will be synced soon. Guarantees nothing.
   void start_writeback();
 
@@ -103,7 +104,7 @@ class WalWriter {
 
  private:
   struct UnsyncedBatch {
-    ByteBuffer buffer;
+    SplicedBytes bytes;
     std::uint64_t first_lsn = 0;
     std::uint64_t payload_bytes = 0;
   };

@@ -56,7 +56,7 @@ void ShardDisk::apply_effects(shard::ShardEffects& effects) {
   for (const broker::ChunkRequest& load : effects.loads) read(load);
 }
 
-void ShardDisk::append(ByteBuffer write, bool needs_sync) {
+void ShardDisk::append(SplicedBytes write, bool needs_sync) {
   unsynced_bytes_ += write.size();
   ++unsynced_writes_;
   is_sync_due_ |= needs_sync || unsynced_bytes_ >= kLateSyncBytes;

@@ -25,7 +25,7 @@ class ShardDisk {
             DiskCalls& calls, std::function<void(shard::ShardInput)> on_input);
 
   // Writes to the WAL, without a sync. A write that needs none is synced with a later one, or after a delay.
-  void append(ByteBuffer write, bool needs_sync);
+  void append(SplicedBytes write, bool needs_sync);
   // Applies the other effects that concern the disk. Requires: the WAL writes of the same step were appended.
   void apply_effects(shard::ShardEffects& effects);
   // Returns whether writes wait for sync_now().

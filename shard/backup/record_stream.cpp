@@ -24,7 +24,7 @@ void append_records(ByteBuffer& stream, const persist::StoreBatch& batch) {
     header[1] = static_cast<char>(put.key.size());
     store_big(header + 2, static_cast<std::uint32_t>(put.value.size()));
     stream.append(put.key);
-    stream.append(put.value.view());
+    put.value.for_each_piece([&](std::string_view piece) { stream.append(piece); });
   }
 }
 

@@ -36,8 +36,11 @@ void add_to_batch(const StoreJob& job, persist::StoreBatch& batch) {
   }
   for (const BodyId body : job.erased_bodies) batch.erases.push_back({StoreTable::bodies, body_key(body)});
   for (const BodyWrite& write : job.bodies) {
-    ByteBuffer value;
-    value.append(write.message->body());
+    SplicedBytes value;
+    if (write.message->has_large_body())
+      value.splice(write.message->large_body());
+    else
+      value.buffer().append(write.message->body());
     batch.puts.push_back({StoreTable::bodies, body_key(write.body), std::move(value)});
   }
   for (const std::vector<broker::ChunkWrite>* writes : {&job.writes, &job.rewrites})

@@ -178,11 +178,13 @@ ByteBuffer encode(const broker::ChunkMeta& meta) {
   return value;
 }
 
-ByteBuffer encode(const std::vector<broker::StoredMessage>& messages) {
-  ByteBuffer value;
-  // Reserves the space, so that the bodies are copied once.
+SplicedBytes encode(const std::vector<broker::StoredMessage>& messages) {
+  SplicedBytes chunk;
+  ByteBuffer& value = chunk.buffer();
+  // Reserves the space, so that small bodies are copied once.
   std::size_t bytes = 0;
-  for (const broker::StoredMessage& one : messages) bytes += one.shared_body ? 0 : one.message->footprint_bytes();
+  for (const broker::StoredMessage& one : messages)
+    bytes += one.message->has_large_body() ? one.message->head_bytes() : one.message->footprint_bytes();
   value.extend(bytes);
   value.clear();
   Position before = 0;
@@ -191,9 +193,9 @@ ByteBuffer encode(const std::vector<broker::StoredMessage>& messages) {
     before = one.position;
     append_varint(value, broker::encode_deadline(one.deadline));
     append_varint(value, one.redelivered ? 1 : 0);
-    broker::append_message(value, *one.message, one.shared_body);
+    broker::splice_message(chunk, *one.message, one.shared_body);
   }
-  return value;
+  return chunk;
 }
 
 std::optional<Checkpoint> decode_checkpoint(std::string_view key, std::string_view value) {

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "base/bytes.hpp"
+#include "base/spliced_bytes.hpp"
 #include "broker/queue/storage/message_codec.hpp"
 #include "broker/queue/storage/types.hpp"
 #include "shard/storage/store_jobs.hpp"
@@ -56,7 +57,7 @@ ByteBuffer encode(const broker::CopyState& state);
 ByteBuffer encode_damage(QueueId damaged_through);
 ByteBuffer encode(const broker::QueueMeta& meta);
 ByteBuffer encode(const broker::ChunkMeta& meta);
-ByteBuffer encode(const std::vector<broker::StoredMessage>& messages);
+SplicedBytes encode(const std::vector<broker::StoredMessage>& messages);
 
 // Return nothing for bytes that encode() does not make.
 std::optional<Checkpoint> decode_checkpoint(std::string_view key, std::string_view value);

@@ -19,6 +19,11 @@ void widen(SegmentRange& span, Position first, Position last) {
 
 }  // namespace
 
+// A spliced body takes a write of its own. For less than a chunk, that costs more than the copy.
+WalTracker::WalTracker(const StorageSettings& settings) : settings_(settings) {
+  records_.splice_bodies_from(settings.chunk_bytes);
+}
+
 void WalTracker::restore(RecoveredWal recovered) {
   definitions_seq_ = recovered.definitions_seq;
   next_lsn_ = synced_lsn_ = recovered.next_lsn;
@@ -53,7 +58,7 @@ bool WalTracker::needs_sync() const {
   return !records_.direct_runs().empty() || std::ranges::any_of(records_.touched(), enqueues);
 }
 
-std::optional<ByteBuffer> WalTracker::take_write() {
+std::optional<SplicedBytes> WalTracker::take_write() {
   if (!records_.begun() || (records_.empty() && has_definitions_seq_)) {
     WARREN_CHECK(confirms_.empty(), "confirms that wait for the WAL have a write to wait for");
     return std::nullopt;
@@ -77,7 +82,7 @@ std::optional<ByteBuffer> WalTracker::take_write() {
   pending_writes_.push_back({last_write_, bytes});
   unsynced_bytes_ += bytes;
   pending_confirms_.add(confirms_, last_write_);
-  return records_.take();
+  return records_.take_spliced();
 }
 
 void WalTracker::on_durable(WriteNumber write, std::vector<broker::AddressedEvent>& events) {

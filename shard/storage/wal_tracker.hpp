@@ -62,7 +62,7 @@ struct RecoveredWal {
 // scheduler copies what is left of the oldest one to the store, and moves the checkpoint past it.
 class WalTracker {
  public:
-  explicit WalTracker(const StorageSettings& settings) : settings_(settings) {}
+  explicit WalTracker(const StorageSettings& settings);
 
   const StorageSettings& settings() const { return settings_; }
   // Requires: only limits of memory differ.
@@ -86,7 +86,7 @@ class WalTracker {
   // acks of a queue without mirrors: a power loss before their sync only causes redeliveries.
   bool needs_sync() const;
   // Returns what has been recorded, if there is anything. The confirms for it wait until it is durable.
-  std::optional<ByteBuffer> take_write();
+  std::optional<SplicedBytes> take_write();
   // Takes the buffer of a finished write back, for reuse.
   void return_buffer(ByteBuffer buffer) { buffers_.push_back(std::move(buffer)); }
   // Whether the cluster has the feature kSharedBodies.

@@ -12,6 +12,7 @@ base_tests = files(
   'result_test.cpp',
   'ring_test.cpp',
   'shared_bytes_test.cpp',
+  'spliced_bytes_test.cpp',
   'rng_test.cpp',
   'secret_test.cpp',
   'text/json_test.cpp',

@@ -24,7 +24,7 @@ class MemoryStore final : public Store {
       damaged_.erase({erase.table, erase.key});
     }
     for (const auto& put : batch.puts) {
-      values_[{put.table, put.key}] = std::string(put.value.view());
+      values_[{put.table, put.key}] = put.value.joined();
       damaged_.erase({put.table, put.key});
     }
     ++commits_;

@@ -186,7 +186,7 @@ class DiskNode {
     ShardEffects effects;
     shards_[index].shard->step(std::move(input), now_, effects);
     HostedShard& host = shards_[index];
-    for (ByteBuffer& write : effects.wal_writes) {
+    for (SplicedBytes& write : effects.wal_writes) {
       const persist::AppendResult result = host.wal->append(std::move(write));
       host.pending_writes.emplace_back(++host.last_write, result.location.lsn);
       if (!result.new_segment) continue;

@@ -67,6 +67,12 @@ void append_message(ByteBuffer& out, const Message& message, BodyId shared_body)
   if (is_body_apart && !shared_body) out.append(message.body());
 }
 
+void splice_message(SplicedBytes& out, const Message& message, BodyId shared_body) {
+  if (shared_body || !message.has_large_body()) return append_message(out.buffer(), message, shared_body);
+  append_message_head(out.buffer(), message);
+  out.splice(message.large_body());
+}
+
 void append_message_head(ByteBuffer& out, const Message& message) { append_own_memory(out, message, {}, 0); }
 
 std::size_t message_record_bytes(const Message& message) {

@@ -20,6 +20,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "base/spliced_bytes.hpp"
 #include "base/time.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/storage/varint.hpp"
@@ -36,6 +37,8 @@ inline WallMs decode_deadline(std::uint64_t number) {
 
 // Appends a message. With `shared_body` the record has the id of the body instead of its bytes.
 void append_message(ByteBuffer& out, const Message& message, BodyId shared_body = {});
+// Appends the same bytes, but does not copy a large body.
+void splice_message(SplicedBytes& out, const Message& message, BodyId shared_body = {});
 // Appends the head. With the body after it, that is what append_message() appends.
 void append_message_head(ByteBuffer& out, const Message& message);
 

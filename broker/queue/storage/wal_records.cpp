@@ -21,13 +21,18 @@ std::size_t PeerRecords::whole_bytes() const {
   return sum;
 }
 
-ByteBuffer WalRecordWriter::take() {
+SplicedBytes WalRecordWriter::take_spliced() {
   WARREN_CHECK(referred_.empty(), "records are taken with the messages that they refer to");
   queue_ = {};
   last_message_ = {};
   if (!shared_large_.empty()) shared_large_ = {};
   begin_ = 0;
   return std::move(out_);
+}
+
+ByteBuffer WalRecordWriter::take() {
+  WARREN_CHECK(!out_.has_splices(), "records are taken with their spliced bodies");
+  return std::move(take_spliced().buffer());
 }
 
 PeerRecordsRef WalRecordWriter::take_for_peers() {
@@ -41,8 +46,8 @@ PeerRecordsRef WalRecordWriter::take_for_peers() {
 void WalRecordWriter::select_queue(QueueId queue, Position next_position) {
   if (queue == queue_ && (next_position == 0 || next_position == next_position_)) return;
   tag(RecordTag::queue);
-  append_varint(out_, queue.value);
-  append_varint(out_, next_position);
+  append_varint(out(), queue.value);
+  append_varint(out(), next_position);
   if (queue != queue_) touched_.push_back({queue});
   queue_ = queue;
   next_position_ = next_position;
@@ -57,19 +62,19 @@ void WalRecordWriter::enqueue(QueueId queue, Position position, const MessageRef
   touched.last = std::max(touched.last, position);
   if (message->is_large()) [[unlikely]]
     return write_large(message, deadline);
-  const std::size_t at = out_.size();
+  const std::size_t at = out().size();
   if (last_message_.get() == message.get()) {
     tag(RecordTag::enqueue_same);
-    append_varint(out_, encode_deadline(deadline));
-    append_varint(out_, at - last_message_offset_);
+    append_varint(out(), encode_deadline(deadline));
+    append_varint(out(), at - last_message_offset_);
     return;
   }
   tag(RecordTag::enqueue);
-  append_varint(out_, encode_deadline(deadline));
+  append_varint(out(), encode_deadline(deadline));
   // A message with a single reference goes to no other queue.
   last_message_ = message->shared() ? message : MessageRef();
-  last_message_offset_ = out_.size();
-  append_message(out_, *message);
+  last_message_offset_ = out().size();
+  append_message(out(), *message);
 }
 
 void WalRecordWriter::write_large(const MessageRef& message, WallMs deadline) {
@@ -81,16 +86,17 @@ void WalRecordWriter::write_large(const MessageRef& message, WallMs deadline) {
   const bool is_same = is_written && have_equal_heads(*earlier->message, *message);
   if (is_same || (is_written && large_messages_ == LargeMessages::shared)) {
     tag(is_same ? RecordTag::enqueue_same : RecordTag::enqueue_same_body);
-    append_varint(out_, encode_deadline(deadline));
-    append_varint(out_, at - earlier->offset);
-    if (!is_same) append_message_head(out_, *message);
+    append_varint(out(), encode_deadline(deadline));
+    append_varint(out(), at - earlier->offset);
+    if (!is_same) append_message_head(out(), *message);
     return;
   }
   tag(RecordTag::enqueue);
-  append_varint(out_, encode_deadline(deadline));
-  if (large_messages_ == LargeMessages::referred) return referred_.push_back({out_.size(), message});
+  append_varint(out(), encode_deadline(deadline));
+  if (large_messages_ == LargeMessages::referred) return referred_.push_back({out().size(), message});
   if (message->is_body_shared()) shared_large_[message->body_address()] = {message, out_.size()};
-  append_message(out_, *message);
+  if (message->body_bytes() < spliced_bytes_min_) return append_message(out(), *message);
+  splice_message(out_, *message);
 }
 
 // A chunk that spans the gap would have to be written again when a mirror gets the messages in it.
@@ -119,32 +125,32 @@ void WalRecordWriter::enqueue_backlog(QueueId queue, Position position, const Me
 void WalRecordWriter::senders(QueueId queue, const SenderTable& table) {
   select_queue(queue, 0);
   tag(RecordTag::senders);
-  const std::size_t size_at = out_.size();
-  out_.extend(sizeof(std::uint16_t));
-  table.encode(out_);
-  store_big(out_.data() + size_at, static_cast<std::uint16_t>(out_.size() - size_at - sizeof(std::uint16_t)));
+  const std::size_t size_at = out().size();
+  out().extend(sizeof(std::uint16_t));
+  table.encode(out());
+  store_big(out().data() + size_at, static_cast<std::uint16_t>(out().size() - size_at - sizeof(std::uint16_t)));
 }
 
 void WalRecordWriter::consumer_nodes(QueueId queue, std::span<const NodeId> nodes) {
   select_queue(queue, 0);
   tag(RecordTag::consumer_nodes);
-  append_varint(out_, nodes.size());
-  for (const NodeId node : nodes) append_varint(out_, node.value);
+  append_varint(out(), nodes.size());
+  for (const NodeId node : nodes) append_varint(out(), node.value);
 }
 
 void WalRecordWriter::offsets(QueueId queue, std::string_view encoded) {
   select_queue(queue, 0);
   tag(RecordTag::offsets);
-  append_varint(out_, encoded.size());
-  out_.append(encoded);
+  append_varint(out(), encoded.size());
+  out().append(encoded);
 }
 
 void WalRecordWriter::removed(QueueId queue, Position first, Position last) {
   WARREN_CHECK(first <= last, "a removed range is not empty");
   select_queue(queue, 0);
   tag(RecordTag::removed);
-  append_varint(out_, first);
-  append_varint(out_, last - first);
+  append_varint(out(), first);
+  append_varint(out(), last - first);
 }
 
 void WalRecordWriter::removed_below(QueueId queue, Position end, const PositionSet& kept) {
@@ -156,16 +162,16 @@ void WalRecordWriter::removed_below(QueueId queue, Position end, const PositionS
 void WalRecordWriter::delivered(QueueId queue, Level level, Position up_to) {
   select_queue(queue, 0);
   tag(RecordTag::delivered);
-  *out_.extend(1) = static_cast<char>(level);
-  append_varint(out_, up_to);
+  *out().extend(1) = static_cast<char>(level);
+  append_varint(out(), up_to);
 }
 
 void WalRecordWriter::delivery_count(QueueId queue, const CountRun& run) {
   select_queue(queue, 0);
   tag(RecordTag::delivery_count);
-  append_varint(out_, run.count);
-  append_varint(out_, run.first);
-  append_varint(out_, run.last - run.first);
+  append_varint(out(), run.count);
+  append_varint(out(), run.first);
+  append_varint(out(), run.last - run.first);
 }
 
 void WalRecordWriter::chunk_dropped(QueueId queue, Level level, Position first, Position last) {
@@ -173,31 +179,31 @@ void WalRecordWriter::chunk_dropped(QueueId queue, Level level, Position first, 
   select_queue(queue, 0);
   has_dropped_chunk_ = true;
   tag(RecordTag::chunk_dropped);
-  *out_.extend(1) = static_cast<char>(level);
-  append_varint(out_, first);
-  append_varint(out_, last - first);
+  *out().extend(1) = static_cast<char>(level);
+  append_varint(out(), first);
+  append_varint(out(), last - first);
 }
 
 void WalRecordWriter::clock(QueueId queue, ClockReading reading) {
   select_queue(queue, 0);
   tag(RecordTag::clock);
-  append_reading(out_, reading);
+  append_reading(out(), reading);
 }
 
 void WalRecordWriter::stamp(QueueId queue, const CopyState& state) {
   select_queue(queue, 0);
   tag(RecordTag::stamp);
-  append_copy_state(out_, state);
+  append_copy_state(out(), state);
   stamps_.emplace_back(queue, state);
 }
 
 void WalRecordWriter::definition(std::string_view key, std::string_view value, bool erased) {
   tag(RecordTag::definition);
-  *out_.extend(1) = erased ? 1 : 0;
-  append_varint(out_, key.size());
-  out_.append(key);
-  append_varint(out_, value.size());
-  out_.append(value);
+  *out().extend(1) = erased ? 1 : 0;
+  append_varint(out(), key.size());
+  out().append(key);
+  append_varint(out(), value.size());
+  out().append(value);
 }
 
 MessageRef RecordedMessage::build() const {

@@ -37,6 +37,7 @@
 #include "base/bytes.hpp"
 #include "base/flat_map.hpp"
 #include "base/ids.hpp"
+#include "base/spliced_bytes.hpp"
 #include "base/time.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/storage/message_codec.hpp"
@@ -113,6 +114,8 @@ class WalRecordWriter {
   explicit WalRecordWriter(LargeMessages large_messages = LargeMessages::copied) : large_messages_(large_messages) {}
   // Requires: neither the former nor the new value is `referred`.
   void set_large_messages(LargeMessages large_messages) { large_messages_ = large_messages; }
+  // From now on, large bodies of at least this size are spliced into the records instead of copied.
+  void splice_bodies_from(std::size_t bytes) { spliced_bytes_min_ = bytes; }
 
   // Appends the following records to the contents of the buffer.
   void begin(ByteBuffer buffer) {
@@ -123,14 +126,16 @@ class WalRecordWriter {
     stamps_.clear();
     has_dropped_chunk_ = false;
   }
-  bool begun() const { return out_.capacity() != 0; }
-  bool empty() const { return out_.size() == begin_; }
+  bool begun() const { return out_.buffer().capacity() != 0; }
+  bool empty() const { return out_.buffer().size() == begin_; }
   std::size_t bytes() const { return out_.size() - begin_; }
-  // Returns the records since the last begin().
-  std::string_view view() const { return out_.view().substr(begin_); }
+  // Returns the records since the last begin(). Requires: no body is spliced.
+  std::string_view view() const { return out_.buffer().view().substr(begin_); }
   // The messages that view() lacks.
   std::span<const ReferredMessage> referred() const { return referred_; }
   // Returns the buffer. Requires: no message is referred to, and begin() precedes the next record.
+  SplicedBytes take_spliced();
+  // Does the same. Also requires: no body is spliced.
   ByteBuffer take();
   // Returns the buffer and the messages that it lacks. Requires: it was empty at begin(), which precedes the next
   // record.
@@ -178,10 +183,12 @@ class WalRecordWriter {
 
   void write_large(const MessageRef& message, WallMs deadline);
   void select_queue(QueueId queue, Position next_position);
-  void tag(RecordTag tag) { *out_.extend(1) = static_cast<char>(tag); }
+  void tag(RecordTag tag) { *out().extend(1) = static_cast<char>(tag); }
+  ByteBuffer& out() { return out_.buffer(); }
 
   LargeMessages large_messages_;
-  ByteBuffer out_;
+  SplicedBytes out_;
+  std::size_t spliced_bytes_min_ = std::numeric_limits<std::size_t>::max();
   std::size_t begin_ = 0;
   QueueId queue_;
   Position next_position_ = 0;

@@ -17,6 +17,16 @@ BodyFile open(Folder& folder) {
   return std::move(*opened);
 }
 
+// The value comes in three pieces.
+BodyLocation add(BodyFile& bodies, std::string_view value) {
+  const std::size_t third = value.size() / 3;
+  SplicedBytes pieces;
+  pieces.buffer().append(value.substr(0, third));
+  if (third != 0) pieces.splice(intern_bytes(value.substr(third, third)));
+  pieces.buffer().append(value.substr(2 * third));
+  return bodies.add(pieces);
+}
+
 std::string read(const BodyFile& bodies, const BodyLocation& at) {
   ByteBuffer value;
   const IoResult outcome = bodies.read(at, value);
@@ -32,7 +42,7 @@ TEST_CASE("values of any size can be read after a flush, and small ones share a 
   std::vector<std::pair<BodyLocation, std::string>> added;
   for (const std::size_t bytes : {0, 1, 2'000, 2'048, 2'049, 4'096, 4'097, 100, 3'000'000, 1'900}) {
     const std::string value = random_bytes(bytes, bytes);
-    added.emplace_back(bodies.add(value), value);
+    added.emplace_back(add(bodies, value), value);
   }
   REQUIRE(bodies.flush().ok());
   for (const auto& [location, value] : added) CHECK(read(bodies, location) == value);
@@ -45,9 +55,9 @@ TEST_CASE("the space of released values is used again, also after the file is op
   BodyLocation kept;
   {
     BodyFile bodies = open(folder);
-    const BodyLocation large = bodies.add(random_bytes(50'000, 1));
-    const BodyLocation small = bodies.add("small");
-    kept = bodies.add("kept");
+    const BodyLocation large = add(bodies, random_bytes(50'000, 1));
+    const BodyLocation small = add(bodies, "small");
+    kept = add(bodies, "kept");
     REQUIRE(bodies.flush().ok());
     CHECK(bodies.reusable_bytes() == 0);
     bodies.release(large);
@@ -58,7 +68,7 @@ TEST_CASE("the space of released values is used again, also after the file is op
   CHECK_FALSE(bodies.restore({kept}));
   CHECK(bodies.reusable_bytes() == 13 * 4096);
   const std::size_t before = folder.bytes("bodies").size();
-  const BodyLocation next = bodies.add(random_bytes(50'000, 2));
+  const BodyLocation next = add(bodies, random_bytes(50'000, 2));
   REQUIRE(bodies.flush().ok());
   CHECK(folder.bytes("bodies").size() == before);
   CHECK(read(bodies, next) == random_bytes(50'000, 2));
@@ -80,7 +90,7 @@ TEST_CASE("overlapping values are reported") {
 TEST_CASE("a corrupt value is not returned, and can be set aside") {
   MemoryFolder folder;
   BodyFile bodies = open(folder);
-  const BodyLocation value = bodies.add(random_bytes(5'000, 1));
+  const BodyLocation value = add(bodies, random_bytes(5'000, 1));
   REQUIRE(bodies.flush().ok());
   folder.bytes("bodies")[700] ^= 1;
   CHECK(read(bodies, value) == "(corrupt)");
@@ -95,10 +105,10 @@ TEST_CASE("a failed write is reported by the flush, and the next flush can succe
   MemoryFolder folder;
   BodyFile bodies = open(folder);
   folder.fail_from = folder.operations + 2;
-  const BodyLocation lost = bodies.add(random_bytes(5'000, 1));
+  const BodyLocation lost = add(bodies, random_bytes(5'000, 1));
   CHECK_FALSE(bodies.flush().ok());
   bodies.release(lost);
-  const BodyLocation value = bodies.add(random_bytes(5'000, 2));
+  const BodyLocation value = add(bodies, random_bytes(5'000, 2));
   CHECK(value.offset == lost.offset);
   REQUIRE(bodies.flush().ok());
   CHECK(read(bodies, value) == random_bytes(5'000, 2));

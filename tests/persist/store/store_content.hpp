@@ -36,7 +36,7 @@ inline StoreBatch batch_of(const StoreContent& content) {
 
 inline void apply_batch(const StoreBatch& batch, StoreContent& content) {
   for (const auto& erase : batch.erases) content.erase({erase.table, erase.key});
-  for (const auto& put : batch.puts) content[{put.table, put.key}] = put.value.view();
+  for (const auto& put : batch.puts) content[{put.table, put.key}] = put.value.joined();
 }
 
 // Every error but corruption ends the program.

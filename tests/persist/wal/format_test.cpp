@@ -48,7 +48,9 @@ TEST_CASE("a segment has the documented bytes") {
 
   std::string chunk(kBatchHeaderBytes, '\0');
   chunk += "hello";
-  write_batch_header(some_header(), {0, 5, 0x030405, 0x0304}, chunk.data());
+  write_batch_header(some_header(),
+                     {payload_crc(some_header(), {chunk.data() + kBatchHeaderBytes, 5}), 5, 0x030405, 0x0304},
+                     chunk.data());
   CHECK(hex(chunk) ==
         "a1a2a3a4fdf2a6ab d42b2fb800000005 0000000000000102 0000000000030405 "
         "0000000000000304 68656c6c6f");
@@ -83,7 +85,8 @@ TEST_CASE("headers are read as they were written") {
   CHECK(header->shard == 9);
 
   std::string chunk(kBatchHeaderBytes + 5, 'p');
-  write_batch_header(some_header(), {0, 5, 4096, 12}, chunk.data());
+  write_batch_header(some_header(), {payload_crc(some_header(), {chunk.data() + kBatchHeaderBytes, 5}), 5, 4096, 12},
+                     chunk.data());
   const auto read = read_batch_header(some_header(), 4096, chunk);
   REQUIRE(read.has_value());
   CHECK(read->payload_bytes == 5);
@@ -100,7 +103,8 @@ TEST_CASE("any flipped bit in a header is detected") {
     head[bit / 8] ^= static_cast<char>(1 << bit % 8);
   }
   std::string chunk(kBatchHeaderBytes + 5, 'p');
-  write_batch_header(some_header(), {0, 5, 4096, 12}, chunk.data());
+  write_batch_header(some_header(), {payload_crc(some_header(), {chunk.data() + kBatchHeaderBytes, 5}), 5, 4096, 12},
+                     chunk.data());
   for (std::size_t bit = 0; bit < kBatchHeaderBytes * 8; ++bit) {
     chunk[bit / 8] ^= static_cast<char>(1 << bit % 8);
     REQUIRE_FALSE(read_batch_header(some_header(), 4096, chunk).has_value());
@@ -110,7 +114,8 @@ TEST_CASE("any flipped bit in a header is detected") {
 
 TEST_CASE("a batch is valid only in its segment, at its LSN and with its salt") {
   std::string chunk(kBatchHeaderBytes, '\0');
-  write_batch_header(some_header(), {0, 0, 4096, 12}, chunk.data());
+  write_batch_header(some_header(), {payload_crc(some_header(), {chunk.data() + kBatchHeaderBytes, 0}), 0, 4096, 12},
+                     chunk.data());
   CHECK(read_batch_header(some_header(), 4096, chunk).has_value());
   CHECK_FALSE(read_batch_header(some_header(), 4104, chunk).has_value());
   SegmentHeader other = some_header();

@@ -47,7 +47,8 @@ TEST_CASE("a batch length that exceeds the file is rejected") {
   const WalSegment segment = segment_of(folder, "3.0");
   std::string& bytes = folder.bytes("3.0");
   std::string chunk(kBatchHeaderBytes + 5000, 'x');
-  write_batch_header(segment.header, {0, 5000, 0, 0}, chunk.data());
+  write_batch_header(segment.header,
+                     {payload_crc(segment.header, {chunk.data() + kBatchHeaderBytes, 5000}), 5000, 0, 0}, chunk.data());
   bytes.replace(kFirstBatchOffset, kBatchHeaderBytes, chunk, 0, kBatchHeaderBytes);
   SegmentReader view;
   REQUIRE(view.select(folder, segment).ok());

@@ -194,4 +194,41 @@ TEST_CASE("a short first segment takes several batches, and is read like a long 
   CHECK(read_all(folder).payloads == written);
 }
 
+TEST_CASE("a batch in pieces is read as a whole or not at all, wherever its writing stops") {
+  const SharedBytesRef body = intern_bytes(numbered_payload(1, 9001));
+  for (const bool delegates_files : {false, true})
+    for (std::uint64_t failing = 1; failing <= 5; ++failing) {
+      CAPTURE(delegates_files);
+      CAPTURE(failing);
+      MemoryFolder folder;
+      WalSettings settings = small_settings(32'768);
+      settings.first_segment_bytes = settings.segment_bytes;
+      WalWriter writer = open_writer(folder, settings);
+      writer.delegate_files(delegates_files);
+      append(writer, "before");
+      sync(writer);
+
+      SplicedBytes batch = writer.new_buffer();
+      for (int time = 0; time < 2; ++time) {
+        batch.splice(body);
+        batch.buffer().append("a record after the body");
+      }
+      const std::string payload = batch.joined().substr(kBatchHeaderBytes);
+      folder.fail_from = folder.operations + failing;
+      writer.append(std::move(batch));
+      REQUIRE(writer.error().has_value());
+
+      MemoryFolder crashed = folder.copy();
+      const WalContent after_crash = read_all(crashed);
+      CHECK(after_crash.payloads == std::vector<std::string>{"before"});
+      CHECK(after_crash.report.damage.empty());
+
+      writer.add_preallocated(writer.preallocation().value().create(folder));
+      REQUIRE(writer.retry().ok());
+      sync(writer);
+      folder.lose_power();
+      CHECK(read_all(folder).payloads == std::vector<std::string>{"before", payload});
+    }
+}
+
 }  // namespace warren::writer_test

@@ -160,7 +160,7 @@ TEST_CASE("messages of a queue that only other members know go to the store, whe
   const broker::DefinitionWrite applied = applied_write({{1, 1}, group, {}, {}});
   persist::StoreBatch batch;
   batch.puts.push_back({StoreTable::catalog, applied.key, {}});
-  batch.puts.back().value.append(applied.value);
+  batch.puts.back().value.buffer().append(applied.value);
   REQUIRE(store.commit(batch));
   const Result<RecoveredNode, persist::IoError> recovered = recover(folder, store, 3, small_storage(), kNow);
   REQUIRE(recovered.ok());
@@ -236,7 +236,7 @@ TEST_CASE("recovery refuses an intact record that it cannot decode") {
   const auto put = [&](StoreTable table, const std::string& key, std::string_view value) {
     persist::StoreBatch batch;
     batch.puts.push_back({table, key, {}});
-    batch.puts.back().value.append(value);
+    batch.puts.back().value.buffer().append(value);
     REQUIRE(node.store.commit(batch));
   };
   std::string expected;

@@ -110,7 +110,7 @@ TEST_CASE("a chunk is read as it was written, and an unreadable one is corrupt")
   store.damage(StoreTable::bodies, chunk_key({kQueue.id, 0, 3}));
   persist::StoreBatch nonsense;
   nonsense.puts.push_back({StoreTable::bodies, chunk_key({kQueue.id, 0, 4}), {}});
-  nonsense.puts[0].value.append("nonsense");
+  nonsense.puts[0].value.buffer().append("nonsense");
   REQUIRE(store.commit(nonsense));
   for (const Position first : {3u, 4u, 5u}) {
     const ChunkReply bad = read_chunk({kQueue, 0, first}, store);

@@ -124,7 +124,7 @@ TEST_CASE("a body whose length does not match its message is not used") {
   world.page_out();
   persist::StoreBatch batch;
   batch.puts.push_back({StoreTable::bodies, body_key(world.stored_bodies()[0]), {}});
-  batch.puts.back().value.append("short");
+  batch.puts.back().value.buffer().append("short");
   REQUIRE(world.store.commit(batch).ok());
   const ChunkReply read = read_chunk({one, 0, 2}, world.store);
   CHECK(read.messages.empty());
@@ -250,7 +250,7 @@ TEST_CASE("messages with shared bodies, and chunks that refer to them, have thei
   const broker::MessageRef message = broker::make_message("e", "rk", std::string_view("\0\0", 2), "the body", {});
   std::vector<broker::StoredMessage> messages{{message, 5, kNever, true, true, BodyId(300)},
                                               {message, 7, kNever, false, true, {}}};
-  const ByteBuffer chunk = encode(messages);
+  const ByteBuffer chunk = std::move(encode(messages).buffer());
   // Position, deadline, redelivered; flags, priority, properties, body bytes, id; names; properties.
   const std::string_view shared(
       "\x05\x00\x01\x08\x00\x02\x08\xac\x02\x01"

@@ -24,7 +24,7 @@ namespace {
 
 template <class Value>
 std::string encoded(const Value& value) {
-  return std::string(encode(value).view());
+  return SplicedBytes(encode(value)).joined();
 }
 
 const std::string kCheckpointKey = checkpoint_key(3);

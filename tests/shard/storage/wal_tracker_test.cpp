@@ -67,9 +67,9 @@ TEST_CASE("a write has room for its header, and a step without records writes no
   CHECK_FALSE(tracker.take_write());
   CHECK(tracker.next_write() == 1);
   tracker.records().removed(kOne, 1, 2);
-  const std::optional<ByteBuffer> write = tracker.take_write();
+  const std::optional<SplicedBytes> write = tracker.take_write();
   REQUIRE(write);
-  broker::WalRecordReader reader(write->view().substr(persist::kBatchHeaderBytes));
+  broker::WalRecordReader reader(write->buffer().view().substr(persist::kBatchHeaderBytes));
   const broker::WalRecord* record = reader.next();
   REQUIRE(record != nullptr);
   CHECK((record->first == 1 && record->last == 2));
@@ -92,9 +92,9 @@ TEST_CASE("buffers are reused") {
   tracker.return_buffer(std::move(buffer));
   tracker.ensure_buffer();
   tracker.records().removed(kOne, 1, 1);
-  const std::optional<ByteBuffer> write = tracker.take_write();
+  const std::optional<SplicedBytes> write = tracker.take_write();
   REQUIRE(write);
-  CHECK(write->data() == memory);
+  CHECK(write->buffer().data() == memory);
   CHECK(write->size() < 100);
 }
 
@@ -173,9 +173,9 @@ TEST_CASE("the store gets only the last write of a definition, the WAL gets all"
   tracker.write_definition({"a", "1", false});
   tracker.write_definition({"b", "1", false});
   tracker.write_definition({"a", "", true});
-  const std::optional<ByteBuffer> write = tracker.take_write();
+  const std::optional<SplicedBytes> write = tracker.take_write();
   REQUIRE(write);
-  broker::WalRecordReader reader(write->view().substr(persist::kBatchHeaderBytes));
+  broker::WalRecordReader reader(write->buffer().view().substr(persist::kBatchHeaderBytes));
   int records = 0;
   while (reader.next() != nullptr) ++records;
   CHECK(records == 4);

@@ -39,7 +39,7 @@ void Storage::plan_sync(EventKind kind, std::uint32_t shard) {
 
 void Storage::apply_effects(std::uint32_t number, shard::ShardEffects& effects, Inputs& inputs) {
   ShardStorage& shard = shards_[number];
-  for (ByteBuffer& chunk : effects.wal_writes) append(number, std::move(chunk), inputs);
+  for (SplicedBytes& chunk : effects.wal_writes) append(number, std::move(chunk), inputs);
   if (!shard.wal_healthy) effects.on_wal_failing();
   if (disk_.crashed()) return;
   if (effects.free_before_segment != 0) {
@@ -59,7 +59,7 @@ void Storage::apply_effects(std::uint32_t number, shard::ShardEffects& effects, 
   update_writer(number, inputs);
 }
 
-void Storage::append(std::uint32_t number, ByteBuffer chunk, Inputs& inputs) {
+void Storage::append(std::uint32_t number, SplicedBytes chunk, Inputs& inputs) {
   ShardStorage& shard = shards_[number];
   const persist::AppendResult result = shard.writer->append(std::move(chunk));
   shard.pending_writes.push_back({++shard.writes, result.location.lsn});

@@ -86,7 +86,7 @@ class Storage {
   std::string dry_run_recovery(const Now& now) const;
   void plan(EventKind kind, std::uint32_t shard, Micros more = 0);
   void plan_sync(EventKind kind, std::uint32_t shard);
-  void append(std::uint32_t number, ByteBuffer chunk, Inputs& inputs);
+  void append(std::uint32_t number, SplicedBytes chunk, Inputs& inputs);
   void update_writer(std::uint32_t number, Inputs& inputs);
   void end_sync(std::uint32_t number, Inputs& inputs);
   void retry(std::uint32_t number);

@@ -310,4 +310,27 @@ TEST_CASE("random bytes never lead outside the batch") {
   CHECK(records > 10'000);
 }
 
+TEST_CASE("records with spliced bodies have the same bytes as those with copies") {
+  const MessageRef small = small_message("s");
+  const MessageRef first = small_message(std::string(5000, 'e'));
+  const MessageRef second = small_message(std::string(6000, 'f'));
+  const MessageRef dead = derive_message("dead", "letter", second->properties(), *second, {.dead_lettered = true});
+  const auto write = [&](std::size_t spliced_bytes_min) {
+    WalRecordWriter writer(WalRecordWriter::LargeMessages::shared);
+    writer.splice_bodies_from(spliced_bytes_min);
+    writer.begin({});
+    Position position = 0;
+    for (const MessageRef& message : {small, first, small, small, second, first, dead})
+      writer.enqueue(kOne, ++position, message, kNever);
+    const std::size_t bytes = writer.bytes();
+    SplicedBytes records = writer.take_spliced();
+    CHECK(records.size() == bytes);
+    return records;
+  };
+  const SplicedBytes copied = write(6001);
+  CHECK(write(6000).joined() == copied.buffer().view());
+  CHECK(write(5000).joined() == copied.buffer().view());
+  CHECK(write(5000).buffer().size() == copied.size() - 11'000);
+}
+
 }  // namespace warren::wal_records_test

@@ -66,9 +66,10 @@ void QuorumWork::observe(const Member& member, ShardIndex index, const shard::Sh
     wal = {.incarnation = member.identity.incarnation};
   }
   Wal& wal = wals_.try_emplace({member.index, index}, Wal{.incarnation = member.identity.incarnation}).first->second;
-  for (const ByteBuffer& write : effects.wal_writes) {
+  for (const SplicedBytes& write : effects.wal_writes) {
     ++wal.last_write;
-    broker::WalRecordReader reader(write.view().substr(persist::kBatchHeaderBytes));
+    const std::string batch = write.joined();
+    broker::WalRecordReader reader(std::string_view(batch).substr(persist::kBatchHeaderBytes));
     while (const broker::WalRecord* record = reader.next()) {
       if (record->tag == broker::RecordTag::stamp)
         stamps_.on_stamp(member.identity.self, record->queue, record->copy.stamp);

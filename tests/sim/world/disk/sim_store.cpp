@@ -21,14 +21,13 @@ std::uint64_t bytes_of(std::string_view key, std::string_view value) { return ke
 // Returns by how much the values grow. Erased bytes do not count: a store writes new data before it frees old data.
 std::uint64_t growth_of(const persist::StoreBatch& batch) {
   std::uint64_t bytes = 0;
-  for (const auto& put : batch.puts) bytes += bytes_of(put.key, put.value.view());
+  for (const auto& put : batch.puts) bytes += bytes_of(put.key, put.value.joined());
   return bytes;
 }
 
 void apply_batch(const persist::StoreBatch& batch, SimValues& values) {
   for (const auto& erase : batch.erases) values.erase({erase.table, erase.key});
-  for (const auto& put : batch.puts)
-    values.insert_or_assign({put.table, put.key}, SimValue{std::string(put.value.view()), false});
+  for (const auto& put : batch.puts) values.insert_or_assign({put.table, put.key}, SimValue{put.value.joined(), false});
 }
 
 }  // namespace
