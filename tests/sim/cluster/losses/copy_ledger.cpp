@@ -70,9 +70,12 @@ void CopyLedger::on_removed(const Member& member, ShardIndex index, const broker
   const NodeId node = member.identity.self;
   const shard::Shard& shard = *member.threads[index].shard;
   const broker::QueueDefinition* queue = shard.catalog().queue(record.queue);
+  // At the wait limit, a candidate takes the acks for the delayed messages that its predecessor has routed.
+  const bool is_routed =
+      queue != nullptr && queue->type == broker::QueueType::delayed && shard.queues().has(record.queue);
   // An owner writes its last removals in the step that ends its epoch.
   const bool is_by_owner =
-      queue == nullptr || serves(shard.queues(), record.queue) ||
+      queue == nullptr || is_routed || serves(shard.queues(), record.queue) ||
       (queue->is_stored_on(node) && served_[{member.identity.incarnation, index}].ids.contains(record.queue));
   const auto last = places_.upper_bound({node, record.queue, record.last});
   for (auto at = places_.lower_bound({node, record.queue, record.first}); at != last; ++at) {
