@@ -20,7 +20,7 @@ class SplicedBytes {
   // Implicit, because a buffer is such a sequence without splices.
   SplicedBytes(ByteBuffer buffer) : buffer_(std::move(buffer)) {}
 
-  // The copied bytes. What is appended to them follows all splices so far. Requires: bytes before a splice stay.
+  // The copied bytes. Those that are appended follow all splices so far. Requires: bytes before a splice stay.
   ByteBuffer& buffer() { return buffer_; }
   const ByteBuffer& buffer() const { return buffer_; }
   // Appends bytes without copying them.

@@ -59,7 +59,7 @@ class MoveScheduler {
   void end_round(const ClusterView& view, Instant now, StepEffects& effects);
   void report_lack_of_room(const Planner& planner, const ClusterView& view, StepEffects& effects);
   void review_moves(const ClusterView& view, Instant now, StepEffects& effects);
-  // What a copy of this size counts against the limit of its destination.
+  // The part of a copy of this size that counts against the limit of its destination.
   std::uint64_t arrival_bytes(const broker::QueueDefinition& queue, std::uint64_t bytes) const;
   void begin_moves(const ClusterView& view, StepEffects& effects);
   // Drains and then removes a node that no queue needs any more.

@@ -29,6 +29,9 @@ bool needs_all_messages(const broker::ChunkRequest& load) {
 // A read that the device has refused, as opposed to one that has returned wrong bytes. It may succeed later.
 bool is_unreadable(const persist::IoError& error) { return error.kind != persist::IoErrorKind::corrupt; }
 
+// The read of a supply names the node that has asked, even if that is this one, as in a merge.
+bool is_second_read(const broker::ChunkRequest& load) { return load.for_repair != 0 && !load.for_mirror; }
+
 broker::ChunkKey last_key_of(QueueId queue) {
   return {queue, std::numeric_limits<broker::Level>::max(), std::numeric_limits<Position>::max()};
 }
@@ -122,8 +125,7 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
   // now. It may also have failed only once.
   if (silent.empty() && repair.phase == Phase::asking && !is_unreadable(repair.error)) {
     repair.phase = Phase::rereading;
-    effects.loads.push_back(
-        {.queue = queue->ref, .level = key.level, .first = key.first, .for_mirror = self_, .for_repair = repair.id});
+    effects.loads.push_back({.queue = queue->ref, .level = key.level, .first = key.first, .for_repair = repair.id});
   }
   if (silent.empty() && repair.phase != Phase::rereading) {
     // A reader that loses messages reports that itself.

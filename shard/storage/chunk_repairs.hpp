@@ -41,7 +41,7 @@ struct RepairEffects {
 // repair of another node.
 //
 // Damage is not forgotten before every copy has answered, because the open repair keeps these copies from being
-// released. To bound their memory, repairs for which no reader waits take turns; the others are *postponed*.
+// released. To bound their memory, repairs for which no reader waits take turns; the rest are *postponed*.
 //
 // A chunk that the device refuses to read is repaired in the same way, but its messages are never given up, because the
 // error may pass. Its reader does not wait here: it repeats the read until that succeeds, or finds the new chunk.
@@ -117,9 +117,6 @@ class ChunkRepairs {
   bool step(const broker::ChunkKey& key, Repair& repair, const Now& now, RepairEffects& effects);
   // The nodes whose answer the repair still needs.
   std::vector<NodeId> silent_nodes(const broker::QueueDefinition& queue, const Repair& repair) const;
-  bool is_second_read(const broker::ChunkRequest& load) const {
-    return load.for_repair != 0 && load.for_mirror == self_;
-  }
   void on_second_read(const ChunkReply& reply);
   // The messages of the chunk that the repair lacks. None: the queue has no such stored chunk any more.
   std::optional<broker::PositionSet> missing_of(const broker::ChunkKey& key, const Repair& repair) const;

@@ -247,4 +247,15 @@ TEST_CASE("repairs that must take turns stay open until the last chunk is writte
   CHECK(damaged.repairs.idle());
 }
 
+TEST_CASE("a node supplies its chunks also to a merge of its own") {
+  Copy copy("abc");
+  copy.page_out();
+  const Position first = copy.job.writes.front().key.first;
+  const mirror::ReplicationMessage request{copy.queue, mirror::RepairRequest{7, {{first, first}}}};
+  CHECK(copy.repairs.on_replication(kLocalNode, request, copy.now, copy.repair_effects()));
+  copy.repairs.on_chunk_loaded({copy.loads.at(0), copy.job.writes.front().messages, {}}, copy.now,
+                               copy.repair_effects());
+  CHECK((std::get<mirror::RepairResponse>(copy.sent.at(0).message.content).records != nullptr));
+}
+
 }  // namespace warren::chunk_repairs_test
