@@ -3,6 +3,7 @@
 from tests.support.cluster import NO_DISC
 from tests.support.events import Listener
 from tests.support.mirrored import declared
+from tests.support.waiting import wait_for
 
 
 def test_events_report_nodes_and_queues(cluster):
@@ -30,4 +31,5 @@ def test_events_report_nodes_and_queues(cluster):
     c.channel().expect_refusal("queue.declare", 406, NO_DISC, queue="none")
     refused = events.await_event("definition.refused", by="guest", node=c.name, user="guest")
     assert (refused["reason"], refused["more"]) == (NO_DISC, 0), "the reason and the number of further refusals"
-    assert f"controller: rejected a catalog change of user 'guest': {NO_DISC}" in c.log(), c.log()[-600:]
+    line = f"controller: rejected a catalog change of user 'guest': {NO_DISC}"
+    wait_for(lambda: line in c.log(), what="the refusal is logged")
