@@ -77,9 +77,10 @@ def chart(found):
 def readme(found):
     text = (ROOT / "README.md").read_text()
     for name, label in README_ROWS.items():
-        unit, *medians, _ = found[name]
+        unit, *medians, ratio = found[name]
         cells = " | ".join(rounded(median, 3) + ("/s" if unit.endswith("/s") else f" {unit}") for median in medians)
-        text, count = re.subn(rf"^\| {re.escape(label)} \|.*$", f"| {label} | {cells} |", text, flags=re.MULTILINE)
+        row = f"| {label} | {rounded(ratio, 2)} × | {cells} |"
+        text, count = re.subn(rf"^\| {re.escape(label)} \|.*$", row, text, flags=re.MULTILINE)
         if count != 1:
             sys.exit(f"chart.py: README.md needs one row '{label}'")
     return text
