@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <bit>
 #include <cstdlib>
 #include <cstring>
 #include <mutex>
@@ -82,6 +83,69 @@ class Depot {
 };
 constinit Depot depot;
 
+// See trim_spares().
+class Spares {
+ public:
+  static constexpr std::size_t kBlockBytesMin = 256 << 10;
+
+  // The size of the block for an allocation. Long ones have eight sizes for each power of two, so that a spare fits
+  // similar messages. The pages at the end are never touched.
+  static std::size_t block_bytes(std::size_t bytes) {
+    if (bytes < kBlockBytesMin) return bytes;
+    const std::size_t step = std::bit_floor(bytes) / 8;
+    return (bytes + step - 1) / step * step;
+  }
+
+  ~Spares() { trim(0); }
+
+  // Returns the newest spare for this allocation, or null.
+  void* take(std::size_t bytes) {
+    if (bytes < kBlockBytesMin) return nullptr;
+    const std::lock_guard lock(mutex_);
+    const auto found = std::ranges::find(spares_.rbegin(), spares_.rend(), block_bytes(bytes), &Spare::bytes);
+    if (found == spares_.rend()) return nullptr;
+    void* const memory = found->memory;
+    total_bytes_ -= found->bytes;
+    spares_.erase(std::prev(found.base()));
+    return memory;
+  }
+
+  // False: there is no room for it.
+  bool put(void* memory, std::size_t bytes) {
+    if (bytes < kBlockBytesMin) return false;
+    const std::lock_guard lock(mutex_);
+    if (total_bytes_ + block_bytes(bytes) > bytes_max_) return false;
+    total_bytes_ += spares_.emplace_back(Spare{memory, block_bytes(bytes)}).bytes;
+    return true;
+  }
+
+  void trim(std::size_t bytes_max) {
+    std::unique_lock lock(mutex_);
+    bytes_max_ = bytes_max;
+    std::vector<Spare> freed;
+    for (Spare& spare : std::exchange(spares_, {})) {
+      const bool stays = !std::exchange(spare.is_old, true) && total_bytes_ <= bytes_max;
+      (stays ? spares_ : freed).push_back(spare);
+      if (!stays) total_bytes_ -= spare.bytes;
+    }
+    lock.unlock();
+    for (const Spare& spare : freed) std::free(spare.memory);
+  }
+
+ private:
+  struct Spare {
+    void* memory = nullptr;
+    std::size_t bytes = 0;
+    bool is_old = false;  // it was here at the last trim()
+  };
+
+  std::mutex mutex_;
+  std::vector<Spare> spares_;    // the oldest first
+  std::size_t total_bytes_ = 0;  // at most bytes_max_
+  std::size_t bytes_max_ = 0;
+};
+constinit Spares spares;
+
 // Bytes that one thread has allocated minus those it has released; negative if it releases memory of other threads.
 // Each thread writes only its own counter, which needs no locked instruction. Threads beyond the last counter share it.
 struct alignas(64) Counter {
@@ -140,11 +204,20 @@ void* allocate_from_heap(std::size_t bytes) {
   return memory;
 }
 
+[[gnu::noinline]] void* allocate_large(std::size_t bytes) {
+  void* const spare = spares.take(bytes);
+  return spare != nullptr ? spare : allocate_from_heap(Spares::block_bytes(bytes));
+}
+
+[[gnu::noinline]] void release_large(void* memory, std::size_t bytes) {
+  if (!spares.put(memory, bytes)) std::free(memory);
+}
+
 }  // namespace
 
 void* allocate(std::size_t bytes) {
   count(static_cast<std::int64_t>(bytes));
-  if (bytes > kPooledBytesMax) return allocate_from_heap(bytes);
+  if (bytes > kPooledBytesMax) return allocate_large(bytes);
   const std::size_t index = size_class(bytes);
   FreeLists& mine = lists();
   if (mine.heads[index] == nullptr && !mine.take_batch(index)) return allocate_from_heap(index * kStep);
@@ -161,7 +234,7 @@ void release(void* memory, std::size_t bytes) {
   count(-static_cast<std::int64_t>(bytes));
   const std::size_t index = size_class(bytes);
   FreeLists& mine = lists();
-  if (bytes > kPooledBytesMax) return std::free(memory);
+  if (bytes > kPooledBytesMax) return release_large(memory, bytes);
   if ((mine.counts[index] + 1) * index * kStep > kKeptBytesPerClass) mine.put_batch(index);
   FreeBlock* block = static_cast<FreeBlock*>(memory);
   block->next = mine.heads[index];
@@ -176,10 +249,17 @@ void* grow(void* memory, std::size_t bytes, std::size_t new_bytes) {
     return larger;
   }
   count(static_cast<std::int64_t>(new_bytes - bytes));
-  void* const larger = std::realloc(memory, new_bytes);
+  if (void* const spare = spares.take(new_bytes)) {
+    std::memcpy(spare, memory, bytes);
+    release_large(memory, bytes);
+    return spare;
+  }
+  void* const larger = std::realloc(memory, Spares::block_bytes(new_bytes));
   WARREN_CHECK(larger != nullptr, "memory for a message is available");
   return larger;
 }
+
+void trim_spares(std::size_t bytes_max) { spares.trim(bytes_max); }
 
 std::int64_t live_bytes() {
   std::int64_t sum = 0;

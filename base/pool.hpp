@@ -18,6 +18,11 @@ void release(void* memory, std::size_t bytes);
 // Requires: `bytes` is the size that was allocated, and at most `new_bytes`.
 void* grow(void* memory, std::size_t bytes, std::size_t new_bytes);
 
+// Long blocks that are released can stay as *spares* for later allocations: the system takes longer to provide fresh
+// pages than to fill them. Call this periodically. It frees the spares that have been unused since the last call, and
+// limits the sum of all. Before the first call there are none. Thread-safe.
+void trim_spares(std::size_t bytes_max);
+
 // Returns the bytes allocated and not yet released, over all threads. Thread-safe; the value may be slightly out of
 // date.
 std::int64_t live_bytes();

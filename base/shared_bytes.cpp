@@ -1,6 +1,7 @@
 #include "base/shared_bytes.hpp"
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <mutex>
 
@@ -16,6 +17,7 @@ struct Slot {
   std::weak_ptr<const SharedBytes> latest;
 };
 constinit std::array<Slot, 1024> slots;
+constinit std::atomic<std::size_t> bytes_in_memory{0};
 
 // Hashes the size and a few samples, the first and the last bytes among them: a hash of all bytes would cost more than
 // the copy that it may save.
@@ -31,12 +33,18 @@ Slot& slot_of(std::string_view contents) {
 
 }  // namespace
 
-SharedBytes::SharedBytes(std::size_t bytes) : data_(static_cast<char*>(pool::allocate(bytes))), size_(bytes) {}
+SharedBytes::SharedBytes(std::size_t bytes) : data_(static_cast<char*>(pool::allocate(bytes))), size_(bytes) {
+  bytes_in_memory.fetch_add(bytes, std::memory_order_relaxed);
+}
 
-SharedBytes::~SharedBytes() { pool::release(data_, size_); }
+SharedBytes::~SharedBytes() {
+  bytes_in_memory.fetch_sub(size_, std::memory_order_relaxed);
+  pool::release(data_, size_);
+}
 
 void SharedBytes::grow(std::size_t bytes) {
   data_ = static_cast<char*>(pool::grow(data_, size_, bytes));
+  bytes_in_memory.fetch_add(bytes - size_, std::memory_order_relaxed);
   size_ = bytes;
 }
 
@@ -51,10 +59,20 @@ SharedBytesRef intern_bytes(std::string_view contents) {
   return copy;
 }
 
+SharedBytesRef intern_bytes(SharedBytesRef filled) {
+  Slot& slot = slot_of(filled->view());
+  const std::lock_guard lock(slot.mutex);
+  if (SharedBytesRef found = slot.latest.lock(); found != nullptr && found->view() == filled->view()) return found;
+  slot.latest = filled;
+  return filled;
+}
+
 void offer_bytes(const SharedBytesRef& bytes) {
   Slot& slot = slot_of(bytes->view());
   const std::lock_guard lock(slot.mutex);
   slot.latest = bytes;
 }
+
+std::size_t shared_bytes_in_memory() { return bytes_in_memory.load(std::memory_order_relaxed); }
 
 }  // namespace warren

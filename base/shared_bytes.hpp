@@ -35,7 +35,12 @@ using SharedBytesRef = std::shared_ptr<const SharedBytes>;
 // The index is a cache of fixed size that keeps no contents alive. A miss costs a second copy and nothing else, so no
 // decision may depend on a hit. A call compares at most one candidate. Thread-safe.
 SharedBytesRef intern_bytes(std::string_view contents);
+// Does the same for contents that have an object already: returns that one, unless an equal one is in memory.
+SharedBytesRef intern_bytes(SharedBytesRef filled);
 // Lets intern_bytes() find an object that was filled in another way. Thread-safe.
 void offer_bytes(const SharedBytesRef& bytes);
+
+// Returns the size of all SharedBytes of the process. Thread-safe.
+std::size_t shared_bytes_in_memory();
 
 }  // namespace warren

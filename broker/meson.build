@@ -26,6 +26,7 @@ fifo_sources = files(
   'queue/quorum/takeover.cpp',
   'queue/storage/chunk_index.cpp',
   'queue/storage/delivery_counts.cpp',
+  'queue/storage/earlier_messages.cpp',
   'queue/storage/message_codec.cpp',
   'queue/storage/paging_list.cpp',
   'queue/storage/position_set.cpp',

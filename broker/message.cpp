@@ -14,7 +14,16 @@ namespace {
 
 // Capacity for a large body before its first bytes arrive, and at least this much once it has grown.
 constexpr std::size_t kInitialCapacity = Message::kLargeBytes;
-constexpr std::size_t kGrownCapacityMin = 128 << 10;
+constexpr std::size_t kGrownCapacityMin = 64 << 10;
+constexpr std::size_t kGrowthFactor = 4;
+
+// Each growth may copy what has arrived. The capacities are counted down from the size of the body, so that all copies
+// together are at most a third of it.
+std::size_t capacity_for(std::size_t needed_bytes, std::size_t body_bytes) {
+  std::size_t capacity = body_bytes;
+  while (capacity / kGrowthFactor >= std::max(needed_bytes, kGrownCapacityMin)) capacity /= kGrowthFactor;
+  return capacity;
+}
 
 static_assert(sizeof(SharedBytesRef) % alignof(Message) == 0, "the header is aligned behind the reference");
 
@@ -54,10 +63,8 @@ void MessageBuilder::append(std::string_view part) {
   if (part.empty()) return;
   const std::size_t needed = received_bytes_ + part.size();
   WARREN_CHECK(needed <= message_->body_bytes(), "a body is not longer than announced");
-  if (large_body_ != nullptr && needed > large_body_->size()) {
-    const std::size_t wanted = std::max({needed, 2 * large_body_->size(), kGrownCapacityMin});
-    large_body_->grow(std::min<std::size_t>(wanted, message_->body_bytes()));
-  }
+  if (large_body_ != nullptr && needed > large_body_->size())
+    large_body_->grow(capacity_for(needed, message_->body_bytes()));
   if (char* const to = space().data(); to != part.data()) write_bytes(to, part);
   received_bytes_ = static_cast<std::uint32_t>(needed);
 }
@@ -82,12 +89,18 @@ MessageRef make_message(std::string_view exchange, std::string_view routing_key,
   return message;
 }
 
+MessageRef make_message(std::string_view exchange, std::string_view routing_key, std::string_view properties,
+                        SharedBytesRef body, const MessageTraits& traits) {
+  MessageRef message = MessageBuilder::make_head(exchange, routing_key, properties, body->size(), traits);
+  WARREN_CHECK(message->has_large_body(), "only a large body is shared");
+  MessageBuilder::set_large_body(message, std::move(body));
+  return message;
+}
+
 MessageRef derive_message(std::string_view exchange, std::string_view routing_key, std::string_view properties,
                           const Message& original, const MessageTraits& traits) {
   if (!original.has_large_body()) return make_message(exchange, routing_key, properties, original.body(), traits);
-  MessageRef message = MessageBuilder::make_head(exchange, routing_key, properties, original.body_bytes(), traits);
-  MessageBuilder::set_large_body(message, original.large_body());
-  return message;
+  return make_message(exchange, routing_key, properties, original.large_body(), traits);
 }
 
 MessageRef with_traits(const Message& original, const MessageTraits& traits) {

@@ -137,6 +137,9 @@ class Message {
 // MessageBuilder.
 MessageRef make_message(std::string_view exchange, std::string_view routing_key, std::string_view properties,
                         std::string_view body, const MessageTraits& traits);
+// Builds a message that shares this body. Requires: as for MessageBuilder, and the body is large.
+MessageRef make_message(std::string_view exchange, std::string_view routing_key, std::string_view properties,
+                        SharedBytesRef body, const MessageTraits& traits);
 // Builds a message with the body of `original`. Requires: as for MessageBuilder.
 MessageRef derive_message(std::string_view exchange, std::string_view routing_key, std::string_view properties,
                           const Message& original, const MessageTraits& traits);
@@ -165,8 +168,8 @@ class MessageBuilder {
  private:
   friend MessageRef make_message(std::string_view, std::string_view, std::string_view, std::string_view,
                                  const MessageTraits&);
-  friend MessageRef derive_message(std::string_view, std::string_view, std::string_view, const Message&,
-                                   const MessageTraits&);
+  friend MessageRef make_message(std::string_view, std::string_view, std::string_view, SharedBytesRef,
+                                 const MessageTraits&);
   // Returns a message whose body is missing: a small one is uninitialised, and the reference to a large one is null.
   static MessageRef make_head(std::string_view exchange, std::string_view routing_key, std::string_view properties,
                               std::size_t body_bytes, const MessageTraits& traits);

@@ -9,7 +9,7 @@
 // these secrets that it has too. The rest depends on the purpose:
 //
 //   control  stream states, then control messages, and further stream states after a reset
-//   lane     stream states, then batches and acknowledgements (docs/internals/lanes.md)
+//   lane     stream states, then batches, parts of their bodies, and acknowledgements (docs/internals/lanes.md)
 //   rpc      one request and its response
 //
 // Either side may send `rejection` instead of any frame, which ends the connection.
@@ -56,6 +56,7 @@ enum class PeerFrame : std::uint8_t {
   acknowledgement = 7,
   rpc_request = 8,
   rpc_response = 9,
+  body_part = 10,  // with the feature kSharedBodies (shard/wire/body_parts.hpp)
 };
 
 enum class ConnectionPurpose : std::uint8_t { none = 0, control = 1, lane = 2, rpc = 3 };
@@ -97,7 +98,7 @@ struct StreamState {
   std::uint64_t incarnation = 0;       // of the sending process
   std::uint64_t stream_id = 0;         // of the last established stream, even if it was reset since
   std::uint64_t peer_incarnation = 0;  // the peer's incarnation in that stream
-  std::uint64_t received = 0;          // on a lane: its batches that were received in this stream
+  std::uint64_t received = 0;          // on a lane: its batches and parts that were received in this stream
   std::uint64_t cluster = 0;           // generation that the founder of the sender's cluster chose
   std::uint64_t round = 0;             // on the control connection: counts the agreements that it has begun
   ShardIndex shards = 1;               // of the sending process; 1 to kShardsMax

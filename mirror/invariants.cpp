@@ -102,16 +102,16 @@ void Mirror::check_invariants() const {
   for (const auto& [chunk, last] : stale_chunks_)
     WARREN_CHECK(index != nullptr && index->last_of(chunk.first, chunk.second) == last, "a stale chunk exists");
   const bool has_chunks = index != nullptr && !index->empty();
-  std::size_t bytes = 0;
+  broker::MessageTotals counted;
   for (const auto& [position, queued] : messages_) {
-    bytes += queued.message->footprint_bytes();
+    counted.add(*queued.message);
     if (!has_chunks) continue;
     const broker::Level level = level_of(queued);
     const std::optional<Position> chunk = index->find_holding(level, position);
     WARREN_CHECK(!chunk || !index->is_stored(level, *chunk) || is_stale_chunk(level, *chunk),
                  "a message leaves memory when its chunk is stored");
   }
-  WARREN_CHECK(bytes == memory_bytes_, "a mirror counts the memory of its messages");
+  WARREN_CHECK(counted == in_memory_, "a mirror counts the memory of its messages");
   WARREN_CHECK(messages_.empty() || messages_.rbegin()->first < next_position_,
                "the next position follows all messages");
   if (storage_ != nullptr && storage_->offsets() != nullptr) storage_->offsets()->check_invariants();

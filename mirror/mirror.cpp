@@ -47,7 +47,7 @@ void Mirror::load(broker::QueueContents contents) {
   storage_ = std::move(contents.storage);
   if (storage_ != nullptr) storage_->set_mirrored(false);
   for (QueuedMessage& queued : contents.messages) {
-    memory_bytes_ += queued.message->footprint_bytes();
+    in_memory_.add(*queued.message);
     const Position position = queued.position;
     messages_.emplace_hint(messages_.end(), position, std::move(queued));
   }
@@ -71,7 +71,7 @@ broker::QueueContents Mirror::take_contents() {
   stale_chunks_.clear();
   contents.storage = std::move(storage_);
   messages_.clear();
-  memory_bytes_ = 0;
+  in_memory_ = {};
   return contents;
 }
 
@@ -249,15 +249,19 @@ bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffe
   }
   QueuedMessage queued{message, position, 0, to_instant(record.deadline, broker::time_left_at(now))};
   const auto [entry, inserted] = messages_.try_emplace(position, std::move(queued));
-  if (inserted) memory_bytes_ += entry->second.message->footprint_bytes();
+  if (inserted) in_memory_.add(*entry->second.message);
   // The replacement of a stale chunk reaches the WAL later, in log_chunk_replacement().
   if (!inserted || stale) return true;
   if (!durable_ || !message->traits().persistent) return true;
   const WallMs deadline = to_wall(entry->second.deadline, stored_time(now));
-  if (gets_new_positions_ && (storage().chunks().size() >= kBacklogChunksMin || storage().offsets() != nullptr))
-    effects.wal.enqueue_backlog(ref_.id, position, entry->second.message, deadline);
-  else
+  // If this copy forgets the message, its stamp is void, and an election prefers the owner's.
+  constexpr broker::WalBypass kBypass = broker::WalBypass::in_backlog_or_if_long;
+  if (!gets_new_positions_)
     effects.wal.enqueue(ref_.id, position, entry->second.message, deadline);
+  else if (storage().chunks().size() >= kBacklogChunksMin || storage().offsets() != nullptr)
+    effects.wal.enqueue_backlog(ref_.id, position, entry->second.message, deadline, kBypass);
+  else
+    effects.wal.enqueue_new(ref_.id, position, entry->second.message, deadline, kBypass);
   wrote_wal_ = true;
   return true;
 }
@@ -280,7 +284,7 @@ void Mirror::mark_stale(const ChunkStart& chunk) {
 }
 
 void Mirror::remove_message(MessageMap::iterator at) {
-  memory_bytes_ -= at->second.message->footprint_bytes();
+  in_memory_.remove(*at->second.message);
   storage().on_removed(level_of(at->second), at->first, durable_);
   messages_.erase(at);
 }
@@ -313,7 +317,7 @@ void Mirror::merge(std::vector<QueuedMessage> messages, const Now& now, MirrorEf
     if (queued.redelivered != 0) storage().on_delivered(level, position, durable_);
     next_position_ = std::max(next_position_, position + 1);
     const auto [entry, is_new] = messages_.try_emplace(position, std::move(queued));
-    if (is_new) memory_bytes_ += entry->second.message->footprint_bytes();
+    if (is_new) in_memory_.add(*entry->second.message);
   }
   drop_stale([](const ChunkStart&) { return true; }, now, effects);
   flush(effects);

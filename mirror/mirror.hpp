@@ -121,7 +121,7 @@ class Mirror final : public broker::QueueMessages {
   void record_clock(const Now& now, broker::WalRecordWriter& wal) override {
     storage().record_clock(ref_.id, now, wal);
   }
-  broker::MemoryUse memory() const override { return {memory_bytes_, 0}; }
+  broker::MemoryUse memory() const override { return {in_memory_.bytes, 0, in_memory_.large_body_bytes}; }
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<broker::ChunkWrite>& writes) override;
   std::size_t page_out_unacked(std::size_t, std::size_t, const Now&, std::vector<broker::ChunkWrite>&) override {
@@ -186,7 +186,7 @@ class Mirror final : public broker::QueueMessages {
   // The value of known_end() when the first of the catch-ups began that are unfinished; none: the last one is complete.
   std::optional<Position> known_end_before_catch_up_;
   MessageMap messages_;                            // messages in no chunk, or in one that is being written
-  std::size_t memory_bytes_ = 0;                   // footprint of messages_
+  broker::MessageTotals in_memory_;                // of messages_
   std::unique_ptr<broker::QueueStorage> storage_;  // null until something is stored
   // The stale chunks, with their last positions. Each stays until the owner has sent its messages again, because it may
   // be the only durable copy of confirmed ones here. The new copies wait in memory, and reach the WAL together with the

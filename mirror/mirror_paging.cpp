@@ -61,7 +61,7 @@ void Mirror::on_chunk_written(Level level, Position chunk) {
   for (auto at = messages_.lower_bound(chunk); at != messages_.end() && at->first <= last;) {
     const auto here = at++;
     if (level_of(here->second) != level || !chunks.find_holding(level, here->first)) continue;
-    memory_bytes_ -= here->second.message->footprint_bytes();
+    in_memory_.remove(*here->second.message);
     messages_.erase(here);
   }
 }
@@ -82,7 +82,7 @@ void Mirror::drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& e
   if (durable_ && copy_.stamp.epoch) wal.stamp(ref_.id, broker::kDroppedCopy);
   if (durable_) wal.removed_below(ref_.id, next_position_, reserved);
   messages_.clear();
-  memory_bytes_ = 0;
+  in_memory_ = {};
   if (storage_ == nullptr) return;
   storage_->chunks().clear();
   storage_->chunks().take_erased(ref_.id, erased_chunks);

@@ -11,6 +11,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/shared_bytes.hpp"
 #include "server/clocks.hpp"
 #include "server/event_loop.hpp"
 #include "server/log.hpp"
@@ -157,6 +158,7 @@ void ShardThread::run_input(shard::ShardInput input) {
   const auto begin = std::chrono::steady_clock::now();
   const Now now = read_clocks();
   stalls_.on_progress(index_, now.instant_ms);
+  shard_.set_large_body_bytes(shared_bytes_in_memory());
   shard_.step(std::move(input), now, effects_);
   const auto stepped = std::chrono::steady_clock::now();
   apply_effects(effects_);

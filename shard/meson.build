@@ -44,6 +44,7 @@ shard_sources = files(
   'wire/batch_reader.cpp',
   'wire/batch_size.cpp',
   'wire/batch_writer.cpp',
+  'wire/body_parts.cpp',
   'wire/received_batches.cpp',
 )
 shard_lib = static_library('shard', shard_sources, include_directories: root_include, cpp_pch: 'pch/shard.hpp', dependencies: [broker_dep, mirror_dep, manage_dep,

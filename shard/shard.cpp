@@ -119,8 +119,8 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   shard_sender_.begin_step(now.instant_ms, shares_bodies);
   queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()));
   wal_tracker_.ensure_buffer();
-  wal_tracker_.allow_direct_writes(own_alarms() == 0);
   wal_tracker_.share_bodies(shares_bodies);
+  wal_tracker_.allow_direct_writes(own_alarms() == 0);
   control_->begin_step();
   std::visit([this](auto& any) { on(any); }, input);
   // After the input, whose searches for regular expressions would leave nothing to the queues.

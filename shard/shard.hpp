@@ -43,6 +43,9 @@ class Shard final : private CatalogFollower {
 
   // Appends to `effects` and sets its wake_at_ms.
   void step(ShardInput input, const Now& now, ShardEffects& effects);
+  // An input of the following steps, like the time: all large bodies of the process take this much memory, each counted
+  // once. Without it the shard assumes that its queues share none.
+  void set_large_body_bytes(std::size_t bytes) { queues_.paging().set_large_body_bytes(bytes); }
   // Aborts if the state breaks an invariant of the catalog, a queue or a mirror. It may be called between any two
   // steps, and has no effect on them. It visits all messages in memory, so optimised servers do not call it.
   void check_invariants();

@@ -27,6 +27,14 @@
 
 namespace warren::broker {
 
+// A killed process forgets a message that has bypassed the WAL, but not the later records. One of them may remove the
+// original, if a client passes messages on from one queue to another. A client in confirm mode waits with that ack
+// until the store has the copy. One without confirms takes that risk only for a backlog, and a transaction never.
+inline WalBypass wal_bypass_for(const Enqueue& publish) {
+  if (publish.is_transactional) return WalBypass::never;
+  return publish.wants_confirm() ? WalBypass::in_backlog_or_if_long : WalBypass::in_backlog;
+}
+
 // Collects the answers of one queue to the publishes of one batch, and turns them into few events: one covers a *run*
 // of consecutive publishes of a channel with the same answer. If 7, 8 and 10 are accepted and 9 is rejected, the runs
 // are 7..8, 9 and 10. The runs of each channel keep the order of its publishes.

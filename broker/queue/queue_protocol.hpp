@@ -50,9 +50,10 @@ struct Enqueue {
   MessageRef message;
   SessionRef publisher;
   ChannelRef channel;
-  std::uint64_t sequence = 0;  // 0: no confirm is wanted
-  bool redelivered = false;    // a client may have received it from another queue
-  bool is_migrated = false;    // from another broker: it is rejected rather than displace a newer message
+  std::uint64_t sequence = 0;     // 0: no confirm is wanted
+  bool redelivered = false;       // a client may have received it from another queue
+  bool is_migrated = false;       // from another broker: it is rejected rather than displace a newer message
+  bool is_transactional = false;  // the acks of its transaction follow it without waiting for its confirm
   // The rest is for numbered publishes.
   bool starts = false;      // the resender has an answer to all earlier ones of the producer
   bool is_awaited = false;  // a client waits for the confirm

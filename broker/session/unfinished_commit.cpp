@@ -22,7 +22,10 @@ void continue_commit(UnfinishedCommit& commit, SessionContext& context) {
     resolve_buffered(context.catalog, commit.publisher.node, *publish.message, publish.queues, targets);
     context.work.spend(publish.commit_units() + targets.queues.size() * kQueueUnits);
     for (const QueueRef& queue : targets.queues)
-      context.queue_commands.push_back({queue, Enqueue{publish.message, commit.publisher, commit.channel, 0}});
+      context.queue_commands.push_back({queue, Enqueue{.message = publish.message,
+                                                       .publisher = commit.publisher,
+                                                       .channel = commit.channel,
+                                                       .is_transactional = true}});
     for (const ExchangeId exchange : publish.history_exchanges)
       context.history.push_back({exchange, publish.message, commit.publisher});
   }

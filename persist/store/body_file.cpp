@@ -15,6 +15,8 @@ constexpr std::string_view kName = "bodies";
 constexpr std::uint64_t kBodyPageBytes = 4096;
 constexpr std::uint64_t kSmallBytesMax = kBodyPageBytes / 2;
 constexpr std::uint64_t kStagedBytesMax = 1 << 20;
+// A piece of a value that has this size is worth writes of its own, which saves its copy.
+constexpr std::uint64_t kUnstagedBytesMin = 256 << 10;
 static_assert(kStagedBytesMax % kBodyPageBytes == 0, "pages are written as a whole");
 
 bool is_small(const BodyLocation& value) { return value.bytes <= kSmallBytesMax; }
@@ -89,6 +91,7 @@ void BodyFile::stage(std::uint64_t page, const SplicedBytes& value) {
   if (offset != staged_offset_ + staged_.size()) write_staged();
   if (staged_.empty()) staged_offset_ = offset;
   value.for_each_piece([this](std::string_view piece) {
+    if (piece.size() >= kUnstagedBytesMin) write_unstaged(piece);
     while (!piece.empty()) {
       if (staged_.size() == kStagedBytesMax) write_staged();
       const std::string_view part = piece.substr(0, kStagedBytesMax - staged_.size());
@@ -100,11 +103,28 @@ void BodyFile::stage(std::uint64_t page, const SplicedBytes& value) {
   std::memset(staged_.extend(padding), 0, padding);
 }
 
+// Completes the last staged page, and writes all whole pages after it. Leaves the rest in `piece`.
+void BodyFile::write_unstaged(std::string_view& piece) {
+  const std::uint64_t missing = pages_for(staged_.size()) * kBodyPageBytes - staged_.size();
+  staged_.append(piece.substr(0, missing));
+  piece.remove_prefix(missing);
+  write_staged();
+  while (piece.size() >= kBodyPageBytes) {
+    const std::uint64_t bytes = std::min(kStagedBytesMax, piece.size() / kBodyPageBytes * kBodyPageBytes);
+    write_next(piece.substr(0, bytes));
+    piece.remove_prefix(bytes);
+  }
+}
+
 void BodyFile::write_staged() {
-  if (!staged_.empty() && !write_error_)
-    if (IoResult outcome = write(staged_offset_, staged_.view()); !outcome) write_error_ = std::move(outcome.error());
-  staged_offset_ += staged_.size();
+  write_next(staged_.view());
   staged_.clear();
+}
+
+void BodyFile::write_next(std::string_view pages) {
+  if (!pages.empty() && !write_error_)
+    if (IoResult outcome = write(staged_offset_, pages); !outcome) write_error_ = std::move(outcome.error());
+  staged_offset_ += pages.size();
 }
 
 IoResult BodyFile::write(std::uint64_t offset, std::string_view bytes) {
@@ -115,7 +135,7 @@ IoResult BodyFile::write(std::uint64_t offset, std::string_view bytes) {
   }
   IoResult outcome = file_->write(offset, bytes);
   // The disk works while the next pages are staged, and flush() has less to wait for.
-  if (bytes.size() >= kStagedBytesMax) file_->start_writeback(offset, bytes.size());
+  if (bytes.size() >= kUnstagedBytesMin) file_->start_writeback(offset, bytes.size());
   return outcome;
 }
 

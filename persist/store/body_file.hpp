@@ -59,7 +59,9 @@ class BodyFile {
  private:
   explicit BodyFile(Folder& folder) : folder_(&folder) {}
   void stage(std::uint64_t page, const SplicedBytes& value);
+  void write_unstaged(std::string_view& piece);
   void write_staged();
+  void write_next(std::string_view pages);
   IoResult write(std::uint64_t offset, std::string_view bytes);
   void finish_shared_page();
 

@@ -96,7 +96,7 @@ void ShardDisk::sync_later() {
 }
 
 bool ShardDisk::short_sync() const {
-  return unsynced_bytes_ <= kInlineSyncBytesMax && sync_time_ <= kInlineSyncTimeMax;
+  return !is_store_writing_ && unsynced_bytes_ <= kInlineSyncBytesMax && sync_time_ <= kInlineSyncTimeMax;
 }
 
 persist::SyncTask ShardDisk::begin_sync() {
@@ -189,9 +189,11 @@ void ShardDisk::retry_later() {
 
 void ShardDisk::run(shard::StoreJob job) {
   ++running_jobs_;
+  is_store_writing_ = !job.writes.empty();
   disk_.store_writer().post(std::move(job), [this](shard::StoreJobDone result) {
     asio::post(context_, [this, done = std::make_shared<shard::StoreJobDone>(std::move(result))] {
       --running_jobs_;
+      is_store_writing_ = false;
       on_input_(std::move(*done));
       sync_now();
     });

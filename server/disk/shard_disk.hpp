@@ -83,6 +83,7 @@ class ShardDisk {
   std::chrono::microseconds sync_time_{0};  // of the last sync
   bool is_clustered_ = false;
   bool is_sync_due_ = false;
+  bool is_store_writing_ = false;  // messages of this shard, behind which even a sync of few bytes may wait
   bool is_sync_planned_ = false;   // sync_timer_ runs
   bool failing_ = false;           // from an error until the next sync that succeeds
   bool is_retry_planned_ = false;  // retry_timer_ runs

@@ -26,10 +26,6 @@ constexpr std::chrono::milliseconds kLongTurn{4};
 constexpr std::size_t kWrittenBytesPerTurn = 2 << 20;
 // Capacity that an empty input buffer keeps.
 constexpr std::size_t kInputCapacityKept = 1 << 20;
-// A larger one, up to this capacity, stays for a moment. A long frame is usually followed by more, and fresh memory
-// costs several times as much as reading into it.
-constexpr std::size_t kInputCapacityKeptBriefly = 32 << 20;
-constexpr std::chrono::milliseconds kInputKeptFor{1000};
 
 constexpr std::chrono::seconds kLingerTime{1};
 
@@ -63,10 +59,7 @@ FrameBytes make_frame(PeerFrame kind, std::string_view payload) {
 }
 
 FrameSocket::FrameSocket(ByteStream stream)
-    : stream_(std::move(stream)),
-      linger_timer_(stream_.get_executor()),
-      input_timer_(stream_.get_executor()),
-      peer_address_(address_of(stream_)) {
+    : stream_(std::move(stream)), linger_timer_(stream_.get_executor()), peer_address_(address_of(stream_)) {
   stream_.detect_dead_peer();
 }
 
@@ -170,20 +163,10 @@ bool FrameSocket::process_frames() {
     input_.drop_front(consumed_);
     consumed_ = 0;
   }
-  if (input_.empty() && input_.capacity() > kInputCapacityKeptBriefly) input_.release();
-  if (input_.empty() && input_.capacity() > kInputCapacityKept) release_input_later();
+  if (input_.empty() && input_.capacity() > kInputCapacityKept) input_.release();
   const std::shared_ptr<const FrameHandler> handler = handler_;
   if (handler->on_read_end && !close_when_written_) handler->on_read_end();
   return !closed_;
-}
-
-void FrameSocket::release_input_later() {
-  if (std::exchange(is_input_release_planned_, true)) return;
-  input_timer_.expires_after(kInputKeptFor);
-  input_timer_.async_wait([self = shared_from_this()](error_code) {
-    self->is_input_release_planned_ = false;
-    if (self->input_.empty()) self->input_.release();
-  });
 }
 
 void FrameSocket::send(std::string bytes) { send(shared_bytes(bytes)); }
@@ -297,7 +280,6 @@ void FrameSocket::close() {
   if (std::exchange(closed_, true)) return;
   stream_.close();
   linger_timer_.cancel();
-  input_timer_.cancel();
   drop_output();
   // One of its functions may be running.
   asio::post(stream_.get_executor(), [handler = std::move(handler_)] {});

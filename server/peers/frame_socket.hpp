@@ -83,7 +83,6 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   bool process_input();
   bool process_preamble();
   bool process_frames();
-  void release_input_later();
   void flush_soon();
   void flush();
   std::size_t write_some(boost::system::error_code& error);
@@ -95,7 +94,6 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
 
   ByteStream stream_;
   boost::asio::steady_timer linger_timer_;
-  boost::asio::steady_timer input_timer_;  // for release_input_later()
   std::string peer_address_;
   Secret proven_secret_;
   std::shared_ptr<const FrameHandler> handler_;
@@ -104,7 +102,6 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   std::size_t consumed_ = 0;  // bytes of input_
   bool has_preamble_ = false;
   bool has_received_ = false;
-  bool is_input_release_planned_ = false;
   std::deque<FrameBytes> output_;
   std::size_t front_bytes_sent_ = 0;  // bytes of output_.front()
   std::size_t unsent_bytes_ = 0;

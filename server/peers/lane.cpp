@@ -4,9 +4,11 @@
 #include <chrono>
 #include <cstring>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.hpp"
 #include "shard/wire/batch_codec.hpp"
+#include "shard/wire/body_parts.hpp"
 
 namespace warren::server {
 
@@ -19,16 +21,29 @@ namespace {
 constexpr std::size_t kAckEveryBytes = 64 << 10;
 constexpr std::chrono::milliseconds kAckDelay{10};
 
-// A batch frame holds the receiver's shard and the batch.
-FrameBytes batch_frame(ShardIndex to_shard, const shard::ShardBatch& batch) {
+// `append_payload` takes the frame's Output.
+template <class AppendPayload>
+FrameBytes build_frame(PeerFrame kind, const AppendPayload& append_payload) {
   auto frame = std::make_shared<broker::session::Output>();
   frame->bytes().extend(cluster::kPeerFrameHeaderBytes);
-  store_big(frame->bytes().extend(sizeof to_shard), to_shard);
-  shard::encode(batch, *frame);
+  append_payload(*frame);
   std::string header;
-  cluster::append_frame_header(header, PeerFrame::batch, frame->size() - cluster::kPeerFrameHeaderBytes);
+  cluster::append_frame_header(header, kind, frame->size() - cluster::kPeerFrameHeaderBytes);
   std::memcpy(frame->bytes().data(), header.data(), header.size());
   return frame;
+}
+
+// A batch frame holds the receiver's shard and the batch.
+FrameBytes batch_frame(ShardIndex to_shard, const shard::ShardBatch& batch, std::vector<broker::MessageRef>& detached) {
+  return build_frame(PeerFrame::batch, [&](broker::session::Output& out) {
+    store_big(out.bytes().extend(sizeof to_shard), to_shard);
+    shard::encode(batch, out, &detached);
+  });
+}
+
+FrameBytes body_part_frame(const broker::MessageRef& message, std::size_t part) {
+  return build_frame(PeerFrame::body_part,
+                     [&](broker::session::Output& out) { shard::append_body_part(message, part, out); });
 }
 
 }  // namespace
@@ -110,19 +125,32 @@ void Lane::fail(const std::string& why) {
 
 void Lane::send(ShardIndex to, const shard::ShardBatch& batch) {
   if (is_closed_) return;
-  FrameBytes frame = batch_frame(to, batch);
-  const bool is_too_long = frame->size() - cluster::kPeerFrameHeaderBytes > cluster::kBatchBytesMax;
-  if (is_too_long || !buffer_.push(frame)) return fail("send buffer full");
-  FrameSocket* socket = ready_socket();
-  if (socket == nullptr) return;
-  if (buffer_.needs_ack()) send_ack();
-  socket->send(std::move(frame));
+  std::vector<broker::MessageRef> detached;
+  FrameBytes frame = batch_frame(to, batch, detached);
+  std::size_t bytes = frame->size() - cluster::kPeerFrameHeaderBytes;
+  for (const broker::MessageRef& message : detached) bytes += message->body_bytes();
+  bool fits = bytes <= cluster::kBatchBytesMax;
+  for (const broker::MessageRef& message : detached)
+    for (std::size_t part = 0; fits && part < shard::body_part_count(*message); ++part)
+      fits = send_frame(body_part_frame(message, part));
+  if (!fits || !send_frame(std::move(frame))) fail("send buffer full");
+}
+
+// False: the buffer is full.
+bool Lane::send_frame(FrameBytes frame) {
+  if (!buffer_.push(frame)) return false;
+  if (FrameSocket* socket = ready_socket()) {
+    if (buffer_.needs_ack()) send_ack();
+    socket->send(std::move(frame));
+  }
+  return true;
 }
 
 // ---- receiving ----
 
 void Lane::on_frame(PeerFrame kind, std::string_view payload) {
   if (kind == PeerFrame::batch) return on_batch(payload);
+  if (kind == PeerFrame::body_part) return on_body_part(payload);
   const bool is_ack = kind == PeerFrame::acknowledgement && payload.size() == sizeof(std::uint64_t);
   if (!is_ack || !buffer_.on_ack(load_big<std::uint64_t>(payload.data()))) fail("it sent an invalid acknowledgement");
 }
@@ -131,6 +159,11 @@ void Lane::on_batch(std::string_view payload) {
   if (payload.size() < sizeof(ShardIndex)) return fail("it sent an undecodable batch");
   const auto to = static_cast<ShardIndex>(load_big<ShardIndex>(payload.data()) % context_.shards);
   if (!received_.add(to, payload.substr(sizeof(ShardIndex)))) return fail("it sent an undecodable batch");
+  buffer_.on_received(payload.size());
+}
+
+void Lane::on_body_part(std::string_view payload) {
+  if (!received_.add_body_part(payload)) return fail("it sent an invalid part of a body");
   buffer_.on_received(payload.size());
 }
 

@@ -44,7 +44,9 @@ class Lane : public std::enable_shared_from_this<Lane> {
   cluster::StreamState stream_state() const;
   bool on_connected(const cluster::StreamState& remote);
   void on_frame(cluster::PeerFrame kind, std::string_view payload);
+  bool send_frame(FrameBytes frame);
   void on_batch(std::string_view payload);
+  void on_body_part(std::string_view payload);
   void pass_on_batches();
   void send_ack();
   void schedule_ack();

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "broker/queue/storage/contents.hpp"
+#include "persist/wal/format.hpp"
 #include "persist/wal/reader.hpp"
 #include "shard/storage/recovered_queues.hpp"
 #include "shard/storage/store_codec.hpp"
@@ -85,9 +86,10 @@ persist::IoResult CutReader::read_wal(persist::Folder& wals, std::uint32_t shard
   start.durable_lsn = window.cut_lsn;
   const std::uint64_t stored_lsn = progress_[shard].stored_lsn;
   bool is_valid = true;
+  broker::EarlierMessages earlier;
   const auto report =
       persist::read_wal(wals, shard, start, [&](persist::BatchLocation place, std::string_view payload) {
-        broker::WalRecordReader reader(payload);
+        broker::WalRecordReader reader(payload, place.lsn - persist::batch_bytes(payload.size()), earlier);
         while (const broker::WalRecord* record = reader.next())
           is_valid &= apply(*record, place.lsn > window.mark_lsn, place.lsn <= stored_lsn);
         is_valid &= reader.ok();

@@ -20,6 +20,8 @@ void ConfirmedPublisher::publish_once(SessionRef session, const broker::QueueDef
                                       Instant now, std::vector<broker::AddressedCommand>& commands) {
   this->publish(session, queue, std::move(publish), now, commands);
   sent_.rbegin()->second.publish.message = {};
+  // Its source has removed the message already, so the WAL must not have that removal without this copy.
+  std::get<broker::Enqueue>(commands.back().command).is_transactional = true;
 }
 
 ConfirmedPublisher::EndedPublish ConfirmedPublisher::end(SentPublish& sent, Outcome outcome) {

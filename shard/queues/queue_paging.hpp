@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <limits>
 #include <memory>
 
 #include "base/ids.hpp"
@@ -23,9 +24,17 @@ class QueuePaging {
 
   // Queues and mirrors keep their entries up to date.
   broker::PagingLists& lists() { return lists_; }
-  std::size_t ready_bytes() const { return lists_.ready.total_bytes(); }
+  // See Shard::set_large_body_bytes().
+  void set_large_body_bytes(std::size_t bytes) { large_body_bytes_ = bytes; }
+  // An upper bound of the memory of ready messages. Each queue counts a shared body in full, but together they cannot
+  // hold more than the process has. Without that correction, a fanout to many queues would page a few messages of each
+  // queue at a time, and write far more to the index of the store than to its bodies.
+  std::size_t ready_bytes() const {
+    const std::size_t counted = lists_.ready_large_body_bytes;
+    return lists_.ready.total_bytes() - counted + std::min(counted, large_body_bytes_);
+  }
   // Footprints of all messages in memory.
-  std::size_t memory_bytes() const { return ready_bytes() + lists_.unacked.total_bytes(); }
+  std::size_t memory_bytes() const { return lists_.ready.total_bytes() + lists_.unacked.total_bytes(); }
   // By how much unacked messages exceed their memory limit.
   std::size_t unacked_excess_bytes() const {
     return lists_.unacked.total_bytes() - std::min(lists_.unacked.total_bytes(), settings_.unacked_bytes);
@@ -65,6 +74,7 @@ class QueuePaging {
   const StorageSettings& settings_;
   SharedBodies bodies_;
   broker::PagingLists lists_;
+  std::size_t large_body_bytes_ = std::numeric_limits<std::size_t>::max();  // of the process, at most
 };
 
 }  // namespace warren::shard

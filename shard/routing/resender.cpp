@@ -45,7 +45,8 @@ ShardAddress Resender::number(broker::Enqueue& publish, const broker::QueueDefin
                            .sequence = publish.sequence,
                            .first_sent_in = queue.ref.epoch,
                            .redelivered = publish.redelivered,
-                           .is_migrated = publish.is_migrated});
+                           .is_migrated = publish.is_migrated,
+                           .is_transactional = publish.is_transactional});
   publish = numbered(*id, producer, producer.kept.size() - 1);
   return producer.owner;
 }
@@ -57,6 +58,7 @@ broker::Enqueue Resender::numbered(ProducerId id, const Producer& producer, std:
           .sequence = producer.first + index,
           .redelivered = producer.kept[index].redelivered,
           .is_migrated = producer.kept[index].is_migrated,
+          .is_transactional = producer.kept[index].is_transactional,
           .starts = index == 0,
           .is_awaited = producer.kept[index].sequence != 0};
 }

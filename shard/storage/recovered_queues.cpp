@@ -70,6 +70,7 @@ bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
   switch (record.tag) {
     case broker::RecordTag::enqueue:
     case broker::RecordTag::enqueue_same:
+    case broker::RecordTag::enqueue_earlier:
     case broker::RecordTag::enqueue_same_body: enqueue(queue, record); break;
     case broker::RecordTag::clock: queue.meta.clock = record.clock; break;
     case broker::RecordTag::removed: remove_range(queue, record.first, record.last); break;
@@ -137,7 +138,9 @@ void RecoveredQueues::enqueue(Queue& queue, const broker::WalRecord& record) {
   bool cold = false;
   for_each_overlapping(queue.chunks, position, position,
                        [&](ChunkMeta& chunk) { cold |= !chunk.gone && chunk_has(chunk, position); });
-  if (cold) return;
+  // Without the earlier batch that it refers to, the record has no message. If that batch precedes the checkpoint, the
+  // message is in a chunk or was removed (WalTracker::on_segment_started()). Otherwise the reader has reported damage.
+  if (cold || !record.has_message()) return;
   StoredMessage one{record.message.build(), position, record.deadline, false};
   queue.ascending &= queue.messages.empty() || queue.messages.back().position < position;
   queue.messages.push_back(std::move(one));

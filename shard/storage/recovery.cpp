@@ -13,6 +13,7 @@
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "cluster/raft/persistent_state.hpp"
+#include "persist/wal/format.hpp"
 #include "persist/wal/reader.hpp"
 #include "shard/shard_settings.hpp"
 #include "shard/storage/log_entries.hpp"
@@ -60,7 +61,7 @@ class Recovery {
  private:
   persist::IoResult read_store();
   persist::IoResult read_shard_wal(std::uint32_t shard);
-  void read_wal_batch(std::uint32_t shard, std::string_view payload, bool is_stored, bool& valid);
+  void read_wal_batch(std::uint32_t shard, broker::WalRecordReader reader, bool is_stored, bool& valid);
   bool read_meta(std::string_view key, std::string_view value);
   void give_up_raft_log();
   void mark_copies_damaged();
@@ -185,9 +186,11 @@ persist::IoResult Recovery::read_shard_wal(std::uint32_t shard) {
   const WalProgress& progress = progress_[shard];
   start.durable_lsn = progress.synced_lsn;
   bool valid = true;
+  broker::EarlierMessages earlier;
   Result<persist::WalReport, IoError> report =
       persist::read_wal(folder_, shard, start, [&](persist::BatchLocation place, std::string_view payload) {
-        read_wal_batch(shard, payload, place.lsn <= progress.stored_lsn, valid);
+        const std::uint64_t first_lsn = place.lsn - persist::batch_bytes(payload.size());
+        read_wal_batch(shard, {payload, first_lsn, earlier}, place.lsn <= progress.stored_lsn, valid);
       });
   if (!report) return std::move(report.error());
   if (!valid) return undecodable_error(fmt::format("a record in the WAL of shard {}", shard));
@@ -201,8 +204,7 @@ persist::IoResult Recovery::read_shard_wal(std::uint32_t shard) {
   return Done{};
 }
 
-void Recovery::read_wal_batch(std::uint32_t shard, std::string_view payload, bool is_stored, bool& valid) {
-  broker::WalRecordReader reader(payload);
+void Recovery::read_wal_batch(std::uint32_t shard, broker::WalRecordReader reader, bool is_stored, bool& valid) {
   std::vector<broker::DefinitionWrite> definitions;
   while (const broker::WalRecord* record = reader.next()) {
     if (record->tag == broker::RecordTag::definition) {

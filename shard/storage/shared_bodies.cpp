@@ -6,6 +6,14 @@
 #include "base/check.hpp"
 
 namespace warren::shard {
+namespace {
+
+// A reference to a stored body costs about as much work as writing this many bytes. Counting it bounds the steps that
+// page out a wide fanout.
+constexpr std::size_t kReferenceCostBytes = 1 << 10;
+static_assert(kReferenceCostBytes < broker::Message::kLargeBytes);
+
+}  // namespace
 
 void SharedBodies::restore(const RecoveredBodies& recovered) {
   last_id_ = std::max(last_id_, recovered.last_id);
@@ -47,7 +55,7 @@ void SharedBodies::assign_bodies(StoreJob& job, std::size_t first) {
 BodyId SharedBodies::assign_body(const broker::StoredMessage& one, StoreJob& job) {
   const std::uintptr_t address = one.message->body_address();
   if (const Remembered* stored = remembered_.find(address)) {
-    job.repeated_bytes += one.message->body_bytes();
+    job.repeated_bytes += one.message->body_bytes() - kReferenceCostBytes;
     return stored->body;
   }
   if (!one.shared) return {};

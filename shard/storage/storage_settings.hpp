@@ -18,6 +18,7 @@ struct StorageSettings {
   std::size_t read_ahead_bytes = 1 << 20;      // of a queue whose next messages are paged out
   std::size_t unsynced_bytes_max = 64 << 20;   // of the WAL; beyond it publishers are not read
   std::size_t direct_bytes = 256 << 10;        // with this much that is not durable, a backlog bypasses the WAL
+  std::size_t direct_body_bytes = 1 << 20;     // a message with a body of this size bypasses it in any queue
   std::size_t catch_up_bytes = 64 << 20;       // that all catch-ups have read, and their mirrors have not acked
   std::size_t deferred_bytes = 64 << 20;       // of catch-ups, that all mirrors keep to apply them as a whole
   std::uint64_t catch_up_max_bytes_per_s = 0;  // per mirror; 0: see mirror::Replicator

@@ -60,7 +60,8 @@ struct StoreJob {
   std::vector<broker::ChunkWrite> rewrites;
   // Only in recovery. Replicated queues up to this id that have no record on this disk may have lost them all.
   QueueId damaged_through;
-  std::size_t repeated_bytes = 0;  // of the bodies in `writes` that need no write, because another chunk has them
+  // The bodies in `writes` that another chunk has already need no write. This is their size, less a cost for each.
+  std::size_t repeated_bytes = 0;
 
   bool empty() const {
     return writes.empty() && chunk_metas.empty() && erased_chunks.empty() && queue_metas.empty() &&

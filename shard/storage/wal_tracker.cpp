@@ -47,7 +47,7 @@ void WalTracker::ensure_buffer() {
   }
   buffer.clear();
   buffer.extend(persist::kBatchHeaderBytes);
-  records_.begin(std::move(buffer));
+  records_.begin(std::move(buffer), next_lsn_);
 }
 
 bool WalTracker::needs_sync() const {
@@ -132,9 +132,11 @@ void WalTracker::free_spare_buffers() {
 }
 
 // Everything recorded so far counts to the segment that ends. The last write may really be in the new one, and is then
-// copied to the store a little earlier than necessary. The opposite mistake would lose it.
+// copied to the store a little earlier than necessary. The opposite mistake would lose it. That also covers
+// the writes of the new segment that refer to messages in the old one: the store has theirs before the old one goes.
 void WalTracker::on_segment_started(std::uint64_t segment, std::uint64_t position) {
   if (!std::exchange(has_segment_, true)) return;
+  records_.forget_written();
   segments_.push_back({segment, position, std::exchange(current_ranges_, {}), current_files_});
   full_files_ += std::exchange(current_files_, 1);
 }

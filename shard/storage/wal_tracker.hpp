@@ -91,6 +91,8 @@ class WalTracker {
   void return_buffer(ByteBuffer buffer) { buffers_.push_back(std::move(buffer)); }
   // Whether the cluster has the feature kSharedBodies.
   void share_bodies(bool on) {
+    // Without it, other nodes do not say which publishes belong to a transaction.
+    direct_body_bytes_ = on ? settings_.direct_body_bytes : broker::WalRecordWriter::kNeverDirect;
     using enum broker::WalRecordWriter::LargeMessages;
     records_.set_large_messages(on ? shared : copied);
   }
@@ -118,11 +120,13 @@ class WalTracker {
 
   // ---- messages that bypass the WAL (decision 59) ----
 
-  // Must be called at the start of a step. Messages bypass the WAL only while publishers keep the disk busy: for a
-  // single message, a commit of the store takes longer than a sync.
+  // Must be called at the start of a step, after share_bodies(). A backlog bypasses the WAL only while publishers keep
+  // the disk busy: for a single short message, a commit of the store takes longer than a sync.
   void allow_direct_writes(bool on) {
+    constexpr std::size_t kNeverDirect = broker::WalRecordWriter::kNeverDirect;
     const bool is_busy = on && (was_busy_ || unsynced_bytes_ >= settings_.direct_bytes);
-    records_.set_direct_after(is_busy ? settings_.chunk_bytes / 2 : broker::WalRecordWriter::kNeverDirect);
+    records_.set_direct_after(is_busy ? settings_.chunk_bytes / 2 : kNeverDirect);
+    records_.set_direct_body_bytes(on ? direct_body_bytes_ : kNeverDirect);
   }
   bool has_direct_writes() const { return !direct_writes_.empty(); }
   // Returns the oldest runs, of about the size of a job. Requires: on_stored() has followed the last call.
@@ -205,7 +209,8 @@ class WalTracker {
   // Whether much was waiting when the last write became durable. One commit often confirms all that was in flight, so
   // unsynced_bytes_ alone would make a busy disk look idle.
   bool was_busy_ = false;
-  std::vector<broker::AddressedEvent> confirms_;  // for what is being recorded now
+  std::size_t direct_body_bytes_ = broker::WalRecordWriter::kNeverDirect;  // see share_bodies()
+  std::vector<broker::AddressedEvent> confirms_;                           // for what is being recorded now
   broker::PendingConfirms pending_confirms_;
   std::deque<Segment> segments_;  // full ones, the oldest first
   SegmentRanges current_ranges_;  // of the current segment

@@ -31,7 +31,16 @@ void write_content(BatchWriter& writer, const auto& content, const auto& write_r
   message_fields(content, writer);
 }
 
+[[gnu::noinline]] void write_transactional(BatchWriter& writer, QueueRef to, const broker::Enqueue& publish) {
+  writer.choice(WireTag::enqueue_of_transaction, WireTag::none);
+  writer.queue(to);
+  message_fields(publish, writer);
+}
+
 void write(BatchWriter& writer, const broker::AddressedCommand& addressed) {
+  const auto* publish = std::get_if<broker::Enqueue>(&addressed.command);
+  if (publish != nullptr && publish->is_transactional && writer.shares_bodies()) [[unlikely]]
+    return write_transactional(writer, addressed.to, *publish);
   std::visit([&](const auto& command) { write_content(writer, command, [&] { writer.queue(addressed.to); }); },
              addressed.command);
 }
@@ -117,7 +126,11 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedCommand>& items
   QueueRef to;
   reader.queue(to);
   switch (tag) {
-    case WireTag::enqueue: return read_as<broker::Enqueue>(reader, to, items);
+    case WireTag::enqueue:
+    case WireTag::enqueue_of_transaction:
+      if (!read_as<broker::Enqueue>(reader, to, items)) return false;
+      std::get<broker::Enqueue>(items.back().command).is_transactional = tag == WireTag::enqueue_of_transaction;
+      return true;
     case WireTag::consume: return read_as<broker::Consume>(reader, to, items);
     case WireTag::cancel: return read_as<broker::Cancel>(reader, to, items);
     case WireTag::get: return read_as<broker::Get>(reader, to, items);
@@ -235,12 +248,12 @@ std::size_t expected_bytes(const ShardBatch& batch) {
 
 }  // namespace
 
-void encode(const ShardBatch& batch, broker::session::Output& out) {
+void encode(const ShardBatch& batch, broker::session::Output& out, std::vector<broker::MessageRef>* detached) {
   check_may_leave_node(batch);
   const std::size_t begin = out.bytes().size();
   out.bytes().extend(expected_bytes(batch));
   out.bytes().truncate(begin);
-  BatchWriter writer(out, batch.shares_bodies);
+  BatchWriter writer(out, batch.shares_bodies, detached);
   writer.begin_item();
   writer.number(batch.from);
   writer.number(batch.catalog_revision.value);
@@ -262,8 +275,8 @@ void encode(const ShardBatch& batch, std::string& out) {
   });
 }
 
-bool decode(std::string_view bytes, ShardBatch& batch) {
-  BatchReader reader(bytes);
+bool decode(std::string_view bytes, ShardBatch& batch, std::span<const SharedBytesRef> detached) {
+  BatchReader reader(bytes, detached);
   reader.number(batch.from);
   reader.number(batch.catalog_revision.value);
   if (!read_bytes_in_flight(reader, batch.publish_bytes)) return false;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -27,10 +28,12 @@ namespace warren::shard {
 // After the first invalid value ok() is false, and everything read is zero or empty.
 class BatchReader {
  public:
-  explicit BatchReader(std::string_view bytes) : reader_(bytes), bytes_(bytes.size()) {}
+  // `detached`: see decode(). Requires: the arguments outlive this.
+  BatchReader(std::string_view bytes, std::span<const SharedBytesRef> detached)
+      : reader_(bytes), bytes_(bytes.size()), detached_(detached) {}
 
   bool ok() const { return reader_.ok(); }
-  bool at_end() const { return reader_.at_end(); }
+  bool at_end() const { return reader_.at_end() && detached_.empty(); }
   std::size_t remaining() const { return bytes_ - reader_.offset(); }
   std::uint8_t octet() { return reader_.octet(); }
 
@@ -167,7 +170,7 @@ class BatchReader {
     return broker::make_message(parts);
   }
   broker::MessageRef read_large(std::uint64_t mark);
-  broker::MessageRef read_head_for(const broker::Message& with_same_body);
+  broker::MessageRef read_head_for(const SharedBytesRef& body);
   void read_referred_messages(broker::PeerRecords& records);
 
   // Properties must be valid, because later readers do not check them. Most messages have none.
@@ -179,6 +182,7 @@ class BatchReader {
 
   broker::VarintReader reader_;
   std::size_t bytes_;
+  std::span<const SharedBytesRef> detached_;  // that no message has taken yet
   std::array<broker::MessageRef, kMessagesRemembered> remembered_;
   std::size_t remembered_count_ = 0;
   std::vector<broker::MessageRef> large_messages_;  // by their numbers

@@ -1,5 +1,7 @@
 #include "shard/wire/batch_writer.hpp"
 
+#include "shard/wire/body_parts.hpp"
+
 namespace warren::shard {
 
 void BatchWriter::write_large(const broker::MessageRef& message) {
@@ -10,9 +12,15 @@ void BatchWriter::write_large(const broker::MessageRef& message) {
     return number(*same);
   }
   const auto [with_same_body, is_body_new] = large_bodies_.insert(message->body_address(), next);
-  if (is_body_new) return write(message, MessageEncoding::large_follows);
-  choice(MessageEncoding::same_large_body, MessageEncoding::none);
-  number(*with_same_body);
+  if (!is_body_new) {
+    choice(MessageEncoding::same_large_body, MessageEncoding::none);
+    number(*with_same_body);
+  } else if (detached_ != nullptr && message->body_bytes() >= kDetachedBodyBytesMin) {
+    choice(MessageEncoding::large_with_detached_body, MessageEncoding::none);
+    detached_->push_back(message);
+  } else {
+    return write(message, MessageEncoding::large_follows);
+  }
   end_item();
   broker::append_message_head(out_, *message);
   begin_item();

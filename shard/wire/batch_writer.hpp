@@ -37,6 +37,7 @@ enum class MessageEncoding : std::uint8_t {
   large_follows = 11,
   same_large = 12,
   same_large_body = 13,
+  large_with_detached_body = 14,
 };
 static_assert(static_cast<std::size_t>(MessageEncoding::large_follows) ==
               static_cast<std::size_t>(MessageEncoding::follows_and_is_kept) + kMessagesRemembered + 1);
@@ -44,10 +45,11 @@ static_assert(static_cast<std::size_t>(MessageEncoding::large_follows) ==
 // Reserves memory per item, not per number. Between end() and the next begin() the buffer ends with the last item.
 class BatchWriter {
  public:
-  // `shares_bodies`: see ShardBatch.
-  BatchWriter(broker::session::Output& output, bool shares_bodies)
-      : output_(output), out_(output.bytes()), shares_bodies_(shares_bodies) {}
+  // `shares_bodies`: see ShardBatch. `detached`: see encode().
+  BatchWriter(broker::session::Output& output, bool shares_bodies, std::vector<broker::MessageRef>* detached)
+      : output_(output), out_(output.bytes()), shares_bodies_(shares_bodies), detached_(detached) {}
 
+  bool shares_bodies() const { return shares_bodies_; }
   // Whether records() writes the form that needs the tag replication_batch_referring.
   bool refers_to_messages(const broker::PeerRecordsRef& records) const {
     return shares_bodies_ && records != nullptr && !records->messages.empty();
@@ -176,6 +178,7 @@ class BatchWriter {
   broker::session::Output& output_;
   ByteBuffer& out_;  // of output_
   const bool shares_bodies_;
+  std::vector<broker::MessageRef>* const detached_;
   // The numbers of the large messages so far, by their addresses and by those of their bodies.
   FlatMap<std::uintptr_t, std::size_t> large_messages_;
   FlatMap<std::uintptr_t, std::size_t> large_bodies_;

@@ -58,6 +58,7 @@ enum class WireTag : std::uint8_t {
   repair_request = 107,
   repair_response = 108,
   replication_batch_referring = 109,  // only with kSharedBodies
+  enqueue_of_transaction = 110,       // likewise
   direct_reply = 64,
   reply_consumer_check = 65,
   reply_consumer_status = 66,

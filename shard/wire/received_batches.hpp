@@ -6,6 +6,7 @@
 
 #include "base/ids.hpp"
 #include "shard/shard_io.hpp"
+#include "shard/wire/body_parts.hpp"
 
 namespace warren::shard {
 
@@ -15,6 +16,8 @@ class ReceivedBatches {
  public:
   // Decodes the next batch. False: the bytes are invalid, and nothing that was added may be used any more.
   [[nodiscard]] bool add(ShardIndex to, std::string_view bytes);
+  // Takes a part of a body of the next batch. False: as for add().
+  [[nodiscard]] bool add_body_part(std::string_view part) { return bodies_.add(part); }
 
   // Calls receive(ShardIndex to, ShardBatch&) for the joined batches, and forgets them. Those for one shard keep their
   // order. Requires: `receive` does not call this object.
@@ -25,6 +28,7 @@ class ReceivedBatches {
   }
 
  private:
+  BodyAssembler bodies_;
   std::vector<SendToShard> batches_;
 };
 

@@ -46,6 +46,24 @@ TEST_CASE("released small blocks are reused") {
   pool::release(second, 220);
 }
 
+TEST_CASE("a released long block serves the next allocation of a similar size, also one that grows") {
+  constexpr std::size_t kBytes = 1'000'000;
+  pool::trim_spares(4 * kBytes);
+  void* const first = pool::allocate(kBytes);
+  pool::release(first, kBytes);
+  pool::trim_spares(4 * kBytes);
+  void* const similar = pool::allocate(kBytes + 1000);
+  CHECK(similar == first);
+  std::memset(similar, 1, kBytes + 1000);
+  void* const shorter = std::memset(pool::allocate(kBytes / 2), 7, kBytes / 2);
+  pool::release(similar, kBytes + 1000);
+  char* const grown = static_cast<char*>(pool::grow(shorter, kBytes / 2, kBytes));
+  CHECK(static_cast<void*>(grown) == first);
+  CHECK((grown[0] == 7 && grown[kBytes / 2 - 1] == 7));
+  pool::release(grown, kBytes);
+  pool::trim_spares(0);
+}
+
 TEST_CASE("one thread can release memory that another has allocated") {
   const std::int64_t before = pool::live_bytes();
   std::vector<void*> blocks;

@@ -26,7 +26,8 @@ struct MirrorFixture {
   static ReplicationBatch make_batch(std::uint64_t number, std::string_view bytes, ReplicationId serial = 5) {
     return {serial, number, broker::testing::peer_records(bytes), false};
   }
-  static std::string records(Position position, std::string_view key, bool persistent = true) {
+  static std::string records(Position position, std::string_view key, bool persistent = true,
+                             std::size_t body_bytes = 3) {
     ByteBuffer buffer;
     buffer.extend(64);
     buffer.clear();
@@ -34,7 +35,7 @@ struct MirrorFixture {
     writer.begin(std::move(buffer));
     broker::MessageTraits traits;
     traits.persistent = persistent;
-    writer.enqueue(QueueId(7), position, broker::testing::message(key, 3, traits), kNever);
+    writer.enqueue(QueueId(7), position, broker::testing::message(key, body_bytes, traits), kNever);
     return std::string(writer.take().view());
   }
   bool take_gap() {

@@ -279,6 +279,15 @@ TEST_CASE_FIXTURE(ReturningMirror, "a mirror repeats no ack") {
   CHECK(replies.empty());
 }
 
+TEST_CASE_FIXTURE(ReturningMirror, "a mirror leaves a long body out of the WAL, but not during catch-up") {
+  wal.set_direct_body_bytes(0);
+  receive(records(4, "m", true, broker::Message::kLargeBytes));
+  complete();
+  CHECK(wal.direct_runs().empty());
+  receive(records(5, "m", true, broker::Message::kLargeBytes));
+  CHECK(wal.direct_runs().size() == 1);
+}
+
 TEST_CASE_FIXTURE(ReturningMirror, "a mirror with a backlog leaves messages out of the WAL, but not during catch-up") {
   wal.set_direct_after(0);
   complete();

@@ -4,6 +4,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <memory>
@@ -161,7 +162,7 @@ class DiskNode {
       RecoveredShard& part = recovered->shards[index];
       persist::WalSettings journal;
       journal.shard = index;
-      journal.segment_bytes = 8192;
+      journal.segment_bytes = std::max<std::uint64_t>(storage_.segment_bytes, 8192);
       Result<persist::WalWriter, persist::IoError> writer =
           persist::WalWriter::open(folder, journal, std::move(part.tail));
       REQUIRE(writer.ok());
@@ -176,6 +177,7 @@ class DiskNode {
       settings.initial_commands = broker::default_definitions(hash_password("guest", 1));
       settings.storage = storage_;
       settings.queues = std::move(part.queues);
+      settings.bodies = std::move(part.bodies);
       settings.wal = std::move(part.wal);
       shards_[index].shard = std::make_unique<Shard>(std::move(settings));
     }
@@ -259,7 +261,12 @@ class DiskNode {
   void record_output(const WriteSocket& write) {
     amqp::FrameReader reader;
     reader.set_frame_max(0);
-    reader.feed(write.output.bytes().view());
+    std::string bytes;
+    write.output.for_each_piece([&](std::string_view piece) {
+      bytes.append(piece);
+      return true;
+    });
+    reader.feed(bytes);
     amqp::Frame frame;
     while (reader.next(frame) == amqp::FrameReader::ReadStatus::frame) {
       std::vector<std::string>& words = output_[write.session];

@@ -66,5 +66,6 @@ shard_tests = files(
   'storage/store_scheduler_test.cpp',
   'storage/wal_tracker_test.cpp',
   'wire/batch_codec_test.cpp',
+  'wire/body_parts_test.cpp',
   'wire/received_batches_test.cpp',
 )

@@ -46,7 +46,140 @@ std::string confirm_of_publish(DiskNode& node) {
   return node.take_output(client);
 }
 
+const std::string kLongBody(5'000, 'L');
+
+// Has the durable queue 'q', and a client in confirm mode. A message with kLongBody bypasses its WAL.
+struct LongBodyNode {
+  static StorageSettings storage() {
+    StorageSettings settings = small_storage();
+    settings.direct_body_bytes = kLongBody.size();
+    return settings;
+  }
+  LongBodyNode() {
+    node.send(client, "queue.declare queue='q' durable=1");
+    node.send(client, "confirm.select");
+    node.advance(1000);
+    node.take_output(client);
+  }
+  bool has_body_in_wal() const {
+    return std::ranges::any_of(node.folder.files, [](const auto& file) {
+      return file.second->bytes.find(kLongBody.substr(0, 100)) != std::string::npos;
+    });
+  }
+
+  DiskNode node{1, storage()};
+  SessionId client = node.connect(0);
+};
+
 }  // namespace
+
+TEST_CASE_FIXTURE(LongBodyNode, "a long body is written only to the store, and is confirmed when that has it") {
+  node.publish(client, "q", "before");
+  CHECK(node.take_output(client) == "basic.ack");
+  node.hold_store(true);
+  node.publish(client, "q", kLongBody);
+  node.publish(client, "q", "after");
+  CHECK(node.take_output(client).empty());
+  SUBCASE("a power loss after the confirm keeps it in its place") {
+    node.hold_store(false);
+    CHECK(node.take_output(client).starts_with("basic.ack"));
+    CHECK_FALSE(has_body_in_wal());
+    node.restart(1);
+    CHECK(node.get_all(node.connect(0), "q") == "before " + kLongBody + " after");
+  }
+  SUBCASE("a power loss before the confirm takes no other message") {
+    node.restart(1);
+    node.hold_store(false);
+    CHECK(node.get_all(node.connect(0), "q") == "before after");
+  }
+  CHECK(node.log.empty());
+}
+
+TEST_CASE_FIXTURE(LongBodyNode, "a crash loses no long message that a client moves without waiting for a confirm") {
+  node.send(client, "queue.declare queue='target' durable=1");
+  node.publish(client, "q", kLongBody);
+  const SessionId mover = node.connect(0);
+  bool is_transactional = false;
+  SUBCASE("without confirms") {}
+  SUBCASE("in a transaction") { is_transactional = true; }
+  if (is_transactional) node.send(mover, "tx.select");
+  node.send(mover, "basic.get queue='q'");
+  node.hold_store(true);
+  node.publish(mover, "target", kLongBody);
+  node.send(mover, "basic.ack delivery-tag=1");
+  if (is_transactional) node.send(mover, "tx.commit");
+  node.restart(1);
+  node.hold_store(false);
+  CHECK((node.get_all(node.connect(0), "target") == kLongBody));
+}
+
+TEST_CASE_FIXTURE(LongBodyNode, "a long body that is acked while the store is busy is confirmed, and never written") {
+  node.send(client, "queue.declare queue='other' durable=1");
+  node.hold_store(true);
+  node.publish(client, "other", std::string(kLongBody.size(), 'o'));
+  node.publish(client, "q", kLongBody);
+  const SessionId consumer = node.connect(0);
+  node.send(consumer, "basic.get queue='q'");
+  node.send(consumer, "basic.ack delivery-tag=1");
+  node.take_output(client);
+  node.hold_store(false);
+  CHECK(node.take_output(client).starts_with("basic.ack"));
+  CHECK_FALSE(has_body_in_wal());
+  node.restart(1);
+  CHECK(node.get_all(node.connect(0), "q").empty());
+  CHECK(node.get_all(node.connect(0), "other").size() == kLongBody.size());
+}
+
+TEST_CASE("a large message that reaches two queues in different steps is written once, and survives for both") {
+  StorageSettings storage = small_storage();
+  storage.segment_bytes = 20 << 10;
+  DiskNode node(1, storage);
+  const SessionId client = node.connect(0);
+  for (const std::string name : {"one", "two", "other"})
+    node.send(client, "queue.declare durable=1 queue='" + name + "'");
+  const auto persistent = [](std::string_view body) {
+    return broker::make_message("", "", std::string_view("\x10\x00\x02", 3), body, {.persistent = true});
+  };
+  const broker::MessageRef large = persistent(std::string(4'096, 'L'));
+  // In one step, together with a message of this size for the queue 'other'.
+  const auto enqueue_large = [&](std::string_view queue, std::size_t other_bytes) {
+    ShardBatch batch;
+    for (const auto& [name, message] :
+         {std::pair{queue, large}, {"other", persistent(std::string(other_bytes, '.'))}}) {
+      broker::Enqueue publish;
+      publish.message = message;
+      batch.queue_commands.push_back({node.shard(0).catalog().find_queue(VhostId(1), name)->ref, publish});
+    }
+    node.step(0, BatchReceived{std::move(batch)});
+  };
+  const auto copies_in_wal = [&] {
+    std::size_t bytes = 0;
+    for (const auto& [name, file] : node.folder.files) bytes += std::ranges::count(file->bytes, 'L');
+    return bytes / large->body_bytes();
+  };
+  enqueue_large("one", 0);
+  REQUIRE(node.folder.files.size() == 1);
+  SUBCASE("in the same segment") {
+    enqueue_large("two", 0);
+    CHECK(copies_in_wal() == 1);
+  }
+  SUBCASE("the second record begins a segment, and the first one is recycled") {
+    enqueue_large("two", 13'000);
+    REQUIRE(node.folder.files.size() == 2);
+    CHECK(copies_in_wal() == 1);
+    // The third segment lets the checkpoint pass the first one.
+    while (node.folder.files.size() < 3) node.publish(client, "other", std::string(500, '.'));
+    node.advance(2000);
+  }
+  SUBCASE("in a later segment it is written again") {
+    while (node.folder.files.size() < 2) node.publish(client, "other", std::string(500, '.'));
+    enqueue_large("two", 0);
+    CHECK(copies_in_wal() == 2);
+  }
+  node.restart(1);
+  for (const std::string_view queue : {"one", "two"}) CHECK((node.get_all(node.connect(0), queue) == large->body()));
+  CHECK(node.log.empty());
+}
 
 TEST_CASE("a persistent message is confirmed when it is durable, a transient one at once") {
   DiskNode node;

@@ -75,6 +75,9 @@ std::string record_text(const broker::WalRecord& record, std::size_t quote_max) 
       return fmt::format("{} clock: {} ms at {} ms since 1970", queue, record.clock.own_ms, record.clock.wall_ms);
     case RecordTag::stamp: return fmt::format("{} {}", queue, copy_state_text(record.copy));
     case RecordTag::enqueue_direct: return fmt::format("{} position {}: written to the store", queue, record.first);
+    case RecordTag::enqueue_earlier:
+      return fmt::format("{} position {}: the same message as in an earlier batch{}", queue, record.first,
+                         deadline_text(record.deadline));
     case RecordTag::enqueue:
     case RecordTag::enqueue_same:
     case RecordTag::enqueue_same_body: {

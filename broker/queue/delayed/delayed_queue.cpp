@@ -91,7 +91,7 @@ class DelayedQueue final : public Queue {
   void on(Enqueue& enqueue, const Now& now, QueueEffects& effects);
   void on(const Ack& ack, const Now& now, QueueEffects& effects);
   bool has_room_for(const Delay& delay) const;
-  void record(const QueuedMessage& queued, const Now& now, QueueEffects& effects);
+  void record(const QueuedMessage& queued, WalBypass bypass, const Now& now, QueueEffects& effects);
   Instant next_delivery() const {
     return messages_.sent_weight() >= kDueWeightMax ? kNever : std::max(messages_.next_due(), paused_until_);
   }
@@ -126,10 +126,10 @@ void DelayedQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   const QueuedMessage& queued = messages_.add(std::move(enqueue.message), enqueue.redelivered, due);
   first_own_ = std::min<Position>(first_own_, queued.position);
   effects.count(&MessageCounts::publish);
-  record(queued, now, effects);
+  record(queued, wal_bypass_for(enqueue), now, effects);
 }
 
-void DelayedQueue::record(const QueuedMessage& queued, const Now& now, QueueEffects& effects) {
+void DelayedQueue::record(const QueuedMessage& queued, WalBypass bypass, const Now& now, QueueEffects& effects) {
   const QueueId id = messages_.ref().id;
   if (effects.replication != nullptr)
     effects.replication->enqueue(id, queued.position, queued.message, to_wall(queued.deadline, time_left_at(now)));
@@ -137,9 +137,9 @@ void DelayedQueue::record(const QueuedMessage& queued, const Now& now, QueueEffe
   effects.count_disk_write();
   const WallMs due = to_wall(queued.deadline, messages_.stored_time(now));
   if (messages_.chunks()->size() >= kDelayedBacklogChunks)
-    effects.wal.enqueue_backlog(id, queued.position, queued.message, due);
+    effects.wal.enqueue_backlog(id, queued.position, queued.message, due, bypass);
   else
-    effects.wal.enqueue(id, queued.position, queued.message, due);
+    effects.wal.enqueue_new(id, queued.position, queued.message, due, bypass);
 }
 
 // The ack may be for the delivery of a former owner.

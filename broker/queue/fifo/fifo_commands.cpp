@@ -33,7 +33,7 @@ void FifoQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   QueuedMessage queued = messages_.accept(std::move(enqueue.message), enqueue.redelivered, deadline);
   effects.count(&MessageCounts::publish);
   if (is_recorded && messages_.needs_wal(*queued.message)) effects.count_disk_write();
-  if (is_recorded) messages_.record_enqueued(queued, now, effects);
+  if (is_recorded) messages_.record_enqueued(queued, wal_bypass_for(enqueue), now, effects);
   if (consumer != nullptr) return deliver(*consumer, std::move(queued), effects, is_recorded);
   if (is_dead_lettered) return discard(std::move(queued), DeathReason::maxlen, effects);
   const bool head_is_cold = !messages_.ready().empty() && !messages_.ready().available();

@@ -12,12 +12,13 @@ void FifoMessages::for_each_in_memory(const Visit& visit) const {
   for_each_unacked([&](const QueuedMessage& queued) { visit(queued, true); });
 }
 
-void FifoMessages::record_enqueued(const QueuedMessage& queued, const Now& now, QueueEffects& effects) {
+void FifoMessages::record_enqueued(const QueuedMessage& queued, WalBypass bypass, const Now& now,
+                                   QueueEffects& effects) {
   storage();
   if (needs_wal(*queued.message) && !ready_.level(level_of(queued)).cold().empty())
-    effects.wal.enqueue_backlog(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now));
+    effects.wal.enqueue_backlog(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now), bypass);
   else if (needs_wal(*queued.message))
-    effects.wal.enqueue(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now));
+    effects.wal.enqueue_new(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now), bypass);
   if (mirrored_)
     effects.replication->enqueue(ref_.id, queued.position, queued.message, to_wall(queued.deadline, time_left_at(now)));
   // Enqueue records have no redelivered flag, so a `delivered` record carries it. After recovery that marks earlier
@@ -157,8 +158,9 @@ QueueMeta FifoMessages::meta() const {
 }
 
 MemoryUse FifoMessages::memory() const {
-  const std::size_t ready = ready_.in_memory().bytes + (dead_ == nullptr ? 0 : dead_->hot_bytes());
-  return {ready, memory_bytes_ - ready};
+  const MessageTotals in_memory = ready_.in_memory();
+  const std::size_t ready = in_memory.bytes + (dead_ == nullptr ? 0 : dead_->hot_bytes());
+  return {ready, memory_bytes_ - ready, in_memory.large_body_bytes};
 }
 
 std::size_t FifoMessages::heap_bytes() const {

@@ -58,7 +58,7 @@ class FifoMessages final : public QueueMessages {
     return {std::move(message), next_position_++, redelivered, deadline};
   }
   // Records a new message in the WAL and for the mirrors. Requires: one of them needs it.
-  void record_enqueued(const QueuedMessage& queued, const Now& now, QueueEffects& effects);
+  void record_enqueued(const QueuedMessage& queued, WalBypass bypass, const Now& now, QueueEffects& effects);
   void record_delivered(const QueuedMessage& queued) {
     const bool in_wal = needs_wal(*queued.message);
     if (in_wal || mirrored_) storage().on_delivered(level_of(queued), queued.position, in_wal);

@@ -1,6 +1,7 @@
 #include "broker/queue/storage/paging_list.hpp"
 
 #include <bit>
+#include <utility>
 
 namespace warren::broker {
 
@@ -29,6 +30,8 @@ void PagingList::move(Entry& entry, unsigned size_class) {
 void PagingLists::update(PagedMessages& paged) {
   const MemoryUse memory = paged.messages.memory();
   ready.set(paged.ready, memory.ready_bytes);
+  ready_large_body_bytes -= std::exchange(paged.ready_large_body_bytes, memory.ready_large_body_bytes);
+  ready_large_body_bytes += memory.ready_large_body_bytes;
   if (memory.unacked_bytes != 0 && paged.unacked == nullptr)
     paged.unacked = std::make_unique<PagingList::Entry>(PagingList::Entry{.owner = &paged});
   if (paged.unacked != nullptr) unacked.set(*paged.unacked, memory.unacked_bytes);
@@ -36,6 +39,7 @@ void PagingLists::update(PagedMessages& paged) {
 
 void PagingLists::remove(PagedMessages& paged) {
   ready.set(paged.ready, 0);
+  ready_large_body_bytes -= std::exchange(paged.ready_large_body_bytes, 0);
   if (paged.unacked != nullptr) unacked.set(*paged.unacked, 0);
 }
 

@@ -51,6 +51,7 @@ struct PagedMessages {
 
   QueueMessages& messages;
   PagingList::Entry ready;
+  std::size_t ready_large_body_bytes = 0;           // as of the last PagingLists::update()
   std::unique_ptr<PagingList::Entry> unacked = {};  // null before the first unacked message
 };
 
@@ -58,6 +59,7 @@ struct PagedMessages {
 struct PagingLists {
   PagingList ready;
   PagingList unacked;
+  std::size_t ready_large_body_bytes = 0;  // the sum of all queues; at most the total of `ready`
 
   // Must be called whenever the messages may have changed.
   void update(PagedMessages& paged);

@@ -20,6 +20,8 @@ namespace warren::broker {
 struct MemoryUse {
   std::size_t ready_bytes = 0;    // page_out() can take them
   std::size_t unacked_bytes = 0;  // page_out_unacked() can take most of them
+  // The part of ready_bytes that is in large bodies, which other queues may share. A queue may report less.
+  std::size_t ready_large_body_bytes = 0;
 };
 
 // Every message has a position, which no other message of the queue ever gets. Any message can be paged out to a chunk.

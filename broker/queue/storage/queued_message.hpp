@@ -20,26 +20,31 @@ static_assert(sizeof(QueuedMessage) <= 24, "a backlog of a hundred million messa
 
 // Totals of messages in memory.
 struct MessageTotals {
-  std::size_t bytes = 0;  // footprints
+  std::size_t bytes = 0;             // footprints
+  std::size_t large_body_bytes = 0;  // among these bytes
   std::size_t messages = 0;
   std::size_t persistent = 0;  // messages among them
 
   void add(const Message& message) {
     bytes += message.footprint_bytes();
+    large_body_bytes += message.has_large_body() ? message.body_bytes() : 0;
     ++messages;
     persistent += message.traits().persistent ? 1 : 0;
   }
   void remove(const Message& message) {
     bytes -= message.footprint_bytes();
+    large_body_bytes -= message.has_large_body() ? message.body_bytes() : 0;
     --messages;
     persistent -= message.traits().persistent ? 1 : 0;
   }
   MessageTotals& operator+=(const MessageTotals& more) {
     bytes += more.bytes;
+    large_body_bytes += more.large_body_bytes;
     messages += more.messages;
     persistent += more.persistent;
     return *this;
   }
+  friend bool operator==(const MessageTotals&, const MessageTotals&) = default;
 };
 
 }  // namespace warren::broker

@@ -53,13 +53,17 @@ void WalRecordWriter::select_queue(QueueId queue, Position next_position) {
   next_position_ = next_position;
 }
 
-void WalRecordWriter::enqueue(QueueId queue, Position position, const MessageRef& message, WallMs deadline) {
+void WalRecordWriter::begin_enqueue(QueueId queue, Position position) {
   select_queue(queue, position);
   ++next_position_;
   TouchedQueue& touched = touched_.back();
   // Positions may go backwards while a mirror catches up.
   touched.first = touched.first == 0 ? position : std::min(touched.first, position);
   touched.last = std::max(touched.last, position);
+}
+
+void WalRecordWriter::enqueue(QueueId queue, Position position, const MessageRef& message, WallMs deadline) {
+  begin_enqueue(queue, position);
   if (message->is_large()) [[unlikely]]
     return write_large(message, deadline);
   const std::size_t at = out().size();
@@ -75,6 +79,20 @@ void WalRecordWriter::enqueue(QueueId queue, Position position, const MessageRef
   last_message_ = message->shared() ? message : MessageRef();
   last_message_offset_ = out().size();
   append_message(out(), *message);
+}
+
+void WalRecordWriter::enqueue_new_large(QueueId queue, Position position, const MessageRef& message, WallMs deadline,
+                                        WalBypass bypass) {
+  if (bypass == WalBypass::in_backlog_or_if_long && message->body_bytes() >= direct_body_bytes_)
+    return enqueue_direct(queue, position, message);
+  begin_enqueue(queue, position);
+  const std::uint64_t at = log_offset();
+  const std::optional<std::uint64_t> earlier =
+      large_messages_ == LargeMessages::shared ? written_.find(*message, at) : std::nullopt;
+  if (!earlier || *earlier >= lsn_) return write_large(message, deadline);
+  tag(RecordTag::enqueue_earlier);
+  append_varint(out(), encode_deadline(deadline));
+  append_varint(out(), at - *earlier);
 }
 
 void WalRecordWriter::write_large(const MessageRef& message, WallMs deadline) {
@@ -95,6 +113,7 @@ void WalRecordWriter::write_large(const MessageRef& message, WallMs deadline) {
   append_varint(out(), encode_deadline(deadline));
   if (large_messages_ == LargeMessages::referred) return referred_.push_back({out().size(), message});
   if (message->is_body_shared()) shared_large_[message->body_address()] = {message, out_.size()};
+  if (large_messages_ == LargeMessages::shared && message->has_large_body()) written_.add(*message, log_offset());
   if (message->body_bytes() < spliced_bytes_min_) return append_message(out(), *message);
   splice_message(out_, *message);
 }
@@ -108,11 +127,17 @@ bool WalRecordWriter::DirectRun::extend(const DirectRun& later) {
   return true;
 }
 
-void WalRecordWriter::enqueue_backlog(QueueId queue, Position position, const MessageRef& message, WallMs deadline) {
+void WalRecordWriter::enqueue_backlog(QueueId queue, Position position, const MessageRef& message, WallMs deadline,
+                                      WalBypass bypass) {
   if (std::exchange(backlog_queue_, queue) != queue) backlog_bytes_ = 0;
+  if (std::exchange(backlog_bytes_, backlog_bytes_ + message->footprint_bytes()) < direct_after_bytes_ ||
+      bypass == WalBypass::never)
+    return enqueue_new(queue, position, message, deadline, bypass);
+  enqueue_direct(queue, position, message);
+}
+
+void WalRecordWriter::enqueue_direct(QueueId queue, Position position, const MessageRef& message) {
   DirectRun run{queue, position, position, message->footprint_bytes()};
-  if (std::exchange(backlog_bytes_, backlog_bytes_ + run.bytes) < direct_after_bytes_)
-    return enqueue(queue, position, message, deadline);
   select_queue(queue, position);
   ++next_position_;
   tag(RecordTag::enqueue_direct);
@@ -206,6 +231,19 @@ void WalRecordWriter::definition(std::string_view key, std::string_view value, b
   out().append(value);
 }
 
+void RecordedMessage::set(MessageRef message) {
+  parts_ = {.traits = message->traits(),
+            .exchange = message->exchange(),
+            .routing_key = message->routing_key(),
+            .properties = message->properties(),
+            .body = message->body(),
+            .body_bytes = message->body_bytes(),
+            .shared_body = {}};
+  built_properties_ = message->properties().data();
+  built_body_ = message->body().data();
+  built_ = std::move(message);
+}
+
 MessageRef RecordedMessage::build() const {
   if (built_ && parts_.properties.data() == built_properties_) return built_;
   if (built_ && parts_.body.data() == built_body_)
@@ -237,6 +275,7 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
     case RecordTag::enqueue: return read_enqueue();
     case RecordTag::enqueue_same: return read_enqueue_same(at);
     case RecordTag::enqueue_same_body: return read_enqueue_same_body(at);
+    case RecordTag::enqueue_earlier: return read_enqueue_earlier(at);
     case RecordTag::chunk_dropped: record_.level = reader_.octet(); return read_range();
     case RecordTag::delivery_count: record_.count = static_cast<std::uint32_t>(reader_.varint()); return read_range();
     case RecordTag::removed: return read_range();
@@ -283,20 +322,25 @@ bool WalRecordReader::take_position() {
 bool WalRecordReader::read_enqueue() {
   record_.deadline = decode_deadline(reader_.varint());
   RecordedMessage& recorded = record_.message;
-  if (referred_.empty() || referred_.front().offset != reader_.offset())
-    return read_whole_message(reader_, recorded.parts_) && take_position();
-  const Message& message = *referred_.front().message;
-  recorded.parts_ = {.traits = message.traits(),
-                     .exchange = message.exchange(),
-                     .routing_key = message.routing_key(),
-                     .properties = message.properties(),
-                     .body = message.body(),
-                     .body_bytes = message.body_bytes(),
-                     .shared_body = {}};
-  recorded.built_ = referred_.front().message;
-  recorded.built_properties_ = message.properties().data();
-  recorded.built_body_ = message.body().data();
-  referred_ = referred_.subspan(1);
+  const std::size_t offset = reader_.offset();
+  if (!referred_.empty() && referred_.front().offset == offset) {
+    recorded.set(referred_.front().message);
+    referred_ = referred_.subspan(1);
+    return take_position();
+  }
+  if (!read_whole_message(reader_, recorded.parts_)) return false;
+  if (earlier_ != nullptr && recorded.parts_.body_bytes >= Message::kLargeBytes)
+    earlier_->add(recorded.build(), lsn_ + offset);
+  return take_position();
+}
+
+bool WalRecordReader::read_enqueue_earlier(std::size_t at) {
+  record_.deadline = decode_deadline(reader_.varint());
+  const std::uint64_t back = reader_.varint();
+  if (back <= at || back > kEarlierDistanceMax) return false;
+  MessageRef message = earlier_ == nullptr ? MessageRef() : earlier_->find(lsn_ + at - back);
+  record_.is_earlier_found = static_cast<bool>(message);
+  if (message) record_.message.set(std::move(message));
   return take_position();
 }
 

@@ -19,6 +19,8 @@
 //  16 stamp          a CopyState, which covers the queue's records before it (only on disk)
 //  17 enqueue_same_body  as enqueue_same, and then the head of a message that has only its body in common with the
 //                    earlier one (only on disk, and with the feature kSharedBodies)
+//  18 enqueue_earlier  deadline as above, distance in log offsets from this record's tag back to an enqueue's message
+//                    in an earlier batch (earlier_messages.hpp; only on disk, and with the feature kSharedBodies)
 //
 // Records for other nodes have the same form, but a deadline is the time left (time_left_at), because clocks differ
 // between nodes. While they are in memory, they refer to large messages (PeerRecords).
@@ -40,6 +42,7 @@
 #include "base/spliced_bytes.hpp"
 #include "base/time.hpp"
 #include "broker/message.hpp"
+#include "broker/queue/storage/earlier_messages.hpp"
 #include "broker/queue/storage/message_codec.hpp"
 #include "broker/queue/storage/position_set.hpp"
 #include "broker/queue/storage/sender_table.hpp"
@@ -63,6 +66,7 @@ enum class RecordTag : std::uint8_t {
   consumer_nodes = 15,
   stamp = 16,
   enqueue_same_body = 17,
+  enqueue_earlier = 18,
 };
 
 // The clock for to_wall() and to_instant() in records between nodes: a deadline is the time left, in milliseconds.
@@ -84,12 +88,15 @@ struct PeerRecords {
 };
 using PeerRecordsRef = std::shared_ptr<const PeerRecords>;
 
+// When a new message may be left to the store (decision 59).
+enum class WalBypass : std::uint8_t { never, in_backlog, in_backlog_or_if_long };
+
 // Writes the records of one step.
 class WalRecordWriter {
  public:
   enum class LargeMessages : std::uint8_t {
     copied,    // each once for all its queues
-    shared,    // like `copied`, and each body once for all messages that have it (kSharedBodies)
+    shared,    // like `copied`, also across batches, and each body once for all messages that have it (kSharedBodies)
     referred,  // for take_for_peers()
   };
   // A queue with records, and the positions that they enqueue (first 0: none).
@@ -117,9 +124,13 @@ class WalRecordWriter {
   // From now on, large bodies of at least this size are spliced into the records instead of copied.
   void splice_bodies_from(std::size_t bytes) { spliced_bytes_min_ = bytes; }
 
-  // Appends the following records to the contents of the buffer.
-  void begin(ByteBuffer buffer) {
+  // Later records refer to no message of the batches so far.
+  void forget_written() { written_.clear(); }
+
+  // Appends the following records to the contents of the buffer. `lsn`: of their batch; only `shared` needs it.
+  void begin(ByteBuffer buffer, std::uint64_t lsn = 0) {
     out_ = std::move(buffer);
+    lsn_ = lsn;
     begin_ = out_.size();
     touched_.clear();
     direct_runs_.clear();
@@ -151,11 +162,20 @@ class WalRecordWriter {
   bool has_dropped_chunk() const { return has_dropped_chunk_; }
   // From now on enqueue_backlog() leaves out messages that follow this many bytes for the same queue.
   void set_direct_after(std::size_t bytes) { direct_after_bytes_ = bytes; }
+  // From now on enqueue_new() and enqueue_backlog() leave out messages whose body is large, and has this size.
+  void set_direct_body_bytes(std::size_t bytes) { direct_body_bytes_ = bytes; }
 
   void enqueue(QueueId queue, Position position, const MessageRef& message, WallMs deadline);
-  // Does the same for a message that will be paged out anyway, and may leave it to the store (decision 59). Requires:
-  // no record on this disk removes the position.
-  void enqueue_backlog(QueueId queue, Position position, const MessageRef& message, WallMs deadline);
+  // Does the same, but may leave a message with a long body to the store (decision 59), or refer to an earlier batch.
+  // Recovery may then need the store for it. Requires: no record on this disk removes the position, because recovery
+  // would apply that record to the store's copy.
+  void enqueue_new(QueueId queue, Position position, const MessageRef& message, WallMs deadline, WalBypass bypass) {
+    if (message->has_large_body()) [[unlikely]]
+      return enqueue_new_large(queue, position, message, deadline, bypass);
+    enqueue(queue, position, message, deadline);
+  }
+  // Like enqueue_new(), for a message that will be paged out anyway. It may be left to the store whatever its size.
+  void enqueue_backlog(QueueId queue, Position position, const MessageRef& message, WallMs deadline, WalBypass bypass);
   void removed(QueueId queue, Position first, Position last);
   // Removes all positions below `end` that are not `kept`.
   void removed_below(QueueId queue, Position end, const PositionSet& kept);
@@ -181,7 +201,12 @@ class WalRecordWriter {
     std::size_t offset = 0;  // of its encoding in out_; 0: it has bypassed the WAL
   };
 
+  void enqueue_new_large(QueueId queue, Position position, const MessageRef& message, WallMs deadline,
+                         WalBypass bypass);
+  void enqueue_direct(QueueId queue, Position position, const MessageRef& message);
   void write_large(const MessageRef& message, WallMs deadline);
+  void begin_enqueue(QueueId queue, Position position);
+  std::uint64_t log_offset() const { return lsn_ + bytes(); }
   void select_queue(QueueId queue, Position next_position);
   void tag(RecordTag tag) { *out().extend(1) = static_cast<char>(tag); }
   ByteBuffer& out() { return out_.buffer(); }
@@ -190,6 +215,8 @@ class WalRecordWriter {
   SplicedBytes out_;
   std::size_t spliced_bytes_min_ = std::numeric_limits<std::size_t>::max();
   std::size_t begin_ = 0;
+  std::uint64_t lsn_ = 0;
+  WrittenMessages written_;  // only with `shared`
   QueueId queue_;
   Position next_position_ = 0;
   std::vector<TouchedQueue> touched_;
@@ -201,6 +228,7 @@ class WalRecordWriter {
   std::vector<std::pair<QueueId, CopyState>> stamps_;
   bool has_dropped_chunk_ = false;
   std::size_t direct_after_bytes_ = kNeverDirect;
+  std::size_t direct_body_bytes_ = kNeverDirect;
   QueueId backlog_queue_;          // of the last enqueue_backlog()
   std::size_t backlog_bytes_ = 0;  // of the calls for it since one for another queue
 };
@@ -215,6 +243,8 @@ class RecordedMessage {
 
  private:
   friend class WalRecordReader;
+
+  void set(MessageRef message);
 
   MessageParts parts_;
   // The last message that was built, and its parts, which are recognised by their addresses.
@@ -233,14 +263,16 @@ struct WalRecord {
   Level level = 0;
   WallMs deadline = kNever;
   ClockReading clock;
-  CopyState copy;           // of stamp
-  RecordedMessage message;  // valid if has_message()
+  CopyState copy;                 // of stamp
+  RecordedMessage message;        // valid if has_message()
+  bool is_earlier_found = false;  // of enqueue_earlier; see EarlierMessages::find()
   bool erased = false;
   std::string_view key;
   std::string_view value;  // of definition, senders and offsets
   std::vector<NodeId> consumer_nodes;
 
   bool has_message() const {
+    if (tag == RecordTag::enqueue_earlier) return is_earlier_found;
     return tag == RecordTag::enqueue || tag == RecordTag::enqueue_same || tag == RecordTag::enqueue_same_body;
   }
 };
@@ -251,6 +283,9 @@ class WalRecordReader {
   // Requires: the arguments outlive this.
   explicit WalRecordReader(std::string_view batch, std::span<const ReferredMessage> referred = {})
       : batch_(batch), reader_(batch), referred_(referred) {}
+  // For the batches of one WAL, which must be read in their order and with the same `earlier`. `lsn`: of this batch.
+  WalRecordReader(std::string_view batch, std::uint64_t lsn, EarlierMessages& earlier)
+      : batch_(batch), reader_(batch), lsn_(lsn), earlier_(&earlier) {}
   explicit WalRecordReader(const PeerRecords& records) : WalRecordReader(records.bytes.view(), records.messages) {}
 
   // Returns the next record other than `queue`. Null at the end or if the bytes are invalid; then ok() is false.
@@ -263,11 +298,14 @@ class WalRecordReader {
   bool read_enqueue();
   bool read_enqueue_same(std::size_t at);
   bool read_enqueue_same_body(std::size_t at);
+  bool read_enqueue_earlier(std::size_t at);
   bool take_position();
 
   std::string_view batch_;
   VarintReader reader_;
   std::span<const ReferredMessage> referred_;  // those of the records that are not read yet
+  std::uint64_t lsn_ = 0;
+  EarlierMessages* earlier_ = nullptr;  // null: no earlier message is found
   WalRecord record_;
   Position next_position_ = 0;
   bool ok_ = true;

@@ -55,11 +55,11 @@ std::size_t StreamLog::heap_bytes() const {
 
 // ---- changes ----
 
-void StreamLog::append(MessageRef message, const Now& now, QueueEffects& effects) {
+void StreamLog::append(MessageRef message, WalBypass bypass, const Now& now, QueueEffects& effects) {
   const Position position = next_position_++;
   const Instant deadline = now.instant_ms + kStreamDeadline_ms;
   if (is_durable_) {
-    effects.wal.enqueue_backlog(ref_.id, position, message, to_wall(deadline, now));
+    effects.wal.enqueue_backlog(ref_.id, position, message, to_wall(deadline, now), bypass);
     effects.count_disk_write();
   }
   if (is_mirrored_) effects.replication->enqueue(ref_.id, position, message, to_wall(deadline, time_left_at(now)));

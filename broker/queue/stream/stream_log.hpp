@@ -66,7 +66,7 @@ class StreamLog final : public QueueMessages {
   bool is_recorded() const { return is_durable_ || is_mirrored_; }
   SenderTable& track_senders() { return storage_->senders(ref_.epoch); }
 
-  void append(MessageRef message, const Now& now, QueueEffects& effects);
+  void append(MessageRef message, WalBypass bypass, const Now& now, QueueEffects& effects);
   // Removes the messages at from..end-1.
   void remove(Position from, Position end);
   // Records the offsets. `mirrors_have_map`: a majority of the members has caught up with this owner.

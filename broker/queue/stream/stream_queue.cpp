@@ -34,7 +34,7 @@ void StreamQueue::append(Enqueue& enqueue, const Now& now, QueueEffects& effects
     return;
   confirms_.accept(enqueue, log_.is_recorded());
   effects.count(&MessageCounts::publish);
-  log_.append(std::move(enqueue.message), now, effects);
+  log_.append(std::move(enqueue.message), wal_bypass_for(enqueue), now, effects);
   retention_.on_appended(now);
 }
 

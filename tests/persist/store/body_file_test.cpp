@@ -40,7 +40,7 @@ TEST_CASE("values of any size can be read after a flush, and small ones share a 
   MemoryFolder folder;
   BodyFile bodies = open(folder);
   std::vector<std::pair<BodyLocation, std::string>> added;
-  for (const std::size_t bytes : {0, 1, 2'000, 2'048, 2'049, 4'096, 4'097, 100, 3'000'000, 1'900}) {
+  for (const std::size_t bytes : {0, 1, 2'000, 2'048, 2'049, 4'096, 4'097, 100, 3'000'000, 800'001, 7'000'003, 1'900}) {
     const std::string value = random_bytes(bytes, bytes);
     added.emplace_back(add(bodies, value), value);
   }

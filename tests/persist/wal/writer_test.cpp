@@ -42,6 +42,38 @@ TEST_CASE("batches are read back in order, across segments and restarts") {
   CHECK(back.report.tail.next_lsn == position);
 }
 
+TEST_CASE("a batch that is written in pieces is read as a whole or not at all, wherever the writing ends") {
+  const std::string body(1000, 'b');
+  const std::string whole = "head" + body + "between" + body + "end";
+  constexpr std::uint64_t kPieces = 5;
+  for (std::uint64_t written = 0; written <= kPieces; ++written) {
+    MemoryFolder folder;
+    WalWriter writer = open_writer(folder, small_settings());
+    append(writer, "synced");
+    sync(writer);
+    SplicedBytes batch(writer.new_buffer());
+    batch.buffer().append("head");
+    batch.splice(intern_bytes(body));
+    batch.buffer().append("between");
+    batch.splice(intern_bytes(body));
+    batch.buffer().append("end");
+    folder.fail_from = folder.operations + written + 1;
+    writer.append(std::move(batch));
+    CHECK(writer.error().has_value() == (written < kPieces));
+    folder.fail_from = 0;
+
+    MemoryFolder after_crash = folder.copy();
+    const WalContent back = read_all(after_crash);
+    CHECK(back.report.damage.empty());
+    CHECK(back.payloads.size() == (written < kPieces ? 1 : 2));
+
+    if (writer.error()) REQUIRE(writer.retry().ok());
+    sync(writer);
+    folder.lose_power();
+    CHECK(read_all(folder).payloads == std::vector<std::string>{"synced", whole});
+  }
+}
+
 TEST_CASE("an empty payload is a valid batch") {
   MemoryFolder folder;
   WalWriter writer = open_writer(folder, small_settings());

@@ -63,9 +63,9 @@ def test_no_shard_of_a_cluster_syncs_allocates_or_removes_a_file(cluster, disks)
     drained(a)
 
     def has_removed_a_segment():
-        bodies = [bytes(4 << 20)]
+        bodies = [bytes(512 << 10)] * 8  # longer ones would bypass the WAL
         consumer = a.channel()
-        consumer.consume("m")  # a backlog would bypass the WAL
+        consumer.consume("m")  # so would a backlog
         fill(a, bodies)
         consumer.connection.close()
         assert drained(a) == bodies

@@ -3,6 +3,7 @@
 
 #include <numeric>
 
+#include "amqp/properties.hpp"
 #include "base/rng.hpp"
 #include "server/peers/peer_network.hpp"
 #include "tests/server/peers/link_world.hpp"
@@ -64,6 +65,30 @@ TEST_CASE("batches from each shard to each other one keep their order while conn
   }));
   nodes.check_order(1, kBatches);
   CHECK(nodes.small.resets.empty());
+  CHECK(nodes.large.resets.empty());
+}
+
+TEST_CASE("a long body arrives once and intact, although connections break between its parts") {
+  UnequalNodes nodes;
+  REQUIRE(wait_until_connected(nodes.small, nodes.large));
+  Rng rng(1);
+  std::string body(24 << 20, '\0');
+  for (std::size_t at = 0; at < body.size(); at += 1000) body[at] = static_cast<char>(rng.next());
+  shard::ShardBatch batch;
+  batch.shares_bodies = true;
+  broker::Enqueue publish;
+  publish.message = broker::make_message("", "", amqp::kNoProperties, body, {});
+  batch.queue_commands.push_back({{}, publish});
+  nodes.small.peers->send_batch(kLarge, 0, batch);
+  // The receiver allocates the body when the first part arrives.
+  const std::size_t before = shared_bytes_in_memory();
+  REQUIRE(nodes.world.run_until([&] { return shared_bytes_in_memory() > before; }));
+  REQUIRE(nodes.large.published.empty());
+  nodes.large.peers->break_connections();
+  nodes.small.send(kLarge, 1, 1, 0, 0);
+  REQUIRE(nodes.world.run_until([&] { return nodes.large.received_all(kSmall, 2); }));
+  REQUIRE(nodes.large.published.size() == 1);
+  CHECK((nodes.large.published[0]->body() == body));
   CHECK(nodes.large.resets.empty());
 }
 

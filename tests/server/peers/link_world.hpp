@@ -47,6 +47,9 @@ struct PeerNode {
               by_shards[{batch.from, to}].push_back(batch.catalog_revision.value);
               last_batch_at[to] = ++events;
               bytes += batch.publish_bytes;
+              for (const broker::AddressedCommand& one : batch.queue_commands)
+                if (const auto* publish = std::get_if<broker::Enqueue>(&one.command))
+                  published.push_back(publish->message);
             },
             [this](NodeId of, ShardIndex shard, bool its_process_ended) {
               last_reset_at[shard] = ++events;
@@ -97,6 +100,7 @@ struct PeerNode {
   std::map<ShardIndex, std::uint64_t> last_batch_at;
   std::map<ShardIndex, std::uint64_t> last_reset_at;
   std::int64_t bytes = 0;
+  std::vector<broker::MessageRef> published;
   std::map<NodeId, int> resets;                      // of all shards together
   std::map<NodeId, int> process_ends;                // resets because the process ended
   std::map<NodeId, std::uint64_t> closed_processes;  // processes whose port is closed

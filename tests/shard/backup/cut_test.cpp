@@ -132,7 +132,7 @@ TEST_CASE_FIXTURE(RunningNode, "a backup does not skip damage") {
 
 TEST_CASE_FIXTURE(RunningNode, "a message that has bypassed the WAL stops a backup only if it may be confirmed") {
   records.set_direct_after(0);
-  records.enqueue_backlog(kQueue, 4, persistent("d"), kNever);
+  records.enqueue_backlog(kQueue, 4, persistent("d"), kNever, broker::WalBypass::in_backlog);
   REQUIRE(records.direct_runs().size() == 1);
   window.mark_lsn = window.cut_lsn = end_step();
   CHECK(backed_up() == "abc");

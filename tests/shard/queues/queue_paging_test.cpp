@@ -51,6 +51,19 @@ TEST_CASE("the largest queue is paged out, and its messages leave memory when th
   CHECK(f.paging.ready_bytes() <= before - 20'000);
 }
 
+TEST_CASE("ready messages count for no more large bodies than the process has, and always for their heads") {
+  PagingFixture f;
+  const std::size_t footprints = f.paging.ready_bytes();
+  f.paging.set_large_body_bytes(5'000);
+  CHECK(f.paging.ready_bytes() == footprints - 9 * 5'000);
+  CHECK(f.paging.memory_bytes() == footprints);
+  f.paging.set_large_body_bytes(1 << 30);
+  CHECK(f.paging.ready_bytes() == footprints);
+  f.paging.lists().remove(f.large_messages);
+  f.paging.set_large_body_bytes(0);
+  CHECK(f.paging.ready_bytes() == f.small.queue.messages().memory().ready_bytes);
+}
+
 TEST_CASE("unacked messages count by themselves, and are paged out by themselves") {
   PagingFixture f;
   f.storage.unacked_bytes = 1'000;

@@ -162,7 +162,7 @@ TEST_CASE("a body of any size is written once for a message and those that are d
   StoreJob second = chunk_job(2, {stored_message(broker::with_traits(*message, {.dead_lettered = true}), 1)});
   bodies.assign_bodies(second, 0);
   CHECK(second.bodies.empty());
-  CHECK(second.repeated_bytes == 20 << 20);
+  CHECK(second.repeated_bytes == (20 << 20) - (1 << 10));
   CHECK(second.writes[0].messages[0].shared_body == first.bodies[0].body);
 }
 

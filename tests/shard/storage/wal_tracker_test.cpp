@@ -226,7 +226,7 @@ TEST_CASE("a backlog bypasses the WAL while the disk is busy, and later confirms
   const auto write_backlog = [&](Position position) {
     tracker.ensure_buffer();
     tracker.allow_direct_writes(true);
-    tracker.records().enqueue_backlog(kOne, position, message("k", 2000), kNever);
+    tracker.records().enqueue_backlog(kOne, position, message("k", 2000), kNever, broker::WalBypass::in_backlog);
     tracker.events_when_durable().push_back(confirm(position));
     return tracker.take_write()->size();
   };

@@ -42,6 +42,16 @@ broker::Enqueue enqueue(const broker::MessageRef& message) { return {message, kS
 
 }  // namespace
 
+TEST_CASE("a publish says that it belongs to a transaction only if all nodes can read that") {
+  broker::Enqueue publish = enqueue(sample_message("hi"));
+  const std::string plain = encoded(batch_with(publish));
+  publish.is_transactional = true;
+  ShardBatch batch = batch_with(publish);
+  CHECK(encoded(batch) == plain);
+  batch.shares_bodies = true;
+  CHECK(std::get<broker::Enqueue>(encode_and_decode(batch).queue_commands[0].command).is_transactional);
+}
+
 TEST_CASE("a batch has these bytes in every version") {
   CHECK(encoded({}) == literal("\x00\x00\x00\x00\x00\x00\x00\x00"));
   ShardBatch batch = batch_with(broker::Enqueue{sample_message("hi"), kSession, kChannel, 200});

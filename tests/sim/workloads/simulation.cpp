@@ -51,6 +51,7 @@ StoragePlan Simulation::plan_storage(const Mix& mix, Rng& rng) {
   plan.node.read_ahead_bytes = 200 + rng.below(4000);
   plan.node.unsynced_bytes_max = 2000 + rng.below(20000);
   plan.node.direct_bytes = rng.below(2) * rng.below(4000);
+  if (plan.node.direct_bytes > 2000) plan.node.direct_body_bytes = plan.node.direct_bytes;
   plan.node.segments_kept = static_cast<std::uint32_t>(1 + rng.below(3));
   plan.segment_bytes = 8192 + 4096 * rng.below(3);
   plan.interrupt_each = 2;

@@ -123,6 +123,46 @@ TEST_CASE("messages with the same large body have it once, but only with the fea
   }
 }
 
+TEST_CASE("a new position refers to its large message in a recent batch, if all nodes can read that") {
+  const MessageRef first = small_message(std::string(5000, 'd'));
+  WalRecordWriter writer(WalRecordWriter::LargeMessages::shared);
+  writer.begin({}, 1000);
+  writer.enqueue_new(kOne, 1, first, kNever, WalBypass::never);
+  const std::string earlier_batch = take_bytes(writer);
+
+  MessageRef again = small_message(first->body());
+  std::uint64_t lsn = 10'000;
+  bool is_new = true;
+  bool refers = false;
+  SUBCASE("an equal message") { refers = true; }
+  SUBCASE("another head") { again = with_traits(*first, {.priority = 1}); }
+  SUBCASE("a position that may have been removed") { is_new = false; }
+  SUBCASE("too far back") { lsn += kEarlierDistanceMax; }
+  SUBCASE("in another segment") { writer.forget_written(); }
+  SUBCASE("the first feature level") { writer.set_large_messages(WalRecordWriter::LargeMessages::copied); }
+  writer.begin({}, lsn);
+  if (is_new)
+    writer.enqueue_new(kTwo, 7, again, 100, WalBypass::never);
+  else
+    writer.enqueue(kTwo, 7, again, 100);
+  const std::string batch = take_bytes(writer);
+  CHECK((batch.size() < 20) == refers);
+
+  EarlierMessages earlier;
+  if (refers) {
+    WalRecordReader alone(batch, lsn, earlier);
+    const WalRecord* record = alone.next();
+    REQUIRE(record != nullptr);
+    CHECK((record->first == 7 && !record->has_message()));
+  }
+  REQUIRE(WalRecordReader(earlier_batch, 1000, earlier).next() != nullptr);
+  WalRecordReader reader(batch, lsn, earlier);
+  const WalRecord* record = reader.next();
+  REQUIRE((record != nullptr && record->has_message()));
+  CHECK((record->queue == kTwo && record->first == 7 && record->deadline == 100));
+  CHECK((record->message.build()->body() == first->body() && record->message.build()->traits() == again->traits()));
+}
+
 TEST_CASE("records for peers refer to large messages, and their reader returns the same objects") {
   const MessageRef small = small_message("s");
   const MessageRef large = small_message(std::string(5000, 'd'));

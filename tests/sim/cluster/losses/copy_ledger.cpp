@@ -33,8 +33,7 @@ CopyLedger::EndedCopies CopyLedger::on_step(const Member& member, ShardIndex ind
         for (const broker::StoredMessage& stored : chunk.messages)
           on_written({node, chunk.key.queue, Position{stored.position}}, chunk.key, *stored.message, catalog);
   for (const SplicedBytes& write : effects.wal_writes) {
-    const std::string batch = write.joined();
-    broker::WalRecordReader reader(std::string_view(batch).substr(persist::kBatchHeaderBytes));
+    broker::WalRecordReader reader = wals_[{member.identity.incarnation, index}].read(write);
     while (const broker::WalRecord* record = reader.next()) {
       if (record->has_message())
         on_written({node, record->queue, record->first}, std::nullopt, *record->message.build(), catalog);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "tests/sim/cluster/member.hpp"
+#include "tests/sim/cluster/wal_follower.hpp"
 #include "tests/sim/sim_context.hpp"
 
 namespace warren::sim::multi_node {
@@ -102,6 +103,7 @@ class CopyLedger {
   std::map<NodeId, Micros> chunks_damaged_at_;
   std::map<QueueId, Epoch> epochs_;
   std::map<std::pair<std::uint64_t, ShardIndex>, ServedQueues> served_;  // by incarnation
+  std::map<std::pair<std::uint64_t, ShardIndex>, WalFollower> wals_;     // likewise
 };
 
 }  // namespace warren::sim::multi_node

@@ -47,6 +47,7 @@ void World::plan_paging() {
   storage_plan_.node.catch_up_bytes = storage_plan_.node.ready_bytes;
   storage_plan_.node.segments_kept = 1;
   storage_plan_.node.direct_bytes = mirror_rng_.below(2) * mirror_rng_.below(1024);
+  if (storage_plan_.node.direct_bytes > 512) storage_plan_.node.direct_body_bytes = broker::Message::kLargeBytes;
   storage_plan_.segment_bytes = 16 << 10;
 }
 

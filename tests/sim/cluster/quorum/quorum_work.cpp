@@ -68,8 +68,7 @@ void QuorumWork::observe(const Member& member, ShardIndex index, const shard::Sh
   Wal& wal = wals_.try_emplace({member.index, index}, Wal{.incarnation = member.identity.incarnation}).first->second;
   for (const SplicedBytes& write : effects.wal_writes) {
     ++wal.last_write;
-    const std::string batch = write.joined();
-    broker::WalRecordReader reader(std::string_view(batch).substr(persist::kBatchHeaderBytes));
+    broker::WalRecordReader reader = wal.follower.read(write);
     while (const broker::WalRecord* record = reader.next()) {
       if (record->tag == broker::RecordTag::stamp)
         stamps_.on_stamp(member.identity.self, record->queue, record->copy.stamp);

@@ -14,6 +14,7 @@
 #include "base/rng.hpp"
 #include "tests/sim/cluster/member.hpp"
 #include "tests/sim/cluster/quorum/stamp_checks.hpp"
+#include "tests/sim/cluster/wal_follower.hpp"
 
 namespace warren::sim::multi_node {
 
@@ -50,6 +51,7 @@ class QuorumWork {
   struct Wal {
     std::uint64_t incarnation = 0;
     shard::WriteNumber last_write = 0;
+    WalFollower follower = {};
     std::deque<std::pair<shard::WriteNumber, std::size_t>> unsynced = {};  // publishes, ascending by write
   };
 
