@@ -15,7 +15,6 @@ from tests.support.paths import BUILD, CACHE
 from tests.support.ports import free_port
 from tests.support.rabbitmq import children, kill_with_children
 
-RABBITMQ_PROGRAMS = CACHE / "rabbitmq-3.13.7/bin"
 START_TIMEOUT_S = 90
 RUN_TIMEOUT_S = 300
 # The defaults of OpenSSL: a host may be configured for other curves, some of which take ten times as long.
@@ -154,13 +153,21 @@ class Warren(Node):
 
 
 class RabbitMQ(Node):
+    def __init__(self, features=(), first=None, version="3.13.7"):
+        self.programs = CACHE / f"rabbitmq-{version}/bin"
+        super().__init__(features, first)
+
+    def large_messages_settings(self):
+        """The default of 3.13. That of 4.x is 16 MiB."""
+        return f"max_message_size = {128 << 20}\n"
+
     def http_settings(self):
         (self.folder / "plugins").write_text("[rabbitmq_management,rabbitmq_prometheus].")
         return super().http_settings()
 
     def start(self, first):
         if not first:
-            path = f"{RABBITMQ_PROGRAMS}:{os.environ['PATH']}"
+            path = f"{self.programs}:{os.environ['PATH']}"
             self.environment |= {"PATH": path, "ERL_EPMD_PORT": str(free_port())}
             self.spawn("epmd")
         files = {
