@@ -100,7 +100,7 @@ void BodyFile::stage(std::uint64_t page, const SplicedBytes& value) {
     }
   });
   const std::uint64_t padding = pages_for(staged_.size()) * kBodyPageBytes - staged_.size();
-  std::memset(staged_.extend(padding), 0, padding);
+  if (padding != 0) std::memset(staged_.extend(padding), 0, padding);
 }
 
 // Completes the last staged page, and writes all whole pages after it. Leaves the rest in `piece`.
