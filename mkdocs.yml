@@ -54,6 +54,7 @@ nav:
           - guides/configuration.md
           - guides/clustering.md
           - guides/security.md
+          - guides/logins.md
           - guides/sizing.md
           - guides/migration.md
           - guides/production.md

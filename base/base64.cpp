@@ -36,4 +36,20 @@ std::string encode_base64(std::string_view bytes) {
   return encoded;
 }
 
+std::optional<std::string> decode_base64url(std::string_view text) {
+  if (text.find_first_of("+/= \t\r\n") != text.npos || text.size() % 4 == 1) return std::nullopt;
+  std::string standard(text);
+  std::ranges::replace(standard, '-', '+');
+  std::ranges::replace(standard, '_', '/');
+  return decode_base64(standard.append((4 - text.size() % 4) % 4, '='));
+}
+
+std::string encode_base64url(std::string_view bytes) {
+  std::string text = encode_base64(bytes);
+  std::ranges::replace(text, '+', '-');
+  std::ranges::replace(text, '/', '_');
+  std::erase(text, '=');
+  return text;
+}
+
 }  // namespace warren

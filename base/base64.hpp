@@ -11,4 +11,8 @@ namespace warren {
 std::optional<std::string> decode_base64(std::string_view wrapped);
 std::string encode_base64(std::string_view bytes);
 
+// The alphabet for URLs, without padding and white space (RFC 7515, 2).
+std::optional<std::string> decode_base64url(std::string_view text);
+std::string encode_base64url(std::string_view bytes);
+
 }  // namespace warren

@@ -55,7 +55,6 @@ server_control_sources = files(
   'admin/node_admin_queries.cpp',
   'admin/node_admin_stop.cpp',
   'admin/open_listeners.cpp',
-  'admin/password_hasher.cpp',
   'admin/process_commands.cpp',
   'admin/registry_calls.cpp',
   'admin/request_forwarder.cpp',
@@ -109,6 +108,9 @@ server_control_sources = files(
   'settings/rows/rows.cpp',
   'settings/rows/tls_rows.cpp',
   'settings/setting_row.cpp',
+  'settings/erlang/ldap_queries.cpp',
+  'settings/login_settings.cpp',
+  'settings/rows/login_rows.cpp',
   'settings/settings.cpp',
   'settings/shell_file.cpp',
   'settings/source.cpp',
@@ -124,6 +126,21 @@ server_registry_sources = files(
   'registry/probe.cpp',
   'registry/registry_server.cpp',
 )
+server_login_sources = files(
+  'logins/backend_tls.cpp',
+  'logins/blocking_stream.cpp',
+  'logins/discovery.cpp',
+  'logins/external_backends.cpp',
+  'logins/http_client.cpp',
+  'logins/ldap_connection.cpp',
+  'logins/ldap_driver.cpp',
+  'logins/login_backends.cpp',
+  'logins/password_hasher.cpp',
+  'logins/sealing.cpp',
+  'logins/service_driver.cpp',
+  'logins/sign_on.cpp',
+  'logins/token_driver.cpp',
+)
 server_backup_sources = files(
   'backup/backup_node.cpp',
   'backup/backup_part.cpp',
@@ -135,9 +152,9 @@ server_backup_sources = files(
   'backup/node_backup.cpp',
   'backup/part_server.cpp',
 )
-server_needs = [shard_dep, nacos_dep, manage_dep, manage_socket_dep, manage_secret_dep, manage_http_dep, persist_store_dep, boost, threads, ssl, zlib]
+server_needs = [shard_dep, logins_dep, dl, nacos_dep, manage_dep, manage_socket_dep, manage_secret_dep, manage_http_dep, persist_store_dep, boost, threads, ssl, zlib]
 server_lib = static_library('server', server_sources, cpp_pch: 'pch/server.hpp', dependencies: server_needs)
-server_control_lib = static_library('server-control', server_control_sources + server_registry_sources + server_backup_sources,
+server_control_lib = static_library('server-control', server_control_sources + server_registry_sources + server_backup_sources + server_login_sources,
   cpp_pch: 'pch/server.hpp', dependencies: server_needs, override_options: lightly_optimised + larger_groups)
 server_dep = declare_dependency(link_with: [server_lib, server_control_lib], dependencies: server_needs)
 server_main = files('main.cpp')

@@ -1,9 +1,11 @@
 #include "server/named_files.hpp"
 
 #include <algorithm>
+#include <stdexcept>
 #include <tuple>
 
 #include "server/definitions_files.hpp"
+#include "server/logins/login_backends.hpp"
 #include "server/transport/tls_context.hpp"
 
 namespace warren::server {
@@ -28,6 +30,11 @@ std::string check_cluster_tls(const TlsFiles& files) {
   return files.is_configured() ? error_text_of(TlsContext::read(files)) : "";
 }
 
+std::string check_backends(const Settings& settings) try {
+  const LoginBackends not_started(settings);
+  return {};
+} catch (const std::runtime_error& error) { return error.what(); }
+
 }  // namespace
 
 std::vector<std::string> check_named_files(const Settings& settings) {
@@ -35,6 +42,7 @@ std::vector<std::string> check_named_files(const Settings& settings) {
       check_listener_tls(settings.amqp, "ssl_options"), check_listener_tls(settings.management, "management.ssl"),
       check_listener_tls(settings.prometheus, "prometheus.ssl"),
       check_listener_tls(settings.registry_listeners.http, "registry.ssl"), check_cluster_tls(settings.cluster.tls)};
+  errors.push_back(check_backends(settings));
   if (!settings.definitions_file.empty()) errors.push_back(error_text_of(first_definitions(settings, 1)));
   std::erase(errors, "");
   return errors;

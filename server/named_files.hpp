@@ -8,8 +8,8 @@
 
 namespace warren::server {
 
-// Returns a message for each section of TLS settings that is in use, and for the definitions, if their files cannot be
-// used.
+// Returns a message for each section of TLS settings that is in use, for the backends of logins, and for the
+// definitions, if their files cannot be used.
 std::vector<std::string> check_named_files(const Settings& settings);
 
 // Returns why the TLS files of `changed` would stop the next start; empty: they would not. Reads no files of sections

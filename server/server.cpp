@@ -88,6 +88,7 @@ Server::Server(Settings settings, ReadSettings read_settings, bool is_restart)
       signals_(context_, {SIGTERM, SIGINT, SIGHUP}, [this](int signal) { on_signal(signal); }),
       cluster_tls_(read_tls(context_, settings_.cluster.tls)) {
   const ShardIndex shards = settings_.shards != 0 ? settings_.shards : default_shards();
+  logins_ = std::make_unique<LoginBackends>(settings_);
   auto startup = std::make_unique<StartupSocket>(settings_, run_dir_);
   disk_ = std::make_unique<NodeDisk>(settings_);
   // After the lock of the data directory, so that a second process does not replace the file.
@@ -97,6 +98,7 @@ Server::Server(Settings settings, ReadSettings read_settings, bool is_restart)
       settings_.notices.push_back("RABBITMQ_PID_FILE has no effect: cannot write " + settings_.pid_file);
   }
   log_notices(settings_);
+  logins_->start();
   amqp_listeners_ = std::make_unique<AmqpListeners>(context_, settings_, threads_, [this] { publish_listeners(); });
   process_commands_ = std::make_unique<ProcessCommands>(settings_, log_writer_, *amqp_listeners_);
   resources_ = std::make_unique<ResourceMonitor>(context_, settings_, *amqp_listeners_, *disk_, threads_);
@@ -164,7 +166,7 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.disk_free_limit_bytes = limits.disk_free_limit_bytes;
   of_shard.identity = identity_;
   of_shard.registry = settings_.registry;
-  of_shard.registry.loopback_users = settings_.session.loopback_users;
+  of_shard.registry.loopback_users = settings_.session.logins.loopback_users;
   of_shard.registry.token_keys = secret_file_->in_use();
   of_shard.registry.is_on &= identity_.kind != broker::NodeKind::witness;
   of_shard.keeps_history = settings_.keeps_history;
@@ -186,12 +188,13 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
 
 void Server::open_peers(PeerSettings link) {
   peer_driver_ = std::make_unique<PeerDriver>(identity_, std::move(link), threads_, disk_->monitor());
-  admin_ = std::make_unique<NodeAdmin>(settings_, run_dir_, identity_, threads_, *peer_driver_, process_control());
+  admin_ = std::make_unique<NodeAdmin>(settings_, run_dir_, identity_, threads_, *peer_driver_, logins_->passwords(),
+                                       process_control());
   backups_ =
       std::make_unique<BackupRunner>(settings_.data_dir, identity_, *disk_, threads_, *admin_, peer_driver_->peers());
   peer_driver_->set_admin(*admin_,
                           [this](bool serving) { asio::post(context_, [this, serving] { set_serving(serving); }); });
-  for (const std::unique_ptr<ShardThread>& thread : threads_) thread->connect(*peer_driver_, admin_->passwords());
+  for (const std::unique_ptr<ShardThread>& thread : threads_) thread->connect(*peer_driver_, *logins_);
 }
 
 ProcessControl Server::process_control() {
@@ -220,8 +223,9 @@ ProcessControl Server::process_control() {
     return manage::ProcessFindings{
         .logged = log_writer_.problems(),
         .configuration_error = on_disk ? check_changed_tls(*on_disk, settings_) : on_disk.error(),
-        .loopback_users = settings_.session.loopback_users,
-        .secrets = secret_status()};
+        .loopback_users = settings_.session.logins.loopback_users,
+        .secrets = secret_status(),
+        .login_risks = logins_->risks()};
   };
   process.secret_status = [this] { return secret_status(); };
   process.reload_secrets = [this] { return reload_secrets(); };
@@ -245,7 +249,7 @@ ProcessControl Server::process_control() {
 
 // Serves operators. If that fails, the node still serves its clients.
 void Server::open_admin_interfaces(std::unique_ptr<StartupSocket> startup) {
-  gateway_ = std::make_unique<AdminGateway>(*admin_, settings_.name, settings_.session,
+  gateway_ = std::make_unique<AdminGateway>(*admin_, settings_.name, *logins_,
                                             LoginCookies{current_secrets(), settings_.management.login_lifetime_s},
                                             threads_.front()->context());
   control_socket_ =
@@ -294,6 +298,7 @@ manage::ProcessStatus Server::process_status() const {
   status.sync_latency_us = disk_->monitor().status().sync_us;
   status.stalls = stalls_->counts();
   gateway_->describe(status);
+  logins_->describe(status);
   http_server_->describe(status);
   if (registry_) registry_->describe(status);
   for (const cluster::ListenerInfo& listener :

@@ -20,6 +20,7 @@
 #include "server/disk/node_disk.hpp"
 #include "server/http/http_server.hpp"
 #include "server/log/log_writer.hpp"
+#include "server/logins/login_backends.hpp"
 #include "server/membership/cluster_entry.hpp"
 #include "server/metrics/metrics_scraper.hpp"
 #include "server/metrics/metrics_site.hpp"
@@ -126,6 +127,7 @@ class Server {
   std::unique_ptr<PeerDriver> peer_driver_;
   std::unique_ptr<NodeAdmin> admin_;
   std::unique_ptr<AdminGateway> gateway_;
+  std::unique_ptr<LoginBackends> logins_;  // its threads call into the parts above, and those below call it
   std::unique_ptr<ControlSocket> control_socket_;
   std::unique_ptr<MetricsScraper> metrics_;
   std::unique_ptr<HttpServer> http_server_;

@@ -19,6 +19,7 @@ void Server::open_http() {
   site.node_host = settings_.name.substr(settings_.name.find('@') + 1);
   site.on_login = gateway_->http_login_handler();
   site.on_request = gateway_->http_request_handler();
+  site.on_sign_on = std::bind_front(&LoginBackends::sign_on, logins_.get());
   site.starts_on_loopback = !site.settings.listeners.empty() && !site.settings.has_address && !has_remote_user();
   if (site.starts_on_loopback) {
     log("admin: HTTP API: listens on loopback only, until a user may log in from another host");
@@ -35,9 +36,10 @@ void Server::open_http() {
 }
 
 bool Server::has_remote_user() const {
-  bool found = false;
-  admin_->catalog().for_each_user(
-      [&](const broker::UserDefinition& user) { found |= !settings_.session.loopback_users.contains(user.name); });
+  bool found = settings_.session.logins.has_external_backend();
+  admin_->catalog().for_each_user([&](const broker::UserDefinition& user) {
+    found |= !settings_.session.logins.loopback_users.contains(user.name);
+  });
   return found;
 }
 
@@ -87,7 +89,7 @@ void Server::make_registry() {
       // Clients that were given a password for Nacos log in even where none is needed.
       if (!settings_.registry.anonymous_user.empty() && admin_->catalog().find_user(user) == nullptr)
         return done({HttpAuth::authenticated});
-      gateway_->check_password(caller, [user, done](HttpAuth result) { done({result, user}); });
+      gateway_->check_local_password(caller, [user, done](const HttpLogin& login) { done({login.result, user}); });
     });
   };
   registry_ = std::make_unique<RegistryServer>(settings_.registry_listeners,

@@ -15,6 +15,7 @@
 #include "server/clocks.hpp"
 #include "server/event_loop.hpp"
 #include "server/log.hpp"
+#include "server/logins/login_backends.hpp"
 #include "server/peers/peer_driver.hpp"
 #include "server/stalls/stall_watch.hpp"
 
@@ -242,19 +243,22 @@ void ShardThread::apply_effects(shard::ShardEffects& effects) {
     leaving->close(close.at_once);
   }
   for (shard::MoveSession& move : effects.moves) move_connection(std::move(move));
-  for (broker::session::PasswordCheck& check : effects.password_checks) check_password(std::move(check));
+  for (broker::session::SessionRequest& asked : effects.backend_requests) ask_backend(std::move(asked));
   for (const LogLine& line : effects.log) log(line);
   set_wakeup(effects.wake_at_ms);
 }
 
-void ShardThread::check_password(broker::session::PasswordCheck check) {
-  const auto found = connections_.find(check.session.value);
-  if (found == connections_.end()) return;
-  const auto is_abandoned = [client = std::weak_ptr(found->second)] { return client.expired(); };
-  passwords_->check({std::move(check.source), std::move(check.hash), std::move(check.password), is_abandoned},
-                    [this, session = check.session](std::optional<bool> matches) {
-                      post_input(shard::PasswordChecked{session, matches});
-                    });
+void ShardThread::ask_backend(broker::session::SessionRequest asked) {
+  logins::Asker asker{[this, session = asked.session, id = asked.request.id](access::BackendReplyPtr reply) {
+    post_input(shard::BackendReplied{session, id, std::move(reply)});
+  }};
+  // The methods of a client that has left still count, but its login does not.
+  if (std::holds_alternative<access::UserQuestion>(asked.request.question)) {
+    const auto found = connections_.find(asked.session.value);
+    if (found == connections_.end()) return;
+    asker.has_left = [client = std::weak_ptr(found->second)] { return client.expired(); };
+  }
+  logins_->ask(std::move(asked.request), std::move(asker));
 }
 
 void ShardThread::set_wakeup(Instant at_ms) {

@@ -14,7 +14,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include "server/admin/password_hasher.hpp"
 #include "server/client_connection.hpp"
 #include "server/client_handshakes.hpp"
 #include "server/disk/shard_disk.hpp"
@@ -23,6 +22,7 @@
 
 namespace warren::server {
 
+class LoginBackends;
 class PeerDriver;
 class StallWatch;
 
@@ -35,9 +35,9 @@ class ShardThread final : public SessionThread {
   // Callable from any thread, down to disk_calls(). `ended` is called on the shard's thread after its loop has ended.
   void start(std::chrono::microseconds poll_time, std::function<void()> ended);
   // Called before start().
-  void connect(PeerDriver& peer_driver, PasswordHasher& passwords) {
+  void connect(PeerDriver& peer_driver, LoginBackends& logins) {
     peer_driver_ = &peer_driver;
-    passwords_ = &passwords;
+    logins_ = &logins;
   }
   void join() { thread_.join(); }
   // A connection of this process, over one end of a socket pair.
@@ -64,7 +64,7 @@ class ShardThread final : public SessionThread {
 
  private:
   void apply_effects(shard::ShardEffects& effects);
-  void check_password(broker::session::PasswordCheck check);
+  void ask_backend(broker::session::SessionRequest asked);
   void run_pending_inputs();
   void check_invariants();
   void sync_soon();
@@ -103,7 +103,7 @@ class ShardThread final : public SessionThread {
   std::vector<shard::ShardInput> running_inputs_;
   shard::ShardEffects effects_;
   PeerDriver* peer_driver_ = nullptr;
-  PasswordHasher* passwords_ = nullptr;
+  LoginBackends* logins_ = nullptr;
   bool is_running_input_ = false;
   std::chrono::steady_clock::time_point next_check_at_;  // of the invariants
   bool sync_scheduled_ = false;

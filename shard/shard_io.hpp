@@ -60,10 +60,11 @@ struct ClientDisconnected {
   SessionId session;
 };
 
-// The result of a PasswordCheck; none: the driver was too busy for it.
-struct PasswordChecked {
+// A reply to a SessionRequest.
+struct BackendReplied {
   SessionId session;
-  std::optional<bool> matches;
+  access::RequestId id = 0;
+  access::BackendReplyPtr reply;  // not null
 };
 
 // A session of another shard continues here, or is sent back. The driver has moved its socket, which is read.
@@ -205,7 +206,7 @@ struct RegistryInputs {
 
 // StoreJobDone and ChunkReply respond to effects of this step or an earlier one (storage/store_jobs.hpp).
 using ShardInputVariant =
-    std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, PasswordChecked,
+    std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, BackendReplied,
                  SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable, WalSegmentStarted, WalHealth,
                  DiskMeasured, StoreJobDone, ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PortRefused,
                  PeerConnected, RpcReceived, AdminProposal, SetServing, RefuseClients, ForceRecovery, SetListeners,
@@ -271,7 +272,7 @@ struct ShardEffects {
   std::vector<SetReading> readings;
   std::vector<CloseSocket> closes;
   std::vector<MoveSession> moves;
-  std::vector<broker::session::PasswordCheck> password_checks;  // the driver responds to each with PasswordChecked
+  std::vector<broker::session::SessionRequest> backend_requests;  // the driver responds with BackendReplied
   std::vector<SendToShard> shard_batches;
   std::vector<SendToPeer> peer_batches;
   std::vector<std::pair<NodeId, std::string>> control_messages;  // for the controllers of these nodes
@@ -315,7 +316,7 @@ struct ShardEffects {
     readings.clear();
     closes.clear();
     moves.clear();
-    password_checks.clear();
+    backend_requests.clear();
     shard_batches.clear();
     log.clear();
     fatal_error.clear();

@@ -158,9 +158,9 @@ void Client::log_in(const amqp::ConnectionStart& start) {
   for (const char* name : {"authentication_failure_close", "basic.nack", "connection.blocked", "consumer_cancel_notify",
                            "exchange_exchange_bindings", "publisher_confirms"})
     capabilities.set(name, true);
-  const Secret response = uri_.is_local()               ? uri_.user
-                          : uri_.logs_in_by_certificate ? std::string()
-                                                        : ('\0' + uri_.user + '\0').append(uri_.password.reveal());
+  const Secret response = uri_.is_local() || uri_.logs_in_by_certificate
+                              ? std::string()
+                              : ('\0' + uri_.user + '\0').append(uri_.password.reveal());
   amqp::Table properties{{{"product", "Warren"}, {"connection_name", std::string_view(name_)}}};
   properties.set("capabilities", std::move(capabilities));
   amqp::append_method_frame(

@@ -126,11 +126,14 @@ void Link::connect() {
     if (!uri.is_local()) end.client->set_body_limit(environment_.max_message_size);
     end.socket = ++last_socket_;
     end.spare.emplace();
-    environment_.effects.emplace_back(
-        Connect{end.socket,
-                uri,
-                {.name = local_name(end), .loopback = true, .address = {}, .link = role_of(plan_.key.kind)},
-                plan_.key.vhost});
+    environment_.effects.emplace_back(Connect{end.socket,
+                                              uri,
+                                              {.name = local_name(end),
+                                               .loopback = true,
+                                               .address = {},
+                                               .link = role_of(plan_.key.kind),
+                                               .user = local_user_of(uri)},
+                                              plan_.key.vhost});
   }
   status_.source = ends_[0].uri;
   status_.destination = ends_[1].uri;

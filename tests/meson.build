@@ -1,4 +1,4 @@
-foreach folder : ['amqp', 'base', 'broker', 'cluster', 'cluster/raft/sim', 'manage', 'mirror', 'persist', 'registry', 'server', 'shard', 'shovel', 'sim', 'tools']
+foreach folder : ['amqp', 'base', 'broker', 'cluster', 'cluster/raft/sim', 'logins', 'manage', 'mirror', 'persist', 'registry', 'server', 'shard', 'shovel', 'sim', 'tools']
   subdir(folder)
 endforeach
 
@@ -39,7 +39,7 @@ foreach row : [
   ['cluster', cluster_tests + raft_sim_sources, shard_dep],
   ['manage', manage_tests + registry_tests, [manage_reference_dep, nacos_dep, manage_socket_dep, manage_secret_dep, mirror_dep]],
   ['shard', shard_tests + shovel_tests + persist_tests + sim_test_sources, [sim_dep, persist_store_dep]],
-  ['server', server_tests + tools_tests, [server_dep, perf_dep, logdump_dep, ctl_dep]],
+  ['server', server_tests + logins_tests + tools_tests, [server_dep, perf_dep, logdump_dep, ctl_dep]],
 ]
   program = executable(row[0] + '-tests', row[1], include_directories: root_include, link_with: test_support,
     dependencies: [row[2], doctest], cpp_args: test_args, cpp_pch: 'pch/tests.hpp', override_options: test_options,

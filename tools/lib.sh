@@ -15,7 +15,8 @@ die() {
 
 BUILD_PACKAGES=(g++ meson ninja-build pkg-config python3 'libboost-json-dev|libboost-json1.81-dev'
   'libboost-url-dev|libboost-url1.81-dev' libfmt-dev doctest-dev libssl-dev liblmdb-dev libisal-dev libpcre2-dev
-  zlib1g-dev libcli11-dev libnghttp2-dev libprotozero-dev libzip-dev libyaml-dev ccache esbuild node-mithril libjs-chart.js)
+  zlib1g-dev libcli11-dev libnghttp2-dev libprotozero-dev libzip-dev libyaml-dev libjose-dev libldap-dev
+  ccache esbuild node-mithril libjs-chart.js)
 # Debian 12, Debian 13, Ubuntu 24.04. Clang 14 and 15 cannot compile the sources.
 CLANG_RUNTIME='libclang-rt-16-dev|libclang-rt-19-dev|libclang-rt-18-dev'
 
@@ -58,6 +59,8 @@ has_contents_of() {
     zlib1g-dev) has_header zlib.h ;;
     libzip-dev) has_header zip.h ;;
     libyaml-dev) has_header yaml.h ;;
+    libjose-dev) pkg-config --exists jose 2>/dev/null ;;
+    libldap-dev) has_header ldap.h ;;
     libcli11-dev) has_header CLI/Version.hpp ;;
     libnghttp2-dev) has_header nghttp2/nghttp2.h ;;
     libprotozero-dev) has_header protozero/version.hpp ;;

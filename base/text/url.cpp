@@ -84,6 +84,10 @@ std::string decode_form(std::string_view text) {
 
 std::string encode_percent(std::string_view text) { return urls::encode(text, urls::unreserved_chars); }
 
+void append_form_field(std::string& form, std::string_view name, std::string_view value) {
+  form.append(form.empty() ? "" : "&").append(encode_percent(name)).append("=").append(encode_percent(value));
+}
+
 QueryField take_query_field(std::string_view& query) {
   std::string_view name = query;
   query = split_off(name, '&').value_or("");

@@ -20,6 +20,8 @@ std::optional<std::string> decode_percent(std::string_view text);
 std::string decode_form(std::string_view text);
 // Escapes everything but letters, digits, '-', '_', '.' and '~'.
 std::string encode_percent(std::string_view text);
+// Adds "name=value" to a form or a query.
+void append_form_field(std::string& form, std::string_view name, std::string_view value);
 
 // One "name=value" of a query or a form, not decoded. Without '=' the value is empty.
 struct QueryField {

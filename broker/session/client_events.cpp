@@ -19,7 +19,7 @@ bool is_event_wanted(const SessionState& session, const SessionContext& context)
 void add_event(std::string_view key, amqp::Table headers, const SessionState& session, SessionContext& context) {
   headers.set("node", std::string_view(context.settings.node_name));
   if (session.vhost) headers.set("vhost", std::string_view(session.vhost_name));
-  context.events.push_back({key, std::move(headers), session.user});
+  context.events.push_back({key, std::move(headers), std::string(session.user())});
 }
 
 std::string channel_name(const SessionState& session, ChannelNumber channel) {
@@ -37,7 +37,7 @@ void emit_connection(std::string_view key, const SessionState& session, SessionC
   if (!session.vhost || !is_event_wanted(session, context)) return;
   amqp::Table headers = peer_headers(session);
   headers.set("name", std::string_view(session.client.name));
-  headers.set("user", std::string_view(session.user));
+  headers.set("user", session.user());
   headers.set("connected_at", std::int64_t{session.connected_at_ms});
   if (!session.provided_name.empty()) headers.set("user_provided_name", std::string_view(session.provided_name));
   add_event(key, std::move(headers), session, context);
@@ -48,7 +48,7 @@ void emit_channel(std::string_view key, const SessionState& session, ChannelNumb
             {{{"name", std::string_view(channel_name(session, channel))},
               {"connection_name", std::string_view(session.client.name)},
               {"number", std::int32_t{channel}},
-              {"user", std::string_view(session.user)}}},
+              {"user", session.user()}}},
             session, context);
 }
 

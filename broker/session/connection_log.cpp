@@ -14,7 +14,7 @@ std::string pid_of(const SessionState& session) { return fmt::format("<0.{}.0>",
 std::string describe(const SessionState& session, std::string_view state = {}) {
   std::string text = fmt::format("{} ({}", pid_of(session), session.client.name);
   if (!session.provided_name.empty()) text.append(" - ").append(session.provided_name);
-  if (session.vhost) text += fmt::format(", vhost: '{}', user: '{}'", session.vhost_name, session.user);
+  if (session.vhost) text += fmt::format(", vhost: '{}', user: '{}'", session.vhost_name, session.user());
   if (!state.empty()) text.append(", state: ").append(state);
   return text + ")";
 }
@@ -58,13 +58,20 @@ void log_opened(const SessionState& session, SessionContext& context) {
         fmt::format("{}) has a client-provided name: {}", start, name), context);
   add(session, LogLevel::info, LogCategory::connection,
       fmt::format("{}{}{}): user '{}' authenticated and granted access to vhost '{}'", start, name.empty() ? "" : " - ",
-                  name, session.user, session.vhost_name),
+                  name, session.user(), session.vhost_name),
       context);
 }
 
 void log_login_failure(const SessionState& session, std::string_view reason, SessionContext& context) {
   add(session, LogLevel::error, LogCategory::connection,
       fmt::format("Error on AMQP connection {}: {}", describe(session, "starting"), reason), context);
+}
+
+void log_refused_access(const SessionState& session, std::string_view reason, SessionContext& context) {
+  add(session, LogLevel::warning, LogCategory::connection,
+      fmt::format("Backend {} has not granted an access to user '{}' on connection {}: {}",
+                  name_of(session.rights.user()->entry().authz.backend), session.user(), describe(session), reason),
+      context);
 }
 
 void log_connection_error(const SessionState& session, const amqp::ProtocolError& error, SessionContext& context) {

@@ -17,6 +17,9 @@ void log_opened(const SessionState& session, SessionContext& context);
 // `reason`: only operators get it.
 void log_login_failure(const SessionState& session, std::string_view reason, SessionContext& context);
 
+// The user's backend has not granted an access. `reason`: only operators get it.
+void log_refused_access(const SessionState& session, std::string_view reason, SessionContext& context);
+
 // The server closes the connection with this error. A refused login is ignored, because its reason was logged.
 void log_connection_error(const SessionState& session, const amqp::ProtocolError& error, SessionContext& context);
 

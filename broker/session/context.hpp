@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -12,9 +11,10 @@
 #include "base/log_line.hpp"
 #include "base/ring.hpp"
 #include "base/rng.hpp"
-#include "base/secret.hpp"
 #include "base/time.hpp"
 #include "base/work_budget.hpp"
+#include "broker/access/login.hpp"
+#include "broker/access/login_throttle.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/exchange/router.hpp"
 #include "broker/session/channel/unconfirmed.hpp"
@@ -23,7 +23,6 @@
 #include "broker/session/client_counts.hpp"
 #include "broker/session/connection_counts.hpp"
 #include "broker/session/ended_consumers.hpp"
-#include "broker/session/login_throttle.hpp"
 #include "broker/session/session_messages.hpp"
 #include "broker/session/unfinished_commit.hpp"
 
@@ -60,17 +59,15 @@ struct SessionSettings {
   std::vector<std::string> auth_mechanisms = {"PLAIN", "AMQPLAIN"};
   std::string queue_master_locator = "client-local";  // a locator of checks/placement
   QueueDefaults queue_defaults = {};
-  std::set<std::string> loopback_users = {"guest"};
+  access::LoginRules logins = {};
   bool passive_declare_needs_permission = true;
   ArrivalHeaders arrival_headers = {};
 };
 
-// Asks the driver whether the password belongs to a slow hash. It calls Session::on_password_checked().
-struct PasswordCheck {
+// The driver passes the replies to Session::on_backend_reply().
+struct SessionRequest {
   SessionId session;
-  std::string source;  // the client's address and user
-  std::string hash;
-  Secret password;
+  access::BackendRequest request;
 };
 
 // For the event exchange; see client_events.hpp.
@@ -107,14 +104,15 @@ struct SessionContext {
   ShardIndex shards = 1;                           // between which sessions may move
   std::optional<Revision> shared_revision = {};    // known to be on every shard; none: the node has one shard
   ConnectionCounts* connections = nullptr;         // null: connections are not counted
-  LoginThrottle* logins = nullptr;                 // null: failed logins are not limited
+  access::LoginThrottle* logins = nullptr;         // null: failed logins are not limited
   WorkBudget work = {};                            // of this step; when it is spent, sessions with more work take turns
   Ring<UnfinishedCommit> unfinished_commits = {};  // the shard continues them in later steps
   Ring<EndedConsumers> ended_consumers = {};       // the shard frees them in later steps
-  std::vector<PasswordCheck> password_checks = {};
+  std::vector<SessionRequest> backend_requests = {};
   std::vector<ClientEvent> events = {};
   ClientCounts counts = {};                                   // of all sessions of the shard
   std::shared_ptr<const std::string> client_properties = {};  // of the last client; most clients send equal ones
+  access::PrincipalPtr last_local_user = {};                  // likewise, so that the connections of a user share one
 
   // Buffers for one call, kept here to reuse their memory.
   ByteBuffer properties = {};                         // of a message, if the broker changes them

@@ -65,15 +65,10 @@ void Session::on_connection_method(const amqp::Frame& frame, SessionContext& con
   if (status != amqp::DecodeStatus::ok)
     return fail_connection(ReplyCode::frame_error, amqp::cannot_decode_text(amqp::method_arguments(frame.payload)),
                            amqp::method_id(frame.payload), context);
-  if (std::holds_alternative<amqp::ConnectionUpdateSecret>(method))
-    return session_.send(0, amqp::ConnectionUpdateSecretOk{});
+  if (const auto* update = std::get_if<amqp::ConnectionUpdateSecret>(&method))
+    return renew_token(update->new_secret, context);
   fail_connection(ReplyCode::channel_error, "unexpected method in connection state running",
                   amqp::method_id(frame.payload), context);
-}
-
-void Session::on_password_checked(std::optional<bool> matches, SessionContext& context) {
-  if (state_ != State::handshake || wants_close_ || !handshake_.is_login_pending()) return;
-  continue_handshake(handshake_.on_password_checked(matches, session_, context), context);
 }
 
 void Session::continue_handshake(const Handshake::Result& result, SessionContext& context) {
@@ -81,13 +76,14 @@ void Session::continue_handshake(const Handshake::Result& result, SessionContext
   if (result.progress == Handshake::Progress::refused) return discard_input(context, kProtocolErrorDelay_ms);
   const Instant now = context.now.instant_ms;
   if (result.progress == Handshake::Progress::delayed) {
-    timers_.delay_login(now + LoginThrottle::kDelay_ms);
+    timers_.delay_login(now + access::LoginThrottle::kDelay_ms);
   } else if (result.progress == Handshake::Progress::tuned) {
     reader_.set_frame_max(session_.frame_max);
     timers_.start_heartbeats(session_.heartbeat_s, now);
   } else if (result.progress == Handshake::Progress::opened) {
     state_ = State::running;
     timers_.set_deadline(kNever);
+    timers_.end_token_at(to_instant(session_.rights.user()->identity().ends_at_ms, context.now));
     timers_.plan_unacked_check(now, context.settings.consumer_timeout_ms);
   }
 }
@@ -112,7 +108,7 @@ void Session::on_channel_frame(const amqp::Frame& frame, SessionContext& context
   } else if (frame.is(FrameType::header)) {
     const std::string address =
         channel.reply_consumer ? own_reply_address(MethodContext{session_, channel, context}) : std::string();
-    PropertyRules rules{session_.user, session_.impersonator, address};
+    PropertyRules rules{session_.user(), session_.impersonator, address};
     // A migrated message has arrived at the other broker.
     if (context.settings.arrival_headers.is_on() && session_.client.link != LinkRole::migration) [[unlikely]] {
       rules.adds_headers = &context.settings;
@@ -133,7 +129,7 @@ void Session::on_channel_frame(const amqp::Frame& frame, SessionContext& context
     channel.method_id = kPublish;
     finish_method(channel, on_publish(ctx, publish), context);
   } else {
-    const std::size_t bytes = publish->arguments.size() + publish->body_bytes;
+    const std::size_t bytes = publish->footprint_bytes();
     defer_method(channel, std::move(publish), bytes, context);
   }
 }

@@ -75,12 +75,35 @@ bool is_within_offer(Number offered, Number chosen, Number least) {
   return chosen >= least && (offered == 0 || chosen <= offered);
 }
 
-void count_failed_login(const Authentication& login, const ClientAddress& peer, SessionContext& context) {
-  if (context.logins == nullptr || !context.logins->record_failure(peer.address, login.user, context.now.instant_ms))
-    return;
-  context.log.push_back({fmt::format("too many failed logins of user '{}' from {}: further attempts are delayed",
-                                     login.user, peer.address),
-                         LogLevel::warning, LogCategory::connection});
+// `user`: as for LoginThrottle.
+void count_guess(access::LoginThrottle::User user, const ClientAddress& peer, SessionContext& context) {
+  if (context.logins == nullptr || !context.logins->record_failure(peer.address, user, context.now.instant_ms)) return;
+  const std::string who = user ? fmt::format("of user '{:.255}'", *user) : "with tokens";
+  context.log.push_back(
+      {fmt::format("too many failed logins {} from {}: further attempts are delayed", who, peer.address),
+       LogLevel::warning, LogCategory::connection});
+}
+
+void report_failed_login(std::string_view user, std::string_view reason, const SessionState& session,
+                         SessionContext& context) {
+  ++context.counts.churn().logins_refused;
+  log_login_failure(session, reason, context);
+  emit_login(session, user.substr(0, limits::kExternalNameBytesMax), reason, context);
+}
+
+// The client learns neither the backend nor the reason.
+Handshake::Result refusal_for(const SessionState& session) {
+  if (!session.capabilities.authentication_failure_close) return {Handshake::Progress::refused};
+  std::string text = fmt::format(
+      "Login was refused using authentication mechanism {}. For details see the broker logfile.", session.mechanism);
+  return {Handshake::Progress::refused, amqp::ProtocolError{ReplyCode::access_refused, std::move(text), {0, 0}}};
+}
+
+access::PrincipalPtr shared_with_last_login(access::PrincipalPtr user, SessionContext& context) {
+  if (!user->entry().is_internal()) return user;
+  access::PrincipalPtr& last = context.last_local_user;
+  if (last == nullptr || last->account() != user->account()) last = std::move(user);
+  return last;
 }
 
 }  // namespace
@@ -104,12 +127,10 @@ Handshake::Result Handshake::step(const amqp::Method& method, SessionState& sess
   const auto* open = std::get_if<amqp::ConnectionOpen>(&method);
   if (stage_ == Stage::starting && start_ok != nullptr) return on_start_ok(*start_ok, session, context);
   if (stage_ == Stage::securing && secure_ok != nullptr)
-    return on_password(check_challenge_response(session.user, secure_ok->response, session.client.loopback,
-                                                context.catalog, context.settings),
-                       session, context);
+    return on_credentials(add_challenge_response(login_->credentials(), secure_ok->response), session, context);
   if (stage_ == Stage::tuning && tune_ok != nullptr) return on_tune_ok(*tune_ok, session, context);
   if (stage_ != Stage::opening) return {Progress::refused};
-  if (open != nullptr) return on_open(*open, session, context);
+  if (open != nullptr) return open_vhost(open->virtual_host, access::Verdict::unknown, session, context);
   return {Progress::waiting,
           amqp::ProtocolError{ReplyCode::channel_error, "unexpected method in connection state opening",
                               amqp::method_id(method)}};
@@ -124,80 +145,92 @@ Handshake::Result Handshake::on_start_ok(const amqp::ConnectionStartOk& method, 
     context.client_properties = std::make_shared<const std::string>(std::move(properties));
   session.client_properties = context.client_properties;
   session.mechanism = std::string(method.mechanism);
-  if (method.mechanism == kChallengeMechanism && is_mechanism_enabled(context.settings, kChallengeMechanism)) {
-    session.user = std::string(method.response);
-    session.send(0, amqp::ConnectionSecure{.challenge = kChallenge});
-    stage_ = Stage::securing;
-    return {};
-  }
-  if (session.client.internal || session.client.link != LinkRole::none)
-    return on_login({AuthenticationResult::accepted, std::string(method.response), {}}, session, context);
-  if (method.mechanism == kCertificateMechanism &&
-      is_mechanism_offered(context.settings, kCertificateMechanism, session.client))
-    return on_login(authenticate_certificate(session.client, context.catalog, context.settings), session, context);
-  return on_password(
-      authenticate(method.mechanism, method.response, session.client.loopback, context.catalog, context.settings),
-      session, context);
-}
-
-Handshake::Result Handshake::on_password(Authentication login, SessionState& session, SessionContext& context) {
-  if (context.logins == nullptr || !context.logins->delays(session.client.address, login.user, context.now.instant_ms))
-    return check_password(std::move(login), session, context);
-  pending_login_ = std::make_unique<Authentication>(std::move(login));
-  return {Progress::delayed};
-}
-
-Handshake::Result Handshake::on_delay_over(SessionState& session, SessionContext& context) {
-  return check_password(std::move(*std::exchange(pending_login_, nullptr)), session, context);
-}
-
-Handshake::Result Handshake::check_password(Authentication login, SessionState& session, SessionContext& context) {
-  const std::string& address = session.client.address;
-  if (context.logins != nullptr && context.logins->blocks(address, login.user, context.now.instant_ms))
-    return {Progress::refused};
-  if (login.result != AuthenticationResult::undecided) return on_login(login, session, context);
-  context.password_checks.push_back(
-      {session.self.id, address + ' ' + login.user, std::move(login.slow_hash), std::move(login.password)});
-  pending_login_ = std::make_unique<Authentication>(std::move(login));
+  if (session.client.user != nullptr) return accept_user(std::move(session.client.user), session, context);
+  ReadCredentials credentials = read_credentials(method.mechanism, method.response, session.client, context.settings);
+  if (!credentials || method.mechanism != kChallengeMechanism)
+    return on_credentials(std::move(credentials), session, context);
+  login_ = std::make_unique<SessionLogin>(*std::move(credentials), session, context);
+  session.send(0, amqp::ConnectionSecure{.challenge = kChallenge});
+  stage_ = Stage::securing;
   return {};
 }
 
-Handshake::Result Handshake::on_password_checked(std::optional<bool> matches, SessionState& session,
-                                                 SessionContext& context) {
-  const std::unique_ptr<Authentication> login = std::move(pending_login_);
-  return on_login(decide_login(*login, matches, session.mechanism, session.client.loopback, context.settings), session,
-                  context);
+Handshake::Result Handshake::on_credentials(ReadCredentials credentials, SessionState& session,
+                                            SessionContext& context) {
+  if (!credentials) {
+    count_guess("", session.client, context);
+    report_failed_login({}, credentials.error(), session, context);
+    return {Progress::refused};
+  }
+  if (!credentials->password && credentials->user.empty()) {
+    report_failed_login({},
+                        fmt::format("{} login refused: no user name in the certificate of {} (ssl_cert_login_from)",
+                                    session.mechanism, session.client.tls->certificate->subject),
+                        session, context);
+    return refusal_for(session);
+  }
+  const bool is_delayed =
+      credentials->password && context.logins != nullptr &&
+      context.logins->delays(session.client.address, access::throttled_name(*credentials, context.settings.logins),
+                             context.now.instant_ms);
+  login_ = std::make_unique<SessionLogin>(std::move(*credentials), session, context);
+  stage_ = Stage::logging_in;
+  return is_delayed ? Result{Progress::delayed} : start_login(session, context);
 }
 
-Handshake::Result Handshake::on_login(const Authentication& login, SessionState& session, SessionContext& context) {
-  if (login.result == AuthenticationResult::refused || login.result == AuthenticationResult::malformed)
-    count_failed_login(login, session.client, context);
-  ChurnCounts& churn = context.counts.churn();
-  if (!session.client.internal)
-    ++(login.result == AuthenticationResult::accepted ? churn.logins_accepted : churn.logins_refused);
-  if (!login.failure_reason.empty()) log_login_failure(session, login.failure_reason, context);
-  if (login.result != AuthenticationResult::accepted) emit_login(session, login.user, login.failure_reason, context);
-  if (login.result == AuthenticationResult::accepted) {
-    session.user = login.user;
-    emit_login(session, login.user, std::nullopt, context);
-    const UserDefinition* user = context.catalog.find_user(login.user);
-    const auto has_tag = [user](std::string_view tag) {
-      return user != nullptr && std::ranges::count(user->tags, tag) != 0;
-    };
-    // A user who can give that tag forwards messages without it.
-    session.impersonator = has_tag("impersonator") ||
-                           (session.client.link != LinkRole::none && (login.user.empty() || has_tag("administrator")));
-    session.send(0, amqp::ConnectionTune{.channel_max = context.settings.channel_max,
-                                         .frame_max = context.settings.frame_max,
-                                         .heartbeat = context.settings.heartbeat_s});
-    stage_ = Stage::tuning;
-    return {};
-  }
-  if (login.result != AuthenticationResult::refused || !session.capabilities.authentication_failure_close)
+Handshake::Result Handshake::on_delay_over(SessionState& session, SessionContext& context) {
+  return start_login(session, context);
+}
+
+Handshake::Result Handshake::start_login(SessionState& session, SessionContext& context) {
+  const access::Credentials& credentials = login_->credentials();
+  if (credentials.password && context.logins != nullptr &&
+      context.logins->blocks(credentials.address, access::throttled_name(credentials, context.settings.logins),
+                             context.now.instant_ms))
     return {Progress::refused};
-  std::string text = fmt::format(
-      "Login was refused using authentication mechanism {}. For details see the broker logfile.", session.mechanism);
-  return {Progress::refused, amqp::ProtocolError{ReplyCode::access_refused, std::move(text), {0, 0}}};
+  login_->start(session, context);
+  return conclude_login(session, context);
+}
+
+Handshake::Result Handshake::on_backend_reply(access::RequestId id, const access::BackendReply& reply,
+                                              SessionState& session, SessionContext& context) {
+  using Status = access::BackendReply::Status;
+  if (stage_ == Stage::logging_in) {
+    login_->on_reply(id, reply, session, context);
+    return conclude_login(session, context);
+  }
+  if (stage_ != Stage::asking_for_vhost || id != session.last_request_id || reply.status == Status::overdue) return {};
+  if (reply.status != Status::granted) log_refused_access(session, reply.reason, context);
+  stage_ = Stage::opening;
+  return open_vhost(*std::exchange(vhost_, nullptr), access::granted_if(reply.status == Status::granted), session,
+                    context);
+}
+
+Handshake::Result Handshake::conclude_login(SessionState& session, SessionContext& context) {
+  if (!login_->result()) return {};
+  const std::unique_ptr<SessionLogin> login = std::move(login_);
+  const access::LoginResult& result = *login->result();
+  if (result.user != nullptr) return accept_user(shared_with_last_login(result.user, context), session, context);
+  if (result.is_guess)
+    count_guess(access::throttled_name(login->credentials(), context.settings.logins), session.client, context);
+  const bool is_busy = result.status == access::LoginResult::Status::busy;
+  report_failed_login(
+      login->credentials().user,
+      fmt::format("{} login {}: {}", session.mechanism, is_busy ? "not checked" : "refused", result.reason), session,
+      context);
+  // Clients try again after a closed socket, but many give up after a refusal.
+  return is_busy ? Result{Progress::refused} : refusal_for(session);
+}
+
+Handshake::Result Handshake::accept_user(access::PrincipalPtr user, SessionState& session, SessionContext& context) {
+  if (!session.client.internal) ++context.counts.churn().logins_accepted;
+  session.set_user(std::move(user), context.catalog);
+  emit_login(session, session.user(), std::nullopt, context);
+  session.send(0, amqp::ConnectionTune{.channel_max = context.settings.channel_max,
+                                       .frame_max = context.settings.frame_max,
+                                       .heartbeat = context.settings.heartbeat_s});
+  stage_ = Stage::tuning;
+  return {};
 }
 
 Handshake::Result Handshake::on_tune_ok(const amqp::ConnectionTuneOk& method, SessionState& session,
@@ -221,22 +254,34 @@ Handshake::Result Handshake::on_tune_ok(const amqp::ConnectionTuneOk& method, Se
   return {Progress::tuned};
 }
 
-Handshake::Result Handshake::on_open(const amqp::ConnectionOpen& method, SessionState& session,
-                                     SessionContext& context) {
+Handshake::Result Handshake::open_vhost(std::string_view name, access::Verdict answer, SessionState& session,
+                                        SessionContext& context) {
   const auto refuse = [&](std::string text) {
-    return Result{Progress::waiting, amqp::ProtocolError{ReplyCode::not_allowed, std::move(text), method.id}};
+    return Result{Progress::waiting,
+                  amqp::ProtocolError{ReplyCode::not_allowed, std::move(text), amqp::ConnectionOpen::id}};
   };
   if (auto reason = check_node_connections(session, context)) return refuse(*std::move(reason));
-  const VhostDefinition* vhost = context.catalog.find_vhost(method.virtual_host);
-  if (vhost == nullptr) return refuse(fmt::format("vhost {} not found", method.virtual_host));
+  const VhostDefinition* vhost = context.catalog.find_vhost(name);
+  if (vhost == nullptr) return refuse(fmt::format("vhost {} not found", name));
   if (auto reason = check_connections(session, *vhost, context)) return refuse(*std::move(reason));
-  if (!session.user.empty() && context.catalog.find_permission(vhost->id, session.user) == nullptr)
-    return refuse(fmt::format("access to vhost '{}' refused for user '{}'", vhost->name, session.user));
+  if (session.rights.user()->identity().ends_at_ms <= context.now.wall_ms())
+    return refuse(fmt::format("the token of user '{}' has expired", session.user()));
+  const access::Access wanted{vhost->id, vhost->name};
+  const access::Verdict verdict =
+      answer == access::Verdict::unknown ? session.rights.check(context.catalog, wanted) : answer;
+  if (verdict == access::Verdict::unknown) {
+    session.ask_backend(access::Question::of(wanted), context);
+    vhost_ = std::make_unique<std::string>(name);
+    stage_ = Stage::asking_for_vhost;
+    return {};
+  }
+  if (verdict == access::Verdict::refused)
+    return refuse(fmt::format("access to vhost '{}' refused for user '{}'", vhost->name, session.user()));
   session.vhost = vhost->id;
   session.vhost_name = vhost->name;
   session.vhost_traffic = context.counts.vhost(vhost->id, context.catalog);
   if (context.connections != nullptr && session.client.counts_towards_limits())
-    context.connections->add(session.vhost, session.user);
+    context.connections->add(session.vhost, session.account());
   log_opened(session, context);
   emit_connection_created(session, context);
   session.send(0, amqp::ConnectionOpenOk{});

@@ -5,10 +5,13 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
 
 #include "amqp/methods.hpp"
 #include "amqp/wire/frame_rules.hpp"
-#include "broker/session/authentication.hpp"
+#include "broker/session/mechanisms.hpp"
+#include "broker/session/session_login.hpp"
 #include "broker/session/session_state.hpp"
 
 namespace warren::broker::session {
@@ -30,33 +33,41 @@ class Handshake {
 
   // The client has sent a valid protocol header.
   void start(SessionState& session, const SessionContext& context);
-  // Requires: !is_login_pending().
+  // Requires: !is_waiting().
   Result step(const amqp::Method& method, SessionState& session, SessionContext& context);
-  // Both require is_login_pending(). `matches`: see decide_login().
+  // Requires: the last progress was `delayed`.
   Result on_delay_over(SessionState& session, SessionContext& context);
-  Result on_password_checked(std::optional<bool> matches, SessionState& session, SessionContext& context);
-  // The login waits for its delay or for a PasswordCheck, and so must further methods.
-  bool is_login_pending() const { return pending_login_ != nullptr; }
+  // Ignores a reply that nothing waits for.
+  Result on_backend_reply(access::RequestId id, const access::BackendReply& reply, SessionState& session,
+                          SessionContext& context);
+  // The handshake waits for its delay or for a backend, and so must further methods.
+  bool is_waiting() const { return stage_ == Stage::logging_in || stage_ == Stage::asking_for_vhost; }
   // Whether only connection.open is missing.
   bool is_opening() const { return stage_ == Stage::opening; }
 
  private:
   enum class Stage : std::uint8_t {
-    starting,  // connection.start was sent
-    securing,  // connection.secure was sent
-    tuning,    // connection.tune was sent
-    opening,   // connection.tune-ok was received
+    starting,          // connection.start was sent
+    securing,          // connection.secure was sent
+    logging_in,        // the credentials are complete
+    tuning,            // connection.tune was sent
+    opening,           // connection.tune-ok was received
+    asking_for_vhost,  // the session's last request asks whether the user may open `vhost_`
   };
 
   Result on_start_ok(const amqp::ConnectionStartOk& method, SessionState& session, SessionContext& context);
-  Result on_password(Authentication login, SessionState& session, SessionContext& context);
-  Result check_password(Authentication login, SessionState& session, SessionContext& context);
-  Result on_login(const Authentication& login, SessionState& session, SessionContext& context);
+  Result on_credentials(ReadCredentials credentials, SessionState& session, SessionContext& context);
+  Result start_login(SessionState& session, SessionContext& context);
+  // Continues if the login has its result.
+  Result conclude_login(SessionState& session, SessionContext& context);
+  Result accept_user(access::PrincipalPtr user, SessionState& session, SessionContext& context);
   Result on_tune_ok(const amqp::ConnectionTuneOk& method, SessionState& session, SessionContext& context);
-  static Result on_open(const amqp::ConnectionOpen& method, SessionState& session, SessionContext& context);
+  // `answer`: that of the user's backend, if it has been asked.
+  Result open_vhost(std::string_view name, access::Verdict answer, SessionState& session, SessionContext& context);
 
   Stage stage_ = Stage::starting;
-  std::unique_ptr<Authentication> pending_login_;
+  std::unique_ptr<SessionLogin> login_;  // while securing or logging_in
+  std::unique_ptr<std::string> vhost_;   // while asking_for_vhost
 };
 
 }  // namespace warren::broker::session

@@ -94,7 +94,8 @@ Session::Session(SessionRef self, ClientAddress peer, const SessionSettings& set
   session_.client = std::move(peer);
   session_.connected_at_ms = now.wall_ms();
   session_.sockets = Tracked<SocketCounts>(interval_at(now.wall_s));
-  reader_.set_frame_max(limits::kFrameBytesMin);
+  const bool accepts_tokens = settings.logins.uses(access::Backend::oauth2);
+  reader_.set_frame_max(limits::kFrameBytesMin + (accepts_tokens ? limits::kTokenBytesMax : 0));
 }
 
 void Session::receive(std::string_view bytes, SessionContext& context) {
@@ -135,7 +136,7 @@ void Session::process(std::string_view bytes, SessionContext& context) {
     }
     if (frame.channel != 0 && state_ == State::running) [[likely]] {
       on_channel_frame(frame, context);
-    } else if (handshake_.is_login_pending() && frame.is(amqp::FrameType::method)) {
+    } else if (waits_for_login() && frame.is(amqp::FrameType::method)) {
       // Reading pauses only now, so that the driver notices if a waiting client disconnects.
       throttle_.pause();
       return reader_.take_unprocessed(frame, unprocessed_);
@@ -332,6 +333,7 @@ void Session::tick(SessionContext& context) {
   }
   if (timers_.take_login_due(now) && state_ == State::handshake && !wants_close_)
     continue_handshake(handshake_.on_delay_over(session_, context), context);
+  if (timers_.take_token_ended(now) && !wants_close_) on_token_ended(context);
   if (expired == Expired::deadline || expired == Expired::unread_output) return;
   if (timers_.take_heartbeat_due(now) && session_.pending_output_bytes() == 0)
     amqp::append_heartbeat(session_.output.bytes());

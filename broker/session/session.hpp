@@ -35,6 +35,9 @@ class Session {
   void on_sent(std::size_t bytes, SessionContext& context);
   // The socket was full and has taken a part of the output.
   void on_partial_send(const SessionContext& context);
+  // The socket is closed. True: methods that the client has sent still wait for a backend, so on_disconnect() must wait
+  // while is_finishing_methods().
+  bool outlast_socket(SessionContext& context);
   // The socket is closed: the session requeues unacked deliveries and deletes its exclusive queues. It may be destroyed
   // afterwards.
   void on_disconnect(SessionContext& context);
@@ -43,8 +46,8 @@ class Session {
   void deliver(QueueEvent& event, SessionContext& context);
   void deliver(SessionMessage& message, SessionContext& context);
   void on_peer_change(const PeerChange& change, SessionContext& context);
-  // The result of the session's PasswordCheck; none: the driver was too busy for it.
-  void on_password_checked(std::optional<bool> matches, SessionContext& context);
+  // A reply to one of its SessionRequests.
+  void on_backend_reply(access::RequestId id, const access::BackendReply& reply, SessionContext& context);
   // next_deadline() has passed.
   void tick(SessionContext& context);
   // Call when alarms or the state of storage may have changed.
@@ -90,6 +93,7 @@ class Session {
   const SessionState& session_state() const { return session_; }
   std::size_t channels() const { return channels_.size(); }
   bool running() const { return state_ == State::running; }
+  bool is_finishing_methods() const { return state_ == State::finishing_methods && !wants_close_; }
   // Memory of the messages that the client has begun and may still complete. Those of operators do not count.
   std::size_t incomplete_bytes() const {
     return running() && !session_.client.internal ? channels_.incomplete_bytes() : 0;
@@ -129,6 +133,17 @@ class Session {
   void on_connection_method(const amqp::Frame& frame, SessionContext& context);
   void continue_handshake(const Handshake::Result& result, SessionContext& context);
 
+  // tokens: external_user.cpp
+  void renew_token(std::string_view token, SessionContext& context);
+  void finish_renewal(SessionContext& context);
+  // Ends the cached routes, and the channels with consumers that are no longer allowed.
+  void apply_new_rights(SessionContext& context);
+  void on_token_ended(SessionContext& context);
+  // Methods of the connection must wait for the reply.
+  bool waits_for_login() const {
+    return state_ == State::handshake ? handshake_.is_waiting() : running() && renewal_ != nullptr;
+  }
+
   // closing: closing.cpp
   void fail_connection(amqp::ReplyCode code, std::string_view text, amqp::MethodId method, SessionContext& context);
   void fail_framing(std::string_view text, SessionContext& context);
@@ -153,6 +168,7 @@ class Session {
   SessionState session_;
   State state_ = State::awaiting_header;
   Handshake handshake_;
+  std::unique_ptr<SessionLogin> renewal_;  // null: no connection.update-secret is in progress
   SessionTimers timers_;
   amqp::FrameReader reader_;
   ByteBuffer unprocessed_;  // unprocessed input: a part of the protocol header, or bytes received during a pause

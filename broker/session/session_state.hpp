@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,8 +13,8 @@
 #include "amqp/wire/frame_rules.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "broker/session/checks/permissions.hpp"
-#include "broker/session/checks/topic_permissions.hpp"
+#include "broker/access/remembered_grants.hpp"
+#include "broker/access/rights.hpp"
 #include "broker/session/client_counts.hpp"
 #include "broker/session/context.hpp"
 #include "broker/session/output.hpp"
@@ -53,11 +54,11 @@ struct ClientAddress {
   bool loopback = false;
   std::string address;                        // the client's, without the port
   std::shared_ptr<const ClientTls> tls = {};  // null: the connection is in plain text
-  // The connection comes from this process, for a user who has logged in elsewhere: the response to PLAIN is only the
-  // name. An empty one is an operator's, who may do everything.
-  bool internal = false;
+  bool internal = false;                      // the connection comes from this process, for one operation
   NodeId queue_owner = {};  // of the queues that an internal connection declares; none: their locator decides
   LinkRole link = LinkRole::none;
+  // For an internal connection or a link: who has logged in elsewhere. The credentials that it sends do not count.
+  access::PrincipalPtr user = {};
 
   // A migration must not take the places of the clients for which it runs.
   bool counts_towards_limits() const { return link != LinkRole::migration; }
@@ -81,20 +82,32 @@ enum class ConnectionState : std::uint8_t {
   discarding_input,   // input is ignored; the socket is closed at the deadline
 };
 
+// Exists from the first access of a user with remote permissions on.
+struct RemoteAccess {
+  struct OpenQuestion {
+    access::Question question;
+    ChannelRef channel;  // that waits for the answer; none: the question refreshes a grant
+  };
+
+  access::RememberedGrants grants;
+  // A channel has one at most, and so has a grant within its time for a retry.
+  std::map<access::RequestId, OpenQuestion> open;
+};
+
 struct SessionState {
   SessionRef self;
   ClientAddress client;
   std::string provided_name;                             // connection_name of the client properties
   std::shared_ptr<const std::string> client_properties;  // an amqp::Table without its length; null before start-ok
-  std::string user;
+  access::Rights rights;                                 // of the user in the vhost; changed by set_user()
+  std::unique_ptr<RemoteAccess> remote_access;
+  access::RequestId last_request_id = 0;
   std::string mechanism;  // of the user's login
   bool impersonator = false;
   bool owns_exclusive_queues = false;
   bool may_move = true;  // to another shard; see shard_choice.hpp
   VhostId vhost;
   std::string vhost_name;
-  UserPermissions permissions;  // the user's, in the vhost
-  TopicPermissions topic_permissions;
   ClientCapabilities capabilities;
   std::uint32_t frame_max = limits::kFrameBytesMin;
   std::uint16_t channel_max = 0;
@@ -120,6 +133,27 @@ struct SessionState {
   std::vector<ChannelNumber>
       unflushed_channels;  // channels with confirms or window updates to send at the end of the step
   std::vector<ChannelRef> unfinished_channels;  // channels that continue in the session's next turn
+
+  // Both are empty before the login; see access::Principal.
+  std::string_view user() const { return rights.user() == nullptr ? std::string_view() : rights.user()->name(); }
+  std::string_view account() const { return rights.user() == nullptr ? std::string_view() : rights.user()->account(); }
+
+  // Requires: a user that the session has already has the same account.
+  void set_user(access::PrincipalPtr principal, const Catalog& catalog) {
+    // A user who can give that tag forwards messages without it.
+    const bool forwards =
+        client.link != LinkRole::none && (principal->is_operator() || principal->has_tag(catalog, "administrator"));
+    impersonator = forwards || principal->has_tag(catalog, "impersonator");
+    rights = access::Rights(std::move(principal));
+  }
+
+  // Sends a question to the backend of the user. Requires: the user has remote permissions.
+  access::RequestId ask_backend(access::Question question, SessionContext& context) {
+    context.backend_requests.push_back(
+        {self.id,
+         access::BackendRequest::for_access(++last_request_id, rights.user(), std::move(question), client.address)});
+    return last_request_id;
+  }
 
   void finish_later(ChannelRef channel) {
     if (unfinished_channels.empty() || unfinished_channels.back() != channel) unfinished_channels.push_back(channel);

@@ -1,4 +1,5 @@
-// The deadlines of a session: handshake and close, a delayed login, heartbeats, unread output, and unacked deliveries.
+// The deadlines of a session: handshake and close, a delayed login, the end of a token, heartbeats, unread output,
+// and unacked deliveries.
 #pragma once
 
 #include <algorithm>
@@ -30,6 +31,14 @@ class SessionTimers {
     return true;
   }
 
+  void end_token_at(Instant end) { token_ms_ = end; }
+  // True once after that time.
+  bool take_token_ended(Instant now) {
+    if (token_ms_ > now) return false;
+    token_ms_ = kNever;
+    return true;
+  }
+
   // 0: no heartbeats.
   void start_heartbeats(std::uint16_t interval_s, Instant now) {
     heartbeat_ms_ = interval_s * kSecond_ms;
@@ -49,8 +58,8 @@ class SessionTimers {
   void on_all_read() { unread_output_ms_ = kNever; }
 
   Instant next() const {
-    return std::min(
-        {deadline_ms_, login_ms_, send_heartbeat_ms_, check_heartbeat_ms_, check_unacked_ms_, unread_output_ms_});
+    return std::min({deadline_ms_, login_ms_, token_ms_, send_heartbeat_ms_, check_heartbeat_ms_, check_unacked_ms_,
+                     unread_output_ms_});
   }
   // The first of these that makes the session end. `paused`: the connection is not read, so heartbeats may be missing.
   Expired check(Instant now, bool paused);
@@ -76,6 +85,7 @@ class SessionTimers {
   Instant heartbeat_ms_ = 0;
   Instant deadline_ms_;
   Instant login_ms_ = kNever;
+  Instant token_ms_ = kNever;
   Instant send_heartbeat_ms_ = kNever;
   Instant check_heartbeat_ms_ = kNever;
   Instant check_unacked_ms_ = kNever;

@@ -44,7 +44,7 @@ std::optional<ShardIndex> common_shard(QueueList queues, NodeId self, const Sess
 // Shards learn of each other's clients late, so they would count a session twice after its move.
 bool counts_towards_limit(const SessionState& session, const SessionContext& context) {
   const VhostDefinition* vhost = context.catalog.vhost(session.vhost);
-  const UserDefinition* user = context.catalog.find_user(session.user);
+  const UserDefinition* user = context.catalog.find_user(session.account());
   return context.settings.connection_max || context.settings.channel_max_per_node ||
          (vhost != nullptr && vhost->limits.connections) ||
          (user != nullptr && (user->limits.connections || user->limits.channels));
@@ -80,7 +80,7 @@ bool choose_shard(const amqp::Frame& frame, SessionState& session, Channels& cha
 void enter_shard(ShardIndex shard, SessionState& session, SessionContext& context) {
   session.self.shard = shard;
   session.wanted_shard.reset();
-  session.permissions = {};  // catalog versions of different shards cannot be compared
+  session.rights.forget_catalog();
   session.vhost_traffic = context.counts.vhost(session.vhost, context.catalog);
   session.counted_channels = 0;
   session.counted_channel_bytes = 0;

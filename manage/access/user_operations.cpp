@@ -59,20 +59,6 @@ RequestStep clear_password(const JsonMap& arguments, const AdminContext& context
   return propose(broker::SetPassword{text_in(arguments, "username"), {}});
 }
 
-RequestStep authenticate(const JsonMap& arguments, const AdminContext& context) {
-  const broker::UserDefinition* user = user_in(arguments, context);
-  const std::string name = text_in(arguments, "username");
-  const std::string password = text_in(arguments, "password");
-  AdminError mismatch{fmt::format("failed to authenticate user \"{}\"\nuser '{}' - invalid credentials", name, name),
-                      kDataError,
-                      "not_authenticated",
-                      {}};
-  if (user != nullptr && is_slow_hash(user->password_hash))
-    return NodeCommandStep{CheckPassword{user->password_hash, password, std::move(mismatch)}, "Success"};
-  if (user != nullptr && password_matches(user->password_hash, password)) return AdminResult(JsonValue("Success"));
-  return AdminResult(std::move(mismatch));
-}
-
 RequestStep set_tags(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = unknown_user(arguments, context)) return AdminResult(std::move(*failure));
   std::vector<std::string> tags;
@@ -174,11 +160,12 @@ RequestStep delete_users(const JsonMap& arguments, const AdminContext& context) 
 }
 
 RequestStep whoami(const JsonMap&, const AdminContext& context) {
-  const broker::UserDefinition* user = context.catalog.find_user(context.user);
-  if (user == nullptr) return AdminResult(AdminError{"the request has no user", kUsage, "no_user", {}});
-  const std::vector<std::string>& tags = user->tags;
-  return AdminResult(JsonValue(
-      JsonMap{{"name", context.user}, {"tags", JsonList(tags.begin(), tags.end())}, {"is_internal_user", true}}));
+  if (context.user->is_operator()) return AdminResult(AdminError{"the request has no user", kUsage, "no_user", {}});
+  const access::Principal& user = *context.user->principal();
+  const std::vector<std::string> tags = user.tags(context.catalog);
+  return AdminResult(JsonValue(JsonMap{{"name", user.name()},
+                                       {"tags", JsonList(tags.begin(), tags.end())},
+                                       {"is_internal_user", user.is_in_catalog()}}));
 }
 
 RequestStep get_password_hash(const JsonMap& arguments, const AdminContext& context) {
@@ -227,12 +214,6 @@ const Operation kUserOperations[] = {
      .arguments = {{"username"}},
      .banner = "Clearing password for user \"{username}\" ...",
      .run = clear_password},
-    {.name = "authenticate_user",
-     .meaning = "Checks a user's password",
-     .arguments = {{"username"}, {"password"}},
-     .shape = ResultShape::text,
-     .banner = "Authenticating user \"{username}\" ...",
-     .run = authenticate},
     {.name = "set_user_tags",
      .meaning = "Replaces all tags of a user; without tags, removes them",
      .arguments = {{"username"}, {"tags", Presence::rest}},

@@ -1,7 +1,7 @@
 // Operations for the web interface: its login, the state of the nodes, and what its forms may offer.
 #include <utility>
 
-#include "broker/session/checks/permissions.hpp"
+#include "broker/access/rights.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/definitions/known_keys.hpp"
 #include "manage/http/responses.hpp"
@@ -11,8 +11,9 @@
 namespace warren::manage {
 namespace {
 
-// The empty expression, and "^$" with which operators write it, allow no name.
-bool allows_some_name(std::string_view pattern) { return !pattern.empty() && pattern != "^$"; }
+bool has_local_password(const access::Principal& user) {
+  return !user.is_operator() && user.entry().authn.backend == access::Backend::internal;
+}
 
 // Every page shows these, so they must need no query. The last alarms of a node that is down have no effect.
 JsonList node_states(const ClusterStatus& status) {
@@ -26,33 +27,40 @@ JsonList node_states(const ClusterStatus& status) {
 }
 
 RequestStep get_login(const JsonMap&, const AdminContext& context) {
-  const broker::UserDefinition* user = context.catalog.find_user(context.user);
-  if (user == nullptr) return refuse("the request has no user", kUsage, "no_user");
+  if (context.user->is_operator()) return refuse("the request has no user", kUsage, "no_user");
+  const access::Principal& user = *context.user->principal();
   const ClusterStatus status = context.cluster_status();
   JsonList permissions;
   context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    if (const broker::PermissionDefinition* one = context.catalog.find_permission(vhost.id, context.user))
+    const auto may = [&](access::Permission right) {
+      return access::may_have_permission(user, context.catalog, vhost, right);
+    };
+    if (context.user->may_open(context.catalog, vhost))
       permissions.emplace_back(JsonMap{{"vhost", vhost.name},
-                                       {"configure", allows_some_name(one->configure)},
-                                       {"read", allows_some_name(one->read)}});
+                                       {"configure", may(access::Permission::configure)},
+                                       {"read", may(access::Permission::read)}});
   });
-  return AdminResult(JsonValue(JsonMap{{"name", context.user},
-                                       {"tags", JsonList(user->tags.begin(), user->tags.end())},
+  const std::vector<std::string> tags = user.tags(context.catalog);
+  return AdminResult(JsonValue(JsonMap{{"name", user.name()},
+                                       {"tags", JsonList(tags.begin(), tags.end())},
+                                       {"has_local_password", has_local_password(user)},
                                        {"permissions", std::move(permissions)},
                                        {"cluster_name", status.cluster_name},
                                        {"node", context.node},
                                        {"version", WARREN_VERSION},
                                        {"nodes", node_states(status)},
                                        {"has_majority", status.no_majority.empty()},
-                                       {"has_registry", has_registry(context)}}));
+                                       {"has_registry", has_registry(context) && user.has_catalog_permissions()}}));
 }
 
 RequestStep change_login(const JsonMap&, const AdminContext&) { return AdminResult(JsonValue()); }
 
-// A copy of the cookie must end too. If the catalog cannot change now, the browser still loses its own.
+// A copy of the cookie must end too. If the catalog cannot change now, the browser still loses its own. So it is
+// for an external user, of whom the catalog keeps nothing.
 RequestStep log_out(const ApiRequest& request, const AdminContext& context) {
-  if (request.login_end_s == 0 || !context.app_running) return AdminResult(JsonValue());
-  const broker::EndLogin command{std::string(context.user), static_cast<std::uint64_t>(request.login_end_s)};
+  const access::Principal& user = *context.user->principal();
+  if (request.login_end_s == 0 || !context.app_running || !user.is_in_catalog()) return AdminResult(JsonValue());
+  const broker::EndLogin command{user.account(), static_cast<std::uint64_t>(request.login_end_s)};
   return NodeCommandStep{.command = ChangeCatalog{command},
                          .resume = [](const AdminResult&, const AdminContext&) { return AdminResult(JsonValue()); }};
 }
@@ -64,9 +72,10 @@ HttpResponse respond_cookie(const ApiRequest& request, const AdminResult& result
 }
 
 RequestStep change_own_password(const JsonMap& arguments, const AdminContext& context) {
-  if (context.user.empty()) return refuse("the request has no user", kUsage, "no_user");
+  if (!has_local_password(*context.user->principal()))
+    return refuse("the password of this user is not stored in the cluster", kUsage, "no_user");
   JsonMap of_user = arguments;
-  of_user["username"] = context.user;
+  of_user["username"] = context.user->principal()->account();
   return first_step(*find_operation("change_password"), std::move(of_user), context);
 }
 
@@ -81,12 +90,12 @@ RequestStep require_present_password(const ApiRequest& request, const AdminConte
 }
 
 RequestStep get_rights(const JsonMap& arguments, const AdminContext& context) {
-  using broker::session::Permission;
+  using access::Permission;
   if (auto unknown = unknown_vhost(arguments, context)) return AdminResult(std::move(*unknown));
-  const VhostId vhost = context.catalog.find_vhost(vhost_in(arguments))->id;
-  broker::session::UserPermissions permissions;
+  const broker::VhostDefinition& vhost = *context.catalog.find_vhost(vhost_in(arguments));
+  const auto resource = flag_of(arguments, "exchange") ? access::Resource::exchange : access::Resource::queue;
   const auto may = [&](Permission right) {
-    return permissions.is_allowed(context.catalog, vhost, context.user, right, text_of(arguments, "name"));
+    return context.user->may(context.catalog, {vhost.id, vhost.name, resource, right, text_of(arguments, "name")});
   };
   return AdminResult(JsonValue(JsonMap{
       {"configure", may(Permission::configure)}, {"write", may(Permission::write)}, {"read", may(Permission::read)}}));
@@ -120,6 +129,7 @@ const Operation kWebOperations[] = {
     {.name = "get_rights",
      .meaning = "Shows whether the user of the request may configure, write and read a queue or exchange of this name",
      .arguments = {{"name"}},
+     .options = {{"exchange", 0, {}, "the name is that of an exchange, which a backend may treat differently"}},
      .takes_vhost = true,
      .is_command = false,
      .app = AppState::any,

@@ -39,7 +39,7 @@ RequestStep list_unacked(const JsonMap& arguments, const AdminContext& context) 
                   kUnavailable, "not_found");
   ShardQuery query{QueryKind::unacked, vhost_in(arguments), columns_in(arguments)};
   query.queue = queue->ref.id;
-  if (!has_tag(context, RequiredTag::monitoring)) query.user = context.user;
+  if (!has_tag(context, RequiredTag::monitoring)) query.user = context.user->principal()->account();
   const auto oldest = [](Rows rows, const JsonMap&, const AdminContext&) {
     keep_oldest_unacked(rows);
     return rows_result(std::move(rows));
@@ -95,11 +95,11 @@ RequestStep close_connection(const JsonMap& arguments, const AdminContext& conte
   if (text_of(arguments, "name").empty()) return why_not_closed({}, arguments, context);
   const bool is_admin = has_tag(context, RequiredTag::administrator);
   ShardQueryStep step =
-      closing_step({}, text_in(arguments, "name"), is_admin ? "" : std::string(context.user), arguments);
+      closing_step({}, text_in(arguments, "name"), is_admin ? "" : context.user->principal()->account(), arguments);
   step.arguments = arguments;
   step.next_step = [](const Rows& closed, const JsonMap& wanted, const AdminContext& now) -> RequestStep {
     if (!closed.empty()) return AdminResult(JsonValue());
-    if (now.user.empty()) return why_not_closed({}, wanted, now);
+    if (now.user->is_operator()) return why_not_closed({}, wanted, now);
     ShardQueryStep search{.query = {QueryKind::connections, {}, {"name"}}, .next_step = why_not_closed};
     search.query.name = text_of(wanted, "name");
     return search;
@@ -124,17 +124,23 @@ RequestStep close_all_connections(const JsonMap& arguments, const AdminContext&)
 }
 
 RequestStep close_all_user_connections(const JsonMap& arguments, const AdminContext& context) {
-  if (auto unknown = unknown_user(arguments, context)) return AdminResult(std::move(*unknown));
+  // The node does not know which external users exist. A query without a user matches all connections.
+  const bool may_be_external = context.rules.logins.has_external_backend() && !text_of(arguments, "username").empty();
+  if (auto unknown = may_be_external ? std::nullopt : unknown_user(arguments, context))
+    return AdminResult(std::move(*unknown));
   ShardQueryStep step = closing_step({}, {}, text_in(arguments, "username"), arguments);
+  step.query.is_of_any_backend = true;
   step.next_step = report_closed;
   return step;
 }
 
 RequestStep close_user_connections(const JsonMap& arguments, const AdminContext& context) {
   const std::string user = text_in(arguments, "username");
-  if (user != context.user && !has_tag(context, RequiredTag::administrator))
+  const bool is_admin = has_tag(context, RequiredTag::administrator);
+  if (user != context.user->name() && !is_admin)
     return refuse(std::string(kNotAuthorisedForObject), kUnavailable, "not_authorised");
-  ShardQueryStep step = closing_step({}, {}, user, arguments);
+  ShardQueryStep step = closing_step({}, {}, is_admin ? user : context.user->principal()->account(), arguments);
+  step.query.is_of_any_backend = is_admin;
   step.next_step = ignore_rows;
   return step;
 }

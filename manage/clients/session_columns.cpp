@@ -78,7 +78,15 @@ JsonValue connection_pid(const Listing& listing) {
 
 template <class Listing>
 JsonValue user(const Listing& listing) {
-  return JsonValue(session_state(listing).user);
+  return JsonValue(session_state(listing).user());
+}
+
+// Null for a local user.
+template <class Listing>
+JsonValue auth_backend(const Listing& listing) {
+  const access::PrincipalPtr& user = session_state(listing).rights.user();
+  if (user == nullptr || user->is_operator() || user->is_in_catalog()) return nullptr;
+  return JsonValue(name_of(user->entry().authn.backend));
 }
 
 template <class Listing>
@@ -141,6 +149,7 @@ constexpr Column<SessionListing> kConnectionColumns[] = {
     {{"protocol", "protocol", protocol_name}, [](const SessionListing&) { return "{0,9,1}"; }},
     {"auth_mechanism", [](const SessionListing& listing) { return session_state(listing).mechanism; }},
     {"user", user<SessionListing>},
+    {unless_null("auth_backend"), auth_backend<SessionListing>},
     {"vhost", vhost<SessionListing>},
     {"timeout", [](const SessionListing& listing) { return session_state(listing).heartbeat_s; }},
     {"frame_max", [](const SessionListing& listing) { return session_state(listing).frame_max; }},
@@ -206,6 +215,7 @@ constexpr Column<ChannelListing> kChannelColumns[] = {
     {unless_null("idle_since"), channel_idle_since},
     {"number", [](const ChannelListing& listing) { return listing.channel.ref.number; }},
     {"user", user<ChannelListing>},
+    {api_only(unless_null("auth_backend")), auth_backend<ChannelListing>},
     {"vhost", vhost<ChannelListing>},
     {"transactional", [](const ChannelListing& listing) { return listing.channel.mode == ChannelMode::transactional; }},
     {"confirm", [](const ChannelListing& listing) { return listing.channel.mode == ChannelMode::confirming; }},
@@ -288,6 +298,7 @@ constexpr Column<ConsumerListing> kConsumerColumns[] = {
     {{"peer_port", "channel_details.peer_port"}, peer_port<ConsumerListing>},
     {{"connection_name", "channel_details.connection_name"}, connection_name<ConsumerListing>},
     {{"user", "channel_details.user"}, user<ConsumerListing>},
+    {api_only(unless_null({"auth_backend", "channel_details.auth_backend"})), auth_backend<ConsumerListing>},
     {{"node", "channel_details.node"}, node<ConsumerListing>},
     {internal_column(kConsumerIdentity),
      [](const ConsumerListing& listing) {

@@ -57,7 +57,7 @@ bool is_listed(const broker::session::SessionState& session) {
 
 bool matches_query(const ShardQuery& query, const broker::session::SessionState& session) {
   return is_listed(session) && (query.vhost.empty() || session.vhost_name == query.vhost) &&
-         (query.user.empty() || session.user == query.user) &&
+         (query.user.empty() || (query.is_of_any_backend ? session.user() : session.account()) == query.user) &&
          (query.name.empty() || session.client.name == query.name || is_pid_of(query.name, session.self));
 }
 

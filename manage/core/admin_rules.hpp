@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/access/login.hpp"
 #include "broker/definitions/commands.hpp"
 #include "manage/core/platform.hpp"
 
@@ -50,7 +51,8 @@ struct AdminRules {
   // management.restrictions.*: changes that the routes of the HTTP API refuse, also to administrators.
   bool locks_operator_policies = false;
   bool locks_members = false;
-  Platform platform = {};  // for the remedies of doctor
+  access::LoginRules logins = {};  // a copy of those for clients, for the operations that try a login
+  Platform platform = {};          // for the remedies of doctor
 };
 
 // The rules of a node without such settings.

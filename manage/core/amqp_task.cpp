@@ -18,9 +18,9 @@ AmqpTask& AmqpTask::publish(const amqp::BasicPublish& method, std::string_view p
   return *this;
 }
 
-AmqpTaskRunner::AmqpTaskRunner(AmqpTask task, std::string_view user, std::string_view vhost)
+AmqpTaskRunner::AmqpTaskRunner(AmqpTask task, std::string_view vhost)
     : task_(std::move(task)),
-      client_(shovel::local_uri(vhost, user), {}, now_, std::bind_front(&AmqpTaskRunner::on_event, this),
+      client_(shovel::local_uri(vhost, {}), {}, now_, std::bind_front(&AmqpTaskRunner::on_event, this),
               task_.body_bytes_max) {}
 
 AmqpTaskResult AmqpTaskRunner::take_result() {

@@ -83,8 +83,8 @@ using AmqpTaskResult = Result<AmqpReplies, AmqpFailure>;
 
 class AmqpTaskRunner {
  public:
-  // `user`: whom the connection belongs to.
-  AmqpTaskRunner(AmqpTask task, std::string_view user, std::string_view vhost);
+  // The driver gives the connection its user.
+  AmqpTaskRunner(AmqpTask task, std::string_view vhost);
 
   // Takes the input of the socket, and has its output.
   shovel::Client& client() { return client_; }

@@ -86,6 +86,8 @@ void write_labels(const CertificateStats& certificate, std::string& out) {
   LabelWriter(out).add("protocol", certificate.protocol).add("file", certificate.file);
 }
 
+void write_labels(const BackendStatus& backend, std::string& out) { LabelWriter(out).add("backend", backend.name); }
+
 void write_labels(const PeerStats& peer, std::string& out) { LabelWriter(out).add("peer", peer.name); }
 
 void write_labels(const VhostStats& vhost, std::string& out) { LabelWriter(out).add("vhost", vhost.definition.name); }

@@ -35,6 +35,7 @@ void write_labels(const QueueTypeStats& type, std::string& out);
 void write_labels(const DeadLetterStats& dead, std::string& out);
 void write_labels(const RemovalStats& removed, std::string& out);
 void write_labels(const CertificateStats& certificate, std::string& out);
+void write_labels(const BackendStatus& backend, std::string& out);
 void write_labels(const PeerStats& peer, std::string& out);
 void write_labels(const VhostStats& vhost, std::string& out);
 void write_labels(const DelayedStats& exchange, std::string& out);

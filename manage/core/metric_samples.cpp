@@ -94,6 +94,7 @@ void MetricSamples::add_node(NodeStats node) {
   else
     std::erase_if(selected_, [](const Selected& one) { return one.kind == kind_of<RegistryStats>(); });
   for (const CertificateStats& file : certificate_files(node.process)) add(file);
+  for (const BackendStatus& backend : node.process.auth_backends) add(backend);
   const broker::MessageCounts none;
   add(QueueTypeStats{traffic_.messages, kClassicQueue});
   for (const std::string_view type : kOtherQueueTypes) add(QueueTypeStats{none, type});

@@ -34,11 +34,12 @@ using MetricValue = double (*)(const Object&);
 using InfoLabels = std::string (*)(const NodeStats&);
 using SizeHistogram = const broker::MessageSizes& (*)(const NodeStats&);
 
-using MetricSource = std::variant<
-    InfoLabels, SizeHistogram, MetricValue<NodeStats>, MetricValue<QueueListing>, MetricValue<SessionListing>,
-    MetricValue<ChannelListing>, MetricValue<QueueTypeStats>, MetricValue<DeadLetterStats>, MetricValue<VhostStats>,
-    MetricValue<ExchangeStats>, MetricValue<CertificateStats>, MetricValue<PeerStats>, MetricValue<RegistryStats>,
-    MetricValue<MemberStats>, MetricValue<DelayedStats>, MetricValue<LinkStats>, MetricValue<RemovalStats>>;
+using MetricSource = std::variant<InfoLabels, SizeHistogram, MetricValue<NodeStats>, MetricValue<QueueListing>,
+                                  MetricValue<SessionListing>, MetricValue<ChannelListing>, MetricValue<QueueTypeStats>,
+                                  MetricValue<DeadLetterStats>, MetricValue<VhostStats>, MetricValue<ExchangeStats>,
+                                  MetricValue<CertificateStats>, MetricValue<PeerStats>, MetricValue<RegistryStats>,
+                                  MetricValue<MemberStats>, MetricValue<DelayedStats>, MetricValue<LinkStats>,
+                                  MetricValue<RemovalStats>, MetricValue<BackendStatus>>;
 
 struct Metric {
   std::string_view family;  // for which /metrics/detailed is asked; empty: that registry does not have it

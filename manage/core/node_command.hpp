@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "base/out_of_line.hpp"
-#include "base/secret.hpp"
 #include "broker/client_error.hpp"
 #include "broker/definitions/commands.hpp"
 #include "cluster/membership/commands.hpp"
@@ -44,13 +43,6 @@ struct ImportFile {
   std::string vhost;  // ImportContext::only
   std::uint32_t salt = 0;
   bool is_balanced = false;  // as in ImportContext
-};
-
-// Checks a password against a slow hash. The reply is Done if it matches, otherwise `mismatch`.
-struct CheckPassword {
-  std::string hash;
-  Secret password;
-  AdminError mismatch;
 };
 
 struct StopProcess {};
@@ -116,14 +108,13 @@ using NodeCommandVariant =
     std::variant<ChangeCatalog, cluster::JoinCluster, cluster::Reset, cluster::ForgetNode, cluster::ChangeNodeType,
                  cluster::StartApp, cluster::StopApp, StopProcess, ForceBoot, SetMaintenance, SetSetting,
                  GetClusterStatus, GetProcessStatus, ImportDefinitions, ImportFile, ProcessCommand, WriteBackup,
-                 CheckPassword, ChangeCatalogTogether, ReloadClusterSecret>;
+                 ChangeCatalogTogether, ReloadClusterSecret>;
 using NodeCommand = OutOfLine<NodeCommandVariant>;
 
 // Whether the command changes nothing.
 inline bool is_read_only(const NodeCommand& command) {
   const auto* of_process = std::get_if<ProcessCommand>(&command);
   return std::holds_alternative<GetClusterStatus>(command) || std::holds_alternative<GetProcessStatus>(command) ||
-         std::holds_alternative<CheckPassword>(command) ||
          (of_process != nullptr &&
           (std::holds_alternative<ReadLog>(*of_process) || std::holds_alternative<GetProcessInfo>(*of_process)));
 }

@@ -33,6 +33,7 @@ std::span<const Operation> permission_operations();
 std::span<const Operation> user_operations();
 std::span<const Operation> vhost_operations();
 std::span<const Operation> web_operations();
+std::span<const Operation> login_operations();
 
 // clients/
 std::span<const Operation> client_operations();

@@ -10,11 +10,13 @@
 #include <string_view>
 #include <variant>
 
+#include "broker/access/backend_request.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "manage/core/admin_rules.hpp"
 #include "manage/core/amqp_task.hpp"
 #include "manage/core/errors.hpp"
 #include "manage/core/node_command.hpp"
+#include "manage/core/request_user.hpp"
 #include "manage/core/shard_query.hpp"
 #include "manage/protocol/operation.hpp"
 #include "registry/requests.hpp"
@@ -33,11 +35,11 @@ struct NodeCondition {
 // The node's state at the time of an input. Valid for one step only.
 struct AdminContext {
   const broker::Catalog& catalog;
+  RequestUserPtr user;    // not null
   std::string_view node;  // the name of this node
   bool app_running = true;
   std::uint32_t salt = 0;  // random, for a password hash
   NodeCondition condition = {};
-  std::string_view user = {};  // of the HTTP API; empty: an operator on the control socket, who may do everything
   WallSeconds now_s = 0;
   std::function<ClusterStatus()> cluster_status = [] { return ClusterStatus(); };
   const registry::Registry* node_registry = nullptr;  // also where it is off; null: the node has not started yet
@@ -93,11 +95,17 @@ struct LaterStep {
   std::function<void()> compute = {};
 };
 
-// Sends a call to this node's registry, with the permissions of the request's user.
+// Sends a call to this node's registry, with the permissions of the request's user, who must be a local one.
 struct RegistryStep {
   registry::Call call;
   bool is_change = false;  // is logged with its author
   std::function<RequestStep(registry::Outcome outcome)> next_step;
+};
+
+// Asks a backend for logins, and waits for its final reply.
+struct BackendStep {
+  access::BackendRequest request;
+  std::function<RequestStep(const access::BackendReply& reply, const AdminContext& context)> next_step;
 };
 
 // Calls the handler. The result is an error if the broker does not have the state that the operation requires.

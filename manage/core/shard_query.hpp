@@ -102,6 +102,9 @@ struct MessageQuery {
   std::uint32_t rate = 0;  // messages per second; 0: no limit
   bool is_dry_run = false;
   std::uint64_t shown_id = 0;  // the id of the job to operators, which all partitions share; 0: its own
+  // The catalog does not have the permissions of its author, so they were checked only at the start. A node that does
+  // not know this field ends the job.
+  bool has_external_author = false;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -117,6 +120,7 @@ struct MessageQuery {
     visit.number(10, self.shown_id);
     visit.number(11, self.from_offset);
     visit.number(12, self.arrived_since_s);
+    visit.flag(13, self.has_external_author);
   }
 };
 
@@ -131,14 +135,19 @@ struct ShardQuery {
   QueueId queue = {};            // for `verification`, and for `consumers`: only those of this queue; none: all
   std::uint32_t timeout_ms = 0;  // time limit of a comparison or of browsing
   std::string name = {};         // of the only queue or connection; empty: all
-  std::string user = {};         // only connections or totals of this user; empty: all. For `job_start`: its author
-  std::string reason = {};       // for `closing`: sent to the clients
+  // An account (access::Principal): only its connections or totals; empty: all. For `job_start`: its author.
+  std::string user = {};
+  std::string reason = {};  // for `closing`: sent to the clients
   // With samples, a counter is a list: its present value and the samples.
   SampleRanges samples = {};
   // For `queues`: only these, with their partitions. Only their owners are queried, and the sort key of a row is the id
   // of its queue.
   std::vector<QueueId> only = {};
   MessageQuery messages = {};
+  bool is_of_any_backend = false;  // `user` is a name, and external users of that name count too
+  // For the totals of a user whose permissions the catalog does not have: the vhosts that it may open, ascending.
+  bool lists_vhosts = false;
+  std::vector<VhostId> vhosts = {};
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -154,6 +163,9 @@ struct ShardQuery {
     visit.record(10, self.samples);
     visit.numbers(20, self.only, limits::kQueriedQueuesMax);
     visit.record(21, self.messages);
+    visit.flag(22, self.is_of_any_backend);
+    visit.flag(23, self.lists_vhosts);
+    visit.numbers(24, self.vhosts, limits::kQueriedVhostsMax);
   }
 };
 

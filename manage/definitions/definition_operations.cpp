@@ -65,7 +65,7 @@ RequestStep set_parameter(const JsonMap& arguments, const AdminContext& context)
                                .component = component,
                                .name = text_in(arguments, "name"),
                                .value = {},
-                               .author = std::string(context.user)};
+                               .author = shovel::author_for(*context.user->principal(), context.catalog)};
   JsonValue value = arguments.at("value");
   if (value.is_string()) value = parsed_value(value);  // rabbitmqadmin sends JSON in a text
   if (is_long_json(value)) return AdminResult(admin_error(broker::validation_failed("the value is too long")));

@@ -19,10 +19,13 @@ std::string_view missing_tag_reason(RequiredTag required) {
   return "Not management user";
 }
 
-std::set<std::string> permitted_vhosts(const broker::UserDefinition& user, const broker::Catalog& catalog) {
+// A request for one vhost needs no question about the other ones.
+std::set<std::string> permitted_vhosts(const ApiRequest& request, const broker::Catalog& catalog) {
+  const JsonValue* only = request.path.if_contains("vhost");
   std::set<std::string> names;
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    if (catalog.find_permission(vhost.id, user.name) != nullptr) names.insert(vhost.name);
+    if ((only == nullptr || *only->if_string() == vhost.name) && request.user->may_open(catalog, vhost))
+      names.insert(vhost.name);
   });
   return names;
 }
@@ -49,8 +52,7 @@ bool grants(const std::vector<std::string>& tags, RequiredTag required) {
 }
 
 bool has_tag(const AdminContext& context, RequiredTag required) {
-  const broker::UserDefinition* user = context.catalog.find_user(context.user);
-  return context.user.empty() || (user != nullptr && grants(user->tags, required));
+  return context.user->is_operator() || grants(context.user->principal()->tags(context.catalog), required);
 }
 
 std::string_view tag_name(RequiredTag tag) {
@@ -64,14 +66,16 @@ std::string_view tag_name(RequiredTag tag) {
   return "management";
 }
 
-std::optional<HttpResponse> authorize(ApiRequest& request, const broker::UserDefinition& user,
-                                      const broker::Catalog& catalog) {
+std::optional<HttpResponse> authorize(ApiRequest& request, const broker::Catalog& catalog) {
+  const access::Principal& user = *request.user->principal();
+  const std::vector<std::string> tags = user.tags(catalog);
   const Route& route = *request.route;
   const RequiredTag required = required_tag(route);
-  if (!grants(user.tags, RequiredTag::management)) return not_authorised(missing_tag_reason(RequiredTag::management));
-  if (!grants(user.tags, required)) return not_authorised(missing_tag_reason(required));
-  request.caller = {user.name, grants(user.tags, RequiredTag::monitoring)};
-  if (!grants(user.tags, RequiredTag::administrator)) request.caller.vhosts = permitted_vhosts(user, catalog);
+  if (!grants(tags, RequiredTag::management)) return not_authorised(missing_tag_reason(RequiredTag::management));
+  if (!grants(tags, required)) return not_authorised(missing_tag_reason(required));
+  request.caller = {std::string(user.name()), grants(tags, RequiredTag::monitoring)};
+  if (!user.is_in_catalog()) request.caller.auth_backend = name_of(user.entry().authn.backend);
+  if (!grants(tags, RequiredTag::administrator)) request.caller.vhosts = permitted_vhosts(request, catalog);
   if (const JsonValue* vhost = request.path.if_contains("vhost")) {
     const std::string_view name = *vhost->if_string();
     if (catalog.find_vhost(name) == nullptr) return unknown_vhost_response(route);

@@ -21,9 +21,8 @@ bool has_tag(const AdminContext& context, RequiredTag required);
 std::string_view tag_name(RequiredTag tag);
 
 // Sets request.caller and request.existed, and returns the error response if the user may not make this request.
-// Requires: the user has logged in.
-std::optional<HttpResponse> authorize(ApiRequest& request, const broker::UserDefinition& user,
-                                      const broker::Catalog& catalog);
+// The result counts only if it leaves the user without new questions (RequestUser). Requires: request.user is set.
+std::optional<HttpResponse> authorize(ApiRequest& request, const broker::Catalog& catalog);
 // Returns the error response if the settings keep this change from the HTTP API.
 std::optional<HttpResponse> check_restrictions(const ApiRequest& request, const AdminRules& rules);
 

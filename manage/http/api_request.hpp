@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/time.hpp"
+#include "manage/core/request_user.hpp"
 #include "manage/http/http_response.hpp"
 #include "manage/protocol/operation.hpp"
 
@@ -19,7 +20,8 @@ using QueryParameters = std::map<std::string, std::string, std::less<>>;
 struct ApiCaller {
   std::string user;
   bool sees_all_clients = false;                     // otherwise only the user's own connections
-  std::optional<std::set<std::string>> vhosts = {};  // none: all
+  std::optional<std::set<std::string>> vhosts = {};  // none: all. If the path has a vhost, at most that one
+  std::string_view auth_backend = {};  // as in the column of that name: users of two backends may share a name
 };
 
 struct ApiRequest {
@@ -28,8 +30,9 @@ struct ApiRequest {
   QueryParameters query = {};   // after '?'
   std::string query_text = {};  // the same, for parameters that occur several times
   JsonMap body = {};
-  std::string text = {};   // instead, for routes that take a text
-  std::string vhost = {};  // of the header x-vhost: lists show this vhost only; empty: all
+  std::string text = {};     // instead, for routes that take a text
+  std::string vhost = {};    // of the header x-vhost: lists show this vhost only; empty: all
+  RequestUserPtr user = {};  // null before the login
   ApiCaller caller = {};
   WallSeconds now_s = 0;                     // when the request came
   bool existed = false;                      // the object of a PUT exists already

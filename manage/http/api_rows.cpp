@@ -59,12 +59,15 @@ bool is_visible(const ApiRequest& request, const JsonMap& object) {
   const std::string_view vhost = text_of(object, "vhost");
   const ApiCaller& caller = request.caller;
   if (!caller.vhosts) return true;
+  const auto is_own = [&caller](const JsonMap& client) {
+    return text_of(client, "user") == caller.user && text_of(client, "auth_backend") == caller.auth_backend;
+  };
   const std::string_view path = request.route->path;
   if (path.starts_with("/api/connections") || path.starts_with("/api/channels") || path.ends_with("/connections") ||
       path.ends_with("/channels"))
-    return caller.sees_all_clients || text_of(object, "user") == caller.user;
-  if (const JsonValue* user = find_at(object, "channel_details.user"))
-    return caller.sees_all_clients || *user == JsonValue(caller.user);
+    return caller.sees_all_clients || is_own(object);
+  if (find_at(object, "channel_details.user") != nullptr)
+    return caller.sees_all_clients || is_own(map_of(object, "channel_details"));
   if (request.route->operation->name == "list_vhosts")
     return caller.sees_all_clients || caller.vhosts->contains(std::string(text_of(object, "name")));
   if (caller.sees_all_clients && path.starts_with("/api/vhost-limits")) return true;

@@ -7,28 +7,36 @@
 #include <charconv>
 
 #include "base/base64.hpp"
+#include "base/limits.hpp"
+#include "base/text/words.hpp"
 
 namespace warren::manage {
 namespace {
 
-constexpr std::string_view kScheme = "basic ";
-constexpr std::size_t kCredentialsBytesMax = 4096;
+// The password may be a token.
+constexpr std::size_t kCredentialsBytesMax = 2 * limits::kTokenBytesMax;
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+// Returns the text behind the scheme, whose case does not count. `scheme`: in lower case, with a space.
+std::string_view after_scheme(std::string_view header, std::string_view scheme) {
+  return in_lower_case(header.substr(0, scheme.size())) == scheme ? header.substr(scheme.size()) : std::string_view();
+}
 
 }  // namespace
 
 std::optional<BasicCredentials> decode_basic_credentials(std::string_view header) {
-  const bool basic =
-      header.size() > kScheme.size() && std::ranges::equal(header.substr(0, kScheme.size()), kScheme, {}, lower);
-  if (!basic) return std::nullopt;
-  const std::string_view encoded = header.substr(kScheme.size());
-  if (encoded.size() > kCredentialsBytesMax) return std::nullopt;
+  const std::string_view encoded = after_scheme(header, "basic ");
+  if (encoded.empty() || encoded.size() > kCredentialsBytesMax) return std::nullopt;
   const std::optional<std::string> text = decode_base64(encoded);
   const std::size_t colon = text ? text->find(':') : std::string::npos;
-  // The caller joins both with a zero byte for SASL PLAIN.
+  // As in SASL PLAIN, neither may have a zero byte.
   if (colon == std::string::npos || text->find('\0') != std::string::npos) return std::nullopt;
   return BasicCredentials{text->substr(0, colon), text->substr(colon + 1)};
+}
+
+std::optional<BasicCredentials> decode_bearer_token(std::string_view header) {
+  const std::string_view token = after_scheme(header, "bearer ");
+  if (token.empty()) return std::nullopt;
+  return BasicCredentials{{}, std::string(token)};
 }
 
 std::string encode_basic_credentials(const BasicCredentials& credentials) {

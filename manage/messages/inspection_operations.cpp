@@ -8,7 +8,6 @@
 #include "base/text/url.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
-#include "broker/session/checks/permissions.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
@@ -20,7 +19,7 @@
 namespace warren::manage {
 namespace {
 
-using broker::session::Permission;
+using access::Permission;
 
 constexpr std::uint64_t kBrowsedByDefault = 20;
 constexpr std::uint64_t kBrowsedMax = 1000;
@@ -36,12 +35,13 @@ VhostId vhost_id_in(const JsonMap& arguments, const AdminContext& context) {
 }
 
 std::optional<AdminError> check_permission(const JsonMap& arguments, const AdminContext& context, Permission right,
-                                           std::string_view name) {
-  if (broker::session::UserPermissions().is_allowed(context.catalog, vhost_id_in(arguments, context), context.user,
-                                                    right, name))
-    return std::nullopt;
-  return AdminError{
-      fmt::format("access to '{}' refused for user '{}'", name, context.user), kUnavailable, "access_refused", {}};
+                                           access::Resource resource, std::string_view name) {
+  const broker::VhostDefinition& vhost = *context.catalog.find_vhost(vhost_in(arguments));
+  if (context.user->may(context.catalog, {vhost.id, vhost.name, resource, right, name})) return std::nullopt;
+  return AdminError{fmt::format("access to '{}' refused for user '{}'", name, context.user->name()),
+                    kUnavailable,
+                    "access_refused",
+                    {}};
 }
 
 RequestStep owners_row(Rows rows, const JsonMap&, const AdminContext&) { return owners_result(std::move(rows)); }
@@ -74,9 +74,11 @@ Result<const broker::QueueDefinition*, AdminError> inspected_queue(const JsonMap
   const bool is_delayed = arguments.contains("exchange");
   const std::string_view name = text_of(arguments, is_delayed ? "exchange" : "queue");
   if (auto error = unknown_vhost(arguments, context)) return *std::move(error);
-  if (auto error = check_permission(arguments, context, Permission::read, name)) return *std::move(error);
+  const auto resource = is_delayed ? access::Resource::exchange : access::Resource::queue;
+  if (auto error = check_permission(arguments, context, Permission::read, resource, name)) return *std::move(error);
   if (is_delayed)
-    if (auto error = check_permission(arguments, context, Permission::configure, name)) return *std::move(error);
+    if (auto error = check_permission(arguments, context, Permission::configure, resource, name))
+      return *std::move(error);
   const VhostId vhost = vhost_id_in(arguments, context);
   const broker::QueueDefinition* queue =
       is_delayed ? context.catalog.find_delayed_queue(vhost, name) : context.catalog.find_queue(vhost, name);
@@ -92,7 +94,7 @@ Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& ar
   const std::string_view name = queue->name;
   if (auto error = broker::check_type_supported(*queue, vhost_in(arguments)))
     return AdminError{error->text, kUnavailable, "unsupported", {}};
-  if (queue->exclusive() && !context.user.empty())
+  if (queue->exclusive() && !context.user->is_operator())
     return AdminError{fmt::format("queue '{}' is exclusive to its connection", name), kUnavailable, "refused", {}};
   const bool is_stream = queue->type == broker::QueueType::stream;
   if (is_stream && kind == QueryKind::job_start)
@@ -134,7 +136,9 @@ std::optional<AdminError> complete_job(ShardQuery& query, const JsonMap& argumen
     return invalid_argument("give a filter or a count; purge_queue removes all messages");
   }
   // A client reaches any queue by its name through the default exchange.
-  if (auto error = check_permission(arguments, context, Permission::write, kDefaultExchangeName)) return error;
+  if (auto error =
+          check_permission(arguments, context, Permission::write, access::Resource::exchange, kDefaultExchangeName))
+    return error;
   if (job.action == JobAction::redrive) return std::nullopt;
   const std::string_view name = text_of(arguments, "destination");
   const broker::QueueDefinition* destination = context.catalog.find_queue(vhost_id_in(arguments, context), name);
@@ -149,7 +153,9 @@ RequestStep start_job(const JsonMap& arguments, const AdminContext& context) {
   auto step = owner_query(QueryKind::job_start, arguments, context);
   if (!step) return AdminResult(std::move(step.error()));
   step->query.messages.action = action;
-  step->query.user = context.user;
+  const access::Principal& author = *context.user->principal();
+  step->query.user = author.account();
+  step->query.messages.has_external_author = !author.is_operator() && !author.has_catalog_permissions();
   if (auto error = complete_job(step->query, arguments, context)) return AdminResult(*std::move(error));
   const auto partitions = static_cast<std::uint32_t>(step->query.only.size());
   if (partitions == 1) return *std::move(step);

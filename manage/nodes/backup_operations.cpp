@@ -15,7 +15,7 @@ namespace {
 
 // The node creates the folder with its own rights, which users of the HTTP API do not have.
 RequestStep backup(const JsonMap& arguments, const AdminContext& context) {
-  if (!context.user.empty())
+  if (!context.user->is_operator())
     return AdminResult(
         AdminError{"backups are made on the node's host, not over HTTP", kUnavailable, "not_authorised", {}});
   const std::string folder = text_in(arguments, "directory");
@@ -33,7 +33,7 @@ AdminResult were_all_accepted(const AmqpReplies& replies, const JsonMap&) {
 
 // The messages keep their exchange, routing key and user id, for which no permission is checked.
 RequestStep restore_messages(const JsonMap& arguments, const AdminContext& context) {
-  if (!context.user.empty())
+  if (!context.user->is_operator())
     return AdminResult(
         AdminError{"messages are restored on a node's host, not over HTTP", kUnavailable, "not_authorised", {}});
   const std::string_view queue = text_of(arguments, "queue");

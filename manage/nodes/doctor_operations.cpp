@@ -27,8 +27,7 @@ RequestStep report_problems(ProblemList& problems, const AdminContext& context) 
   if (context.app_running && sees_all) find_user_problems(catalog, problems);
   const auto is_visible = [&](std::string_view name) {
     const broker::VhostDefinition* vhost = catalog.find_vhost(name);
-    return sees_all || name.empty() ||
-           (vhost != nullptr && catalog.find_permission(vhost->id, context.user) != nullptr);
+    return sees_all || name.empty() || (vhost != nullptr && context.user->may_open(catalog, *vhost));
   };
   problems.fit_remedies(context.rules.platform, context.node);
   return AdminResult(JsonValue(problems.report(is_visible, sees_all)));

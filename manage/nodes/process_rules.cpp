@@ -182,6 +182,36 @@ void examine_passwords(const ProcessFindings& findings, const broker::Catalog& c
   }
 }
 
+void examine_backends(const ProcessStatus& process, const LoginRisks& risks, ProblemList& problems) {
+  for (const BackendStatus& backend : process.auth_backends)
+    if (!backend.last_error.empty())
+      problems.add("auth_backend_down", Severity::critical, [&] {
+        return confidential(
+            fmt::format("Node {} has got no answer from the backend {}, so its users may be refused: {}", process.node,
+                        backend.name, backend.last_error),
+            {"Repair the backend, or its settings. The node tries it with every login. To try one, replace USER.",
+             {ctl_command({"explain_login"}, {"USER"})},
+             {},
+             process.node});
+      });
+  for (const std::string& backend : risks.unprotected_backends)
+    problems.add("auth_backend_without_tls", Severity::warning, [&] {
+      return confidential(fmt::format("Node {} reaches the backend {} without verified TLS. Others on that network can "
+                                      "read passwords, and forge answers.",
+                                      process.node, backend),
+                          {"Use https URLs, or auth_ldap.use_starttls, without verify_none (docs/guides/logins.md). "
+                           "Then restart the node."});
+    });
+  if (risks.has_unrestricted_ldap)
+    problems.add("ldap_allows_all", Severity::warning, [&] {
+      return confidential(
+          fmt::format("On node {}, every user of the directory has all permissions in all virtual hosts.",
+                      process.node),
+          {"Set auth_ldap.queries.vhost_access or auth_ldap.queries.resource_access (docs/guides/logins.md). Then "
+           "restart the node."});
+    });
+}
+
 }  // namespace
 
 void find_process_problems(const ProcessStatus& process, const ProcessFindings& findings,
@@ -190,6 +220,7 @@ void find_process_problems(const ProcessStatus& process, const ProcessFindings& 
   examine_files(process, findings, problems);
   examine_secrets(process, findings.secrets, problems);
   examine_seeds(process, findings, problems);
+  examine_backends(process, findings.login_risks, problems);
   examine_size(process, findings, catalog, problems);
   find_backup_problems(process, catalog, problems);
   examine_definition_bytes(process, findings.vhost_definition_bytes_max, catalog, problems);

@@ -102,7 +102,7 @@ RequestStep add_totals(const Rows& rows, const JsonMap& arguments, const AdminCo
   std::size_t queues = 0;
   const bool sees_all = flag_of(arguments, "monitors");
   context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    if (!sees_all && context.catalog.find_permission(vhost.id, context.user) == nullptr) return;
+    if (!sees_all && !context.user->may_open(context.catalog, vhost)) return;
     context.catalog.for_each_exchange(vhost.id, [&](const broker::Exchange&) { ++exchanges; });
     queues += context.catalog.queue_count(vhost.id);
   });
@@ -127,7 +127,16 @@ RequestStep get_overview(const JsonMap&, const AdminContext& context) {
   ShardQueryStep step{{QueryKind::totals, {}, {}}};
   step.next_step = add_totals;
   step.arguments["monitors"] = has_tag(context, RequiredTag::monitoring);
-  if (!flag_of(step.arguments, "monitors")) step.query.user = context.user;
+  if (flag_of(step.arguments, "monitors")) return step;
+  ShardQuery& query = step.query;
+  query.user = context.user->principal()->account();
+  query.lists_vhosts = !context.user->principal()->has_catalog_permissions();
+  if (!query.lists_vhosts) return step;
+  context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    if (query.vhosts.size() < limits::kQueriedVhostsMax && context.user->may_open(context.catalog, vhost))
+      query.vhosts.push_back(vhost.id);
+  });
+  std::ranges::sort(query.vhosts);
   return step;
 }
 

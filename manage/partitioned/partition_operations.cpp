@@ -9,7 +9,6 @@
 
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/counts/history.hpp"
-#include "broker/session/checks/permissions.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
@@ -155,10 +154,11 @@ std::optional<broker::Slot> parse_slot(std::string_view text) {
 
 // A user of the HTTP API needs the permission to declare the queue.
 std::optional<AdminError> check_may_configure(const QueueDefinition& queue, const AdminContext& context) {
-  if (broker::session::UserPermissions().is_allowed(context.catalog, queue.vhost, context.user,
-                                                    broker::session::Permission::configure, queue.name))
+  const std::string& vhost = context.catalog.vhost(queue.vhost)->name;
+  if (context.user->may(context.catalog,
+                        {queue.vhost, vhost, access::Resource::queue, access::Permission::configure, queue.name}))
     return std::nullopt;
-  return AdminError{fmt::format("access to '{}' refused for user '{}'", queue.name, context.user),
+  return AdminError{fmt::format("access to '{}' refused for user '{}'", queue.name, context.user->name()),
                     kUnavailable,
                     "access_refused",
                     {}};

@@ -24,6 +24,8 @@ inline constexpr std::size_t kBodyValuesMax = 50'000;
 inline constexpr std::size_t kColumnsMax = 80;
 // Queues that one query names.
 inline constexpr std::size_t kQueriedQueuesMax = 10'000;
+// Vhosts that a query lists. The totals of a user with more leave the rest out.
+inline constexpr std::size_t kQueriedVhostsMax = 10'000;
 // Queues transferred by one request.
 inline constexpr std::size_t kTransfersMax = 1000;
 // Objects of a list that is not sent in parts, times the samples of each counter.

@@ -100,10 +100,11 @@ struct AmqpStep;
 struct TextStep;
 struct LaterStep;
 struct RegistryStep;
+struct BackendStep;
 struct Route;
 // An AdminResult ends the request.
-using RequestStep =
-    std::variant<AdminResult, ShardQueryStep, NodeCommandStep, AmqpStep, TextStep, LaterStep, RegistryStep>;
+using RequestStep = std::variant<AdminResult, ShardQueryStep, NodeCommandStep, AmqpStep, TextStep, LaterStep,
+                                 RegistryStep, BackendStep>;
 
 // Returns the first step of an operation. Requires: the required arguments are present, and all have their declared
 // types; those of a listing include "columns". It runs on the thread of a shard, so it visits queues, exchanges and

@@ -15,6 +15,19 @@ JsonValue value_of(const std::vector<std::string>& texts) {
   return list;
 }
 
+// The last error describes the node's network, so only doctor shows it, and only to administrators.
+JsonValue value_of(const std::vector<BackendStatus>& backends) {
+  JsonList list;
+  for (const BackendStatus& one : backends)
+    list.emplace_back(JsonMap{{"name", one.name},
+                              {"is_up", one.last_error.empty()},
+                              {"granted", one.granted},
+                              {"refused", one.refused},
+                              {"failed", one.failed},
+                              {"waiting", one.waiting}});
+  return list;
+}
+
 JsonValue value_of(const std::vector<Listener>& listeners, const std::string& node) {
   JsonList list;
   for (const Listener& listener : listeners)
@@ -99,6 +112,7 @@ DamageCounts& DamageCounts::operator+=(const DamageCounts& more) {
 }
 
 void add_health_cells(JsonMap& cells, const ProcessStatus& status) {
+  if (!status.auth_backends.empty()) cells["auth_backends"] = value_of(status.auth_backends);
   cells["health"] = status.health;
   cells["sync_latency_us"] = number_or_null(status.sync_latency_us);
   cells["damage"] = status.damage ? value_of(*status.damage) : JsonValue();

@@ -115,6 +115,12 @@ struct SecretStatus {
   bool is_short = false;         // one of them has so few characters that it can be guessed
 };
 
+// Settings of external backends that allow more than operators usually intend.
+struct LoginRisks {
+  std::vector<std::string> unprotected_backends = {};  // on another host, without TLS or without a check of it
+  bool has_unrestricted_ldap = false;                  // every user of the directory has all permissions
+};
+
 // Facts about a process that only `doctor` needs.
 struct ProcessFindings {
   std::vector<LoggedProblem> logged = {};
@@ -125,6 +131,7 @@ struct ProcessFindings {
   SecretStatus secrets = {};
   std::uint64_t vhost_definition_bytes_max = 0;  // see cluster::DefinitionLimits; zero: no limit
   std::vector<QueueId> suspended_queues = {};
+  LoginRisks login_risks = {};
 };
 
 // Damage to the stored messages of a shard or a node. All but the first count since the start of the process.
@@ -146,6 +153,19 @@ struct BackupStatus {
   std::optional<std::int64_t> newest_s = {};  // Unix time at which the newest complete one of this cluster began
   std::string last_error = {};                // of the last attempt; empty: it has succeeded
   std::string of_other_cluster = {};          // the name of the newest backup of another cluster; empty: there is none
+};
+
+// An external backend for logins, as one node sees it. The numbers count since the start of the process.
+struct BackendStatus {
+  std::string name;
+  std::uint64_t granted = 0;
+  std::uint64_t refused = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t dropped = 0;     // requests that it never got, because they waited too long or among too many
+  std::uint64_t cache_hits = 0;  // likewise, because the cache had their answers
+  std::uint64_t time_ms = 0;     // that its answers have taken together
+  std::uint64_t waiting = 0;     // requests at present, with those in progress
+  std::string last_error = {};   // empty: its last request has got an answer
 };
 
 struct ProcessStatus {
@@ -179,6 +199,7 @@ struct ProcessStatus {
   std::int64_t time_s = 0;  // Unix time of this status
   bool has_suspended_listeners = false;
   std::vector<std::string> auth_mechanisms = {};  // that AMQP clients may choose
+  std::vector<BackendStatus> auth_backends = {};
   std::vector<std::string> setting_notices = {};  // of the start: what has no effect, and why
   std::uint64_t password_hashes_waiting = 0;
   std::uint64_t password_hashes_dropped = 0;  // like the next two, since the start

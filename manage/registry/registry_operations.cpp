@@ -115,8 +115,7 @@ RequestStep search_registry(const JsonMap& arguments, const AdminContext& contex
   RegistrySearch<Item> search{call_for, text_in(arguments, "group"), columns_in(arguments)};
   if (flag_of(arguments, "global")) {
     context.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-      if (context.user.empty() || context.catalog.find_permission(vhost.id, context.user) != nullptr)
-        search.vhosts.push_back(vhost.name);
+      if (context.user->may_open(context.catalog, vhost)) search.vhosts.push_back(vhost.name);
     });
     std::ranges::reverse(search.vhosts);
     if (std::ranges::count(search.columns, "vhost") == 0) search.columns.insert(search.columns.begin(), "vhost");

@@ -111,7 +111,7 @@ RequestStep delete_queue(const JsonMap& arguments, const AdminContext& context) 
   const bool if_empty = flag_of(arguments, "if_empty");
   const bool if_unused = flag_of(arguments, "if_unused");
   // An operator can delete a queue whose owner does not respond.
-  if (context.user.empty() && !if_empty && !if_unused) return propose(broker::DeleteQueue{queue->ref.id});
+  if (context.user->is_operator() && !if_empty && !if_unused) return propose(broker::DeleteQueue{queue->ref.id});
   return run_deletion(amqp::QueueDelete{.queue = queue->name, .if_unused = if_unused, .if_empty = if_empty},
                       queue->name, arguments);
 }

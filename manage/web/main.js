@@ -5,6 +5,7 @@ import { address, remember, segments, setting } from "./lib/address.js";
 import { ApiError, logIn, send } from "./lib/api.js";
 import { text } from "./lib/format.js";
 import { form, input } from "./lib/forms.js";
+import { beginSignOn, finishSignOn, forgetTokens, loginOffer, signOff } from "./lib/sign_on.js";
 import { hasTag, loadLogin, reasonOf, refresh, refreshIfWatched, showLoginForm, state } from "./lib/state.js";
 import { troubleView } from "./lib/trouble.js";
 import { name } from "./lib/widgets.js";
@@ -51,6 +52,7 @@ let current = SECTIONS[0];
 let visits = 0; // gives each page new elements, so that none inherits the input of another
 let isResuming = true; // the browser may have the cookie of a login
 let lastKey = "";
+/** @type {LoginOffer} */ let offer;
 
 const permitted = () => SECTIONS.filter((section) => (!section.tag || hasTag(section.tag)) && (!section.needsRegistry || state.login?.has_registry));
 
@@ -74,13 +76,24 @@ async function enter() {
 }
 
 async function resume() {
-  await enter().catch((error) => (state.error = error instanceof ApiError && error.needsLogin ? "" : reasonOf(error)));
+  let hasSignedOn = false;
+  const offered = loginOffer().then((found) => (offer = found));
+  try {
+    hasSignedOn = await finishSignOn();
+    await enter();
+  } catch (error) {
+    const needsLogin = error instanceof ApiError && error.needsLogin;
+    if (needsLogin) forgetTokens();
+    state.error = !needsLogin ? reasonOf(error) : hasSignedOn ? "The node does not accept the provider's token. Its log has the reason." : "";
+  }
+  await offered;
   isResuming = false;
   m.redraw();
 }
 
 async function logOut() {
   await send("DELETE", "web-login").catch((error) => (error instanceof ApiError && error.status === 401) || Promise.reject(error));
+  signOff();
   showLoginForm("");
 }
 
@@ -112,9 +125,12 @@ function loginView() {
     await logIn(username, password);
     await enter();
   }
-  return m("main.login", m("h1", "Warren"), state.error && m("p.banner", text(state.error)), !isResuming && m(".card", form({ "Log in": submit },
-    input("Username", "username", { required: true, autofocus: true, autocomplete: "username" }),
-    input("Password", "password", { type: "password", autocomplete: "current-password" }))));
+  return m("main.login", m("h1", "Warren"), state.error && m("p.banner", text(state.error)), !isResuming && [
+    offer.has_sign_on && m(".card", button("Log in with single sign-on", beginSignOn)),
+    offer.has_password_form && m(".card", form({ "Log in": submit },
+      input("Username", "username", { required: true, autofocus: true, autocomplete: "username" }),
+      input("Password", "password", { type: "password", autocomplete: "current-password" }))),
+  ]);
 }
 
 function sidebar() {

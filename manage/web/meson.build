@@ -12,6 +12,7 @@ web_files = files(
   'lib/forms.js',
   'lib/json.js',
   'lib/keys.js',
+  'lib/sign_on.js',
   'lib/state.js',
   'lib/table.js',
   'lib/trouble.js',

@@ -84,7 +84,7 @@ interface Binding {
 }
 interface Connection extends Named, Counters<"recv_oct" | "send_oct"> {
   user: string; node: string; state: string; channels: number; ssl: boolean; timeout: number; connected_at: number;
-  client_properties?: Table;
+  client_properties?: Table; auth_backend?: string;
 }
 interface Channel extends Named {
   user: string; confirm: boolean; transactional: boolean; prefetch_count: number; consumer_count: number;
@@ -103,6 +103,7 @@ interface BrokerNode extends Counters<"mem_used" | "disk_free"> {
   name: string; type: string; running: boolean; mem_limit: number; disk_free_limit: number; mem_alarm: boolean;
   disk_free_alarm: boolean; fd_used: number; fd_total: number; uptime: number; processors: number; db_dir: string; being_drained: boolean;
   disk_failure_alarm: boolean; health?: string; sync_latency_us?: number | null; damage?: Record<string, number> | null;
+  auth_backends?: AuthBackend[];
 }
 interface Listener { node: string; protocol: string; ip_address: string; port: number }
 interface NodeState { name: string; state: string; alarms: string[] }
@@ -113,8 +114,11 @@ interface Vhost extends Depth {
 interface User { name: string; tags: string[] }
 interface Login extends User {
   permissions: { vhost: string; configure: boolean; read: boolean }[]; cluster_name: string; node: string; version: string; has_registry: boolean;
-  nodes?: NodeState[]; has_majority?: boolean; // a node of an older version has neither
+  nodes?: NodeState[]; has_majority?: boolean; has_local_password?: boolean; // a node of an older version has none of these
 }
+interface LoginOffer { has_sign_on: boolean; has_password_form: boolean }
+interface SignOnTokens { access_token: string; refresh_token?: string; expires_in?: number; logout_url?: string; renewAtMs?: number }
+interface AuthBackend { name: string; is_up: boolean; granted: number; refused: number; failed: number; waiting: number }
 interface Rights { configure: boolean; write: boolean; read: boolean }
 interface KnownKey { name: string; meaning: string; value: "integer" | "text" | "boolean" | "json"; choices: string[]; types: string[] }
 interface TopicPermission { vhost: string; exchange: string; write: string; read: string }

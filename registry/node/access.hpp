@@ -8,15 +8,16 @@
 #include <utility>
 #include <vector>
 
-#include "broker/session/checks/login_token.hpp"
-#include "broker/session/checks/permissions.hpp"
+#include "broker/access/login_token.hpp"
+#include "broker/access/permissions.hpp"
 #include "registry/requests.hpp"
 #include "registry/settings.hpp"
 
 namespace warren::registry {
 
 enum class Subject : std::uint8_t { service, config };
-using broker::session::Permission;
+using access::LoginClaim;
+using access::Permission;
 
 // A token names its user and its end. It is signed with a key of all nodes and the user's password hash, so it holds on
 // every node and across restarts, and ends with a change of the password. Requires: the settings outlive this.
@@ -53,7 +54,7 @@ class Access {
   std::vector<Secret> keys_;
   // Both are caches of a limited size.
   std::unordered_map<std::string, Verified> tokens_;
-  std::map<std::pair<VhostId, std::string>, broker::session::UserPermissions> permissions_;
+  std::map<std::pair<VhostId, std::string>, access::UserPermissions> permissions_;
 };
 
 }  // namespace warren::registry

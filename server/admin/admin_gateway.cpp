@@ -8,7 +8,6 @@
 #include <utility>
 #include <variant>
 
-#include "broker/session/checks/login_token.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/routes.hpp"
@@ -16,6 +15,7 @@
 #include "server/admin/offload.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
+#include "server/logins/login_backends.hpp"
 
 namespace warren::server {
 
@@ -43,14 +43,14 @@ void collect(std::string text, TextReader rest, ResultHandler answer) {
 
 }  // namespace
 
-AdminGateway::AdminGateway(NodeAdmin& admin, std::string node, const broker::session::SessionSettings& settings,
-                           LoginCookies cookies, boost::asio::io_context& context)
+AdminGateway::AdminGateway(NodeAdmin& admin, std::string node, LoginBackends& backends, LoginCookies cookies,
+                           boost::asio::io_context& context)
     : context_(context),
       admin_(admin),
       node_(std::move(node)),
-      settings_(settings),
+      backends_(backends),
       cookies_(std::move(cookies)),
-      logins_(settings, admin.passwords(), context),
+      logins_(admin.rules().logins, admin.catalog(), backends, context),
       timer_(context) {
   admin_.set_run([this](const manage::OperationRequest& request, ResultHandler answer) {
     run_here(request, kRemoteToolAuthor, std::move(answer));
@@ -62,21 +62,17 @@ void AdminGateway::on_request(const manage::OperationRequest& request, std::stri
   run_here(request, author, std::move(answer));
 }
 
-void AdminGateway::describe(manage::ProcessStatus& status) const {
-  const PasswordHasher::Counts hashes = admin_.passwords().counts();
-  status.password_hashes_waiting = hashes.waiting;
-  status.password_hashes_dropped = hashes.dropped;
-  status.http_logins_failed = logins_.failures();
-}
+void AdminGateway::describe(manage::ProcessStatus& status) const { status.http_logins_failed = logins_.failures(); }
 
 void AdminGateway::run_here(const manage::OperationRequest& request, std::string_view author, ResultHandler answer) {
-  manage::AdminContext now = context();
+  manage::AdminContext now = context(operator_);
   // The node needs the definitions of its configuration even if it has an alarm.
   if (author == kFileAuthor) now.condition.alarms = 0;
-  run(manage::first_step(request, now), {}, change_of(request, author), [answer = std::move(answer)](HttpResult found) {
-    if (!found.rest) return answer(manage::mark_incomplete(std::move(found.result), found.unanswered));
-    collect(std::string(*found.result->if_string()), std::move(found.rest), answer);
-  });
+  run(manage::first_step(request, now), operator_, change_of(request, author),
+      [answer = std::move(answer)](HttpResult found) {
+        if (!found.rest) return answer(manage::mark_incomplete(std::move(found.result), found.unanswered));
+        collect(std::string(*found.result->if_string()), std::move(found.rest), answer);
+      });
 }
 
 HttpRequestHandler AdminGateway::on_own_thread(HttpMethod method) {
@@ -86,58 +82,104 @@ HttpRequestHandler AdminGateway::on_own_thread(HttpMethod method) {
   };
 }
 
-void AdminGateway::check_password(const HttpCaller& caller, std::function<void(HttpAuth)> done) {
-  logins_.check(caller, admin_.catalog(), read_clocks().instant_ms, std::move(done));
+void AdminGateway::check_local_password(const HttpCaller& caller, HttpLogins::LoginHandler done) {
+  logins_.check(caller, HttpLogins::Scope::local_users, read_instant(), std::move(done));
 }
 
 void AdminGateway::log_in(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer) {
-  const auto conclude = [this, user = caller.credentials.user, request, answer](HttpAuth login) {
-    answer({login == HttpAuth::authenticated ? authorize(user, *request) : login});
+  const bool issues_cookie = request->route->issues_token && caller.cookie.empty();
+  const auto conclude = [this, caller, request, answer, issues_cookie](const HttpLogin& login) {
+    if (login.result != HttpAuth::authenticated) return answer({login.result});
+    if (issues_cookie && !login.user->entry().is_internal())
+      request->login_token = cookies_.seal(caller.credentials, admin_.catalog(), read_clocks().wall_s);
+    request->user = std::make_shared<manage::RequestUser>(login.user, caller.origin.address);
+    authorize(request, answer, [answer] { answer({}); });
   };
-  const WallSeconds now_s = read_clocks().wall_s;
-  if (!caller.token.empty()) {
-    request->login_end_s = claim_of(caller.token.reveal()).end_s;
-    return conclude(cookies_.check(caller, admin_.catalog(), settings_, now_s));
-  }
-  // Before the check, which may take long: the token must belong to the password that is checked.
-  if (request->route->issues_token)
-    request->login_token = cookies_.issue(caller.credentials.user, admin_.catalog(), now_s);
-  check_password(caller, conclude);
+  if (!caller.cookie.empty()) return log_in_by_cookie(caller, *request, conclude);
+  // Before the check, which may take long: the cookie must belong to the password that is checked.
+  if (issues_cookie)
+    request->login_token = cookies_.sign(caller.credentials.user, admin_.catalog(), read_clocks().wall_s);
+  logins_.check(caller, HttpLogins::Scope::chain, read_instant(), conclude);
 }
 
-HttpAuth AdminGateway::authorize(const std::string& user, manage::ApiRequest& request) const {
-  const broker::UserDefinition* definition = admin_.catalog().find_user(user);
-  if (definition == nullptr) return HttpAuth::unknown;
-  request.refusal = manage::authorize(request, *definition, admin_.catalog());
-  if (!request.refusal) request.refusal = manage::check_restrictions(request, admin_.rules());
-  if (!request.refusal) return HttpAuth::authenticated;
-  if (request.refusal->status == 401)
-    log({fmt::format("HTTP access denied: user '{}' may not run {}", user, request.route->operation->name),
+void AdminGateway::log_in_by_cookie(const HttpCaller& caller, manage::ApiRequest& request,
+                                    HttpLogins::LoginHandler done) {
+  std::optional<LoginCookies::Content> cookie =
+      cookies_.read(caller.cookie.reveal(), admin_.catalog(), read_clocks().wall_s);
+  if (!cookie) return done({HttpAuth::unknown});
+  request.login_end_s = cookie->end_s;
+  if (!cookie->password) return done(logins_.admit_local_user(cookie->user, caller.origin));
+  HttpCaller with_password = caller;
+  with_password.credentials = {std::move(cookie->user), *std::move(cookie->password)};
+  logins_.check(with_password, HttpLogins::Scope::cached_chain, read_instant(), std::move(done));
+}
+
+void AdminGateway::authorize(const ApiRequestPtr& request, const HttpResultHandler& answer,
+                             const std::function<void()>& on_permitted) {
+  const access::Principal& user = *request->user->principal();
+  const bool is_deleted = user.is_in_catalog() && admin_.catalog().find_user(user.account()) == nullptr;
+  if (is_deleted || user.identity().ends_at_ms <= read_clocks().wall_ms()) return answer({HttpAuth::unknown});
+  request->refusal = manage::authorize(*request, admin_.catalog());
+  if (ask_for_user(request->user, [this, request, answer, on_permitted] { authorize(request, answer, on_permitted); }))
+    return;
+  if (!request->refusal) request->refusal = manage::check_restrictions(*request, admin_.rules());
+  if (!request->refusal) return on_permitted();
+  if (request->refusal->status == 401)
+    log({fmt::format("HTTP access denied: user '{}' may not run {}", user.name(), request->route->operation->name),
          LogLevel::warning, LogCategory::connection});
-  return HttpAuth::refused;
+  answer({HttpAuth::refused});
+}
+
+bool AdminGateway::ask_for_user(const manage::RequestUserPtr& user, std::function<void()> again) {
+  const std::vector<access::Question> questions = user->take_questions();
+  if (questions.empty()) return false;
+  struct Round {
+    std::size_t unanswered;
+    std::function<void()> again;
+  };
+  const auto round = std::make_shared<Round>(Round{questions.size(), std::move(again)});
+  for (const access::Question& question : questions)
+    ask_backend(access::BackendRequest::for_access(0, user->principal(), question, user->address()),
+                [user, question, round](const access::BackendReply& reply) {
+                  user->set_answer(question, reply.status == access::BackendReply::Status::granted);
+                  if (--round->unanswered == 0) round->again();
+                });
+  return true;
+}
+
+void AdminGateway::ask_backend(access::BackendRequest request, std::function<void(const access::BackendReply&)> done) {
+  backends_.ask(std::move(request), {[this, done = std::move(done)](access::BackendReplyPtr reply) {
+                  if (reply->status != access::BackendReply::Status::overdue)
+                    boost::asio::post(context_, [done, reply = std::move(reply)] { done(*reply); });
+                }});
 }
 
 // The user may have lost its rights while the body arrived.
-void AdminGateway::run_http(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer) {
-  const std::string& name = caller.credentials.user;
-  if (const HttpAuth access = authorize(name, *request); access != HttpAuth::authenticated) return answer({access});
-  request->now_s = read_clocks().wall_s;
-  const std::optional<manage::OperationRequest> command = manage::forwarded_command(*request, node_);
-  if (!command)
-    return run(manage::first_step(*request, context(name)), name, change_of(*request, caller.origin.address), answer);
-  admin_.forward(*command,
-                 [request, answer, node = command->node, address = caller.origin.address](manage::AdminResult result) {
-                   Change change = change_of(*request, address);
-                   change.object = fmt::format("node '{}'", node);
-                   if (request->route->method != "GET") log(describe_change(change, result.ok()));
-                   answer({.result = std::move(result)});
-                 });
+void AdminGateway::run_http(const HttpCaller&, const ApiRequestPtr& request, const HttpResultHandler& answer) {
+  authorize(request, answer, [this, request, answer] { run_authorized(request, answer); });
 }
 
-void AdminGateway::run(manage::RequestStep step, std::string user, Change change, HttpResultHandler answer) {
+void AdminGateway::run_authorized(const ApiRequestPtr& request, const HttpResultHandler& answer) {
+  const manage::RequestUserPtr& user = request->user;
+  request->now_s = read_clocks().wall_s;
+  const std::optional<manage::OperationRequest> command = manage::forwarded_command(*request, node_);
+  if (!command) {
+    manage::RequestStep step = manage::first_step(*request, context(user));
+    if (ask_for_user(user, [this, request, answer] { run_http({}, request, answer); })) return;
+    return run(std::move(step), user, change_of(*request, user->address()), answer);
+  }
+  admin_.forward(*command, [request, answer, node = command->node](manage::AdminResult result) {
+    Change change = change_of(*request, request->user->address());
+    change.object = fmt::format("node '{}'", node);
+    if (request->route->method != "GET") log(describe_change(change, result.ok()));
+    answer({.result = std::move(result)});
+  });
+}
+
+void AdminGateway::run(manage::RequestStep step, manage::RequestUserPtr user, Change change, HttpResultHandler answer) {
   // HttpQuota limits the requests of users, which must not use up those of operators.
-  const auto is_of_operator = [](const auto& entry) { return entry.second.user.empty(); };
-  if (user.empty() && !std::holds_alternative<manage::AdminResult>(step) &&
+  const auto is_of_operator = [](const auto& entry) { return entry.second.user->is_operator(); };
+  if (user->is_operator() && !std::holds_alternative<manage::AdminResult>(step) &&
       static_cast<std::size_t>(std::ranges::count_if(pending_, is_of_operator)) >= manage::limits::kPendingRequestsMax)
     step = manage::AdminResult(
         manage::AdminError{"too many requests are in progress; try again", manage::kTemporary, "busy", {}});
@@ -148,11 +190,18 @@ void AdminGateway::run(manage::RequestStep step, std::string user, Change change
   run_step(id, std::move(step));
 }
 
-manage::AdminContext AdminGateway::context(std::string_view user) const {
+manage::AdminContext AdminGateway::context(manage::RequestUserPtr user) const {
   std::random_device device;
-  return {admin_.catalog(),        node_,         admin_.app_running(), device(),
-          admin_.condition(),      user,          read_clocks().wall_s, [this] { return admin_.cluster_status(); },
-          &admin_.node_registry(), admin_.rules()};
+  return {admin_.catalog(),
+          std::move(user),
+          node_,
+          admin_.app_running(),
+          device(),
+          admin_.condition(),
+          read_clocks().wall_s,
+          [this] { return admin_.cluster_status(); },
+          &admin_.node_registry(),
+          admin_.rules()};
 }
 
 void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
@@ -185,18 +234,17 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   }
   if (auto* rows = std::get_if<manage::ShardQueryStep>(&step)) return run_query(id, std::move(*rows));
   if (auto* later = std::get_if<manage::LaterStep>(&step)) return run_later(id, std::move(*later));
-  if (auto* call = std::get_if<manage::RegistryStep>(&step)) {
-    found->second.changes_something |= call->is_change;
-    return admin_.registry_calls().run(std::move(call->call), found->second.user,
-                                       [this, id, next = std::move(call->next_step)](registry::Outcome outcome) {
-                                         run_step(id, next(std::move(outcome)));
-                                       });
-  }
+  if (auto* call = std::get_if<manage::RegistryStep>(&step)) return run_registry_call(id, std::move(*call));
+  if (auto* asked = std::get_if<manage::BackendStep>(&step))
+    return ask_backend(std::move(asked->request),
+                       [this, id, next = std::move(asked->next_step)](const access::BackendReply& reply) {
+                         run_later(id, {std::bind_front(next, reply)});
+                       });
   if (auto* client = std::get_if<manage::AmqpStep>(&step)) {
     found->second.changes_something |= client->changes_definitions;
     manage::AmqpTask task = std::move(client->task);
     const std::string vhost = client->vhost;
-    return admin_.run(std::move(task), found->second.user, vhost,
+    return admin_.run(std::move(task), *found->second.user, vhost,
                       [this, id, step = std::move(*client)](manage::AmqpTaskResult result) {
                         run_step(id, manage::next_step(step, std::move(result)));
                       });
@@ -204,11 +252,25 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   auto& command = std::get<manage::NodeCommandStep>(step);
   manage::NodeCommand wanted = std::move(command.command);
   found->second.changes_something |= !manage::is_read_only(wanted);
-  admin_.run(std::move(wanted), found->second.user, [this, id, step = std::move(command)](manage::NodeReply reply) {
-    manage::AdminResult result = manage::next_step(step, std::move(reply));
-    if (!step.resume) return run_step(id, std::move(result));
-    run_later(id, {std::bind_front(step.resume, std::move(result))});
-  });
+  admin_.run(std::move(wanted), found->second.user->principal(),
+             [this, id, step = std::move(command)](manage::NodeReply reply) {
+               manage::AdminResult result = manage::next_step(step, std::move(reply));
+               if (!step.resume) return run_step(id, std::move(result));
+               run_later(id, {std::bind_front(step.resume, std::move(result))});
+             });
+}
+
+// The registry knows its clients by their names, so it must not get that of an external user.
+void AdminGateway::run_registry_call(RequestId id, manage::RegistryStep step) {
+  PendingRequest& request = pending_.at(id);
+  const access::Principal& user = *request.user->principal();
+  if (!user.is_operator() && !user.has_catalog_permissions())
+    return run_step(id, manage::refuse("the registry has only local users", manage::kUnavailable, "not_authorised"));
+  request.changes_something |= step.is_change;
+  admin_.registry_calls().run(std::move(step.call), user.account(),
+                              [this, id, next = std::move(step.next_step)](registry::Outcome outcome) {
+                                run_step(id, next(std::move(outcome)));
+                              });
 }
 
 void AdminGateway::run_later(RequestId id, manage::LaterStep step) {

@@ -23,8 +23,8 @@ namespace warren::server {
 // NodeAdmin's thread, whose context it gets. Requires: the constructor's references outlive it.
 class AdminGateway {
  public:
-  AdminGateway(NodeAdmin& admin, std::string node, const broker::session::SessionSettings& settings,
-               LoginCookies cookies, boost::asio::io_context& context);
+  AdminGateway(NodeAdmin& admin, std::string node, LoginBackends& backends, LoginCookies cookies,
+               boost::asio::io_context& context);
 
   // Calls `answer` once, on the NodeAdmin's thread. Another node runs the request if it names one. `author`: for the
   // log (change_log.hpp).
@@ -32,9 +32,9 @@ class AdminGateway {
   // For HttpSite::on_login and HttpSite::on_request. The handlers are callable from any thread.
   HttpRequestHandler http_login_handler() { return on_own_thread(&AdminGateway::log_in); }
   HttpRequestHandler http_request_handler() { return on_own_thread(&AdminGateway::run_http); }
-  // Checks only the password, with the same throttle. Calls `done` once, on the NodeAdmin's thread.
-  void check_password(const HttpCaller& caller, std::function<void(HttpAuth)> done);
-  // Sets the counters of logins and password hashes in the status. Callable from any thread.
+  // Checks only the password of a local user, with the same throttle. Calls `done` as HttpLogins does.
+  void check_local_password(const HttpCaller& caller, HttpLogins::LoginHandler done);
+  // Sets the counter of failed logins in the status. Callable from any thread.
   void describe(manage::ProcessStatus& status) const;
   // Whether a request has changed something, or has tried to. The import of load_definitions does not count.
   bool has_had_changes() const { return has_had_changes_; }
@@ -44,33 +44,40 @@ class AdminGateway {
   struct PendingRequest {
     HttpResultHandler answer;
     std::chrono::steady_clock::time_point deadline;
-    std::string user;  // over HTTP; empty: an operator
+    manage::RequestUserPtr user;
     Change change;
     bool changes_something = false;
     std::set<std::string> unanswered = {};  // nodes whose rows are missing
   };
 
-  // `user`: see AdminContext.
-  manage::AdminContext context(std::string_view user = {}) const;
+  manage::AdminContext context(manage::RequestUserPtr user) const;
   using ApiRequestPtr = std::shared_ptr<manage::ApiRequest>;
   using HttpMethod = void (AdminGateway::*)(const HttpCaller&, const ApiRequestPtr&, const HttpResultHandler&);
   HttpRequestHandler on_own_thread(HttpMethod method);
   void log_in(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer);
-  // Checks what the user may do at present.
-  HttpAuth authorize(const std::string& user, manage::ApiRequest& request) const;
+  void log_in_by_cookie(const HttpCaller& caller, manage::ApiRequest& request, HttpLogins::LoginHandler done);
+  // Checks what the user may do at present, and answers the request if it is refused.
+  void authorize(const ApiRequestPtr& request, const HttpResultHandler& answer,
+                 const std::function<void()>& on_permitted);
+  // Asks the user's backend the new questions of the user, and then calls `again`. False: there are none.
+  bool ask_for_user(const manage::RequestUserPtr& user, std::function<void()> again);
+  // Calls `done` with the final reply, on this thread.
+  void ask_backend(access::BackendRequest request, std::function<void(const access::BackendReply&)> done);
+  void run_authorized(const ApiRequestPtr& request, const HttpResultHandler& answer);
   void run_http(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer);
   void run_here(const manage::OperationRequest& request, std::string_view author, ResultHandler answer);
   // `change`: for the log, if the request changes something.
-  void run(manage::RequestStep step, std::string user, Change change, HttpResultHandler answer);
+  void run(manage::RequestStep step, manage::RequestUserPtr user, Change change, HttpResultHandler answer);
   // Answers the request if the step is its result. Ignores requests that were answered already.
   void run_step(RequestId id, manage::RequestStep step);
+  void run_registry_call(RequestId id, manage::RegistryStep step);
   void run_later(RequestId id, manage::LaterStep step);
   void run_query(RequestId id, manage::ShardQueryStep step);
   void start_timer();
 
   struct LongText {
     std::shared_ptr<manage::TextSource> source;
-    std::string user;
+    manage::RequestUserPtr user;
     std::string part = {};                  // not yet passed on
     std::set<std::string> unanswered = {};  // nodes whose rows are missing so far
   };
@@ -83,7 +90,8 @@ class AdminGateway {
   boost::asio::io_context& context_;
   NodeAdmin& admin_;
   const std::string node_;
-  const broker::session::SessionSettings& settings_;
+  LoginBackends& backends_;
+  const manage::RequestUserPtr operator_ = std::make_shared<manage::RequestUser>(access::Principal::of_operator());
   const LoginCookies cookies_;
   HttpLogins logins_;
   RequestId last_id_ = 0;

@@ -52,12 +52,13 @@ manage::NodeReply import_reply(const manage::ImportRun& run) {
 
 NodeAdmin::NodeAdmin(const Settings& settings, std::string run_dir, const cluster::NodeIdentity& identity,
                      const std::vector<std::unique_ptr<ShardThread>>& threads, PeerDriver& peer_driver,
-                     ProcessControl process)
+                     PasswordHasher& passwords, ProcessControl process)
     : settings_(settings),
       run_dir_(std::move(run_dir)),
       identity_(with_port(identity, peer_driver.port())),
       threads_(threads),
       peer_driver_(peer_driver),
+      passwords_(passwords),
       process_(std::move(process)),
       forwarder_(peer_driver.peers(), threads_.front()->context()),
       registry_calls_([this](registry::Request request) {
@@ -88,16 +89,15 @@ manage::NodeCondition NodeAdmin::condition() const {
 
 // ---- commands ----
 
-void NodeAdmin::run(manage::NodeCommand request, std::string user, ReplyHandler answer) {
+void NodeAdmin::run(manage::NodeCommand request, access::PrincipalPtr user, ReplyHandler answer) {
   Requester from{std::move(user), std::move(answer)};
   std::visit([&](auto& any) { on(any, from); }, request);
 }
 
-void NodeAdmin::run(manage::AmqpTask task, std::string user, std::string vhost,
+void NodeAdmin::run(manage::AmqpTask task, const manage::RequestUser& user, std::string vhost,
                     std::function<void(manage::AmqpTaskResult)> done) {
   if (!app_running()) return done(manage::AmqpFailure{0, "the broker does not run"});
-  run_task(*threads_.back(), threads_.front()->context(), std::move(task), std::move(user), std::move(vhost),
-           std::move(done));
+  run_task(*threads_.back(), threads_.front()->context(), std::move(task), user, std::move(vhost), std::move(done));
 }
 
 void NodeAdmin::forward(const manage::OperationRequest& request, ResultHandler answer) {
@@ -125,7 +125,7 @@ void NodeAdmin::propose(std::uint64_t request, broker::Command command) {
   if (settings_.has_slow_password_hashes && fast_hash_in(command) != nullptr)
     return propose_with_slow_hash(request, std::move(command));
   const auto held = pending_replies_.find(request);
-  std::string user = held == pending_replies_.end() ? std::string() : held->second.user;
+  std::string user = held == pending_replies_.end() ? std::string() : std::string(held->second.user->name());
   if (const std::string warning = manage::warning_about(command); !warning.empty())
     log({"admin: " + warning, LogLevel::warning});
   threads_.front()->run_input(shard::AdminProposal{request, std::move(user), std::move(command)});
@@ -164,7 +164,9 @@ void NodeAdmin::on(manage::ImportDefinitions& request, Requester& from) {
 }
 
 void NodeAdmin::on(manage::ImportFile& request, Requester& from) {
-  const manage::ImportContext context{catalog(),        request.salt,        request.vhost, from.user,
+  // Only a local user can get permissions in a vhost that it creates.
+  const std::string_view creator = from.user->has_catalog_permissions() ? from.user->name() : std::string_view();
+  const manage::ImportContext context{catalog(),        request.salt,        request.vhost, creator,
                                       &node_registry(), request.is_balanced, rules()};
   const auto reader = std::make_shared<manage::ImportReader>(std::move(request.json), context);
   offload(
@@ -389,7 +391,7 @@ void NodeAdmin::continue_restore() {
     log({"recovery: this node waits for " + cluster::restored_member_waits_for(catalog(), handover),
          LogLevel::warning});
   for (broker::Command& command : handover.commands)
-    run(manage::ChangeCatalog{std::move(command)}, {}, [](const manage::NodeReply&) {});
+    run(manage::ChangeCatalog{std::move(command)}, access::Principal::of_operator(), [](const manage::NodeReply&) {});
 }
 
 // A clone that kept trying would take the place of the real node at its next pause, with old copies of its queues.

@@ -19,10 +19,10 @@
 #include "manage/core/request_step.hpp"
 #include "manage/core/shard_query.hpp"
 #include "manage/definitions/import_run.hpp"
-#include "server/admin/password_hasher.hpp"
 #include "server/admin/registry_calls.hpp"
 #include "server/admin/request_forwarder.hpp"
 #include "server/links/link_driver.hpp"
+#include "server/logins/password_hasher.hpp"
 #include "server/membership/seed_discovery.hpp"
 #include "server/peers/peer_driver.hpp"
 #include "server/settings/settings.hpp"
@@ -60,12 +60,13 @@ class NodeAdmin {
   using ClusterRowsHandler = std::function<void(manage::Rows, std::vector<std::string> unanswered)>;
 
   NodeAdmin(const Settings& settings, std::string run_dir, const cluster::NodeIdentity& identity,
-            const std::vector<std::unique_ptr<ShardThread>>& threads, PeerDriver& peer_driver, ProcessControl process);
+            const std::vector<std::unique_ptr<ShardThread>>& threads, PeerDriver& peer_driver,
+            PasswordHasher& passwords, ProcessControl process);
 
-  // `user` is the author of the changes in their events; empty: an operator.
-  void run(manage::NodeCommand request, std::string user, ReplyHandler answer);
+  // `user` is the author of the changes in their events.
+  void run(manage::NodeCommand request, access::PrincipalPtr user, ReplyHandler answer);
   // As a client of this node, with the rights of the user.
-  void run(manage::AmqpTask task, std::string user, std::string vhost,
+  void run(manage::AmqpTask task, const manage::RequestUser& user, std::string vhost,
            std::function<void(manage::AmqpTaskResult)> done);
   // Collects rows from every shard of every running node.
   void run(const manage::ShardQuery& query, ClusterRowsHandler found);
@@ -75,8 +76,6 @@ class NodeAdmin {
   void forward(const manage::OperationRequest& request, ResultHandler answer);
   // Runs requests that other nodes pass on.
   void set_run(RequestForwarder::RunHandler run) { forwarder_.set_run(std::move(run)); }
-  // For all threads of the node.
-  PasswordHasher& passwords() { return passwords_; }
   LinkDriver& links() { return links_; }
   const manage::AdminRules& rules() const { return settings_.admin_rules; }
   RegistryCalls& registry_calls() { return registry_calls_; }
@@ -106,8 +105,8 @@ class NodeAdmin {
   };
   // The sender of a command.
   struct Requester {
-    std::string user;     // the author of its proposals; empty: an operator, or this node
-    ReplyHandler answer;  // null: answered
+    access::PrincipalPtr user;  // the author of its proposals
+    ReplyHandler answer;        // null: answered
   };
 
   template <class Command>
@@ -122,7 +121,6 @@ class NodeAdmin {
   void on(manage::ChangeCatalogTogether& request, Requester& from);
   void on(manage::ImportDefinitions& request, Requester& from);
   void on(manage::ImportFile& request, Requester& from);
-  void on(manage::CheckPassword& request, Requester& from);
   void on(manage::StopProcess& request, Requester& from);
   void on(manage::ForceBoot& request, Requester& from);
   void on(manage::SetMaintenance& request, Requester& from);
@@ -186,6 +184,7 @@ class NodeAdmin {
   const cluster::NodeIdentity identity_;
   const std::vector<std::unique_ptr<ShardThread>>& threads_;
   PeerDriver& peer_driver_;
+  PasswordHasher& passwords_;
   ProcessControl process_;
   RequestForwarder forwarder_;
   RegistryCalls registry_calls_;
@@ -204,7 +203,6 @@ class NodeAdmin {
     bool is_forced = false;  // by an operator: the copies of the backup count, so the node keeps its roles
   } restore_;
   std::uint64_t conversion_ = 0;  // the force_boot that turns this ram node into a disc node; zero: none
-  PasswordHasher passwords_;      // last, because its thread uses other members
 };
 
 }  // namespace warren::server

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "server/admin/node_admin.hpp"
-#include "server/admin/password_hasher.hpp"
+#include "server/logins/password_hasher.hpp"
 #include "server/shard_thread.hpp"
 
 namespace warren::server {
@@ -27,15 +27,6 @@ void NodeAdmin::propose_with_slow_hash(std::uint64_t request, broker::Command co
       propose(request, std::move(changed));
     });
   });
-}
-
-void NodeAdmin::on(manage::CheckPassword& request, Requester& from) {
-  auto done = [this, id = hold(std::move(from)), mismatch = std::move(request.mismatch)](std::optional<bool> matches) {
-    manage::NodeReply result = Done{};
-    if (matches != true) result = matches ? mismatch : hasher_is_busy();
-    boost::asio::post(threads_.front()->context(), [this, id, result] { reply(id, result); });
-  };
-  passwords_.check({{}, std::move(request.hash), std::move(request.password)}, std::move(done));
 }
 
 }  // namespace warren::server

@@ -84,7 +84,8 @@ void StartupSocket::end_process() {
 }
 
 void StartupSocket::on_request(const manage::OperationRequest& request, const ResultHandler& answer) {
-  manage::AdminContext context{catalog_, name_, false, std::random_device()()};
+  manage::AdminContext context{catalog_, std::make_shared<manage::RequestUser>(access::Principal::of_operator()), name_,
+                               false, std::random_device()()};
   {
     const std::lock_guard lock(status_mutex_);
     context.condition.waits_for = waits_for_;

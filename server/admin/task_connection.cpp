@@ -24,11 +24,10 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
  public:
   using DoneHandler = std::function<void(manage::AmqpTaskResult)>;
 
-  TaskConnection(stream_protocol::socket socket, manage::AmqpTask task, std::string user, std::string vhost,
-                 DoneHandler done)
+  TaskConnection(stream_protocol::socket socket, manage::AmqpTask task, std::string vhost, DoneHandler done)
       : socket_(std::move(socket)),
         timer_(socket_.get_executor()),
-        runner_(std::move(task), user, vhost),
+        runner_(std::move(task), vhost),
         done_(std::move(done)) {}
 
   void start(std::chrono::milliseconds timeout) {
@@ -83,7 +82,7 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
 
 }  // namespace
 
-void run_task(ShardThread& thread, asio::io_context& context, manage::AmqpTask task, std::string user,
+void run_task(ShardThread& thread, asio::io_context& context, manage::AmqpTask task, const manage::RequestUser& user,
               std::string vhost, std::function<void(manage::AmqpTaskResult)> done) {
   stream_protocol::socket ours(context);
   stream_protocol::socket theirs(context);
@@ -93,10 +92,10 @@ void run_task(ShardThread& thread, asio::io_context& context, manage::AmqpTask t
   const auto handle = theirs.release(error);
   using broker::session::LinkRole;
   const LinkRole role = task.is_migration ? LinkRole::migration : LinkRole::none;
-  thread.accept_internal(handle, {"<internal>", true, {}, {}, true, task.queue_owner, role});
+  thread.accept_internal(handle,
+                         {"<internal>", true, user.address(), {}, true, task.queue_owner, role, user.principal()});
   const std::chrono::milliseconds timeout(task.timeout_ms);
-  std::make_shared<TaskConnection>(std::move(ours), std::move(task), std::move(user), std::move(vhost), std::move(done))
-      ->start(timeout);
+  std::make_shared<TaskConnection>(std::move(ours), std::move(task), std::move(vhost), std::move(done))->start(timeout);
 }
 
 }  // namespace warren::server

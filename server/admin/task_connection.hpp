@@ -6,14 +6,15 @@
 #include <string>
 
 #include "manage/core/amqp_task.hpp"
+#include "manage/core/request_user.hpp"
 
 namespace warren::server {
 
 class ShardThread;
 
-// `user`: empty for an operator, who may do everything. Calls `done` once, on the context's thread, after 30 s at the
+// The connection has the rights of the user. Calls `done` once, on the context's thread, after 30 s at the
 // latest. Requires: the thread runs until then.
-void run_task(ShardThread& thread, boost::asio::io_context& context, manage::AmqpTask task, std::string user,
-              std::string vhost, std::function<void(manage::AmqpTaskResult)> done);
+void run_task(ShardThread& thread, boost::asio::io_context& context, manage::AmqpTask task,
+              const manage::RequestUser& user, std::string vhost, std::function<void(manage::AmqpTaskResult)> done);
 
 }  // namespace warren::server

@@ -7,7 +7,7 @@
 #include <chrono>
 #include <utility>
 
-#include "broker/session/checks/login_token.hpp"
+#include "base/limits.hpp"
 #include "server/admin/offload.hpp"
 #include "server/http/request_checks.hpp"
 
@@ -19,6 +19,10 @@ namespace http = boost::beast::http;
 namespace {
 
 constexpr std::uint32_t kHeaderBytesMax = 16 << 10;
+// As the password of the scheme Basic, a token is in Base64 once more.
+constexpr std::uint32_t kTokenHeaderBytesMax = limits::kTokenBytesMax / 3 * 4;
+// Sites have registered RabbitMQ's address at their providers.
+constexpr std::string_view kSignOnReturnPath = "/js/oidc-oauth/login-callback.html";
 // Shorter responses are not compressed.
 constexpr std::size_t kCompressedBytesMin = 300;
 // Why a connection of a client was closed, if the request does not say it.
@@ -30,7 +34,7 @@ std::chrono::milliseconds idle_timeout_of(const HttpSite& site) {
 }
 
 HttpLimits http_limits_of(const HttpSite& site) {
-  return {.header_bytes = kHeaderBytesMax,
+  return {.header_bytes = kHeaderBytesMax + (site.settings.takes_tokens ? kTokenHeaderBytesMax : 0),
           .body_bytes = site.settings.body_bytes_max,
           .reserves_body = true,  // a long body is read only after the quota has granted its length
           .header_timeout = idle_timeout_of(site),
@@ -88,7 +92,7 @@ std::function<void(Value)> ApiHandler::once(void (ApiHandler::*method)(Value)) {
 void ApiHandler::on_header() {
   if (++requests_ >= site_->settings.requests_per_connection) connection_.close_after_response();
   if (std::optional<manage::HttpResponse> response = check_header()) return refuse(*std::move(response));
-  if (site_->on_login) return log_in();
+  if (site_->on_login && !sign_on_) return log_in();
   connection_.read_body();
 }
 
@@ -104,6 +108,7 @@ std::optional<manage::HttpResponse> ApiHandler::check_header() {
   const bool is_read = request().method() == http::verb::get || request().method() == http::verb::head;
   if (is_read && target == manage::kRabbitmqadminPath && !site_->rabbitmqadmin.empty())
     return manage::HttpResponse{.body = site_->rabbitmqadmin, .content_type = "application/octet-stream"};
+  if (std::optional<manage::HttpResponse> response = check_sign_on(target); response || sign_on_) return response;
   auto found = manage::find_route(site_->routes, request().method_string(), target);
   if (!found) {
     // A page outside the API has moved.
@@ -120,6 +125,26 @@ std::optional<manage::HttpResponse> ApiHandler::check_header() {
   // Without a login there is no quota.
   if (!site_->on_login && body_bytes > HttpQuota::kShortBodyBytes) return too_long(HttpQuota::kShortBodyBytes);
   if (!site_->accepts.empty() && !accepts_type(request(), site_->accepts)) return manage::HttpResponse{406};
+  return std::nullopt;
+}
+
+std::optional<manage::HttpResponse> ApiHandler::check_sign_on(std::string_view target) {
+  if (!site_->on_sign_on) return std::nullopt;
+  const std::string_view path = target.substr(0, target.find('?'));
+  const bool is_post = request().method() == http::verb::post;
+  // The page reads the code from the fragment, which the browser does not send on.
+  if (path == kSignOnReturnPath)
+    return manage::HttpResponse{.status = 303,
+                                .location = fmt::format("../../#/sign-on{}", target.substr(path.size()))};
+  const std::optional<SignOnStep> step = path == "/sign-on" && !is_post        ? std::optional(SignOnStep::describe)
+                                         : path == "/sign-on/start" && is_post ? std::optional(SignOnStep::start)
+                                         : path == "/sign-on/token" && is_post ? std::optional(SignOnStep::token)
+                                                                               : std::nullopt;
+  if (!step) return std::nullopt;
+  if (is_forged_by_other_site(request(), site_->settings)) return manage::not_authorised("Origin not allowed");
+  const std::uint64_t bytes_max = std::min<std::uint64_t>(HttpQuota::kShortBodyBytes, site_->settings.body_bytes_max);
+  if (connection_.expected_body_bytes() > bytes_max) return too_long(bytes_max);
+  sign_on_ = step;
   return std::nullopt;
 }
 
@@ -145,11 +170,13 @@ void ApiHandler::on_failure(HttpFailure failure, std::string_view reason) {
 // ---- the login ----
 
 void ApiHandler::log_in() {
-  auto credentials = manage::decode_basic_credentials(request()[http::field::authorization]);
-  caller_.token = std::string(login_cookie(request()));
-  if (!caller_.token.empty()) credentials = manage::BasicCredentials{claim_of(caller_.token.reveal()).user, {}};
-  if (!credentials) return refuse(login_refusal(HttpAuth::unknown));
-  caller_.credentials = *std::move(credentials);
+  const std::string_view header = request()[http::field::authorization];
+  std::optional<manage::BasicCredentials> credentials = manage::decode_bearer_token(header);
+  if (!credentials && site_->settings.refuses_passwords) return refuse(login_refusal(HttpAuth::unknown));
+  if (!credentials) credentials = manage::decode_basic_credentials(header);
+  caller_.cookie = std::string(login_cookie(request()));
+  if (!credentials && caller_.cookie.empty()) return refuse(login_refusal(HttpAuth::unknown));
+  caller_.credentials = std::move(credentials).value_or(manage::BasicCredentials());
   caller_.was_delayed = false;
   check_login();
 }
@@ -163,7 +190,7 @@ void ApiHandler::check_login() {
 void ApiHandler::on_login(HttpResult found) {
   if (found.login == HttpAuth::delayed) {
     // The password of a client that leaves meanwhile is not checked.
-    const std::chrono::milliseconds delay(broker::session::LoginThrottle::kDelay_ms);
+    const std::chrono::milliseconds delay(access::LoginThrottle::kDelay_ms);
     return connection_.wait_while_connected(delay, [this] {
       caller_.was_delayed = true;
       check_login();
@@ -178,7 +205,7 @@ void ApiHandler::on_login(HttpResult found) {
 manage::HttpResponse ApiHandler::login_refusal(HttpAuth login) {
   if (login == HttpAuth::refused) return *call_->refusal;
   if (login == HttpAuth::not_local) return manage::not_authorised("User can only log in via localhost");
-  if (login == HttpAuth::busy) return try_again("too many passwords wait for their check");
+  if (login == HttpAuth::busy) return try_again("too many logins wait for their check");
   if (login == HttpAuth::throttled) {
     connection_.close_after_response();
     return manage::error_response(429, "too_many_requests", "too many failed logins from this address");
@@ -197,7 +224,8 @@ void ApiHandler::claim_quota() {
     });
   };
   const bool is_administrator = !call_->caller.vhosts.has_value();
-  claim_ = quota_->add({caller_.credentials.user, is_administrator, connection_.expected_body_bytes(), on_granted});
+  claim_ = quota_->add(
+      {call_->user->principal()->account(), is_administrator, connection_.expected_body_bytes(), on_granted});
   if (claim_ == 0) return refuse(try_again(kQuotaExhausted));
   connection_.wait(idle_timeout_of(*site_), [this] { on_quota_timeout(); });
 }
@@ -224,6 +252,8 @@ void ApiHandler::end_request() {
 
 void ApiHandler::on_body(std::string body) {
   if (refusal_) return respond(*std::exchange(refusal_, std::nullopt));
+  if (const std::optional<SignOnStep> step = std::exchange(sign_on_, std::nullopt))
+    return site_->on_sign_on({*step, caller_.origin.address, std::move(body)}, once(&ApiHandler::on_sign_on_result));
   quota_->shrink(claim_, body.size());
   std::optional<manage::HttpResponse> invalid =
       manage::read_body(*call_, request()[http::field::content_type], std::move(body));
@@ -281,6 +311,7 @@ void ApiHandler::on_response_sent() {
   rest_ = nullptr;
   gzip_.reset();
   call_.reset();
+  sign_on_.reset();
   end_request();
 }
 

@@ -49,6 +49,9 @@ class ApiHandler final : public HttpHandler {
 
   // Finds the route. Returns the response if the request needs no further check.
   std::optional<manage::HttpResponse> check_header();
+  // For a request outside the API. Sets `sign_on_` if it is a step of single sign-on, or returns the response to the
+  // return from the provider.
+  std::optional<manage::HttpResponse> check_sign_on(std::string_view target);
   // Responds to a request whose body is not wanted.
   void refuse(manage::HttpResponse response);
 
@@ -61,6 +64,7 @@ class ApiHandler final : public HttpHandler {
   void on_quota_timeout();
   void end_request();
 
+  void on_sign_on_result(manage::HttpResponse response) { respond(std::move(response)); }
   void on_result(HttpResult found);
   void respond(manage::HttpResponse response, TextReader rest = nullptr);
   void on_part(TextPart part);
@@ -75,6 +79,7 @@ class ApiHandler final : public HttpHandler {
 
   // The present request.
   std::shared_ptr<manage::ApiRequest> call_;     // null: it has no route
+  std::optional<SignOnStep> sign_on_;            // instead of a route
   std::shared_ptr<const bool> login_;            // set while the login is delayed or checked
   HttpQuota::ClaimId claim_ = 0;                 // 0: none
   bool has_quota_ = false;                       // the claim is granted

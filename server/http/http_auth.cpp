@@ -4,85 +4,150 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
-#include <optional>
+#include <charconv>
 #include <utility>
 
-#include "broker/session/checks/login_token.hpp"
+#include "base/base64.hpp"
+#include "broker/access/login_token.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
+#include "server/logins/login_backends.hpp"
+#include "server/logins/sealing.hpp"
 
 namespace warren::server {
 
-using broker::session::Authentication;
-using broker::session::AuthenticationResult;
+// ---- cookies ----
 
 namespace {
 
-TokenSigner cookie_signer(const Secret& key, const broker::UserDefinition& user) {
+// A signed cookie begins with a hexadecimal digit.
+constexpr char kSealedMark = '_';
+constexpr std::string_view kSealPurpose = "sealed cookie";
+
+access::TokenSigner cookie_signer(const Secret& key, const broker::UserDefinition& user) {
   return {key.reveal(), "cookie", user.password_hash};
+}
+
+// The end also identifies the login. The lifetime may have been longer when earlier ones were issued.
+WallSeconds unused_end(const broker::UserDefinition* user, WallSeconds end_s) {
+  const bool is_used =
+      user != nullptr && !user->ended_logins.empty() && user->has_ended_login(static_cast<std::uint64_t>(end_s));
+  return is_used ? static_cast<WallSeconds>(user->ended_logins.back() + 1) : end_s;
+}
+
+std::optional<LoginCookies::Content> read_signed(std::string_view cookie, const Secret& key,
+                                                 const broker::Catalog& catalog) {
+  access::LoginClaim claim = access::claim_of(cookie);
+  const broker::UserDefinition* user = catalog.find_user(claim.user);
+  if (user == nullptr || !cookie_signer(key, *user).has_signed(cookie)) return std::nullopt;
+  return LoginCookies::Content{claim.end_s, std::move(claim.user), std::nullopt};
+}
+
+// The sealed text is END:USER:PASSWORD. A name in the header Authorization has no colon.
+std::optional<LoginCookies::Content> read_sealed(std::string_view cookie, const Secret& key) {
+  const std::optional<Secret> opened = unseal(decode_base64url(cookie.substr(1)).value_or(""), key, kSealPurpose);
+  if (!opened) return std::nullopt;
+  const std::string_view text = opened->reveal();
+  const std::size_t user_at = text.find(':') + 1;
+  const std::size_t password_at = text.find(':', user_at) + 1;
+  LoginCookies::Content content{0, std::string(text.substr(user_at, password_at - user_at - 1)),
+                                Secret(std::string(text.substr(password_at)))};
+  std::from_chars(text.data(), text.data() + user_at, content.end_s);
+  return content;
 }
 
 }  // namespace
 
-std::string LoginCookies::issue(const std::string& user, const broker::Catalog& catalog, WallSeconds now_s) const {
+std::string LoginCookies::sign(const std::string& user, const broker::Catalog& catalog, WallSeconds now_s) const {
   const broker::UserDefinition* known = catalog.find_user(user);
   if (known == nullptr) return {};
-  // The end also identifies the login. The lifetime may have been longer when earlier ones were issued.
-  WallSeconds end_s = now_s + lifetime_s;
-  if (!known->ended_logins.empty() && known->has_ended_login(static_cast<std::uint64_t>(end_s)))
-    end_s = static_cast<WallSeconds>(known->ended_logins.back() + 1);
-  return cookie_signer(keys().front(), *known).sign({user, end_s});
+  return cookie_signer(keys().front(), *known).sign({user, unused_end(known, now_s + lifetime_s)});
 }
 
-// A signature cannot be guessed, so failures are neither throttled nor logged. Most are expired logins.
-HttpAuth LoginCookies::check(const HttpCaller& caller, const broker::Catalog& catalog,
-                             const broker::session::SessionSettings& settings, WallSeconds now_s) const {
-  const LoginClaim claim = claim_of(caller.token.reveal());
-  const broker::UserDefinition* user = catalog.find_user(claim.user);
-  if (user == nullptr || claim.end_s <= now_s || user->has_ended_login(static_cast<std::uint64_t>(claim.end_s)))
-    return HttpAuth::unknown;
-  const auto has_signed = [&](const Secret& key) {
-    return cookie_signer(key, *user).has_signed(caller.token.reveal());
-  };
-  if (std::ranges::none_of(keys(), has_signed)) return HttpAuth::unknown;
-  const bool may_connect = caller.origin.loopback || !settings.loopback_users.contains(claim.user);
-  return may_connect ? HttpAuth::authenticated : HttpAuth::not_local;
+std::string LoginCookies::seal(const manage::BasicCredentials& credentials, const broker::Catalog& catalog,
+                               WallSeconds now_s) const {
+  const WallSeconds end_s = unused_end(catalog.find_user(credentials.user), now_s + lifetime_s);
+  const Secret text = fmt::format("{}:{}:{}", end_s, credentials.user, credentials.password.reveal());
+  return kSealedMark + encode_base64url(server::seal(text, keys().front(), kSealPurpose));
 }
+
+// Neither kind can be guessed, so failures are neither throttled nor logged. Most are expired logins.
+std::optional<LoginCookies::Content> LoginCookies::read(std::string_view cookie, const broker::Catalog& catalog,
+                                                        WallSeconds now_s) const {
+  for (const Secret& key : keys()) {
+    std::optional<Content> content =
+        cookie.starts_with(kSealedMark) ? read_sealed(cookie, key) : read_signed(cookie, key, catalog);
+    if (!content) continue;
+    const broker::UserDefinition* user = catalog.find_user(content->user);
+    const bool has_logged_out = user != nullptr && user->has_ended_login(static_cast<std::uint64_t>(content->end_s));
+    return content->end_s <= now_s || has_logged_out ? std::nullopt : std::move(content);
+  }
+  return std::nullopt;
+}
+
+// ---- passwords ----
+
+struct HttpLogins::Running {
+  access::Login login;
+  const access::LoginRules& rules;
+  bool was_delayed;
+  std::weak_ptr<const bool> waiting;
+  LoginHandler done;  // null: it has been called
+};
 
 // The mechanisms that AMQP clients may choose do not matter here.
-void HttpLogins::check(const HttpCaller& caller, const broker::Catalog& catalog, Instant now,
-                       std::function<void(HttpAuth)> done) {
-  const std::string& user = caller.credentials.user;
-  const std::string& address = caller.origin.address;
-  if (!caller.was_delayed && throttle_.delays(address, user, now)) return done(HttpAuth::delayed);
-  if (throttle_.blocks(address, user, now)) {
+void HttpLogins::check(const HttpCaller& caller, Scope scope, Instant now, LoginHandler done) {
+  const access::LoginRules& rules = scope == Scope::local_users ? local_rules_ : rules_;
+  access::Credentials credentials{caller.credentials.user, caller.credentials.password, caller.origin.address,
+                                  caller.origin.loopback};
+  const access::LoginThrottle::User name = access::throttled_name(credentials, rules);
+  if (!caller.was_delayed && throttle_.delays(credentials.address, name, now)) return done({HttpAuth::delayed});
+  if (throttle_.blocks(credentials.address, name, now)) {
     ++failures_;
-    return done(HttpAuth::throttled);
+    return done({HttpAuth::throttled});
   }
-  const Authentication login = broker::session::authenticate_password(user, caller.credentials.password.reveal(),
-                                                                      caller.origin.loopback, catalog, settings_);
-  if (login.result != AuthenticationResult::undecided) return done(conclude(login, caller, now));
-  const auto on_checked = [this, caller, login, done](std::optional<bool> matches) {
-    const auto decided = broker::session::decide_login(login, matches, "HTTP", caller.origin.loopback, settings_);
-    done(conclude(decided, caller, read_clocks().instant_ms));
-  };
-  passwords_.check(
-      {address + ' ' + user, login.slow_hash, login.password, [waiting = caller.waiting] { return waiting.expired(); }},
-      [&context = context_, on_checked](std::optional<bool> matches) {
-        boost::asio::post(context, [on_checked, matches] { on_checked(matches); });
-      });
+  const auto running = std::make_shared<Running>(
+      Running{access::Login(std::move(credentials), {.prefers_cache = scope == Scope::cached_chain}), rules,
+              caller.was_delayed, caller.waiting, std::move(done)});
+  std::vector<access::BackendRequest> requests;
+  running->login.start({catalog_, rules, requests});
+  advance(running, std::move(requests));
 }
 
-HttpAuth HttpLogins::conclude(const Authentication& login, const HttpCaller& caller, Instant now) {
-  if (login.result == AuthenticationResult::accepted) return HttpAuth::authenticated;
-  if (login.result == AuthenticationResult::undecided) return HttpAuth::busy;
-  if (login.wrong_address) return HttpAuth::not_local;
+HttpLogin HttpLogins::admit_local_user(const std::string& user, const HttpOrigin& origin) const {
+  if (std::ranges::none_of(rules_.chain, &access::ChainEntry::is_internal)) return {HttpAuth::unknown};
+  if (!origin.loopback && rules_.loopback_users.contains(user)) return {HttpAuth::not_local};
+  return {HttpAuth::authenticated, access::Principal::of_local_user(user)};
+}
+
+void HttpLogins::advance(const std::shared_ptr<Running>& running, std::vector<access::BackendRequest> requests) {
+  for (access::BackendRequest& request : requests) {
+    const auto on_reply = [this, running, id = request.id](access::BackendReplyPtr reply) {
+      boost::asio::post(context_, [this, running, id, reply = std::move(reply)] {
+        std::vector<access::BackendRequest> further;
+        running->login.on_reply(id, *reply, {catalog_, running->rules, further});
+        advance(running, std::move(further));
+      });
+    };
+    backends_.ask(std::move(request), {on_reply, [waiting = running->waiting] { return waiting.expired(); }});
+  }
+  if (running->login.result() && running->done != nullptr) std::exchange(running->done, nullptr)(conclude(*running));
+}
+
+HttpLogin HttpLogins::conclude(const Running& running) {
+  using Status = access::LoginResult::Status;
+  const access::LoginResult& result = *running.login.result();
+  const access::Credentials& credentials = running.login.credentials();
+  if (result.status == Status::accepted) return {HttpAuth::authenticated, result.user};
+  if (result.status == Status::not_local) return {HttpAuth::not_local};
+  if (result.is_guess)
+    throttle_.record_failure(credentials.address, access::throttled_name(credentials, running.rules), read_instant());
+  if (result.status == Status::busy) return {HttpAuth::busy};
   ++failures_;
-  throttle_.record_failure(caller.origin.address, login.user, now);
   // Each category has its own limit of lines, so guesses do not displace the lines about changes.
-  log({fmt::format("HTTP access denied: user '{}' - invalid credentials, from {}", login.user, caller.origin.address),
-       LogLevel::warning, LogCategory::connection});
-  return caller.was_delayed ? HttpAuth::throttled : HttpAuth::unknown;
+  log({fmt::format("HTTP access denied: {}, from {}", result.reason, credentials.address), LogLevel::warning,
+       LogCategory::connection});
+  return {running.was_delayed ? HttpAuth::throttled : HttpAuth::unknown};
 }
 
 }  // namespace warren::server

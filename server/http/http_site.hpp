@@ -35,12 +35,27 @@ struct HttpResult {
 using HttpResultHandler = std::function<void(HttpResult)>;
 using HttpRequestHandler = std::function<void(HttpCaller, std::shared_ptr<manage::ApiRequest>, HttpResultHandler)>;
 
+// The steps of single sign-on, below the path /sign-on. They need no login.
+enum class SignOnStep : std::uint8_t {
+  describe,  // which kinds of login the page offers
+  start,     // where the browser goes
+  token,     // redeems a code or a refresh token
+};
+struct SignOnRequest {
+  SignOnStep step;
+  std::string address;  // of the client
+  Secret body = {};     // JSON
+};
+// Callable from any thread.
+using SignOnHandler = std::function<void(manage::HttpResponse)>;
+
 struct HttpSite {
   // Gets a request with its body, after `on_login` has accepted its header.
   HttpRequestHandler on_request;
-  // Checks the login and the user's tags before the body is read, and sets ApiRequest::caller. Only HttpResult::login
-  // counts. Null: requests need no login.
+  // Checks the login and the user's tags before the body is read, and sets ApiRequest::user and ApiRequest::caller.
+  // Only HttpResult::login counts. Null: requests need no login.
   HttpRequestHandler on_login = nullptr;
+  std::function<void(SignOnRequest, SignOnHandler)> on_sign_on = nullptr;  // null: the site has no web interface
   std::span<const manage::Route> routes = manage::routes();
   HttpListenerSettings settings = {};
   std::string node_host = {};                     // the host in the name of this node

@@ -35,7 +35,7 @@ void LinkSocket::connect(shovel::Uri uri, std::string vhost) {
   vhost_ = std::move(vhost);
   if (!uri_.tls) return resolve();
   offload_if(
-      true, socket_.get_executor(), [options = *uri_.tls] { return TlsContext::read(options); },
+      true, socket_.get_executor(), [options = *uri_.tls] { return TlsContext::read(options, "uri"); },
       [self = shared_from_this()](TlsContext::ReadResult context) {
         if (!context) return self->fail(context.error());
         self->tls_ = *context;

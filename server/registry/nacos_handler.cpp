@@ -138,7 +138,7 @@ void NacosHandler::log_in(bool was_delayed) {
 void NacosHandler::on_login(const RegistryLogin& login) {
   if (login.result == HttpAuth::authenticated) return submit({.user = login.user});
   if (login.result != HttpAuth::delayed) return reply(login_refusal(login.result));
-  connection_.wait(std::chrono::milliseconds(broker::session::LoginThrottle::kDelay_ms), [this] { log_in(true); });
+  connection_.wait(std::chrono::milliseconds(access::LoginThrottle::kDelay_ms), [this] { log_in(true); });
 }
 
 void NacosHandler::submit(registry::Credentials credentials) {

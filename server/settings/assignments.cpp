@@ -49,7 +49,8 @@ void Assignments::substitute_variables(const SettingsSource& source) {
   decltype(by_name_) substituted;
   for (const auto& [name, entry] : by_name_) {
     const Assignment& written = entry.assignment;
-    if (written.has_variables && written.value.find("${") != std::string::npos)
+    // The patterns for LDAP have variables of their own.
+    if (written.has_variables && !name.starts_with("auth_ldap.") && written.value.find("${") != std::string::npos)
       add_notice(fmt::format("{}: {}: ${{...}} is taken as text; a variable is written $(NAME)", written.place, name));
     std::string value;
     if (const std::string error = append_value(written, source, 0, value); !error.empty())

@@ -15,9 +15,23 @@ namespace {
 
 std::string_view without_comment(std::string_view text) { return trimmed(text.substr(0, text.find('#'))); }
 
+// Encloses a value of several lines, as in RabbitMQ 4.
+constexpr std::string_view kLongQuote = "'''";
+
+// Returns the end of such a value if the first line of the text begins one, and otherwise zero.
+std::size_t end_of_long_value(std::string_view text, std::size_t line_end) {
+  const std::string_view line = without_comment(text.substr(0, line_end));
+  const std::size_t equals = line.find('=');
+  if (equals == std::string_view::npos || trimmed(line.substr(equals + 1)) != kLongQuote) return 0;
+  const std::size_t closing = text.find(kLongQuote, line_end);
+  return closing == std::string_view::npos ? 0 : closing + kLongQuote.size();
+}
+
 // A value in single quotes may contain '#'.
 std::string_view value_of(std::string_view text) {
   text = trimmed(text);
+  if (text.starts_with(kLongQuote) && text.find('\n') != std::string_view::npos)
+    return text.substr(kLongQuote.size(), text.size() - 2 * kLongQuote.size());
   const std::size_t end = text.starts_with('\'') ? text.find('\'', 1) : std::string_view::npos;
   const bool quoted = end != std::string_view::npos && without_comment(text.substr(end + 1)).empty();
   return quoted ? text.substr(1, end - 1) : without_comment(text);
@@ -44,8 +58,10 @@ class ConfigReader {
     open_files_.push_back(file);
     for (int number = 1; !text.empty(); ++number) {
       const std::size_t end = std::min(text.find('\n'), text.size());
-      read_line(text.substr(0, end), fmt::format("{}:{}", file, number));
-      text.remove_prefix(std::min(end + 1, text.size()));
+      const std::size_t length = std::max(end, end_of_long_value(text, end));
+      read_line(text.substr(0, length), fmt::format("{}:{}", file, number));
+      number += static_cast<int>(std::ranges::count(text.substr(0, length), '\n'));
+      text.remove_prefix(std::min(length + 1, text.size()));
     }
     open_files_.pop_back();
   }

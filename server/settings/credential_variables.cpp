@@ -105,7 +105,8 @@ std::string check_protection(Environment& environment, const Settings& settings)
   if (std::string error = check_tls_variables("SSL_", "ssl_options", environment); !error.empty()) return error;
   if (std::string error = check_tls_variables("MANAGEMENT_SSL_", "management.ssl", environment); !error.empty())
     return error;
-  if (is_yes(environment.value("ENABLE_LDAP"))) return "RABBITMQ_ENABLE_LDAP cannot be applied: Warren has no LDAP";
+  if (is_yes(environment.value("ENABLE_LDAP")) && settings.logins.ldap.servers.empty())
+    return "RABBITMQ_ENABLE_LDAP cannot be applied: set auth_backends and auth_ldap.* in the configuration file";
   if (is_yes(environment.value("SECURE_PASSWORD")) && settings.definitions_file.empty() &&
       has_usual_password(settings.first_user))
     return "RABBITMQ_SECURE_PASSWORD cannot be applied: there is no password; set RABBITMQ_PASSWORD";

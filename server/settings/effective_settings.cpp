@@ -59,8 +59,14 @@ void add_listeners(const Settings& settings, Lines& lines) {
 
 void add_sessions(const broker::session::SessionSettings& session, Lines& lines) {
   lines.add_list("auth_mechanisms", session.auth_mechanisms);
-  for (const std::string& user : session.loopback_users) lines.add("loopback_users." + user, "true");
-  if (session.loopback_users.empty()) lines.add("loopback_users", "none");
+  for (int number = 1; const access::ChainEntry& entry : session.logins.chain) {
+    const std::string name = fmt::format("auth_backends.{}", number++);
+    const auto shown = [](access::BackendUse use) { return use.is_cached ? "cache" : name_of(use.backend); };
+    lines.add(entry.authn == entry.authz ? name : name + ".authn", shown(entry.authn));
+    if (entry.authn != entry.authz) lines.add(name + ".authz", shown(entry.authz));
+  }
+  for (const std::string& user : session.logins.loopback_users) lines.add("loopback_users." + user, "true");
+  if (session.logins.loopback_users.empty()) lines.add("loopback_users", "none");
   lines.add("frame_max", session.frame_max);
   lines.add("channel_max", session.channel_max);
   lines.add("heartbeat", session.heartbeat_s);

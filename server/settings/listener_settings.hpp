@@ -50,6 +50,8 @@ struct HttpListenerSettings {
   std::vector<std::string> allowed_hosts;    // names in the header Host beside the machine's own; empty: all
   int cors_max_age_s = 1800;
   int login_lifetime_s = 8 * 3600;  // of a login cookie
+  bool takes_tokens = false;        // the node has the backend oauth2, so headers may be long; not a setting
+  bool refuses_passwords = false;   // disable_basic_auth
   std::string content_security_policy =
       "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'self'";  // csp.policy
   std::string transport_security;                                                         // hsts.policy; empty: none

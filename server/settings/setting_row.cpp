@@ -24,7 +24,10 @@ bool is_placeholder(std::string_view part) {
 bool matches(std::string_view pattern, std::string_view name, std::string_view& item) {
   while (!pattern.empty() && !name.empty()) {
     const std::string_view wanted = take_part(pattern);
-    if (wanted == "*") return true;
+    if (wanted == "*") {
+      item = name;
+      return true;
+    }
     const std::string_view part = take_part(name);
     if (part.empty()) return false;
     if (is_placeholder(wanted))

@@ -140,6 +140,7 @@ std::string complete(Settings& settings) {
         "default_user and default_pass have no effect: with load_definitions, a new cluster has only the users of the "
         "definitions");
   report_unused(settings);
+  if (std::string error = complete_logins(settings); !error.empty()) return error;
   if (std::string error = check_admin_rules(settings); !error.empty()) return error;
   if (std::string error = check_discovery(settings.cluster, settings.name, settings.notices); !error.empty())
     return error;

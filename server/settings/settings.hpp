@@ -21,6 +21,7 @@
 #include "server/settings/config_file.hpp"
 #include "server/settings/listener_settings.hpp"
 #include "server/settings/log_settings.hpp"
+#include "server/settings/login_settings.hpp"
 #include "shovel/definitions/uri.hpp"
 
 namespace warren::server {
@@ -69,6 +70,7 @@ struct Settings {
   ClusterSettings cluster;
   cluster::DefinitionLimits definition_limits;
   broker::session::SessionSettings session;
+  LoginSettings logins;
   broker::FirstUser first_user;
   manage::AdminRules admin_rules;
   bool has_slow_password_hashes = false;  // every hash that this node stores is made a slow one

@@ -56,6 +56,14 @@ bool parse_pattern(std::string_view text, std::string& out) {
   return true;
 }
 
+bool parse_timeout(std::string_view text, std::string_view never, std::int64_t never_ms, std::int64_t& out) {
+  if (text == never) {
+    out = never_ms;
+    return true;
+  }
+  return parse_number<std::int64_t>(text, 1, kForever_ms, out);
+}
+
 bool parse_port(std::string_view text, std::uint16_t& out) { return parse_number<std::uint16_t>(text, 1, 65535, out); }
 
 bool parse_bytes(std::string_view text, std::uint64_t& out) {

@@ -45,6 +45,8 @@ inline bool parse_text(std::string_view text, Secret& out) {
 }
 // A regular expression for names.
 bool parse_pattern(std::string_view text, std::string& out);
+// A timeout in milliseconds, or the word `never`.
+bool parse_timeout(std::string_view text, std::string_view never, std::int64_t never_ms, std::int64_t& out);
 bool parse_port(std::string_view text, std::uint16_t& out);
 // Bytes, or a number with a unit: "k", "kB", "MB", "GB", ... are powers of 1000, "Ki", "KiB", "MiB", ... of 1024.
 bool parse_bytes(std::string_view text, std::uint64_t& out);

@@ -188,7 +188,7 @@ TlsContext::ReadResult TlsContext::read(const TlsSettings& settings, const std::
   return std::make_shared<const TlsContext>(std::move(context));
 }
 
-TlsContext::ReadResult TlsContext::read(const shovel::TlsOptions& options) {
+TlsContext::ReadResult TlsContext::read(const shovel::TlsOptions& options, const std::string& section) {
   constexpr std::uintmax_t kFileBytesMax = 1 << 20;
   // Policymakers name these files, and a pipe or device would block the thread.
   for (const std::string* path : {&options.ca_file, &options.certificate_file, &options.key_file})
@@ -200,8 +200,8 @@ TlsContext::ReadResult TlsContext::read(const shovel::TlsOptions& options) {
   TlsSettings protocol;
   if (!options.versions.empty()) protocol.versions = options.versions;
   SSL_CTX_set_verify_depth(raw, options.depth ? *options.depth : protocol.depth);
-  const FileLoader loader(raw, "uri");
-  std::string error = set_protocol(raw, protocol, "amqp_client.ssl_options");
+  const FileLoader loader(raw, section);
+  std::string error = set_protocol(raw, protocol, section);
   if (error.empty() && !options.ca_file.empty()) error = loader.load_authorities(options.ca_file);
   // The folder is searched when a certificate arrives. The system's bundle would take a megabyte per connection.
   if (options.ca_file.empty()) SSL_CTX_set_default_verify_dir(raw);

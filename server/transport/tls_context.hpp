@@ -25,8 +25,8 @@ class TlsContext {
   // of the settings' names: "ssl_options".
   static ReadResult read(const TlsSettings& settings, const std::string& section);
 
-  // For a connection to another broker.
-  static ReadResult read(const shovel::TlsOptions& options);
+  // For a connection to another broker, or to a backend for logins. `section`: where the options come from.
+  static ReadResult read(const shovel::TlsOptions& options, const std::string& section);
 
   explicit TlsContext(std::shared_ptr<SSL_CTX> context) : context_(std::move(context)) {}
   SSL_CTX* get() const { return context_.get(); }

@@ -112,6 +112,7 @@ std::size_t TlsSession::write_record(asio::const_buffer bytes, Error& error) {
   ERR_clear_error();
   std::size_t written = 0;
   const int result = SSL_write_ex(tls_.get(), bytes.data(), bytes.size(), &written);
+  write_waits_for_ = Wait::wait_write;  // an earlier write may have waited for the handshake
   if (result != 1) error = on_failure(result, write_waits_for_);
   return written;
 }

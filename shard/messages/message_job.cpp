@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "broker/access/principal.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/dead_letter.hpp"
 #include "manage/protocol/names.hpp"
@@ -68,7 +69,8 @@ void MessageJob::step(const JobContext& context, WorkBudget& work) {
   }
   finish_batch(context);
   scanned_ = scan_->scanned();
-  if (!is_permitted(context.catalog)) error_ = fmt::format("user '{}' has lost the permission", user_);
+  if (!is_permitted(context.catalog))
+    error_ = fmt::format("user '{}' has lost the permission", access::name_in_account(user_));
   if (is_cancelled_ || !error_.empty() || is_complete()) return scan_.reset();
   if (context.is_congested && query_.action != JobAction::purge)
     next_batch_us_ = std::max(next_batch_us_, (now + kCongestedDelay_ms) * 1000);
@@ -76,7 +78,8 @@ void MessageJob::step(const JobContext& context, WorkBudget& work) {
 }
 
 bool MessageJob::is_permitted(const broker::Catalog& catalog) {
-  using broker::session::Permission;
+  using access::Permission;
+  if (user_.empty() || query_.has_external_author) return true;
   const broker::QueueDefinition* queue = catalog.queue(queue_.id);
   const auto allows = [&](Permission right, std::string_view name) {
     return permissions_.is_allowed(catalog, queue->vhost, user_, right, name);
@@ -189,9 +192,17 @@ JsonMap MessageJob::cells(std::string_view queue_name) const {
         fmt::format("; {} skipped, because they have expired or are no dead letters of an existing queue", skipped_);
   if (repeated_ != 0) text += fmt::format("; {} were also consumed or dropped here meanwhile", repeated_);
   if (!error_.empty()) text += fmt::format("; {}; the other messages stay in their queue", error_);
-  return {{"queue", queue_name}, {"id", shown_id()}, {"action", action},    {"dry_run", query_.is_dry_run},
-          {"state", state()},    {"total", total_},  {"scanned", scanned_}, {"done", done_},
-          {"skipped", skipped_}, {"message", text},  {"user", user_}};
+  return {{"queue", queue_name},
+          {"id", shown_id()},
+          {"action", action},
+          {"dry_run", query_.is_dry_run},
+          {"state", state()},
+          {"total", total_},
+          {"scanned", scanned_},
+          {"done", done_},
+          {"skipped", skipped_},
+          {"message", text},
+          {"user", access::name_in_account(user_)}};
 }
 
 }  // namespace warren::shard

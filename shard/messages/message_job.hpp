@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "broker/access/permissions.hpp"
 #include "broker/queue/browse/message_scan.hpp"
-#include "broker/session/checks/permissions.hpp"
 #include "manage/core/shard_query.hpp"
 #include "shard/queues/confirmed_publisher.hpp"
 #include "shard/queues/queue_host.hpp"
@@ -69,7 +69,7 @@ class MessageJob {
   QueueRef queue_;
   manage::MessageQuery query_;
   std::string user_;
-  broker::session::UserPermissions permissions_;
+  access::UserPermissions permissions_;
   std::optional<broker::MessageScan> scan_;  // none: the job has ended
   std::vector<Selected> batch_;
   ConfirmedPublisher publisher_;  // tags are indexes of batch_, which is kept until nothing is unconfirmed

@@ -8,8 +8,9 @@ std::optional<std::string> close_reason(const broker::session::SessionState& ses
     // Two generations may have given one id to different vhosts.
     const broker::VhostDefinition* vhost = catalog.vhost(session.vhost);
     if (vhost == nullptr || vhost->name != session.vhost_name) return "vhost '" + session.vhost_name + "' is deleted";
-    if (!session.user.empty() && catalog.find_user(session.user) == nullptr)
-      return "user '" + session.user + "' is deleted";
+    const access::Principal& user = *session.rights.user();
+    if (user.is_in_catalog() && catalog.find_user(user.account()) == nullptr)
+      return "user '" + user.account() + "' is deleted";
   }
   const broker::NodeDefinition* node = catalog.node(session.self.node);
   if (node == nullptr) return kNodeRemovedReason;

@@ -69,9 +69,9 @@ std::unique_ptr<SessionHost::SessionEntry> SessionHost::take(SessionId id) {
   if (entry->incomplete_bytes != 0) incomplete_.set_bytes(id, 0);
   entry->session.hold_bodies(false);
   const SessionState& state = entry->session.session_state();
-  if (state.counted_channels != 0) connections_.change_channels(state.user, state.counted_channels, 0);
+  if (state.counted_channels != 0) connections_.change_channels(state.account(), state.counted_channels, 0);
   connections_.change_channel_bytes(state.vhost, state.counted_channel_bytes, 0);
-  if (state.vhost && state.client.counts_towards_limits()) connections_.remove(state.vhost, state.user);
+  if (state.vhost && state.client.counts_towards_limits()) connections_.remove(state.vhost, state.account());
   return entry;
 }
 
@@ -102,7 +102,7 @@ void SessionHost::on(SessionMoved& input) {
   session.wait_for_disk(false);  // this shard decides that again
   session.on_moved(settings_.shard, context_);
   const SessionState& state = session.session_state();
-  connections_.add(state.vhost, state.user);
+  connections_.add(state.vhost, state.account());
   if (const auto reason = refuses_clients_ ? kShutdownReason : close_reason(state, context_.catalog))
     session.force_close(*reason, context_);
 }
@@ -119,11 +119,11 @@ void SessionHost::on(const ClientBytes& input) {
   at->session.receive(input.bytes, context_);
 }
 
-void SessionHost::on(const PasswordChecked& input) {
+void SessionHost::on(const BackendReplied& input) {
   SessionEntry* at = find(input.session);
   if (at == nullptr) return;
   touch(input.session, *at);
-  at->session.on_password_checked(input.matches, context_);
+  at->session.on_backend_reply(input.id, *input.reply, context_);
 }
 
 void SessionHost::on(ClientBytesSent& input) {
@@ -139,11 +139,18 @@ void SessionHost::on(const PartlySent& input) {
 }
 
 void SessionHost::on(const ClientDisconnected& input) {
-  const SessionId id = input.session;
-  SessionEntry* at = find(id);
+  SessionEntry* at = find(input.session);
   if (at == nullptr) return;
-  set_sender(id);
-  at->session.on_disconnect(context_);
+  set_sender(input.session);
+  at->has_lost_socket = at->session.outlast_socket(context_);
+  if (at->has_lost_socket)
+    touch(input.session, *at);
+  else
+    end_session(input.session, *at);
+}
+
+void SessionHost::end_session(SessionId id, SessionEntry& entry) {
+  entry.session.on_disconnect(context_);
   set_sender({});
   if (!take(id)->session.session_state().client.internal) ++context_.counts.churn().connection_closed;
 }
@@ -260,6 +267,10 @@ bool SessionHost::end_steps() {
     if (SessionEntry* at = find(busy_[i]); at != nullptr && std::exchange(at->dirty, false)) {
       set_sender(busy_[i]);
       at->session.end_step(context_);
+      if (at->has_lost_socket && !at->session.is_finishing_methods()) {
+        end_session(busy_[i], *at);
+        continue;
+      }
       const std::size_t bytes = at->session.incomplete_bytes();
       if (std::exchange(at->incomplete_bytes, bytes) == bytes || !incomplete_.set_bytes(busy_[i], bytes)) continue;
       at->session.hold_bodies(false);
@@ -380,8 +391,8 @@ void SessionHost::collect_effects(ShardEffects& effects) {
   busy_.clear();
   for (MoveSession& move : moves_) effects.moves.push_back(std::move(move));
   moves_.clear();
-  for (auto& check : context_.password_checks) effects.password_checks.push_back(std::move(check));
-  context_.password_checks.clear();
+  for (auto& request : context_.backend_requests) effects.backend_requests.push_back(std::move(request));
+  context_.backend_requests.clear();
 }
 
 void SessionHost::collect_effects(SessionId id, SessionEntry& entry, ShardEffects& effects) {

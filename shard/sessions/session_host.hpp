@@ -58,7 +58,7 @@ class SessionHost {
   void on(ClientBytesSent& input);
   void on(const PartlySent& input);
   void on(const ClientDisconnected& input);
-  void on(const PasswordChecked& input);
+  void on(const BackendReplied& input);
   // The timer of a session has expired.
   void tick(SessionId id);
 
@@ -178,6 +178,7 @@ class SessionHost {
     bool reading = true;                         // as last reported to the driver
     bool dirty = false;                          // has had input since its last end_step()
     bool closing = false;                        // CloseSocket was emitted
+    bool has_lost_socket = false;                // it stays until its methods are finished
     bool aborting = false;                       // with at_once
     std::vector<Destination> full_destinations;  // to which it has published; it is not read until they have room
     std::int64_t own_credit_bytes = 0;           // see use_own_credit()
@@ -189,6 +190,7 @@ class SessionHost {
   SessionEntry* look_up(SessionId id);
   Session& add(Session&& session);
   // Removes the session, and stops counting its connection.
+  void end_session(SessionId id, SessionEntry& entry);
   std::unique_ptr<SessionEntry> take(SessionId id);
   void move_away(SessionId id, ShardIndex to);
   void touch(SessionId id, SessionEntry& entry) {
@@ -212,7 +214,7 @@ class SessionHost {
   broker::session::ConnectionCounts connections_;
   ConnectionTotals totals_{settings_.shard, settings_.shards,
                            settings_.session.connection_max || settings_.session.channel_max_per_node};
-  broker::session::LoginThrottle logins_;
+  access::LoginThrottle logins_;
   FlatMap<SessionId, std::unique_ptr<SessionEntry>> sessions_;
   SessionId cached_id_;  // the session that find() returned last
   SessionEntry* cached_ = nullptr;

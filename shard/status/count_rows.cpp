@@ -56,7 +56,10 @@ manage::Row totals_row(const manage::SampleRanges& samples, const QueueHost& que
 
 manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catalog& catalog, const QueueHost& queues,
                             const SessionHost& sessions) {
-  const auto is_permitted = [&](VhostId vhost) { return catalog.find_permission(vhost, query.user) != nullptr; };
+  const auto is_permitted = [&](VhostId vhost) {
+    return query.lists_vhosts ? std::ranges::binary_search(query.vhosts, vhost)
+                              : catalog.find_permission(vhost, query.user) != nullptr;
+  };
   std::vector<broker::MessageCounts> messages(query.samples.msg_rates.count + 1);
   std::vector<broker::QueueDepth> depths(query.samples.lengths.count + 1);
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
@@ -73,7 +76,7 @@ manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catal
     const broker::session::SessionState& state = session.session_state();
     if (state.client.internal || !state.vhost || !is_permitted(state.vhost)) return;
     session.for_each_channel([&](const broker::session::Channel& channel) { consumers += channel.consumer_count(); });
-    if (state.user != query.user) return;
+    if (state.account() != query.user) return;
     ++connections;
     channels += session.channels();
   });

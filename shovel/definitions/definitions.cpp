@@ -12,6 +12,9 @@
 namespace warren::shovel {
 namespace {
 
+// The author of the links of all external users who are no administrators. No local user can log in with this name.
+constexpr std::string_view kExternalAuthor{"\0external", 9};
+
 constexpr std::int64_t kSecondsMax = std::int64_t{1} << 32;
 
 // Only an operator can name another user in a local URI.
@@ -98,6 +101,8 @@ std::string check_access(Result<Definition, std::string> link, const broker::Set
   for (const std::vector<Uri>* uris : {&link->sources, &link->destinations})
     for (const Uri& uri : *uris) {
       if (!uri.is_local() || command.author.empty()) continue;
+      if (command.author == kExternalAuthor)
+        return "a link outlasts the login of an external user, so only an administrator may connect it to this cluster";
       const broker::VhostDefinition* vhost = catalog.find_vhost(uri.vhost);
       if (vhost == nullptr || catalog.find_permission(vhost->id, command.author) == nullptr)
         return fmt::format("user \"{}\" may not connect to vhost \"{}\"", command.author, uri.vhost);
@@ -180,6 +185,11 @@ JsonMap with_overrides(JsonMap upstream, const JsonMap& entry) {
   return upstream;
 }
 
+std::string author_for(const access::Principal& user, const broker::Catalog& catalog) {
+  if (user.has_catalog_permissions()) return user.account();
+  return user.is_operator() || user.has_tag(catalog, "administrator") ? "" : std::string(kExternalAuthor);
+}
+
 bool has_restricted_author(const broker::ParameterDefinition& parameter, const broker::Catalog& catalog) {
   return is_link_component(parameter.component) && is_restricted_user(parameter.author, catalog);
 }
@@ -201,7 +211,7 @@ std::string prepare_parameter(broker::SetParameter& command, const JsonValue& va
   const auto check_upstream = [&](const JsonValue& keys) {
     Result<Upstream, std::string> upstream = read_upstream(keys, command.vhost, command.author);
     // Deployment tools give permissions in the upstream's own vhost later.
-    if (upstream) upstream->destinations.clear();
+    if (upstream && command.author != kExternalAuthor) upstream->destinations.clear();
     return check_access(upstream, command, catalog);
   };
   if (command.component == kUpstreamComponent) return check_upstream(value);

@@ -80,6 +80,10 @@ struct MigrationDefinition : LinkSettings {
   bool is_finishing = false;        // the source has no clients, so its retry queues move too
 };
 
+// Returns the author of the parameters that this user sets. A link runs when no backend can vouch for an external user.
+// So that of an external administrator runs as the operator's, and that of another external user has no local rights.
+std::string author_for(const access::Principal& user, const broker::Catalog& catalog);
+
 // `author`: as in ParameterDefinition. Errors are texts for that user.
 Result<ShovelDefinition, std::string> read_shovel(const JsonValue& value, std::string_view author);
 Result<Upstream, std::string> read_upstream(const JsonValue& value, std::string_view vhost, std::string_view author);

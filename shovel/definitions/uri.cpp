@@ -124,6 +124,10 @@ Result<Uri, std::string> read_uri(std::string_view text, std::string_view defaul
   return uri;
 }
 
+access::PrincipalPtr local_user_of(const Uri& uri) {
+  return uri.user.empty() ? access::Principal::of_operator() : access::Principal::of_local_user(uri.user);
+}
+
 Uri local_uri(std::string_view vhost, std::string_view user) {
   return {.shown = "amqp:///" + encode_percent(vhost), .user = std::string(user), .vhost = std::string(vhost)};
 }

@@ -10,22 +10,6 @@ using namespace warren::server::erlang;
 
 namespace {
 
-std::string in_quotes(const std::string& text, char quote) {
-  std::string out(1, quote);
-  for (const char letter : text) out.append(letter == quote || letter == '\\' ? "\\" : "").push_back(letter);
-  return out + quote;
-}
-
-std::string printed(const Term& term) {
-  if (term.kind == Term::Kind::number) return term.text;
-  if (term.kind == Term::Kind::function) return "fun m:f/0";
-  if (term.kind == Term::Kind::atom) return in_quotes(term.text, '\'');
-  if (term.kind == Term::Kind::string) return in_quotes(term.text, '"');
-  std::string items;
-  for (const Term& item : term.items) items.append(items.empty() ? "" : ",").append(printed(item));
-  return term.kind == Term::Kind::list ? "[" + items + "]" : "{" + items + "}";
-}
-
 void check_bounds(const Term& term, int lines, int depth) {
   WARREN_CHECK(depth <= kTermDepthMax, "the depth is bounded");
   WARREN_CHECK(term.line >= 1 && term.line <= lines, "a term is on a line of the input");
@@ -45,7 +29,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     return 0;
   }
   check_bounds(*term, lines, 0);
-  const auto again = parse_list_file(printed(*term) + ".");
-  WARREN_CHECK(again.ok() && printed(*again) == printed(*term), "a printed term is parsed the same");
+  const auto again = parse_list_file(text_of(*term) + ".");
+  WARREN_CHECK(again.ok() && text_of(*again) == text_of(*term), "a printed term is parsed the same");
   return 0;
 }

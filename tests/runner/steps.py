@@ -23,6 +23,7 @@ CONFORMANCE_JOBS = 6
 # If CI is set, pytest explains a failed comparison with a complete diff, which takes minutes for long lists of messages.
 PYTEST = f"env -u CI {sys.executable} -m pytest -p tests.runner.outcomes -q -rN"
 SHOVELS_REFERENCE = "tests/scenarios/shovels/test_reference_rabbitmq.py"  # needs RabbitMQ 3.13 and 4, which only --all installs
+KEYCLOAK = "tests/scenarios/logins/test_keycloak.py"
 MEMORY_LIMIT = "tests/scenarios/bounds/test_memory_limit.py"  # writes about 25 GB
 TENANT_FUZZER = "tests/scenarios/bounds/test_tenant.py -k random"
 KUBERNETES = f"tests/scenarios/kubernetes/run.sh {PYTEST} -p no:cacheprovider tests/scenarios/kubernetes"
@@ -93,6 +94,7 @@ def continuous():
         Step("install-registry", "tests/scenarios/registry/install.sh", "install"),
         Step("install-examples", "tests/examples/install.sh", "install"),
         Step("install-web", "tools/install lmdb-utils && tests/scenarios/web/install.sh", "install"),
+        Step("install-logins", "tests/scenarios/logins/install.sh", "install"),
         Step("install-site", "tools/install mkdocs mkdocs-material", "install"),
         Step("install-clang-tidy", "tests/tidy/install.sh", "install"),
         Step("install-clang", "source tools/lib.sh && ensure_clang", "install"),
@@ -111,13 +113,14 @@ def continuous():
         live("crash-full-disk", f"{PYTEST} tests/crash/test_full_disk.py", clients),
         live("crash-backlog", f"{PYTEST} tests/crash/test_backlog.py", clients, "build-tools"),
         live("crash-damage", f"{PYTEST} tests/crash/test_damage.py", clients),
-        live("documents", f"{PYTEST} -n {SCENARIO_JOBS} tests/docs/test_pages.py", clients, operators, "build-tools"),
+        live("documents", f"{PYTEST} -n {SCENARIO_JOBS} tests/docs/test_pages.py", clients, operators, "install-logins", "build-tools"),
         live("baselines", f"{PYTEST} -n 2 tests/scenarios/upgrade/test_baselines.py"),
         Step("site", f"{PYTEST} tests/docs/test_site.py", "compute", ("install-site",)),
         live("examples", f"{PYTEST} -n 3 tests/examples", "install-examples"),
         scenarios("doctor"),
         scenarios("bounds", jobs=2, options=f"--ignore {MEMORY_LIMIT}"),
         scenarios("administration", "install-web"),
+        scenarios("logins", "install-logins", "install-web", options=f"--ignore {KEYCLOAK}"),
         scenarios("web", "install-web", "build-tools"),
         Step("clang-tidy-changed", f"{CLANG_TIDY} --changed --cpu-seconds 60", "compute", ("install-clang-tidy", "build")),
         Step("allocations", "build/release/tests/bench/bench-stages --allocations", "compute", ("build-tools",), tests=1),
@@ -134,6 +137,7 @@ def remaining():
         Step("install-rabbitmq", "tests/differential/install.sh && tests/differential/install.sh 4.2.5", "install"),
         # Debian has no Helm. It comes from conda-forge, like RabbitMQ, and --ci needs nothing from there.
         Step("install-helm", "tests/scenarios/helm/install.sh", "install"),
+        Step("install-keycloak", "tests/scenarios/logins/install.sh --keycloak", "install", ("install-logins",)),
         Step("install-kubernetes", "tests/scenarios/kubernetes/install.sh", "install"),
         build("build-mutants", "mutants", f"{SIMULATORS} tests/broker-tests tests/cluster-tests tests/shard-tests"),
         Step("build-simulators-asan", f"tools/build asan warren warrenctl {SIMULATORS}", "build", ("build-asan",), 3600),
@@ -152,6 +156,8 @@ def remaining():
         live("lanes-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/cluster/test_lanes.py", "build-tsan"),
         calm(Step("memory-limit", f"{PYTEST} {MEMORY_LIMIT}", "nodes", ("build",), 3600)),
         live("tenant-asan", f"WARREN_BUILD=build/asan {PYTEST} {TENANT_FUZZER} --fuzz-seconds 600 --seed {first_fresh_seed()}", "build-simulators-asan"),
+        live("keycloak", f"{PYTEST} {KEYCLOAK}", "install-keycloak", "install-web"),
+        live("logins-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/logins -k 'service or directory'", "build-tsan", "install-logins", "install-web"),
         scenarios("helm", "install-helm"),
         live("differential", f"{PYTEST} tests/differential/test_differences.py", "install-rabbitmq"),
         Step("everyday-events", f"{PYTEST} tests/differential/everyday/test_events.py", "nodes", ("build", "install-rabbitmq"), 3600),

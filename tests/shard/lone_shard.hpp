@@ -22,8 +22,10 @@ class SingleShard {
  public:
   SingleShard() : SingleShard(hash_password("guest", 1)) {}
   // The queue "far" is on the other node; with `has_own_queue`, "near" is on this one.
-  explicit SingleShard(const std::string& guest_hash, bool has_own_queue = false) {
+  explicit SingleShard(const std::string& guest_hash, bool has_own_queue = false, const access::LoginRules& logins = {},
+                       const std::vector<broker::Command>& more_definitions = {}) {
     ShardSettings settings;
+    settings.session.logins = logins;
     settings.memory_high_watermark_bytes = 1 << 30;
     settings.initial_commands = broker::default_definitions(guest_hash);
     settings.initial_commands.emplace_back(broker::AddNode{"n1", broker::NodeKind::disc, "h", 1});
@@ -38,6 +40,7 @@ class SingleShard {
     declare.queue.name = "near";
     declare.queue.owner = settings.identity.self;
     if (has_own_queue) settings.initial_commands.emplace_back(declare);
+    settings.initial_commands.insert(settings.initial_commands.end(), more_definitions.begin(), more_definitions.end());
     shard = std::make_unique<Shard>(std::move(settings));
     step(Tick{});
   }

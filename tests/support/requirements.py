@@ -12,8 +12,10 @@ __tracebackhide__ = True
 OPTIONAL_MODULES = {
     "amqp": "python3-amqp",
     "celery": "python3-celery",
+    "cryptography": "python3-cryptography",
     "h2": "python3-h2",
     "jsonschema": "python3-jsonschema",
+    "jwt": "python3-jwt",
     "kombu": "python3-kombu",
     "pika": "python3-pika",
     "prometheus_client": "python3-prometheus-client",

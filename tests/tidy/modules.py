@@ -8,8 +8,9 @@ LEVELS = [
     ["broker"],  # messages, definitions and counters
     ["broker/queue"],
     ["broker/catalog broker/exchange"],  # one module: the catalog has the exchanges, and their routing reads it
+    ["broker/access"],
     ["broker/session"],
-    ["cluster", "mirror", "registry"],
+    ["cluster", "logins", "mirror", "registry"],
     ["shovel"],
     ["manage"],
     ["shard"],
@@ -23,6 +24,7 @@ FOLDERS = [
     "base",
     "broker",
     "cluster",
+    "logins",
     "manage",
     "mirror",
     "persist",
@@ -48,8 +50,10 @@ PURE_LIBRARIES = {
 }
 PURE_LIBRARIES["broker/definitions/slots"] = "boost/crc.hpp"
 PURE_LIBRARIES["persist/crc32c"] = "isa-l/"
-PURE_LIBRARIES |= {"registry/model": "openssl/", "broker/session/checks/login_token": "openssl/"}
+PURE_LIBRARIES |= {"registry/model": "openssl/", "broker/access/login_token": "openssl/"}
 PURE_LIBRARIES |= {"registry/nacos/payload": "protozero/", "registry/nacos/grpc_streams": "nghttp2/"}
+PURE_LIBRARIES |= {"logins/request_key": "openssl/", "logins/oauth/provider": "openssl/"}
+PURE_LIBRARIES["logins/oauth/signing_key"] = ("openssl/", "jose/")
 PURE_LIBRARIES["manage/registry/config_archive"] = ("zip.h", "yaml.h")
 
 

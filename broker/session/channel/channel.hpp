@@ -15,6 +15,7 @@
 #include "amqp/methods.hpp"
 #include "base/flat_map.hpp"
 #include "base/ring.hpp"
+#include "broker/access/access.hpp"
 #include "broker/counts/counts.hpp"
 #include "broker/counts/history.hpp"
 #include "broker/queue/queue_protocol.hpp"
@@ -112,6 +113,7 @@ enum class ChannelWait : std::uint8_t {
   none,
   catalog_reply,  // of the controller
   queue_reply,    // of a queue, or of the session with a direct reply-to consumer
+  backend_reply,  // of the backend that has the user's permissions
   commit,         // confirms of all publishes of a transaction
   // The session's next turn, to continue
   route,        // finding the route of a publish
@@ -152,6 +154,8 @@ struct DeferredItem {
   std::size_t bytes = 0;
 };
 
+using BackendAnswers = std::map<access::Question, access::Verdict, access::QuestionOrder>;
+
 enum class ChannelMode : std::uint8_t { plain, confirming, transactional };
 
 struct Channel {
@@ -172,6 +176,8 @@ struct Channel {
   std::string method_payload;               // payload of the waiting method
   std::string generated_name;               // generated queue name of the waiting method
   MultipleAck multiple_ack;                 // while awaiting == ack_rest
+  // The answers that the method has waited for. It may need several at once, and the session may forget a grant.
+  std::unique_ptr<BackendAnswers> backend_answers;
   Ring<DeferredItem> deferred;
   std::unique_ptr<PendingClose> pending_close;  // null until the client closes the channel
 

@@ -27,6 +27,7 @@ ContentReader::Step ContentReader::header(std::string_view payload, const Proper
   PreparedProperties properties = prepare_properties(header.properties, rules, scratch);
   publish_->extras = std::move(properties.extras);
   publish_->body_bytes = header.body_bytes;
+  publish_->properties_bytes = properties.raw.size();
   publish_->builder = header.body_bytes > body_bytes_max
                           ? MessageBuilder()
                           : MessageBuilder(publish_->method.exchange, publish_->method.routing_key, properties.raw,

@@ -31,7 +31,7 @@ struct MethodContext {
 
   // Sends a command to the controller and makes the channel wait for ProposalReply.
   void propose(Command command) {
-    step.proposals.push_back({session.self, channel.ref, std::move(command), session.user});
+    step.proposals.push_back({session.self, channel.ref, std::move(command), std::string(session.user())});
     channel.awaiting = ChannelWait::catalog_reply;
   }
 

@@ -12,6 +12,7 @@
 #include "amqp/properties.hpp"
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "base/time.hpp"
 #include "broker/client_error.hpp"
 #include "broker/counts/counts.hpp"
 #include "broker/counts/history.hpp"
@@ -32,6 +33,7 @@ struct PublishExtras {
 // The route of the last publish with the same arguments. It holds as long as the catalog is the same.
 struct CachedRoute {
   CatalogVersion catalog_version;
+  Instant checked_until = kNever;  // then a user with remote permissions needs its grants again
   RouteTargets targets;
   Tracked<MessageCounts>* exchange_counts = nullptr;  // null: no route is cached
 };
@@ -45,6 +47,11 @@ struct IncomingPublish {
   std::size_t incomplete_bytes = 0;  // memory of the message until its last byte arrives; then 0
   std::unique_ptr<PublishExtras> extras;
   CachedRoute cached_route;
+  std::size_t properties_bytes = 0;
+
+  std::size_t footprint_bytes() const {
+    return sizeof(IncomingPublish) + arguments.size() + properties_bytes + body_bytes;
+  }
 };
 
 // A publish whose route takes more than one step to find. `walk` refers to the other members.

@@ -34,11 +34,11 @@ std::optional<std::string> check_connections(const SessionState& session, const 
   if (!is_counted(session, context)) return std::nullopt;
   if (const auto limit = vhost.limits.connections; limit && context.connections->vhost(vhost.id).connections >= *limit)
     return fmt::format("access to vhost '{}' refused for user '{}': connection limit ({}) is reached", vhost.name,
-                       session.user, *limit);
-  const UserDefinition* user = context.catalog.find_user(session.user);
+                       session.user(), *limit);
+  const UserDefinition* user = context.catalog.find_user(session.account());
   if (user == nullptr || !user->limits.connections) return std::nullopt;
-  if (context.connections->user(session.user).connections < *user->limits.connections) return std::nullopt;
-  return fmt::format("connection refused for user '{}': user connection limit ({}) is reached", session.user,
+  if (context.connections->user(session.account()).connections < *user->limits.connections) return std::nullopt;
+  return fmt::format("connection refused for user '{}': user connection limit ({}) is reached", session.user(),
                      *user->limits.connections);
 }
 
@@ -49,11 +49,11 @@ std::optional<std::string> check_channels(const SessionState& session, const Ses
     return fmt::format("number of channels opened on node '{}' has reached the maximum allowed limit of {}",
                        context.settings.node_name, *limit);
   if (auto reason = check_channel_memory(session, kChannelFootprintBytes, context)) return reason;
-  const UserDefinition* user = context.catalog.find_user(session.user);
+  const UserDefinition* user = context.catalog.find_user(session.account());
   if (user == nullptr || !user->limits.channels) return std::nullopt;
-  if (context.connections->user(session.user).channels < *user->limits.channels) return std::nullopt;
+  if (context.connections->user(session.account()).channels < *user->limits.channels) return std::nullopt;
   return fmt::format("number of channels opened for user '{}' has reached the maximum allowed user limit of ({})",
-                     session.user, *user->limits.channels);
+                     session.user(), *user->limits.channels);
 }
 
 std::optional<std::string> check_channel_memory(const SessionState& session, std::size_t more_bytes,
@@ -78,7 +78,7 @@ void count_channels(SessionState& session, std::size_t channels, const SessionCo
   if (context.connections != nullptr) context.connections->change_channel_bytes(session.vhost, former_bytes, bytes);
   if (channels == session.counted_channels) return;
   const std::size_t before = std::exchange(session.counted_channels, static_cast<std::uint32_t>(channels));
-  if (context.connections != nullptr) context.connections->change_channels(session.user, before, channels);
+  if (context.connections != nullptr) context.connections->change_channels(session.account(), before, channels);
 }
 
 }  // namespace warren::broker::session

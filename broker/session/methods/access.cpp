@@ -7,6 +7,7 @@
 #include "broker/exchange/exchange_type.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/session/checks/route_targets.hpp"
+#include "broker/session/connection_log.hpp"
 #include "broker/session/methods/names.hpp"
 
 namespace warren::broker::session {
@@ -15,33 +16,64 @@ namespace {
 constexpr std::string_view kDefaultExchange = "amq.default";
 constexpr std::string_view kTopicType = "topic";
 
-std::string_view name_of(Permission right) {
-  switch (right) {
-    case Permission::configure: return "configure";
-    case Permission::write: return "write";
-    case Permission::read: return "read";
-  }
-  return "";
+using access::Access;
+using access::Resource;
+using access::Verdict;
+
+void ask_backend(MethodContext& ctx, const Access& wanted, ChannelRef waiting) {
+  SessionState& session = ctx.session;
+  session.may_move = false;  // the reply comes to this shard
+  const access::Question question = access::Question::of(wanted);
+  session.remote_access->open.emplace(session.ask_backend(question, ctx.step),
+                                      RemoteAccess::OpenQuestion{question, waiting});
 }
 
-// `phrase` names the resource in the error text.
-template <class Phrase>
-MethodError check_permission(MethodContext& ctx, Permission right, std::string_view name, Phrase&& phrase) {
-  SessionState& session = ctx.session;
-  if (session.permissions.is_allowed(ctx.step.catalog, session.vhost, session.user, right, name)) return {};
+// Unknown: the channel waits for the answer.
+Verdict recall_or_ask(MethodContext& ctx, const Access& wanted) {
+  using Found = access::RememberedGrants::Found;
+  if (const BackendAnswers* answers = ctx.channel.backend_answers.get())
+    if (const auto answer = answers->find(wanted); answer != answers->end()) return answer->second;
+  std::unique_ptr<RemoteAccess>& remote = ctx.session.remote_access;
+  if (remote == nullptr) remote = std::make_unique<RemoteAccess>();
+  const Found found = remote->grants.use(wanted, ctx.step.now.instant_ms);
+  if (found == Found::aging) ask_backend(ctx, wanted, {});
+  if (found != Found::none) return Verdict::granted;
+  ask_backend(ctx, wanted, ctx.channel.ref);
+  ctx.channel.awaiting = ChannelWait::backend_reply;
+  return Verdict::unknown;
+}
+
+Access access_to(const SessionState& session, Resource resource, Permission right, std::string_view name,
+                 std::string_view routing_key = {}) {
+  return {session.vhost, session.vhost_name, resource, right, name, routing_key};
+}
+
+Verdict decide(MethodContext& ctx, const Access& wanted) {
+  const Verdict verdict = ctx.session.rights.check(ctx.step.catalog, wanted);
+  return verdict == Verdict::unknown ? recall_or_ask(ctx, wanted) : verdict;
+}
+
+MethodError refusal_of(const Access& wanted, const SessionState& session) {
+  std::string object =
+      (wanted.resource == Resource::queue ? describe_queue : describe_exchange)(wanted.name, wanted.vhost);
+  if (wanted.resource == Resource::topic) object = fmt::format("topic '{}' in {}", wanted.routing_key, object);
   return method_error(amqp::ReplyCode::access_refused,
-                      fmt::format("{} access to {} refused for user '{}'", name_of(right),
-                                  phrase(name, session.vhost_name), session.user));
+                      fmt::format("{} access to {} refused for user '{}'{}", name_of(wanted.permission), object,
+                                  session.user(), session.rights.has_ended() ? ", whose token has expired" : ""));
+}
+
+MethodError check_permission(MethodContext& ctx, const Access& wanted) {
+  return decide(ctx, wanted) == Verdict::granted ? MethodError() : refusal_of(wanted, ctx.session);
 }
 
 // The error names the configure permission, as in RabbitMQ since 4.2.7.
-template <class Phrase>
-MethodError check_any_permission(MethodContext& ctx, std::string_view name, Phrase&& phrase) {
+MethodError check_any_permission(MethodContext& ctx, Resource resource, std::string_view name) {
   if (!ctx.step.settings.passive_declare_needs_permission) return {};
-  SessionState& session = ctx.session;
-  for (const Permission right : {Permission::read, Permission::write})
-    if (session.permissions.is_allowed(ctx.step.catalog, session.vhost, session.user, right, name)) return {};
-  return check_permission(ctx, Permission::configure, name, phrase);
+  Verdict verdict = Verdict::refused;
+  for (const Permission right : {Permission::read, Permission::write, Permission::configure})
+    if (verdict == Verdict::refused) verdict = decide(ctx, access_to(ctx.session, resource, right, name));
+  if (verdict == Verdict::granted) return {};
+  return refusal_of(access_to(ctx.session, resource, Permission::configure, name), ctx.session);
 }
 
 // Operators and health checks do not wait for a silent node: they want to know, and have time limits of their own.
@@ -54,32 +86,61 @@ bool can_use_node(const MethodContext& ctx, NodeId node) {
 
 }  // namespace
 
+// A failure ends no grant before its time, so that a short outage closes no channel.
+Channel* take_access_reply(access::RequestId id, const access::BackendReply& reply, SessionState& session,
+                           Channels& channels, SessionContext& context) {
+  using Status = access::BackendReply::Status;
+  if (session.remote_access == nullptr || reply.status == Status::overdue) return nullptr;
+  RemoteAccess& remote = *session.remote_access;
+  auto open = remote.open.extract(id);
+  if (!open) return nullptr;
+  access::Question& question = open.mapped().question;
+  if (reply.status == Status::granted) remote.grants.add(question, context.now.instant_ms);
+  if (reply.status == Status::refused) remote.grants.remove(question);
+  Channel* channel = channels.find_open(open.mapped().channel);
+  if (channel == nullptr || channel->awaiting != ChannelWait::backend_reply) return nullptr;
+  if (reply.status != Status::granted) log_refused_access(session, reply.reason, context);
+  if (channel->backend_answers == nullptr) channel->backend_answers = std::make_unique<BackendAnswers>();
+  channel->backend_answers->emplace(std::move(question), access::granted_if(reply.status == Status::granted));
+  return channel;
+}
+
 MethodError check_any_exchange_permission(MethodContext& ctx, std::string_view exchange) {
-  return exchange.starts_with(kReservedPrefix) ? MethodError() : check_any_permission(ctx, exchange, describe_exchange);
+  return exchange.starts_with(kReservedPrefix) ? MethodError()
+                                               : check_any_permission(ctx, Resource::exchange, exchange);
 }
 
 MethodError check_any_queue_permission(MethodContext& ctx, std::string_view queue) {
-  return check_any_permission(ctx, queue, describe_queue);
+  return check_any_permission(ctx, Resource::queue, queue);
 }
 
 MethodError check_exchange_permission(MethodContext& ctx, Permission right, std::string_view exchange) {
-  return check_permission(ctx, right, exchange.empty() ? kDefaultExchange : exchange, describe_exchange);
+  return check_permission(
+      ctx, access_to(ctx.session, Resource::exchange, right, exchange.empty() ? kDefaultExchange : exchange));
 }
 
 MethodError check_queue_permission(MethodContext& ctx, Permission right, std::string_view queue) {
-  return check_permission(ctx, right, queue, describe_queue);
+  return check_permission(ctx, access_to(ctx.session, Resource::queue, right, queue));
 }
 
 MethodError check_topic_permission(MethodContext& ctx, Permission right, const Exchange& exchange,
                                    std::string_view key) {
-  SessionState& session = ctx.session;
-  const ExchangeDefinition& definition = exchange.definition;
   if (exchange.type_info->name != kTopicType) return {};
-  const TopicAccess access{session.vhost, session.vhost_name, session.user, definition.name};
-  if (session.topic_permissions.is_allowed(ctx.step.catalog, access, right, key)) return {};
-  return method_error(amqp::ReplyCode::access_refused,
-                      fmt::format("{} access to topic '{}' in {} refused for user '{}'", name_of(right), key,
-                                  describe_exchange(definition.name, session.vhost_name), session.user));
+  return check_permission(ctx, access_to(ctx.session, Resource::topic, right, exchange.definition.name, key));
+}
+
+MethodError check_consumers_may_read(MethodContext& ctx) {
+  MethodError failure;
+  ctx.channel.consumers.for_each([&](ConsumerId id, const ChannelConsumer& consumer) {
+    // Partition 0 has the name of a partitioned queue.
+    const bool has_name = !consumer.first || consumer.first == id;
+    const QueueDefinition* queue = failure || !has_name ? nullptr : ctx.step.catalog.queue(consumer.queue.id);
+    if (queue == nullptr) return;
+    const Access wanted = access_to(ctx.session, Resource::queue, Permission::read, queue->name);
+    if (ctx.session.rights.check(ctx.step.catalog, wanted) == Verdict::refused)
+      failure = refusal_of(wanted, ctx.session);
+  });
+  return failure;
 }
 
 MethodError check_binding_access(MethodContext& ctx, const Bind& bind) {

@@ -1,13 +1,30 @@
 // Checks before a method uses an exchange or a queue: permissions (docs/reference/conformance.md, 8.7), existence and
 // availability.
+//
+// If only the user's backend knows a permission, its check asks the backend, makes the channel wait, and returns an
+// error so that the handler ends. The caller of the handler drops that error; see waits_for_backend().
 #pragma once
 
 #include <string_view>
 
+#include "broker/access/access.hpp"
+#include "broker/session/channel/channels.hpp"
 #include "broker/session/channel/method_context.hpp"
-#include "broker/session/checks/permissions.hpp"
 
 namespace warren::broker::session {
+
+using access::Permission;
+
+// Call it after the checks of a method. True: the method must run again when the backend has answered. False: the
+// channel forgets the answers that the method has waited for.
+inline bool waits_for_backend(Channel& channel) {
+  if (channel.awaiting == ChannelWait::backend_reply) return true;
+  channel.backend_answers.reset();
+  return false;
+}
+// Notes the reply to a question of these checks, and ignores others. Returns the channel that waits for it, or null.
+Channel* take_access_reply(access::RequestId id, const access::BackendReply& reply, SessionState& session,
+                           Channels& channels, SessionContext& context);
 
 // Returns 403 if the user lacks the permission, even for unknown names. The default exchange is checked as amq.default.
 MethodError check_exchange_permission(MethodContext& ctx, Permission right, std::string_view exchange);
@@ -21,6 +38,9 @@ MethodError check_any_queue_permission(MethodContext& ctx, std::string_view queu
 // Returns 403 if this is a topic exchange and the user may not write or read with the routing key.
 MethodError check_topic_permission(MethodContext& ctx, Permission right, const Exchange& exchange,
                                    std::string_view key);
+
+// Returns 403 if the user may no longer read the queue of one of the channel's consumers. Asks no backend.
+MethodError check_consumers_may_read(MethodContext& ctx);
 
 // Checks both ends of a bind or unbind in RabbitMQ's order. Neither may be the default exchange.
 MethodError check_binding_access(MethodContext& ctx, const Bind& bind);

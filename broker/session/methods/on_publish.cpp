@@ -71,6 +71,8 @@ void cache_route(MethodContext& ctx, IncomingPublish& publish, const RouteTarget
   CachedRoute& cached = publish.cached_route;
   cached.exchange_counts = &exchange;
   cached.catalog_version = ctx.step.catalog.version();
+  cached.checked_until =
+      ctx.session.remote_access == nullptr ? kNever : ctx.step.now.instant_ms + access::RememberedGrants::kUse_ms;
   cached.targets = targets;
 }
 
@@ -131,7 +133,7 @@ void dispatch(MethodContext& ctx, const IncomingPublish& publish, MessageRef mes
 bool matches_cached_route(const MethodContext& ctx, const IncomingPublish& publish) {
   const CachedRoute& cached = publish.cached_route;
   return cached.exchange_counts != nullptr && cached.catalog_version == ctx.step.catalog.version() && !publish.extras &&
-         publish.builder;
+         publish.builder && ctx.step.now.instant_ms < cached.checked_until;
 }
 
 // The header BCC is gone by now, and a delayed exchange routes by it later. Other queues must not see it.
@@ -204,7 +206,14 @@ MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
   }
   if (ctx.session.client.link == LinkRole::migration) return publish_migrated(ctx, publish);
   const Exchange* exchange = nullptr;
-  if (MethodError failure = check_publish(ctx, publish, exchange)) return failure;
+  MethodError failure = check_publish(ctx, publish, exchange);
+  if (waits_for_backend(ctx.channel)) [[unlikely]] {
+    const std::size_t bytes = publish.footprint_bytes();
+    ctx.channel.deferred.push_front({std::move(incoming), bytes});
+    ctx.session.deferred_bytes += bytes;
+    return {};
+  }
+  if (failure) return failure;
   const MessageRef message = publish.builder.finish();
   amqp::PropertiesView properties;
   amqp::scan_properties(message->properties(), properties);

@@ -333,7 +333,8 @@ MethodError on(MethodContext& ctx, const amqp::QueueDelete& method) {
   Result<const QueueDefinition*, ClientError> queue = find_deletable_queue(ctx, *name);
   if (!queue) return queue.error();
   if ((*queue)->is_partition()) return delete_partitioned(ctx, method, **queue);
-  ctx.request(**queue, Delete{ctx.session.self, channel.ref, method.if_unused, method.if_empty, ctx.session.user});
+  ctx.request(**queue, Delete{ctx.session.self, channel.ref, method.if_unused, method.if_empty,
+                              std::string(ctx.session.user())});
   return {};
 }
 

@@ -54,7 +54,7 @@ Table common_headers(const MethodContext& ctx, const Message& message, const Pro
   table.entries.emplace_back("vhost", std::string_view(ctx.session.vhost_name));
   table.entries.emplace_back("connection", std::string_view(ctx.session.client.name));
   table.entries.emplace_back("channel", std::int32_t{ctx.channel.ref.number});
-  table.entries.emplace_back("user", std::string_view(ctx.session.user));
+  table.entries.emplace_back("user", ctx.session.user());
   return table;
 }
 

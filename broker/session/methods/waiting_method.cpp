@@ -7,6 +7,7 @@
 
 #include "amqp/codec.hpp"
 #include "amqp/wire/erlang_text.hpp"
+#include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/partition_walk.hpp"
 
@@ -42,6 +43,7 @@ MethodError handle_method(MethodContext& ctx, std::string_view payload) {
 // Runs the handler, and keeps the payload if the method waits.
 MethodError run_handler(MethodContext& ctx, std::string_view payload) {
   MethodError failure = handle_method(ctx, payload);
+  if (waits_for_backend(ctx.channel)) failure.reset();
   if (!failure && ctx.channel.awaiting != ChannelWait::none) ctx.channel.method_payload.assign(payload);
   return failure;
 }

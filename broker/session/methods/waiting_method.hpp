@@ -9,7 +9,8 @@
 //   and proposes one; in its second run it finds the queue, checks that it is equivalent, and sends declare-ok.
 //
 // A handler also runs again, with catalog_reply unchanged, when its queue was deleted or got another owner before it
-// replied. So whatever a handler does before it proposes or requests must be harmless when it is repeated.
+// replied, and when a backend has answered its check of a permission (access.hpp). So whatever a handler does before it
+// proposes or requests must be harmless when it is repeated.
 #pragma once
 
 #include <string_view>

@@ -65,6 +65,11 @@ definitions:
   # A Secret with the key `definitions.json`. Each node imports it at every start.
   secretName: ""
 
+logins:
+  # A Secret for OAuth 2, LDAP or an HTTP service. Each key is a file in /etc/rabbitmq-logins, such as a CA certificate. Those that end with
+  # .conf are settings, such as a password.
+  secretName: ""
+
 zones:
   # Spreads the pods evenly over the zones. A pod waits if only a zone that has more than its share has room.
   spread: false
@@ -111,6 +116,9 @@ monitoring:
   interval: 15s
   # The labels by which your Prometheus selects these objects.
   labels: {}
+
+# The content of advanced.config, for example with the queries for LDAP.
+advancedConfig: ""
 
 # Further lines in the format of rabbitmq.conf. They override those of the chart.
 extraSettings: ""

@@ -1,5 +1,6 @@
-// Requests to the HTTP API. The login is a cookie that scripts cannot read.
+// Requests to the HTTP API. The login is a cookie that scripts cannot read, or the token of a single sign-on.
 import { parse, stringify } from "./json.js";
+import { bearerHeader, forgetTokens } from "./sign_on.js";
 
 export class ApiError extends Error {
   /** @param {number} status @param {{error?: string, reason?: string}} body */
@@ -38,7 +39,7 @@ export function path(...names) {
  * @param {string} method @param {string} target @param {BodyInit} [body] JSON @param {Fields} [more] headers
  */
 export async function request(method, target, body, more) {
-  const headers = { "content-type": "application/json", "x-requested-with": "warren", "x-warren-login": "cookie", ...more };
+  const headers = { "content-type": "application/json", "x-requested-with": "warren", "x-warren-login": "cookie", ...await bearerHeader(), ...more };
   const response = await fetch(`api/${target}`, { method, headers, cache: "no-store", body })
     .catch(() => Promise.reject(new Error("The node does not respond.")));
   response.headers.get("x-unanswered-nodes")?.split(", ").forEach((node) => unanswered.add(node));
@@ -73,7 +74,7 @@ export function sendAs(user, password, method, target, body) {
  * Sets the cookie. Throws an ApiError.
  * @param {string} user @param {string} password
  */
-export const logIn = (user, password) => sendAs(user, password, "POST", "web-login", {});
+export const logIn = (user, password) => sendAs(user, password, "POST", "web-login", {}).then(forgetTokens);
 
 /**
  * Returns the fallback if the object does not exist.

@@ -32,11 +32,12 @@ export const vhostsWith = (right) =>
 
 /**
  * What the user may do with the queue or exchange of this name. The node decides, because it has the regular expressions.
- * @param {string} vhost @param {string} name @returns {Promise<Rights>}
+ * @param {string} vhost @param {string} name @param {boolean} exchange whether the name is that of an exchange
+ * @returns {Promise<Rights>}
  */
-export async function rightsOn(vhost, name) {
+export async function rightsOn(vhost, name, exchange = false) {
   const hasAccess = state.login?.permissions.some((one) => one.vhost === vhost);
-  return hasAccess ? get(path("rights", vhost, name)) : { configure: false, write: false, read: false };
+  return hasAccess ? get(path("rights", vhost, name), { exchange }) : { configure: false, write: false, read: false };
 }
 
 /**

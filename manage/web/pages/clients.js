@@ -131,6 +131,7 @@ export function connectionPage(connectionName) {
         Application: name(applicationOf(connection)),
         State: [stateBadge(connection.state), connection.ssl && badge("TLS")],
         User: name(connection.user),
+        "Login backend": connection.auth_backend,
         "Virtual host": name(connection.vhost),
         Node: name(connection.node),
         "Connected at": time(connection.connected_at),

@@ -74,7 +74,7 @@ export function exchangePage(vhost, source) {
   return {
     title: `Exchange ${source}`,
     async load() {
-      [exchange, rights] = await Promise.all([get(target(), range.query("msg_rates")), rightsOn(vhost, source)]);
+      [exchange, rights] = await Promise.all([get(target(), range.query("msg_rates")), rightsOn(vhost, source, true)]);
       if (isDelayed()) await delayed.load();
       if (!isDefault) bindings = (await Promise.all(["destination", "source"].map((end) => get(`${target()}/bindings/${end}`)))).flat();
     },

@@ -54,7 +54,7 @@ export class MessageTools {
 
   async load() {
     const [vhost, name] = this.names;
-    [this.rights, { write: this.mayPublish }] = await Promise.all([rightsOn(vhost, name), rightsOn(vhost, "amq.default")]);
+    [this.rights, { write: this.mayPublish }] = await Promise.all([rightsOn(vhost, name, this.collection === "delayed"), rightsOn(vhost, "amq.default", true)]);
     this.job = this.rights.read ? (await get(path("message-jobs", ...this.names))).pop() : undefined;
     if (this.job?.state === "running") refreshAfter(500);
   }

@@ -84,6 +84,16 @@ function healthFacts({ health, sync_latency_us: latency, damage }) {
   });
 }
 
+/** @type {Column<AuthBackend>[]} */
+const BACKEND_COLUMNS = [
+  { title: "Backend", cell: (backend) => backend.name },
+  { title: "State", cell: (backend) => (backend.is_up ? badge("answers", "good") : badge("fails", "critical")) },
+  { title: "Granted", numeric: true, cell: (backend) => count(backend.granted) },
+  { title: "Refused", numeric: true, cell: (backend) => count(backend.refused) },
+  { title: "Failed", numeric: true, cell: (backend) => count(backend.failed) },
+  { title: "Waiting", numeric: true, cell: (backend) => count(backend.waiting) },
+];
+
 /** @param {string} nodeName @returns {Page} */
 export function nodePage(nodeName) {
   const range = new Range();
@@ -104,6 +114,7 @@ export function nodePage(nodeName) {
         chart("Disk", [levels("Free", node.disk_free_details, node.disk_free)], bytes)),
       node.running && listenersView(listenerTable, LISTENER_COLUMNS.slice(1), listeners, [node]),
       node.running && section("Health", healthFacts(node)),
+      node.auth_backends && section("Backends for logins", table(BACKEND_COLUMNS, node.auth_backends)),
       section("Details", facts({ Shards: count(node.processors), "Data directory": name(node.db_dir) })),
       log?.view(),
     ],

@@ -34,9 +34,15 @@ const ownPasswordView = (user) => passwordSection(user, ({ present, password }) 
   await logIn(user, password);
 }), passwordInput("Present password", "present", "current-password"));
 
+/**
+ * An external user may have the name of a local one.
+ * @param {string} user
+ */
+const isOwnAccount = (user) => user === state.login?.name && state.login.has_local_password !== false;
+
 /** @param {string} user */
 export const passwordView = (user) =>
-  (user === state.login?.name ? ownPasswordView(user) : passwordSection(user, ({ password }) => send("PUT", path("users", user, "password"), { password })));
+  (isOwnAccount(user) ? ownPasswordView(user) : passwordSection(user, ({ password }) => send("PUT", path("users", user, "password"), { password })));
 
 /** @returns {Page} */
 export function accountPage() {
@@ -45,7 +51,7 @@ export function accountPage() {
     load: async () => {},
     view: () => state.login && [
       m(".card", facts({ User: name(state.login.name), Tags: state.login.tags.map((tag) => badge(tag)) })),
-      passwordView(state.login.name),
+      isOwnAccount(state.login.name) && ownPasswordView(state.login.name),
     ],
   };
 }

@@ -278,4 +278,20 @@ std::vector<Flag> parse_arguments(std::string_view text) {
   return flags;
 }
 
+std::string text_of(const Term& term) {
+  if (term.kind == Term::Kind::number) return term.text;
+  if (term.kind == Term::Kind::list || term.kind == Term::Kind::tuple) {
+    std::string items;
+    for (const Term& item : term.items) items.append(items.empty() ? "" : ", ").append(text_of(item));
+    return term.kind == Term::Kind::list ? '[' + items + ']' : '{' + items + '}';
+  }
+  const char quote = term.kind == Term::Kind::string ? '"' : '\'';
+  std::string text(1, quote);
+  for (const char byte : term.text) {
+    if (byte == quote || byte == '\\') text += '\\';
+    text += byte;
+  }
+  return text + quote;
+}
+
 }  // namespace warren::server::erlang

@@ -42,6 +42,9 @@ struct SyntaxError {
 // Parses a file with one list and a full stop. A file with only comments is the empty list.
 Result<Term, SyntaxError> parse_list_file(std::string_view text);
 
+// Returns a text that parses as the same term. A map becomes a list of pairs, and a binary a string.
+std::string text_of(const Term& term);
+
 // "-rabbit heartbeat 10" or "+S 2:2".
 struct Flag {
   std::string name;          // with its sign; empty for words before the first flag

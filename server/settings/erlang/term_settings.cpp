@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/json.hpp"
 #include "server/settings/erlang/term.hpp"
 #include "server/settings/erlang/term_names.hpp"
 #include "server/settings/setting_row.hpp"
@@ -113,11 +114,60 @@ bool translate_listeners(const Term& term, TermLines& out) {
   return translate_plain(list, out);
 }
 
-// An item is a module, or {Authentication, Authorisation} with one module or several for the latter.
+// A module, or {Authentication, Authorisation}. The latter may be a list, but Warren asks only one backend.
+bool translate_backend(const Term& term, const std::string& suffix, TermLines& out) {
+  if (!term.is_tuple(2)) return out.add(suffix, term);
+  const Term& authz = term.items[1];
+  return out.add(suffix + ".authn", term.items[0]) &&
+         out.add(suffix + ".authz", authz.items.size() == 1 ? authz.items[0] : authz);
+}
+
 bool translate_backends(const Term& term, TermLines& out) {
-  if (term.kind != Term::Kind::list && term.kind != Term::Kind::tuple)
-    return out.add(fmt::format(".{}", out.lines.size() + 1), term);
-  return std::ranges::all_of(term.items, [&](const Term& item) { return translate_backends(item, out); });
+  for (std::size_t i = 0; i < term.items.size(); ++i)
+    if (!translate_backend(term.items[i], fmt::format(".{}", i + 1), out)) return false;
+  return term.kind == Term::Kind::list;
+}
+
+// as_user, anon or {DN, Password}.
+bool translate_search_account(const Term& term, TermLines& out) {
+  if (!term.is_tuple(2)) return out.add("", term);
+  return out.add(".user_dn", term.items[0]) && out.add(".password", term.items[1]);
+}
+
+bool translate_query(const Term& term, TermLines& out) { return out.add("", erlang::text_of(term)); }
+
+// One text, or a list of them.
+bool translate_words(const Term& term, std::string_view suffix, TermLines& out) {
+  if (term.kind != Term::Kind::list) return out.add(suffix, term);
+  std::string words;
+  for (const Term& word : term.items) words.append(words.empty() ? "" : " ").append(word.text);
+  return out.add(suffix, std::move(words));
+}
+
+// A map from roles to their scopes.
+bool translate_aliases(const Term& term, TermLines& out) {
+  for (std::size_t i = 0; i < term.items.size(); ++i) {
+    const Term& pair = term.items[i];
+    if (!pair.is_tuple(2) || !out.add(fmt::format(".{}.alias", i + 1), pair.items[0]) ||
+        !translate_words(pair.items[1], fmt::format(".{}.scope", i + 1), out))
+      return false;
+  }
+  return term.kind == Term::Kind::list;
+}
+
+// A map from ids to {pem_file, Path}, {pem, Text}, {json, Text} or {map, JWK}.
+bool translate_signing_keys(const Term& term, TermLines& out) {
+  const auto add_key = [&out](const Term& pair) {
+    if (!pair.is_tuple(2) || !pair.items[1].is_property()) return false;
+    const std::string suffix = '.' + pair.items[0].text;
+    const Term& key = pair.items[1].items[1];
+    if (!pair.items[1].items[0].is_atom("map")) return out.add(suffix, key);
+    JsonMap jwk;
+    for (const Term& member : key.items)
+      if (member.is_tuple(2)) jwk[member.items[0].text] = member.items[1].text;
+    return out.add(suffix, to_json(jwk));
+  };
+  return term.kind == Term::Kind::list && std::ranges::all_of(term.items, add_key);
 }
 
 bool translate_tags(const Term& term, TermLines& out) {
@@ -173,6 +223,16 @@ constexpr std::pair<std::string_view, Translation> kTranslations[] = {
     {"listeners.tcp", translate_listeners},
     {"listeners.ssl", translate_listeners},
     {"auth_backends", translate_backends},
+    {"auth_cache.cached_backend", [](const Term& t, TermLines& out) { return translate_backend(t, "", out); }},
+    {"auth_ldap.dn_lookup_bind", translate_search_account},
+    {"auth_ldap.other_bind", translate_search_account},
+    {"auth_ldap.queries.vhost_access", translate_query},
+    {"auth_ldap.queries.resource_access", translate_query},
+    {"auth_ldap.queries.topic_access", translate_query},
+    {"auth_ldap.queries.tags", translate_query},
+    {"auth_oauth2.additional_scopes_key", [](const Term& t, TermLines& out) { return translate_words(t, "", out); }},
+    {"auth_oauth2.scope_aliases", translate_aliases},
+    {"auth_oauth2.signing_keys", translate_signing_keys},
     {"default_user_tags", translate_tags},
     {"default_permissions", translate_permissions},
     {"vm_memory_high_watermark", [](const Term& t, TermLines& out) { return translate_limit(t, ".relative", out); }},

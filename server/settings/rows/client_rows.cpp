@@ -4,8 +4,8 @@
 #include "base/limits.hpp"
 #include "base/password.hpp"
 #include "broker/queue/queue_types.hpp"
-#include "broker/session/authentication.hpp"
 #include "broker/session/checks/placement.hpp"
+#include "broker/session/mechanisms.hpp"
 #include "server/settings/rows/rows.hpp"
 #include "server/settings/settings.hpp"
 #include "server/settings/values.hpp"
@@ -19,7 +19,7 @@ constexpr std::uint32_t kMost = std::numeric_limits<std::uint32_t>::max();
 
 // A value other than true and false names the user.
 bool parse_loopback_user(const SettingValue& value, Settings& settings) {
-  std::set<std::string>& users = settings.session.loopback_users;
+  std::set<std::string>& users = settings.session.logins.loopback_users;
   if (value.first) users.clear();
   if (value.text != "false") users.emplace(value.text == "true" ? value.item : value.text);
   return !value.text.empty();
@@ -34,10 +34,6 @@ bool parse_mechanism(const SettingValue& value, Settings& settings) {
   settings.session.auth_mechanisms.emplace_back(value.text);
   return value.text == "PLAIN" || value.text == "AMQPLAIN" || value.text == "EXTERNAL" ||
          value.text == broker::session::kChallengeMechanism;
-}
-
-bool is_internal_backend(const SettingValue& value, Settings&) {
-  return value.text == "internal" || value.text == "rabbit_auth_backend_internal";
 }
 
 bool parse_user_tag(const SettingValue& value, Settings& settings) {
@@ -55,19 +51,14 @@ bool parse_password_hashing(const SettingValue& value, Settings& settings) {
   return true;
 }
 
-constexpr std::string_view kInternal = "internal: Warren has no other database of users";
-
 constexpr SettingRow kAccountRows[] = {
     {"auth_mechanisms.N", "PLAIN, AMQPLAIN, EXTERNAL or RABBIT-CR-DEMO", "allowed SASL mechanism (PLAIN, AMQPLAIN)",
      parse_mechanism},
-    {"auth_backends.N", kInternal, {}, is_internal_backend},
-    {"auth_backends.N.authn", kInternal, {}, is_internal_backend},
-    {"auth_backends.N.authz", kInternal, {}, is_internal_backend},
     {"loopback_users.NAME", "true or false", "this user may connect from the node's host only (guest = true)",
      parse_loopback_user},
     {"loopback_users", "none", "every user may connect from any host",
      [](V v, S s) {
-       s.session.loopback_users.clear();
+       s.session.logins.loopback_users.clear();
        return v.text == "none";
      }},
     {"shard_poll_time", "microseconds", "for which a busy shard polls before it sleeps; 0 saves processor time (60)",
@@ -108,15 +99,6 @@ bool parse_frame_max(const SettingValue& value, Settings& settings) {
 
 bool parse_channel_max(const SettingValue& value, Settings& settings) {
   return parse_number<std::uint16_t>(value.text, 0, 65535, settings.session.channel_max);
-}
-
-// A timeout in milliseconds, or `never`.
-bool parse_timeout(std::string_view text, std::string_view never, std::int64_t never_ms, std::int64_t& out) {
-  if (text == never) {
-    out = never_ms;
-    return true;
-  }
-  return parse_number<std::int64_t>(text, 1, kForever_ms, out);
 }
 
 bool parse_default_type(const SettingValue& value, Settings& settings) {
@@ -204,7 +186,7 @@ constexpr SettingRow kSessionRows[] = {
     {"message_interceptors.incoming.set_header_routing_node.overwrite", "true or false",
      "the same for the node that has received it, in the header x-routed-by (adds nothing)",
      [](V v, S s) { return parse_arrival_header(v.text, s.session.arrival_headers.routing_node); }},
-    ignored("initial_frame_max", "the first frames may have 4096 bytes"),
+    ignored("initial_frame_max", "the first frames may have 4096 bytes, and 64 KiB more for a token"),
     ignored("channel_operation_timeout", "channels do not wait for other processes"),
     {"connection_max", "integer or 'infinity'", "connections of clients to this node (infinity)", parse_connection_max},
     {"max_connections", "integer or 'infinity'", {}, parse_connection_max},

@@ -93,7 +93,6 @@ constexpr SettingRow kHttpListenerRows[] = {
 constexpr std::string_view kNoPageSetting = "Warren's web interface has no such setting";
 constexpr std::string_view kFixedSamples = "Warren samples every 5 seconds, and keeps samples for fixed times";
 constexpr std::string_view kAlwaysCounts = "Warren always counts";
-constexpr std::string_view kNoOauth = "Warren has no OAuth";
 constexpr std::string_view kFileOnly = "Warren reads definitions from files only";
 
 bool set_definitions(const SettingValue& value, Settings& settings) {
@@ -202,17 +201,6 @@ constexpr SettingRow kHttpRows[] = {
     ignored("management_agent.filter_aggregated_queue_metrics_pattern", kFixedSamples),
     ignored("collect_statistics", kAlwaysCounts),
     ignored("collect_statistics_interval", kFixedSamples),
-    {"management.disable_basic_auth", "false: Warren has no other authentication for HTTP", {}, is_false},
-    {"management.oauth_enabled", "false: Warren has no OAuth", {}, is_false},
-    rejected("management.oauth_disable_basic_auth", kNoOauth),
-    rejected("management.oauth_client_id", kNoOauth),
-    rejected("management.oauth_client_secret", kNoOauth),
-    rejected("management.oauth_provider_url", kNoOauth),
-    rejected("management.oauth_scopes", kNoOauth),
-    rejected("management.oauth_metadata_url", kNoOauth),
-    rejected("management.oauth_response_type", kNoOauth),
-    rejected("management.oauth_initiated_logon_type", kNoOauth),
-    rejected("management.oauth_resource_servers.*", kNoOauth),
     {"prometheus.path", "path", "path of the metrics for Prometheus (/metrics)",
      [](V v, S s) { return parse_path_prefix(v.text, s.metrics.path); }},
     {"prometheus.return_per_object_metrics", "true or false",

@@ -80,10 +80,6 @@ constexpr SettingRow kUnusedRows[] = {
     rejected("stomp.*", "Warren has no STOMP"),
     rejected("web_stomp.*", "Warren has no STOMP"),
     rejected("amqp1_0.*", "Warren has no AMQP 1.0"),
-    rejected("auth_ldap.*", "Warren has no LDAP"),
-    rejected("auth_http.*", "Warren has no authentication over HTTP"),
-    rejected("auth_cache.*", "Warren has no other authentication that it could cache"),
-    rejected("auth_oauth2.*", "Warren has no OAuth"),
     rejected("trust_store.*", "Warren reads trusted certificates from ssl_options.cacertfile"),
 };
 

@@ -25,6 +25,10 @@ inline bool is_false(V value, S) { return value.text == "false"; }
 inline bool is_true(V value, S) { return value.text == "true"; }
 inline bool is_infinity(V value, S) { return value.text == "infinity"; }
 
+// For TLS of any kind.
+bool is_tls_version(std::string_view text);
+bool parse_revocation_check(const SettingValue& value, Settings& settings);
+
 // Returns whether the name is valid.
 bool add_allowed_host(std::string_view name, std::vector<std::string>& hosts);
 
@@ -38,6 +42,16 @@ std::span<const SettingRow> logs();             // log.*
 std::span<const SettingRow> http_common();      // management.* and prometheus.* apart from the listeners
 std::span<const SettingRow> registry_common();  // registry.*
 std::span<const SettingRow> unused();           // harmless or missing features
+
+// The backends for logins.
+std::span<const SettingRow> login_chain();  // auth_backends.* and auth_cache.*
+std::span<const SettingRow> oauth();
+std::span<const SettingRow> sign_on();  // management.oauth_*
+std::span<const SettingRow> http_service();
+std::span<const SettingRow> ldap();
+std::span<const SettingRow> oauth_tls();
+std::span<const SettingRow> http_service_tls();
+std::span<const SettingRow> ldap_tls();
 
 // One listener for HTTP, and one for HTTPS.
 std::span<const SettingRow> management_listeners();

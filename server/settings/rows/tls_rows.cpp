@@ -16,17 +16,6 @@ bool add_item(const SettingValue& value, std::vector<std::string>& list) {
   return !value.text.empty();
 }
 
-bool is_tls_version(std::string_view text) {
-  return text == "tlsv1.3" || text == "tlsv1.2" || text == "tlsv1.1" || text == "tlsv1" || text == "sslv3";
-}
-
-// With best_effort, RabbitMQ too accepts a certificate for which it has no list.
-bool parse_revocation_check(const SettingValue& value, Settings& settings) {
-  if (value.text == "best_effort")
-    settings.notices.emplace_back("crl_check = best_effort has no effect: Warren reads no revocation lists");
-  return value.text == "false" || value.text == "best_effort";
-}
-
 constexpr std::string_view kInline = "Warren reads certificates and keys from files only";
 constexpr std::string_view kOpenSsl = "OpenSSL's default is used";
 
@@ -97,6 +86,17 @@ constexpr SettingRow kLinkTlsRows[] = {
 };
 
 }  // namespace
+
+bool is_tls_version(std::string_view text) {
+  return text == "tlsv1.3" || text == "tlsv1.2" || text == "tlsv1.1" || text == "tlsv1" || text == "sslv3";
+}
+
+// With best_effort, RabbitMQ too accepts a certificate for which it has no list.
+bool parse_revocation_check(const SettingValue& value, Settings& settings) {
+  if (value.text == "best_effort")
+    settings.notices.emplace_back("crl_check = best_effort has no effect: Warren reads no revocation lists");
+  return value.text == "false" || value.text == "best_effort";
+}
 
 std::span<const SettingRow> link_tls() { return kLinkTlsRows; }
 std::span<const SettingRow> amqp_tls() { return kTlsRows<tls_of_amqp>; }

@@ -16,7 +16,7 @@ struct ConnectionLogFixture : SessionFixture {
   }
   void open() {
     session.provided_name = "billing";
-    session.user = "guest";
+    session.rights = access::Rights(access::Principal::of_local_user("guest"));
     session.vhost = catalog.find_vhost("/")->id;
     session.vhost_name = "/";
   }

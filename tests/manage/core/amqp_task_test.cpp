@@ -10,7 +10,7 @@ namespace {
 
 // A broker that answers with given frames.
 struct TaskFixture {
-  TaskFixture() : runner(task(), "bob", "v") {
+  TaskFixture() : runner(task(), "v") {
     CHECK(runner.client().take_output({}).view() == amqp::kProtocolHeader);
     reply(0, amqp::ConnectionStart{});
     reply(0, amqp::ConnectionTune{.channel_max = 10, .frame_max = 8192});

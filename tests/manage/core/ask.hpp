@@ -13,8 +13,12 @@ inline JsonMap with(JsonMap arguments, const JsonMap& more) {
   return arguments;
 }
 
+inline RequestUserPtr local_user(std::string name) {
+  return std::make_shared<RequestUser>(access::Principal::of_local_user(std::move(name)));
+}
+
 inline AdminContext admin_context(const AdminFixture& fixture, bool app_running = true) {
-  return {fixture.catalog, "a@h", app_running, 1};
+  return {fixture.catalog, std::make_shared<RequestUser>(access::Principal::of_operator()), "a@h", app_running, 1};
 }
 
 inline RequestStep request_step(const AdminFixture& fixture, std::string_view operation, const JsonMap& arguments,
@@ -46,6 +50,7 @@ inline ApiRequest api_request(std::string_view method, std::string_view target, 
   auto request = find_route(routes(), method, target);
   REQUIRE_MESSAGE(request.ok(), target);
   request->body = *parse_body(body);
+  request->user = local_user("guest");
   request->caller = {"guest", true};
   return *std::move(request);
 }

@@ -109,9 +109,9 @@ TEST_CASE("no step of any command or route makes the rows of all objects, or sea
   for (const std::string& target : targets) {
     CAPTURE(target);
     ApiRequest request = api_request("GET", target);
-    if (authorize(request, *large.catalog.find_user("guest"), large.catalog)) continue;
+    if (authorize(request, large.catalog)) continue;
     CHECK(large.longest_step([&](AdminContext context) {
-      context.user = "guest";
+      context.user = local_user("guest");
       return first_step(request, context);
     }) < kCountedUnitsMax);
   }

@@ -16,7 +16,8 @@ struct AccessFixture : AdminFixture {
     apply(broker::SetPermission{"/", "bob", "", "", ""});
     auto request = find_route(routes(), method, target);
     REQUIRE(request.ok());
-    const auto refusal = authorize(*request, *catalog.find_user("bob"), catalog);
+    request->user = std::make_shared<RequestUser>(access::Principal::of_local_user("bob"));
+    const auto refusal = authorize(*request, catalog);
     return refusal ? refusal->status : 0;
   }
 };

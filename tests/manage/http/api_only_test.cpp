@@ -10,7 +10,7 @@ namespace {
 struct StepFixture : AdminFixture {
   RequestStep step(std::string_view method, std::string_view target, std::string_view body = "") {
     AdminContext caller = admin_context(*this);
-    caller.user = user;
+    caller.user = user.empty() ? caller.user : local_user(user);
     return first_step(api_request(method, target, body), caller);
   }
   std::string error(std::string_view method, std::string_view target, std::string_view body = "") {

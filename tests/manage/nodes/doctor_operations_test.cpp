@@ -12,7 +12,7 @@ TEST_CASE("doctor shows a monitoring user only the problems of permitted vhosts"
   fixture.apply(broker::PutUser{{"watcher", "", {"monitoring"}}});
   fixture.apply(broker::SetVhostMetadata{"/", {.tracing = true}});
   AdminContext facts = admin_context(fixture);
-  facts.user = "watcher";
+  facts.user = local_user("watcher");
   const auto shown = [&] {
     const RequestStep step = next_step(std::get<ShardQueryStep>(first_step({"doctor", {}}, facts)), {}, facts);
     return list_of(std::get<AdminResult>(step)->as_object(), "problems").size();

@@ -108,3 +108,16 @@ def test_values_for_storage_and_scheduling_reach_the_pod():
     assert spec["imagePullSecrets"] == [{"name": "login"}]
     claim = objects["StatefulSet", "warren"]["spec"]["volumeClaimTemplates"][0]["spec"]
     assert (claim["storageClassName"], claim["resources"]["requests"]["storage"]) == ("fast", "1Ti")
+
+
+def test_secrets_and_terms_for_logins_reach_the_nodes_and_the_check():
+    objects = render(logins={"secretName": "company"}, advancedConfig="[].")
+    files = objects["ConfigMap", "warren"]["data"]
+    assert "include /etc/rabbitmq-logins/*.conf" in files["rabbitmq.conf"]
+    assert files["advanced.config"] == "[]."
+    for pod in (pod_of(objects), objects["Job", "warren-check"]["spec"]["template"]):
+        volumes = {volume["name"]: volume for volume in pod["spec"]["volumes"]}
+        assert volumes["logins"]["secret"]["secretName"] == "company"
+        assert {"key": "advanced.config", "path": "advanced.config"} in volumes["settings"]["configMap"]["items"]
+        mounts = pod["spec"]["containers"][0]["volumeMounts"]
+        assert {"name": "logins", "mountPath": "/etc/rabbitmq-logins", "readOnly": True} in mounts

@@ -6,6 +6,8 @@
 
 #include "base/password.hpp"
 #include "server/clocks.hpp"
+#include "server/logins/login_backends.hpp"
+#include "server/settings/settings.hpp"
 
 namespace warren::server::http_auth_test {
 namespace {
@@ -17,25 +19,24 @@ struct LoginsFixture {
   HttpAuth log_in(const char* name, const char* password, bool loopback = false, bool was_delayed = false) {
     const auto waiting = std::make_shared<const bool>(true);
     std::optional<HttpAuth> result;
-    logins.check({{name, password}, {"10.0.0.1", loopback}, was_delayed, waiting}, catalog, now,
-                 [&](HttpAuth found) { result = found; });
+    logins.check({{name, password}, {"10.0.0.1", loopback}, was_delayed, waiting}, HttpLogins::Scope::chain, now,
+                 [&](const HttpLogin& found) { result = found.result; });
     while (!result) context.run_one();
     return *result;
   }
 
   const Instant now = read_clocks().instant_ms;  // the check of a slow hash reads the clock
   broker::Catalog catalog;
-  broker::session::SessionSettings settings;
+  Settings settings;
   boost::asio::io_context context;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work{context.get_executor()};
-  PasswordHasher passwords;
-  HttpLogins logins{settings, passwords, context};
+  LoginBackends backends{settings};
+  HttpLogins logins{settings.session.logins, catalog, backends, context};
 };
 
 }  // namespace
 
 TEST_CASE_FIXTURE(LoginsFixture, "users log in with their password, guest only from this machine") {
-  settings.auth_mechanisms = {"EXTERNAL"};
   for (const std::string& hash : {hash_password("secret", 7), slow_hash_of(hash_password("secret", 7), {}, 1)}) {
     add("guest", hash);
     add("boss", hash);
@@ -47,48 +48,61 @@ TEST_CASE_FIXTURE(LoginsFixture, "users log in with their password, guest only f
   }
 }
 
-TEST_CASE_FIXTURE(LoginsFixture, "a cookie holds until its time is up or the password changes, on nodes with its key") {
+TEST_CASE_FIXTURE(LoginsFixture, "a cookie holds until its time is up, on nodes with its key, and cannot be changed") {
   add("boss");
-  add("guest");
   const LoginCookies cookies{[] { return manage::ClusterSecrets{"key"}; }, 60};
-  const auto check = [&](const LoginCookies& node, const std::string& token, WallSeconds now_s = 1000) {
-    return node.check({.credentials = {}, .origin = {"10.0.0.1"}, .token = token}, catalog, settings, now_s);
-  };
-  const std::string token = cookies.issue("boss", catalog, 1000);
-  CHECK(check(cookies, token, 1059) == HttpAuth::authenticated);
-  CHECK(check(cookies, token, 1060) == HttpAuth::unknown);
-  CHECK(check({[] { return manage::ClusterSecrets{"other"}; }, 60}, token) == HttpAuth::unknown);
-  CHECK(check(cookies, cookies.issue("guest", catalog, 1000)) == HttpAuth::not_local);
-  for (std::size_t at = 0; at < token.size(); ++at) {
-    std::string forged = token;
-    forged[at] = forged[at] == '9' ? '8' : '9';
-    CHECK(check(cookies, forged) == HttpAuth::unknown);
-    CHECK(check(cookies, token.substr(0, at)) == HttpAuth::unknown);
+  const LoginCookies elsewhere{[] { return manage::ClusterSecrets{"other"}; }, 60};
+  for (const std::string& cookie :
+       {cookies.sign("boss", catalog, 1000), cookies.seal({"boss", "a:b"}, catalog, 1000)}) {
+    CHECK(cookies.read(cookie, catalog, 1059)->user == "boss");
+    CHECK_FALSE(cookies.read(cookie, catalog, 1060).has_value());
+    CHECK_FALSE(elsewhere.read(cookie, catalog, 1000).has_value());
+    // The last digit of Base64 has bits without a meaning.
+    for (std::size_t at = 0; at < cookie.size(); ++at) {
+      std::string forged = cookie;
+      forged[at] = forged[at] == '9' ? '8' : '9';
+      CHECK((at + 1 == cookie.size() || !cookies.read(forged, catalog, 1000).has_value()));
+      CHECK_FALSE(cookies.read(cookie.substr(0, at), catalog, 1000).has_value());
+    }
   }
-  add("boss", hash_password("new", 7));
-  CHECK(check(cookies, token) == HttpAuth::unknown);
 }
 
-TEST_CASE_FIXTURE(LoginsFixture, "the first key signs a cookie, which holds until that key is removed") {
+TEST_CASE_FIXTURE(LoginsFixture, "a signed cookie ends with the password, and a sealed one has it for the backends") {
+  add("boss");
+  const LoginCookies cookies{[] { return manage::ClusterSecrets{"key"}; }, 60};
+  const std::string cookie = cookies.sign("boss", catalog, 1000);
+  CHECK_FALSE(cookies.read(cookie, catalog, 1000)->password.has_value());
+  add("boss", hash_password("new", 7));
+  CHECK_FALSE(cookies.read(cookie, catalog, 1000).has_value());
+  CHECK(cookies.read(cookies.seal({"ann", "a:b"}, catalog, 1000), catalog, 1000)->password->reveal() == "a:b");
+}
+
+TEST_CASE_FIXTURE(LoginsFixture,
+                  "a signed cookie does not let guest in from elsewhere, nor a local user past the chain") {
+  CHECK(logins.admit_local_user("guest", {"10.0.0.1"}).result == HttpAuth::not_local);
+  CHECK(logins.admit_local_user("boss", {"10.0.0.1"}).result == HttpAuth::authenticated);
+  settings.session.logins.chain = {{{access::Backend::ldap}, {access::Backend::internal}}};
+  CHECK(logins.admit_local_user("boss", {"10.0.0.1"}).result == HttpAuth::unknown);
+}
+
+TEST_CASE_FIXTURE(LoginsFixture, "the first key makes a cookie, which holds until that key is removed") {
   add("boss");
   manage::ClusterSecrets keys{"old", "new"};
   const LoginCookies cookies{[&] { return keys; }, 60};
-  const auto check = [&](const std::string& token) {
-    return cookies.check({.credentials = {}, .origin = {"10.0.0.1"}, .token = token}, catalog, settings, 1000);
-  };
-  const std::string before = cookies.issue("boss", catalog, 1000);
+  const auto holds = [&](const std::string& cookie) { return cookies.read(cookie, catalog, 1000).has_value(); };
+  const std::string before = cookies.sign("boss", catalog, 1000);
+  const std::string sealed_before = cookies.seal({"ann", "secret"}, catalog, 1000);
   keys = {"new", "old"};
-  const std::string after = cookies.issue("boss", catalog, 1000);
-  CHECK(check(before) == HttpAuth::authenticated);
+  const std::string after = cookies.sign("boss", catalog, 1000);
+  CHECK((holds(before) && holds(sealed_before)));
   keys = {"new"};
-  CHECK(check(before) == HttpAuth::unknown);
-  CHECK(check(after) == HttpAuth::authenticated);
+  CHECK_FALSE((holds(before) || holds(sealed_before)));
+  CHECK(holds(after));
 }
 
 TEST_CASE_FIXTURE(LoginsFixture, "after too many wrong passwords all logins are delayed, and the right one gets in") {
   add("boss");
-  for (int i = 0; i < broker::session::LoginThrottle::kFailuresPerUser; ++i)
-    CHECK(log_in("boss", "guess") == HttpAuth::unknown);
+  for (int i = 0; i < access::LoginThrottle::kFailuresPerUser; ++i) CHECK(log_in("boss", "guess") == HttpAuth::unknown);
   CHECK(log_in("boss", "guess") == HttpAuth::delayed);
   CHECK(log_in("boss", "secret") == HttpAuth::delayed);
   CHECK(log_in("boss", "guess", false, true) == HttpAuth::throttled);

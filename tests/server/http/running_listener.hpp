@@ -22,7 +22,10 @@ namespace warren::server::testing {
 // Its login admits every client with credentials.
 inline std::shared_ptr<const HttpSite> site_of(HttpRequestHandler on_request,
                                                const HttpListenerSettings& settings = {}) {
-  const auto admit = [](const HttpCaller&, const auto&, const HttpResultHandler& answer) { answer({}); };
+  const auto admit = [](const HttpCaller&, const auto& request, const HttpResultHandler& answer) {
+    request->user = std::make_shared<manage::RequestUser>(access::Principal::of_local_user("anyone"));
+    answer({});
+  };
   return std::make_shared<const HttpSite>(
       HttpSite{.on_request = std::move(on_request), .on_login = admit, .settings = settings});
 }

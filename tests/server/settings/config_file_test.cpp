@@ -42,7 +42,7 @@ TEST_CASE("items of a list are in the order of their numbers") {
 
 TEST_CASE("a list that is disabled has no items, whatever the order of the lines") {
   const Settings settings = configured("loopback_users.bob = true\nloopback_users = none\nloopback_users.guest = true");
-  CHECK(settings.session.loopback_users.empty());
+  CHECK(settings.session.logins.loopback_users.empty());
 }
 
 TEST_CASE("all errors are reported, each with its file, its line and the reason") {

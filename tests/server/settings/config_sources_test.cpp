@@ -58,7 +58,7 @@ TEST_CASE("terms override lines, advanced.config overrides both, and arguments o
   CHECK(settings.session.channel_max == 2);
   CHECK(settings.session.heartbeat_s == 3);
   CHECK(settings.session.frame_max == 6000);
-  CHECK(settings.session.loopback_users == std::set<std::string>{"a"});
+  CHECK(settings.session.logins.loopback_users == std::set<std::string>{"a"});
   CHECK(settings.amqp_port == 2);
   CHECK(settings.amqp.listeners.empty());
   CHECK_FALSE(settings.memory_watermark_absolute);

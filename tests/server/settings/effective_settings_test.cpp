@@ -28,7 +28,7 @@ TEST_CASE("the effective settings are a valid configuration file with the same e
   CHECK(again.session.heartbeat_s == 17);
   CHECK(again.management.listeners == settings.management.listeners);
   CHECK(again.session.consumer_timeout_ms == 0);
-  CHECK(again.session.loopback_users.empty());
+  CHECK(again.session.logins.loopback_users.empty());
   CHECK(again.memory_watermark_bytes == 1'000'000'000);
   CHECK(again.cluster.partition.mode == cluster::NetsplitMode::pause_minority);
   CHECK(again.log.categories.at("connection") == LogLevel::error);

@@ -27,8 +27,8 @@ log.console = true
 management_agent.disable_metrics_collector = true
 )",
      [](const Settings& s) {
-       return s.session.loopback_users.empty() && s.management.listeners.front().port == 15672 && s.amqp_port == 5672 &&
-              s.log.console;
+       return s.session.logins.loopback_users.empty() && s.management.listeners.front().port == 15672 &&
+              s.amqp_port == 5672 && s.log.console;
      }},
     {"one vhost and its user", R"(
 default_vhost = /shop
@@ -187,9 +187,8 @@ struct Rejected {
 const Rejected kRejected[] = {
     {"mqtt.listeners.tcp.default = 1883", "mqtt.listeners.tcp.default: Warren has no MQTT"},
     {"stomp.listeners.tcp.1 = 61613", "Warren has no STOMP"},
-    {"auth_backends.1 = ldap", "expected internal: Warren has no other database of users"},
-    {"auth_ldap.servers.1 = ldap.example", "Warren has no LDAP"},
-    {"auth_oauth2.resource_server_id = mq", "Warren has no OAuth"},
+    {"auth_backends.1 = amqp", "expected internal, oauth2, http, ldap or cache"},
+    {"auth_oauth2.resource_servers.1.id = mq", "Warren has one resource server"},
     {"default_queue_type = other", "classic, quorum or stream"},
     {"cluster_formation.peer_discovery_backend = consul", "classic_config, dns or k8s"},
     {"stream.listeners.tcp.1 = 5552", "Warren serves streams only over AMQP 0-9-1"},

@@ -8,7 +8,7 @@
 namespace warren::shard::logins_test {
 namespace {
 
-using broker::session::LoginThrottle;
+using access::LoginThrottle;
 
 struct LoginShard : testing::SingleShard {
   using SingleShard::SingleShard;
@@ -46,13 +46,16 @@ TEST_CASE("after many wrong passwords from its address, the right one gets in a 
 
 TEST_CASE("a login with a slow hash waits for the driver, whose result decides") {
   LoginShard lone(slow_hash_of(hash_password("guest", 1), {}, 1));
-  for (const std::optional<bool> matches : {std::optional<bool>(), std::optional(false), std::optional(true)}) {
+  using Status = access::BackendReply::Status;
+  for (const Status status : {Status::busy, Status::refused, Status::granted}) {
     const ShardEffects effects = lone.log_in("secret");
-    REQUIRE(effects.password_checks.size() == 1);
-    CHECK(effects.password_checks.front().password == "secret");
+    REQUIRE(effects.backend_requests.size() == 1);
+    const access::BackendRequest& request = effects.backend_requests.front().request;
+    CHECK(std::get<access::UserQuestion>(request.question).password->reveal() == "secret");
     CHECK(lone.sent_methods.empty());
-    lone.step(PasswordChecked{lone.last, matches});
-    CHECK(lone.sent_methods == (matches == true ? "connection.tune connection.open-ok" : ""));
+    lone.step(BackendReplied{lone.last, request.id,
+                             std::make_shared<access::BackendReply>(access::BackendReply{status, {}, {"guest"}})});
+    CHECK(lone.sent_methods == (status == Status::granted ? "connection.tune connection.open-ok" : ""));
   }
   CHECK(lone.connections() == 1);
 }

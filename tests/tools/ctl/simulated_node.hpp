@@ -29,7 +29,9 @@ class SimulatedNode {
 
  private:
   AdminResult run_request(const OperationRequest& request) {
-    const manage::AdminContext facts{fixture.catalog, "a@h", app_running, 1};
+    const manage::AdminContext facts{fixture.catalog,
+                                     std::make_shared<manage::RequestUser>(access::Principal::of_operator()), "a@h",
+                                     app_running, 1};
     manage::RequestStep step = manage::first_step(request, facts);
     while (auto* query = std::get_if<manage::ShardQueryStep>(&step)) {
       manage::Rows rows = query_rows(query->query);

@@ -55,6 +55,7 @@ delete_user alice
 change_password alice 'another long password'
 clear_password alice
 authenticate_user alice 'a long password'
+explain_login alice 'a long password' -p shop --queue orders --permission read
 hash_password 'a long password'
 list_hashes
 set_user_tags alice monitoring

@@ -120,31 +120,47 @@ void examine_plugins(const Survey& survey, Findings& findings) {
                         "Clients and logins that need them must change, or stay on RabbitMQ."});
 }
 
-// Returns what the client needs and Warren lacks; empty: nothing. `users`: those of RabbitMQ's own database, and
-// whether each has a password.
-std::string lacking_for(const JsonMap& connection, const std::map<std::string_view, bool>& users) {
+// Shovels and other plugins have direct connections. A new connection has no statistics yet.
+bool is_of_client(const JsonMap& connection) {
+  const std::string_view protocol = text_of(connection, "protocol");
+  return !protocol.empty() && !protocol.starts_with("Direct");
+}
+
+// Returns what the client needs and Warren lacks; empty: nothing.
+std::string lacking_for(const JsonMap& connection) {
+  if (!is_of_client(connection)) return {};
   const std::string_view protocol = text_of(connection, "protocol");
   const std::string_view mechanism = text_of(connection, "auth_mechanism");
-  // Shovels and other plugins have direct connections. A new connection has no statistics yet.
-  if (protocol.empty() || protocol.starts_with("Direct")) return {};
   if (!protocol.starts_with("AMQP 0-")) return fmt::format("the protocol {}", protocol);
   constexpr std::string_view kMechanisms[] = {"PLAIN", "AMQPLAIN", "EXTERNAL", "RABBIT-CR-DEMO", ""};
-  if (std::ranges::count(kMechanisms, mechanism) == 0) return fmt::format("the login mechanism {}", mechanism);
-  const auto user = users.find(text_of(connection, "user"));
-  const bool is_internal = user != users.end() && (user->second || mechanism == "EXTERNAL");
-  return is_internal ? "" : "a login with LDAP, OAuth 2 or another backend";
+  return std::ranges::count(kMechanisms, mechanism) == 0 ? fmt::format("the login mechanism {}", mechanism) : "";
+}
+
+// RabbitMQ does not say which backend has accepted a client, so only a Warren without any is sure to refuse it.
+void examine_external_users(const Survey& survey, bool has_external_backend, Findings& findings) {
+  std::map<std::string_view, bool> has_password;
+  for (const JsonValue& user : list_of(survey.definitions, "users"))
+    has_password[text_of(fields_of(user), "name")] = !text_of(fields_of(user), "password_hash").empty();
+  const auto is_external = [&](const JsonMap& connection) {
+    const auto user = has_password.find(text_of(connection, "user"));
+    return is_of_client(connection) &&
+           (user == has_password.end() || (!user->second && text_of(connection, "auth_mechanism") != "EXTERNAL"));
+  };
+  find_objects(survey.connections, is_external,
+               {"Clients log in with LDAP, OAuth 2 or another backend",
+                has_external_backend ? "Try such a login here with 'warrenctl explain_login'."
+                                     : "Copy auth_backends and the settings of the backends to all nodes of Warren, and restart them.",
+                !has_external_backend},
+               findings);
 }
 
 void examine_clients(const Survey& survey, Findings& findings) {
-  std::map<std::string_view, bool> users;
-  for (const JsonValue& user : list_of(survey.definitions, "users"))
-    users[text_of(fields_of(user), "name")] = !text_of(fields_of(user), "password_hash").empty();
   std::set<std::string> lacking;
-  for (const JsonValue& one : survey.connections) lacking.insert(lacking_for(fields_of(one), users));
+  for (const JsonValue& one : survey.connections) lacking.insert(lacking_for(fields_of(one)));
   lacking.erase("");
   for (const std::string& what : lacking)
     find_objects(
-        survey.connections, [&](const JsonMap& one) { return lacking_for(one, users) == what; },
+        survey.connections, [&](const JsonMap& one) { return lacking_for(one) == what; },
         {printable_text(fmt::format("Clients use {}, which Warren does not have", what)),
          "Change these clients first, or leave their vhosts on RabbitMQ.", true},
         findings);
@@ -172,7 +188,7 @@ bool limits_connections(const JsonMap& limits) {
 
 }  // namespace
 
-Findings findings_of(const Survey& survey) {
+Findings findings_of(const Survey& survey, bool has_external_backend) {
   Findings findings;
   examine_permissions(survey, findings);
   examine_queues(survey, findings);
@@ -184,6 +200,7 @@ Findings findings_of(const Survey& survey) {
                         "that they name. A URI without a host gets all permissions here."});
   examine_plugins(survey, findings);
   examine_clients(survey, findings);
+  examine_external_users(survey, has_external_backend, findings);
   return findings;
 }
 

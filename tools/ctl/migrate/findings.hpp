@@ -16,8 +16,8 @@ struct Finding {
 };
 using Findings = std::vector<Finding>;
 
-// Examines the way from RabbitMQ.
-Findings findings_of(const Survey& survey);
+// Examines the way from RabbitMQ. `has_external_backend`: Warren takes users from elsewhere than its catalog.
+Findings findings_of(const Survey& survey, bool has_external_backend);
 // Examines the way back. `copied`: the definitions that RabbitMQ lacks, and `present`: all that it should have.
 Findings findings_of_return(const Survey& survey, const JsonMap& present, const JsonMap& copied);
 

@@ -100,7 +100,8 @@ class Migration {
     const auto refused_of = [this](const JsonMap& definitions) {
       return brokers_.warren_rows("check_definitions", {{"definitions", to_json(definitions)}});
     };
-    return plan_migration(survey_, present_, {scope_, is_outbound_, is_resumed, refused_of});
+    const bool has_backend = fields_of(brokers_.ask_warren("status")).contains("auth_backends");
+    return plan_migration(survey_, present_, {scope_, is_outbound_, is_resumed, refused_of, has_backend});
   }
 
   // Returns the exit code of --check.

@@ -50,7 +50,7 @@ void plan_default_user(const Survey& survey, const MigrationScope& scope, JsonMa
 void plan_import(Survey& survey, JsonMap& present, const MigrationRequest& request, MigrationPlan& plan) {
   plan_default_user(survey, request.scope, present, plan);
   if (!request.scope.vhost.empty()) keep_vhost(survey.definitions, request.scope.vhost);
-  add_findings(findings_of(survey), plan);
+  add_findings(findings_of(survey, request.has_external_backend), plan);
   plan.new_ttls = new_quorum_ttls(survey.definitions, survey.definitions, survey.version());
   if (plan.new_ttls.empty() && request.is_resumed)
     plan.new_ttls = new_quorum_ttls(survey.definitions, present, survey.version());

@@ -33,6 +33,7 @@ struct MigrationRequest {
   bool is_resumed = false;   // the first run also replaces users, permissions and policies that Warren has
   // Returns the rows of check_definitions for these definitions.
   std::function<JsonList(const JsonMap&)> refused_of;
+  bool has_external_backend = false;  // for logins, on the node of Warren
 };
 
 struct MigrationPlan {

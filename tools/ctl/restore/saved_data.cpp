@@ -130,7 +130,8 @@ std::optional<JsonMap> SavedData::definitions(const std::string& vhost) const {
   if (catalog.find_vhost(vhost) == nullptr) return std::nullopt;
   const auto source = manage::export_source(catalog, vhost);
   std::string text;
-  while (std::holds_alternative<manage::TextContinues>(source->step({}, {catalog, {}}, text))) {}
+  while (std::holds_alternative<manage::TextContinues>(source->step(
+      {}, {catalog, std::make_shared<manage::RequestUser>(access::Principal::of_operator()), {}}, text))) {}
   auto value = read_json(text);
   if (!value) return std::nullopt;
   catalog.for_each_queue(catalog.find_vhost(vhost)->id, [&](const broker::QueueDefinition& queue) {

@@ -68,6 +68,9 @@ cluster.ssl_options.keyfile = /etc/rabbitmq-tls/tls.key
 {{- if .Values.definitions.secretName }}
 load_definitions = /etc/rabbitmq-definitions/definitions.json
 {{- end }}
+{{- if .Values.logins.secretName }}
+include /etc/rabbitmq-logins/*.conf
+{{- end }}
 {{- if .Values.zones.fromPodLabel }}
 zone = $(POD_ZONE)
 {{- end }}
@@ -85,6 +88,9 @@ backup.keep = {{ int .Values.backups.keep }}
 rabbitmq.conf: |
   {{- include "warren.settings" . | nindent 2 }}
 extra.conf: {{ .Values.extraSettings | quote }}
+{{- with .Values.advancedConfig }}
+advanced.config: {{ quote . }}
+{{- end }}
 {{- end }}
 
 {{/* A text that stays the same from `helm install` until `helm uninstall`. The pods restore a backup once for each such text. */}}

@@ -65,6 +65,9 @@ volumeMounts:
   {{- if .Values.definitions.secretName }}
   - {name: definitions, mountPath: /etc/rabbitmq-definitions, readOnly: true}
   {{- end }}
+  {{- if .Values.logins.secretName }}
+  - {name: logins, mountPath: /etc/rabbitmq-logins, readOnly: true}
+  {{- end }}
   {{- with .Values.extraVolumeMounts }}
   {{- toYaml . | nindent 12 }}
   {{- end }}
@@ -78,6 +81,10 @@ volumeMounts:
 {{- end }}
 {{- with .Values.definitions.secretName }}
 - name: definitions
+  secret: {secretName: {{ quote . }}, defaultMode: 0440}
+{{- end }}
+{{- with .Values.logins.secretName }}
+- name: logins
   secret: {secretName: {{ quote . }}, defaultMode: 0440}
 {{- end }}
 {{- with .Values.extraVolumes }}

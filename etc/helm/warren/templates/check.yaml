@@ -53,5 +53,8 @@ spec:
             items:
               - {key: rabbitmq.conf, path: rabbitmq.conf}
               - {key: extra.conf, path: conf.d/extra.conf}
+              {{- if .Values.advancedConfig }}
+              - {key: advanced.config, path: advanced.config}
+              {{- end }}
         {{- include "warren.givenVolumes" . | nindent 8 }}
 {{- end }}

@@ -80,6 +80,9 @@ spec:
             items:
               - {key: rabbitmq.conf, path: rabbitmq.conf}
               - {key: extra.conf, path: conf.d/extra.conf}
+              {{- if .Values.advancedConfig }}
+              - {key: advanced.config, path: advanced.config}
+              {{- end }}
               {{- if .Values.restore.from }}
               - {key: installation, path: installation}
               {{- end }}

@@ -10,7 +10,7 @@ namespace {
 struct CountedClients : SessionFixture {
   CountedClients() {
     context.connections = &counts;
-    session.user = "guest";
+    session.rights = access::Rights(access::Principal::of_local_user("guest"));
     counts.add(vhost().id, "guest");
     counts.change_channels("guest", 0, 2);
   }
@@ -65,7 +65,7 @@ TEST_CASE("channels and consumers share the memory of their vhost, but a small c
   world.settings.vhost_channel_bytes_max = 1'000'000;
   world.session.vhost = world.vhost().id;
   SessionState greedy;
-  greedy.user = "guest";
+  greedy.rights = access::Rights(access::Principal::of_local_user("guest"));
   greedy.vhost = world.vhost().id;
   greedy.consumer_bytes = 998'000;
   count_channels(greedy, 1, world.context);

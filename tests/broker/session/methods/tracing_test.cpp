@@ -16,7 +16,7 @@ struct TracedSession : SessionFixture {
     session.self = kSelf;
     session.vhost = vhost;
     session.vhost_name = "/";
-    session.user = "guest";
+    session.rights = access::Rights(access::Principal::of_local_user("guest"));
     session.client.name = "client";
     declare_queue("copies");
     trace({.tracing = true});

@@ -88,6 +88,27 @@ TEST_CASE("a term that restricts something, and that cannot be applied, is an er
         "file:1: rabbit.ssl_options.ciphers cannot be applied: Warren does not know this form of its value");
 }
 
+TEST_CASE("terms set the chain, the keys for tokens and the queries for LDAP") {
+  const Settings settings = configured(R"([
+    {rabbit, [{auth_backends, [{rabbit_auth_backend_cache, [rabbit_auth_backend_internal]}, rabbit_auth_backend_oauth2]}]},
+    {rabbitmq_auth_backend_cache, [{cached_backend, rabbit_auth_backend_ldap}]},
+    {rabbitmq_auth_backend_ldap, [{servers, ["a", "b"]}, {other_bind, {"cn=reader", "secret"}},
+                                  {vhost_access_query, {exists, "ou=\"${vhost}\\"}}, {tag_queries, [{management, {constant, true}}]}]},
+    {rabbitmq_auth_backend_oauth2, [{resource_server_id, <<"mq">>}, {scope_aliases, #{<<"a.b">> => [<<"x">>, <<"y">>]}},
+                                    {key_config, [{signing_keys, #{<<"k.1">> => {map, #{<<"kty">> => <<"MAC">>}}}}]}]}].)");
+  using access::Backend;
+  CHECK(settings.session.logins.chain ==
+        std::vector<access::ChainEntry>{{{Backend::ldap, true}, {}}, {{Backend::oauth2}, {Backend::oauth2}}});
+  const logins::LdapRules& ldap = settings.logins.ldap.rules;
+  CHECK(ldap.query_account.dn == "cn=reader");
+  CHECK(std::get<logins::LdapQuery::Exists>(ldap.vhost_query.form).dn_pattern == "ou=\"${vhost}\\");
+  CHECK(ldap.tag_queries.size() == 1);
+  CHECK(settings.logins.oauth.tokens.aliases.at("a.b") == Texts{"x", "y"});
+  CHECK(settings.logins.oauth.signing_keys.at("k.1").reveal() == R"({"kty":"MAC"})");
+  CHECK_FALSE(is_valid(of_rabbit("{auth_backends, [{rabbit_auth_backend_internal, [http, internal]}]}")));
+  CHECK_FALSE(is_valid("[{rabbitmq_auth_backend_ldap, [{vhost_access_query, {unknown, x}}]}]."));
+}
+
 TEST_CASE("a value that a line may not have is an error in a term too") {
   CHECK(config_error(of_rabbit("\n{heartbeat, fast}")) ==
         "file:2: 'fast' is not a valid value of heartbeat: expected seconds");

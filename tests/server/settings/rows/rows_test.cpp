@@ -23,11 +23,12 @@ TEST_CASE("no setting has two rows") {
 
 TEST_CASE("configured loopback users replace the default one") {
   using Users = std::set<std::string>;
-  CHECK(configured("").session.loopback_users == Users{"guest"});
-  CHECK(configured("loopback_users.guest = false").session.loopback_users.empty());
-  CHECK(configured("loopback_users.bob = true").session.loopback_users == Users{"bob"});
-  CHECK(configured("loopback_users.1 = bob\nloopback_users.2 = ann").session.loopback_users == Users{"ann", "bob"});
-  CHECK(configured("loopback_users = none").session.loopback_users.empty());
+  CHECK(configured("").session.logins.loopback_users == Users{"guest"});
+  CHECK(configured("loopback_users.guest = false").session.logins.loopback_users.empty());
+  CHECK(configured("loopback_users.bob = true").session.logins.loopback_users == Users{"bob"});
+  CHECK(configured("loopback_users.1 = bob\nloopback_users.2 = ann").session.logins.loopback_users ==
+        Users{"ann", "bob"});
+  CHECK(configured("loopback_users = none").session.logins.loopback_users.empty());
   CHECK_FALSE(is_valid("loopback_users = some"));
 }
 

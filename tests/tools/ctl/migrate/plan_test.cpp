@@ -122,6 +122,7 @@ TEST_CASE_FIXTURE(PlanFixture, "clients of another protocol or login are a probl
   CHECK(finds("the protocol MQTT 3.1.1"));
   CHECK(finds("LDAP"));
   CHECK(std::ranges::all_of(plan().findings, &Finding::is_serious));
+  CHECK_FALSE(findings_of(rabbit, /*has_external_backend=*/true).back().is_serious);
 }
 
 TEST_CASE_FIXTURE(PlanFixture, "each vhost keeps the default queue type that it has on RabbitMQ") {

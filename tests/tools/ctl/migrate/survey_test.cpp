@@ -28,7 +28,7 @@ TEST_CASE(
   survey.queues.emplace_back(surveyed(R"({"vhost":"v","name":"q","type":"quorum"})"));
   complete_definitions(survey);
   CHECK(survey.definitions.at("queues").at(0).at("arguments").at("x-queue-type") == "quorum");
-  const std::vector<Finding> findings = findings_of(survey);
+  const std::vector<Finding> findings = findings_of(survey, false);
   REQUIRE(findings.size() == 1);
   CHECK(findings[0].is_serious);
 }
@@ -61,7 +61,7 @@ TEST_CASE("the user of a migration needs more than the permission to read") {
   survey.definitions = surveyed(R"({"queues":[{"vhost":"all","name":"q"},{"vhost":"some","name":"q"}],"permissions":[
       {"user":"u","vhost":"all","configure":".*","write":"^.*$","read":".*"},
       {"user":"u","vhost":"some","configure":"","write":".*","read":".*"}]})");
-  const std::vector<Finding> findings = findings_of(survey);
+  const std::vector<Finding> findings = findings_of(survey, false);
   REQUIRE(findings.size() == 1);
   CHECK(findings[0].text == "User 'u' does not have all permissions in vhost 'some'");
 }

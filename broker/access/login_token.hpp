@@ -1,0 +1,31 @@
+// Signed tokens that stand for a login, so that a client sends its password only once. No node stores them.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/time.hpp"
+
+namespace warren::access {
+
+struct LoginClaim {
+  std::string user;
+  WallSeconds end_s = 0;  // the token is expired from then on
+};
+
+// A token is valid only for the values with which it was signed. So a new password ends all logins of its user.
+struct TokenSigner {
+  std::string_view key;      // secret, and the same on all nodes
+  std::string_view purpose;  // keeps the tokens of different protocols apart
+  std::string_view password_hash;
+
+  // Returns USER.END.SIGNATURE, with HMAC-SHA256 (RFC 2104). It needs no escapes in a URL or a cookie.
+  std::string sign(const LoginClaim& claim) const;
+  // Compares in constant time. Does not look at the end of the claim.
+  bool has_signed(std::string_view token) const;
+};
+
+// Returns what any text claims; only TokenSigner::has_signed() says whether that is true.
+LoginClaim claim_of(std::string_view token);
+
+}  // namespace warren::access

@@ -1,0 +1,57 @@
+// The permissions in the scopes of an OAuth 2 token (docs/guides/logins.md).
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/access/access.hpp"
+
+namespace warren::access {
+
+// A pattern for a whole name, in which only '*' is special.
+class Wildcard {
+ public:
+  // Returns the text of a claim; none: the token has no such claim.
+  using FindClaim = std::function<std::optional<std::string_view>(std::string_view name)>;
+
+  // Decodes each %XX, and replaces each {CLAIM}. Neither gives a wildcard. {vhost} stands for the vhost of each match.
+  // Returns none if an escape is invalid, or if the result is too long to match any name.
+  static std::optional<Wildcard> parse(std::string_view text, const FindClaim& find_claim);
+
+  bool matches(std::string_view name, std::string_view vhost) const;
+
+ private:
+  // Above all bytes.
+  static constexpr char16_t kAnyText = 256;
+  static constexpr char16_t kVhost = 257;
+
+  std::u16string symbols_;  // bytes, kAnyText and kVhost
+};
+
+// A token has its permissions in scopes such as "read:VHOST/NAME" and "write:VHOST/EXCHANGE/KEY". They add up.
+class Scopes {
+ public:
+  // Adds a scope without its prefix. Returns false if it is not a permission, and then adds nothing.
+  bool add(std::string_view scope, const Wildcard::FindClaim& find_claim);
+
+  // Any scope for a vhost opens it. A topic needs a scope with a routing key. Its work counts against all budgets of
+  // the thread.
+  bool allow(const Access& access) const;
+  // Whether some scope has this permission in the vhost.
+  bool allow_some_name(std::string_view vhost, Permission permission) const;
+
+ private:
+  struct Scope {
+    Permission permission;
+    Wildcard vhost;
+    Wildcard name;
+    std::optional<Wildcard> routing_key;
+  };
+
+  std::vector<Scope> scopes_;
+};
+
+}  // namespace warren::access

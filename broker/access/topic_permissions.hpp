@@ -1,0 +1,39 @@
+// The permissions of a local user for the routing keys of topic exchanges (docs/reference/conformance.md, 8.7).
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/regex.hpp"
+#include "broker/access/access.hpp"
+#include "broker/catalog/catalog.hpp"
+
+namespace warren::access {
+
+// Caches the last few compiled regular expressions. An invalid expression allows nothing.
+class TopicPermissions {
+ public:
+  // `user`: a name in the catalog. Requires: the access is to a topic, to write or read.
+  bool is_allowed(const broker::Catalog& catalog, std::string_view user, const Access& access);
+
+ private:
+  struct Rule {
+    std::string text;  // with replaced variables
+    std::optional<Regex> pattern;
+  };
+  static constexpr std::size_t kRulesMax = 8;
+
+  const Rule& find_or_add_rule(std::string text);
+
+  std::vector<Rule> rules_;  // the most recently used is last
+};
+
+// Appends the text in a form that a regular expression matches literally.
+void append_quoted(std::string& pattern, std::string_view text);
+
+// Replaces {username} and {vhost} in the pattern with text that matches the names literally.
+std::string expand_variables(std::string_view pattern, std::string_view user, std::string_view vhost);
+
+}  // namespace warren::access

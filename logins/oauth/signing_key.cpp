@@ -1,0 +1,138 @@
+#include "logins/oauth/signing_key.hpp"
+
+#include <fmt/core.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+
+extern "C" {
+#include <jose/jws.h>
+#include <jose/openssl.h>
+}
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "base/base64.hpp"
+#include "base/check.hpp"
+
+namespace warren::logins {
+namespace {
+
+struct KeyType {
+  std::string_view name;
+  std::vector<std::string_view> members;  // of the JWK that verification needs (RFC 7518, 6)
+  std::vector<std::string_view> algorithms;
+};
+
+const KeyType* key_type_named(std::string_view name) {
+  static const KeyType kTypes[] = {{"RSA", {"n", "e"}, {"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"}},
+                                   {"EC", {"crv", "x", "y"}, {"ES256", "ES384", "ES512"}},
+                                   {"oct", {"k"}, {"HS256", "HS384", "HS512"}}};
+  const KeyType* found = std::ranges::find(kTypes, name, &KeyType::name);
+  return found == std::end(kTypes) ? nullptr : found;
+}
+
+std::shared_ptr<json_t> owned_json(json_t* value) {
+  return {value, [](json_t* one) { json_decref(one); }};
+}
+
+// Returns false for a text that is not UTF-8.
+bool set_text(json_t* object, std::string_view name, std::string_view text) {
+  return json_object_set_new(object, std::string(name).c_str(), json_stringn(text.empty() ? "" : text.data(), text.size())) == 0;
+}
+
+// By default libjose prints its errors.
+std::unique_ptr<jose_cfg_t, decltype(&jose_cfg_decref)> silent_library() {
+  jose_cfg_t* library = jose_cfg();
+  WARREN_CHECK(library != nullptr, "libjose allocates its settings");
+  jose_cfg_set_err_func(library, [](void*, const char*, int, std::uint64_t, const char*, va_list) {}, nullptr);
+  return {library, jose_cfg_decref};
+}
+
+std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> public_key_in(std::string_view pem) {
+  const auto open = [pem] {
+    return std::unique_ptr<BIO, decltype(&BIO_free)>(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
+  };
+  // Without it, OpenSSL would ask on the terminal for the password of an encrypted block.
+  const auto no_password = [](char*, int, int, void*) { return -1; };
+  const std::unique_ptr<X509, decltype(&X509_free)> certificate(
+      PEM_read_bio_X509(open().get(), nullptr, no_password, nullptr), X509_free);
+  EVP_PKEY* key = certificate ? X509_get_pubkey(certificate.get()) : PEM_read_bio_PUBKEY(open().get(), nullptr, no_password, nullptr);
+  ERR_clear_error();
+  return {key, EVP_PKEY_free};
+}
+
+}  // namespace
+
+Result<SigningKey, std::string> SigningKey::from_jwk(const JsonMap& jwk) {
+  // RFC 7518, 3.2.
+  constexpr std::size_t kSecretBytesMin = 32;
+  const std::string_view type_name = text_of(jwk, "kty");
+  const std::string_view value = text_of(jwk, "value");
+  if (type_name == "MAC") return from_jwk({{"kty", "oct"}, {"k", encode_base64url(value)}, {"alg", text_of(jwk, "alg")}});
+  if (type_name == "RSA" && !jwk.contains("n") && !value.empty()) return from_pem(value);
+  const KeyType* type = key_type_named(type_name);
+  if (type == nullptr) return fmt::format("the type of the key is '{:.20}', and not RSA, EC or oct", type_name);
+  if (jwk.contains("use") && text_of(jwk, "use") != "sig") return std::string("the key is not for signatures");
+  if (type_name == "oct" && decode_base64url(text_of(jwk, "k")).value_or("").size() < kSecretBytesMin)
+    return fmt::format("a shared secret needs at least {} bytes", kSecretBytesMin);
+  std::shared_ptr<json_t> copy = owned_json(json_object());
+  set_text(copy.get(), "kty", type_name);
+  for (const std::string_view member : type->members)
+    if (text_of(jwk, member).empty() || !set_text(copy.get(), member, text_of(jwk, member)))
+      return fmt::format("the key lacks the member '{}'", member);
+  // Some providers have other words there, such as "SHA256withRSA".
+  const std::string_view algorithm = text_of(jwk, "alg");
+  const bool is_known = std::ranges::count(type->algorithms, algorithm) != 0;
+  return SigningKey(std::move(copy), std::string(type_name), std::string(is_known ? algorithm : ""));
+}
+
+Result<SigningKey, std::string> SigningKey::from_text(std::string_view text) {
+  const Result<JsonValue, std::string> jwk = read_json(text);
+  return jwk && jwk->is_object() ? from_jwk(jwk->get_object()) : from_pem(text);
+}
+
+Result<SigningKey, std::string> SigningKey::from_pem(std::string_view text) {
+  const auto key = text.empty() ? public_key_in(" ") : public_key_in(text);
+  if (key == nullptr) return std::string("it is neither a public key or certificate in PEM, nor a JWK");
+  const std::shared_ptr<json_t> jwk = owned_json(jose_openssl_jwk_from_EVP_PKEY(silent_library().get(), key.get()));
+  const char* type = json_string_value(json_object_get(jwk.get(), "kty"));
+  if (type == nullptr || key_type_named(type) == nullptr) return std::string("it is a key for neither RSA nor ECDSA");
+  return SigningKey(jwk, type, {});
+}
+
+Result<Done, std::string> SigningKey::verify(const SignedToken& token) const {
+  if (std::ranges::count(key_type_named(type_)->algorithms, token.algorithm) == 0 ||
+      (!algorithm_.empty() && token.algorithm != algorithm_))
+    return fmt::format("the signature has the algorithm '{:.20}', and key '{:.100}' is for {}", token.algorithm,
+                       token.key_id, algorithm_.empty() ? type_ : algorithm_);
+  // libjose reads the header itself. With this member, it accepts only the algorithm that was checked here.
+  const std::shared_ptr<json_t> key = owned_json(json_copy(jwk_.get()));
+  const std::shared_ptr<json_t> signed_text = owned_json(json_object());
+  const bool is_valid = set_text(key.get(), "alg", token.algorithm) && !token.signature.empty() &&
+                        set_text(signed_text.get(), "protected", token.header) &&
+                        set_text(signed_text.get(), "payload", token.claims) &&
+                        set_text(signed_text.get(), "signature", token.signature) &&
+                        jose_jws_ver(silent_library().get(), signed_text.get(), nullptr, key.get(), false);
+  ERR_clear_error();
+  if (!is_valid) return fmt::format("the signature does not match key '{:.100}'", token.key_id);
+  return Done{};
+}
+
+Result<SigningKeys, std::string> read_key_set(std::string_view text, std::string_view default_id) {
+  const Result<JsonValue, std::string> document = read_json(text);
+  if (!document || !document->is_object() || !document->get_object().contains("keys"))
+    return std::string("the answer is not a JSON object with the member 'keys'");
+  SigningKeys keys;
+  for (const JsonValue& one : list_of(document->get_object(), "keys")) {
+    const JsonMap* jwk = one.if_object();
+    if (jwk == nullptr) continue;
+    if (Result<SigningKey, std::string> key = SigningKey::from_jwk(*jwk); key && !key->is_shared_secret())
+      keys.emplace(jwk->contains("kid") ? text_of(*jwk, "kid") : default_id, std::move(*key));
+  }
+  if (keys.empty()) return std::string("it has no key for signatures with RSA or ECDSA");
+  return keys;
+}
+
+}  // namespace warren::logins

@@ -1,0 +1,28 @@
+// What the thread for logins needs of an external backend.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "logins/backend_queue.hpp"
+
+namespace warren::server {
+
+// Lives on that thread.
+class BackendDriver {
+ public:
+  using ReplyHandler = std::function<void(access::BackendReply)>;
+
+  virtual ~BackendDriver() = default;
+
+  virtual logins::BackendQueue::Limits queue_limits() const = 0;
+  // Returns the reply if it needs no I/O. Such a request does not wait behind others.
+  virtual std::optional<access::BackendReply> answer_at_once(const access::BackendRequest&) { return std::nullopt; }
+  // Calls `done` once on the same thread, after this call and within the timeout.
+  virtual void ask(logins::BackendQueue::JobPtr job, ReplyHandler done) = 0;
+};
+
+// Lookups of a backend's host have their own line (Lookup::start), which no vhost can have.
+inline const std::string kBackendLookups{"\0backends", 9};
+
+}  // namespace warren::server

@@ -1,0 +1,32 @@
+// TLS to a backend.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "base/result.hpp"
+#include "server/settings/login_settings.hpp"
+#include "server/transport/tls_session.hpp"
+
+namespace warren::server {
+
+// Reads its files again from time to time, so that renewed certificates need no restart. Thread-safe.
+class BackendTls {
+ public:
+  // `section`: the common part of the settings' names. Throws std::runtime_error if a file cannot be used.
+  BackendTls(BackendTlsSettings settings, std::string section);
+
+  // Returns a session that checks the certificate and the host as the settings say; null: the host name is invalid.
+  // Requires: as for TlsSession.
+  std::unique_ptr<TlsSession> begin_session(int socket, const std::string& host);
+
+ private:
+  const BackendTlsSettings settings_;
+  const std::string section_;
+  std::mutex mutex_;
+  std::shared_ptr<const TlsContext> context_;  // not null
+  Instant read_at_;
+};
+
+}  // namespace warren::server

@@ -1,0 +1,77 @@
+// Computes slow password hashes on a thread of its own, so that no shard waits for them.
+#pragma once
+
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+
+#include "base/fair_queue.hpp"
+#include "base/secret.hpp"
+#include "broker/definitions/commands.hpp"
+
+namespace warren::server {
+
+// The password hash in the command if it is a fast one; otherwise null.
+std::string* fast_hash_in(broker::Command& command);
+// Returns a slow hash with a random salt. It takes long. Requires: is_fast_hash().
+std::string new_slow_hash(const std::string& fast_hash);
+
+// Sources of work take turns. When too much work is pending, the source with the most loses its newest. A password
+// that has matched is remembered as a fast hash, so later checks against the same slow hash need no work.
+//
+// Thread-safe. Each handler is called once, on any thread, unless this object is destroyed before. It gets no value if
+// its work was dropped. The thread starts with the first work.
+class PasswordHasher {
+ public:
+  static constexpr std::size_t kPendingMax = 1024;
+  static constexpr std::size_t kRememberedMax = 10'000;
+
+  struct Check {
+    std::string source;  // the client's address and user
+    std::string hash;
+    Secret password;
+    std::function<bool()> is_abandoned = nullptr;  // the client has left; called on the hasher's thread
+  };
+  using CheckHandler = std::function<void(std::optional<bool> matches)>;
+
+  PasswordHasher() = default;
+  // Waits for the hash in progress only.
+  ~PasswordHasher();
+  PasswordHasher(const PasswordHasher&) = delete;
+  PasswordHasher& operator=(const PasswordHasher&) = delete;
+
+  void check(Check check, CheckHandler done);
+  // Computes new_slow_hash().
+  void make_slow(std::string fast_hash, std::function<void(std::optional<std::string>)> done);
+
+  struct Counts {
+    std::uint64_t waiting = 0;  // without the hash in progress
+    std::uint64_t dropped = 0;  // because too many were waiting
+  };
+  Counts counts() const;
+
+ private:
+  using Job = std::function<void(bool is_dropped)>;
+
+  void add(const std::string& source, Job job);
+  void run();
+  // None: the password of this hash is not remembered.
+  std::optional<bool> recall(const Check& check);
+  std::optional<bool> compute(const Check& check);
+
+  mutable std::mutex mutex_;
+  std::condition_variable wake_;
+  FairQueue<Job> jobs_{kPendingMax};
+  std::map<std::string, std::string> remembered_;  // fast hashes by slow hash
+  std::uint64_t dropped_ = 0;
+  bool is_stopping_ = false;
+  std::thread thread_;
+};
+
+}  // namespace warren::server

@@ -1,0 +1,129 @@
+#include "server/settings/erlang/ldap_queries.hpp"
+
+#include <fmt/core.h>
+
+#include <span>
+
+#include "base/limits.hpp"
+#include "base/regex.hpp"
+#include "logins/ldap/variables.hpp"
+#include "server/settings/erlang/term.hpp"
+
+namespace warren::server {
+namespace {
+
+using erlang::Term;
+using logins::LdapQuery;
+using MaybeQuery = std::optional<LdapQuery>;
+using Terms = std::span<const Term>;
+
+MaybeQuery query_in(const Term& term);
+
+std::optional<Term> only_term_of(std::string_view text) {
+  text = text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
+  if (text.ends_with('.')) text.remove_suffix(1);
+  Result<Term, erlang::SyntaxError> list = erlang::parse_list_file(fmt::format("[{}\n].", text));
+  if (!list || list->items.size() != 1) return std::nullopt;
+  return std::move(list->items.front());
+}
+
+bool is_text(const Term& term) { return term.kind == Term::Kind::string; }
+bool is_attribute(const Term& term) { return is_text(term) && logins::is_attribute_name(term.text); }
+
+std::optional<LdapQuery::Operand> operand_in(const Term& term) {
+  if (is_text(term)) return LdapQuery::Operand{term.text};
+  const Terms parts = term.items;
+  if (term.is_tuple(2) && parts[0].is_atom("string") && is_text(parts[1])) return LdapQuery::Operand{parts[1].text};
+  if (term.is_tuple(3) && parts[0].is_atom("attribute") && is_text(parts[1]) && is_attribute(parts[2]))
+    return LdapQuery::Operand{parts[1].text, parts[2].text};
+  return std::nullopt;
+}
+
+MaybeQuery combination_of(LdapQuery::Combination::Kind kind, Terms terms) {
+  LdapQuery::Combination combination{kind, {}};
+  for (const Term& term : terms) {
+    MaybeQuery part = query_in(term);
+    if (!part) return std::nullopt;
+    combination.parts.push_back(*std::move(part));
+  }
+  return LdapQuery{std::move(combination)};
+}
+
+// DN[, Attribute[, Scope]]
+MaybeQuery group_query(Terms arguments, bool is_nested) {
+  if (arguments.size() > (is_nested ? 3u : 2u) || !is_text(arguments[0])) return std::nullopt;
+  LdapQuery::InGroup query{arguments[0].text};
+  if (is_nested) query.nesting = logins::SearchScope::subtree;
+  if (arguments.size() > 1) {
+    if (!is_attribute(arguments[1])) return std::nullopt;
+    query.attribute = arguments[1].text;
+  }
+  if (arguments.size() > 2 && !arguments[2].is_atom("subtree")) {
+    const std::string& scope = arguments[2].text;
+    if (scope != "single_level" && scope != "singlelevel" && scope != "one_level" && scope != "onelevel")
+      return std::nullopt;
+    query.nesting = logins::SearchScope::one_level;
+  }
+  return LdapQuery{std::move(query)};
+}
+
+MaybeQuery choice_of(Terms rows) {
+  LdapQuery::Choice choice;
+  for (const Term& row : rows) {
+    MaybeQuery query = row.is_tuple(3) ? query_in(row.items[2]) : std::nullopt;
+    if (!query || row.items[0].kind != Term::Kind::atom || !row.items[1].items.empty()) return std::nullopt;
+    choice.cases.emplace_back(row.items[0].text, row.items[1].text);
+    choice.queries.push_back(*std::move(query));
+  }
+  return LdapQuery{std::move(choice)};
+}
+
+MaybeQuery comparison_of(const Term& left_term, const Term& right_term, bool is_match) {
+  const std::optional<LdapQuery::Operand> left = operand_in(left_term);
+  const std::optional<LdapQuery::Operand> right = operand_in(right_term);
+  if (!left || !right) return std::nullopt;
+  const bool is_fixed_pattern = is_match && right->attribute.empty() && right->pattern.find("${") == std::string::npos;
+  if (is_fixed_pattern && !Regex::compile(right->pattern)) return std::nullopt;
+  return LdapQuery{LdapQuery::Comparison{is_match, *left, *right}};
+}
+
+MaybeQuery query_in(const Term& term) {
+  using Kind = LdapQuery::Combination::Kind;
+  if (term.kind != Term::Kind::tuple || term.items.size() < 2 || term.items[0].kind != Term::Kind::atom)
+    return std::nullopt;
+  const std::string& name = term.items[0].text;
+  const Terms arguments = Terms(term.items).subspan(1);
+  const Term& first = arguments[0];
+  if (name == "in_group" || name == "in_group_nested") return group_query(arguments, name != "in_group");
+  if (arguments.size() == 2 && (name == "equals" || name == "match"))
+    return comparison_of(first, arguments[1], name == "match");
+  if (arguments.size() != 1) return std::nullopt;
+  if (name == "constant" && (first.is_atom("true") || first.is_atom("false")))
+    return LdapQuery{LdapQuery::Constant{first.is_atom("true")}};
+  if (name == "exists" && is_text(first)) return LdapQuery{LdapQuery::Exists{first.text}};
+  if (name == "not") return combination_of(Kind::none, arguments);
+  if (first.kind != Term::Kind::list) return std::nullopt;
+  if (name == "and" || name == "or") return combination_of(name == "and" ? Kind::all : Kind::any, first.items);
+  return name == "for" ? choice_of(first.items) : std::nullopt;
+}
+
+}  // namespace
+
+std::optional<LdapQuery> read_ldap_query(std::string_view text) {
+  const std::optional<Term> term = only_term_of(text);
+  return term ? query_in(*term) : std::nullopt;
+}
+
+std::optional<std::vector<std::pair<std::string, LdapQuery>>> read_tag_queries(std::string_view text) {
+  const std::optional<Term> list = only_term_of(text);
+  if (!list || list->kind != Term::Kind::list || list->items.size() > limits::kUserTagsMax) return std::nullopt;
+  std::vector<std::pair<std::string, LdapQuery>> queries;
+  for (const Term& item : list->items) {
+    MaybeQuery query = item.is_property() ? query_in(item.items[1]) : std::nullopt;
+    if (!query) return std::nullopt;
+    queries.emplace_back(item.items[0].text, *std::move(query));
+  }
+  return queries;
+}
+
+}  // namespace warren::server

@@ -1,0 +1,103 @@
+// Settings of the external backends for logins (docs/guides/logins.md). Their order is in access::LoginRules.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/secret.hpp"
+#include "base/time.hpp"
+#include "logins/answer_cache.hpp"
+#include "logins/http_service.hpp"
+#include "logins/ldap/rules.hpp"
+#include "logins/oauth/provider.hpp"
+#include "logins/oauth/token.hpp"
+#include "shovel/definitions/uri.hpp"
+
+namespace warren::server {
+
+struct Settings;
+
+inline constexpr Instant kBackendTimeout_ms = 15'000;
+
+struct BackendTlsSettings {
+  shovel::TlsOptions options = {};  // without a server name, the certificate must have the host
+  bool checks_host = true;
+};
+
+// auth_oauth2.*
+struct OauthSettings {
+  logins::TokenRules tokens = {};
+  std::map<std::string, Secret> signing_keys = {};  // by id: a file, or the key itself as PEM or JWK
+  // What is set here replaces what discovery finds. With `keys_url`, tokens need no discovery.
+  logins::ProviderMetadata provider = {};
+  std::string discovery_path = ".well-known/openid-configuration";
+  std::map<std::string, std::string> discovery_fields = {};
+  std::vector<std::string> accepted_issuers = {};  // beside the discovered one
+  BackendTlsSettings tls = {};
+
+  // Returns where a provider of this URL has its metadata; empty if that is empty.
+  std::string metadata_url(std::string_view issuer) const;
+};
+
+// management.oauth_*
+struct SignOnSettings {
+  bool is_enabled = false;
+  bool hides_password_form = true;
+  logins::SignOnClient client = {};
+  std::string provider_url = {};  // empty: auth_oauth2.issuer
+  std::string metadata_url = {};  // empty: it follows from that
+};
+
+// auth_http.*
+struct HttpServiceSettings {
+  logins::ServiceUrls urls = {};
+  bool uses_post = false;
+  Instant request_timeout_ms = kBackendTimeout_ms;
+  Instant connection_timeout_ms = kBackendTimeout_ms;
+  BackendTlsSettings tls = {};
+};
+
+// auth_ldap.*
+struct LdapSettings {
+  logins::LdapRules rules = {};
+  std::vector<std::string> servers = {};
+  std::uint16_t port = 389;
+  bool uses_tls = false;  // from the first byte
+  bool uses_starttls = false;
+  Instant timeout_ms = kBackendTimeout_ms;  // of one request, for all servers together
+  Instant idle_timeout_ms = 300'000;
+  std::size_t connections_max = 64;
+  BackendTlsSettings tls = {};
+};
+
+struct LoginSettings {
+  // As the configuration has it, before complete_logins() has resolved the backend `cache`.
+  struct NamedEntry {
+    std::string authn = {};  // without the prefix "rabbit_auth_backend_"; empty: the same as the other one
+    std::string authz = {};
+  };
+  struct NumberedAlias {
+    std::string role = {};
+    std::vector<std::string> scopes = {};
+  };
+
+  std::vector<std::pair<std::string, NamedEntry>> named_chain = {};  // with the number of each entry, in their order
+  NamedEntry cached_entry = {};
+  std::map<std::string, NumberedAlias> numbered_aliases = {};  // complete_logins() adds them to the rules for tokens
+
+  OauthSettings oauth = {};
+  SignOnSettings sign_on = {};
+  HttpServiceSettings http = {};
+  LdapSettings ldap = {};
+  logins::CacheRules cache = {};
+};
+
+// Sets the chain of backends, and checks that each has what it needs. Returns an error message, or an empty text.
+std::string complete_logins(Settings& settings);
+
+}  // namespace warren::server

@@ -1,0 +1,135 @@
+#include "logins/oauth/token.hpp"
+
+#include <doctest/doctest.h>
+
+#include "base/base64.hpp"
+#include "broker/access/scopes.hpp"
+#include "logins/oauth/provider.hpp"
+#include "logins/oauth/signing_key.hpp"
+
+namespace warren::logins::token_test {
+namespace {
+
+using Texts = std::vector<std::string>;
+
+// The example of RFC 7515, A.1.
+constexpr std::string_view kRfcKey =
+    R"({"kty":"oct","k":"AyM1SysPpbyDfgZld3umj1qzKObwVMkoqQ-EstJQLr_T-1qS0gZH75aKtMN3Yj0iPS4hcgUuTwjAzZr1Z9CAow"})";
+constexpr std::string_view kRfcToken =
+    "eyJ0eXAiOiJKV1QiLA0KICJhbGciOiJIUzI1NiJ9."
+    "eyJpc3MiOiJqb2UiLA0KICJleHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19"
+    "yb290Ijp0cnVlfQ.dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk";
+
+struct Claims {
+  // At second 1000.
+  Result<access::Identity, std::string> read(std::string_view members) const {
+    const std::string claims = encode_base64url(fmt::format(R"({{"aud":"mq",{}}})", members));
+    Trace trace(true);
+    return read_claims({{}, claims, {}, {}, {}}, rules, issuers, 1'000'000, trace);
+  }
+  Texts tags(std::string_view members) const { return read(members)->tags; }
+
+  TokenRules rules{.resource_server_id = "mq"};
+  Texts issuers;
+};
+
+}  // namespace
+
+TEST_CASE("a signature counts only with an algorithm for which its key is") {
+  const SigningKey key = *SigningKey::from_text(kRfcKey);
+  const SignedToken token = *split_token(kRfcToken, {});
+  CHECK(key.verify(token).ok());
+  for (const char* algorithm : {"none", "", "RS256", "HS384"}) {
+    SignedToken renamed = token;
+    renamed.algorithm = algorithm;
+    CHECK_FALSE(key.verify(renamed).ok());
+  }
+  for (const auto part : {&SignedToken::header, &SignedToken::claims, &SignedToken::signature})
+    for (const std::size_t kept : {std::size_t{0}, (token.*part).size() - 4}) {
+      SignedToken cut = token;
+      cut.*part = (token.*part).substr(0, kept);
+      CHECK_FALSE(key.verify(cut).ok());
+    }
+}
+
+TEST_CASE("a header must be JSON, with an allowed algorithm and without extensions") {
+  const auto with_header = [](std::string_view header) { return encode_base64url(header) + ".e30.x"; };
+  CHECK(split_token(with_header(R"({"alg":"RS256","kid":"k"})"), {})->key_id == "k");
+  CHECK(split_token(with_header(R"({"alg":"RS256"})"), {.default_key = "d"})->key_id == "d");
+  CHECK_FALSE(split_token(with_header(R"({"alg":"RS512"})"), {.algorithms = {"RS256"}}).ok());
+  for (const char* header : {"[]", "{", R"({"alg":"RS256","crit":["b64"]})"})
+    CHECK_FALSE(split_token(with_header(header), {}).ok());
+  CHECK_FALSE(split_token(with_header("{}") + std::string(64 << 10, 'x'), {}).ok());
+}
+
+TEST_CASE("a provider's key set gives no shared secret and no key for encryption") {
+  const std::string text =
+      fmt::format(R"({{"keys":[{},{{"kid":"e","use":"enc","kty":"RSA","n":"AQ","e":"AQ"}},7,{{"kty":"OKP"}},
+                                                    {{"kid":"s","kty":"RSA","n":"AQ","e":"AQ"}}]}})",
+                  kRfcKey);
+  const auto keys = read_key_set(text, "default");
+  CHECK((keys->size() == 1 && keys->contains("s")));
+  for (const char* nonsense : {"", "[]", "{}", R"({"keys":[]})", R"({"keys":1})"})
+    CHECK_FALSE(read_key_set(nonsense, "default").ok());
+  CHECK_FALSE(SigningKey::from_text(R"({"kty":"MAC","value":"too short"})").ok());
+}
+
+TEST_CASE_FIXTURE(Claims, "a token counts from a minute before its begin until its end") {
+  CHECK(read(R"("exp":1000.5)")->ends_at_ms == 1'000'500);
+  CHECK(read(R"("nbf":1060)")->ends_at_ms == kNever);
+  CHECK(read(R"("exp":1e300)").ok());
+  for (const char* members :
+       {R"("exp":1000)", R"("exp":-1e300)", R"("exp":"2000")", R"("exp":null)", R"("nbf":1061)", R"("nbf":"0")"})
+    CHECK_FALSE(read(members).ok());
+  rules.requires_end = true;
+  CHECK_FALSE(read(R"("sub":"a")").ok());
+}
+
+TEST_CASE_FIXTURE(Claims, "a token needs the audience and an accepted issuer, and its refusal names the wrong value") {
+  CHECK(read(R"("aud":["x","mq"])").ok());
+  CHECK(read(R"("aud":"mq2")").error().find("\"mq2\"") != std::string::npos);
+  issuers = {"https://a", "https://b"};
+  CHECK(read(R"("iss":"https://b")").ok());
+  CHECK(read(R"("iss":"https://c")").error().find("https://c") != std::string::npos);
+  CHECK_FALSE(read(R"("sub":"a")").ok());
+}
+
+TEST_CASE_FIXTURE(Claims, "the name is the first claim that has one") {
+  rules.name_claims = {"email"};
+  CHECK(read(R"("email":"e","sub":"s")")->name == "e");
+  CHECK(read(R"("email":7,"sub":"","client_id":"c")")->name == "c");
+  CHECK_FALSE(read(fmt::format(R"("sub":"{}")", std::string(256, 'x'))).ok());
+}
+
+TEST_CASE_FIXTURE(Claims, "scopes from all claims and aliases add up, and only those with the prefix count") {
+  rules.scope_claims = {"realm.roles", "https://example.org/roles", "by_server"};
+  rules.aliases = {{"Ops team", {"mq.tag:f"}}};
+  CHECK(
+      tags(
+          R"("scope":"mq.tag:a tag:x mq2.tag:y","realm":{"roles":["mq.tag:b","Ops team"]},"https://example.org/roles":"mq.tag:c",
+                "by_server":{"mq":["tag:d"],"other":["tag:z"]},"authorization":{"permissions":[{"scopes":["mq.tag:e"]}]})") ==
+      Texts{"a", "b", "c", "d", "e", "f"});
+  rules.scope_prefix = "";
+  CHECK(tags(R"("scope":["tag:x","mq.tag:y"])") == Texts{"x"});
+  CHECK(read(R"("sub":"ann","scope":"read:{sub}/*")")->scopes->allow({{}, "ann"}));
+}
+
+TEST_CASE("metadata from HTTPS names no URL without TLS, and no script") {
+  const auto read = [](std::string_view url) {
+    return read_provider_metadata(fmt::format(R"({{"issuer":"i","jwks_uri":"{}"}})", url), "https://provider/metadata");
+  };
+  CHECK(read("https://keys/")->keys_url == "https://keys/");
+  for (const char* url : {"http://keys/", "javascript:alert(1)", "https://keys/a\\r\\nb: c", "https:///"})
+    CHECK_FALSE(read(url).ok());
+}
+
+TEST_CASE("the challenge of a sign-on is that of RFC 7636, appendix B, and the client's secret is not in its URL") {
+  const std::string url =
+      authorization_url({.authorization_url = "https://p/auth?tenant=1"}, {.id = "console", .secret = "canary"},
+                        {"s", "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"}, "http://back");
+  CHECK(url.starts_with("https://p/auth?tenant=1&response_type=code&"));
+  CHECK(url.find("code_challenge=E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM&") != std::string::npos);
+  CHECK(url.find("canary") == std::string::npos);
+}
+
+}  // namespace warren::logins::token_test
