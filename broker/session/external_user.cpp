@@ -78,7 +78,7 @@ void Session::apply_new_rights(SessionContext& context) {
     if (channel.closing || channel.method_id == amqp::ChannelClose::id) return;
     if (const auto& publish = channel.content.publish()) publish->cached_route.exchange_counts = nullptr;
     MethodContext ctx{session_, channel, context};
-    if (const MethodError failure = check_consumers_may_read(ctx)) {
+    if (const MethodError failure = cancel_forbidden_consumers(ctx)) {
       channel.method_id = {0, 0};
       lifecycle(context).fail(channel, *failure);
     }

@@ -9,6 +9,7 @@
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/connection_log.hpp"
 #include "broker/session/methods/names.hpp"
+#include "broker/session/channel/consumers.hpp"
 
 namespace warren::broker::session {
 namespace {
@@ -129,18 +130,24 @@ MethodError check_topic_permission(MethodContext& ctx, Permission right, const E
   return check_permission(ctx, access_to(ctx.session, Resource::topic, right, exchange.definition.name, key));
 }
 
-MethodError check_consumers_may_read(MethodContext& ctx) {
-  MethodError failure;
-  ctx.channel.consumers.for_each([&](ConsumerId id, const ChannelConsumer& consumer) {
-    // Partition 0 has the name of a partitioned queue.
-    const bool has_name = !consumer.first || consumer.first == id;
-    const QueueDefinition* queue = failure || !has_name ? nullptr : ctx.step.catalog.queue(consumer.queue.id);
-    if (queue == nullptr) return;
+MethodError cancel_forbidden_consumers(MethodContext& ctx) {
+  Channel& channel = ctx.channel;
+  // Partition 0 has the name of a partitioned queue, and the other subscriptions end with the one to it.
+  const auto has_name = [](const ChannelConsumer& each) { return !each.first || each.first == each.id; };
+  for (const ConsumerId id : consumers_where(channel, has_name)) {
+    const ChannelConsumer& consumer = *channel.consumers.find(id);
+    const QueueDefinition* queue = ctx.step.catalog.queue(consumer.queue.id);
+    if (queue == nullptr) continue;
     const Access wanted = access_to(ctx.session, Resource::queue, Permission::read, queue->name);
-    if (ctx.session.rights.check(ctx.step.catalog, wanted) == Verdict::refused)
-      failure = refusal_of(wanted, ctx.session);
-  });
-  return failure;
+    if (ctx.session.rights.check(ctx.step.catalog, wanted) != Verdict::refused) continue;
+    MethodError refusal = refusal_of(wanted, ctx.session);
+    if (!ctx.session.capabilities.consumer_cancel_notify || channel.pending_consumer()) return refusal;
+    log_problem(ctx.session, fmt::format("consumer '{}' is cancelled: {}", consumer.tag, refusal->text), ctx.step);
+    if (!consumer.first && consumer.handle)
+      ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.handle});
+    cancel_consumer(ctx, id);
+  }
+  return {};
 }
 
 MethodError check_binding_access(MethodContext& ctx, const Bind& bind) {

@@ -39,8 +39,9 @@ MethodError check_any_queue_permission(MethodContext& ctx, std::string_view queu
 MethodError check_topic_permission(MethodContext& ctx, Permission right, const Exchange& exchange,
                                    std::string_view key);
 
-// Returns 403 if the user may no longer read the queue of one of the channel's consumers. Asks no backend.
-MethodError check_consumers_may_read(MethodContext& ctx);
+// Cancels the channel's consumers whose queue the user may no longer read. Returns 403 instead if the client cannot be
+// sent basic.cancel: it lacks the capability, or awaits the reply to a method for a consumer. Asks no backend.
+MethodError cancel_forbidden_consumers(MethodContext& ctx);
 
 // Checks both ends of a bind or unbind in RabbitMQ's order. Neither may be the default exchange.
 MethodError check_binding_access(MethodContext& ctx, const Bind& bind);

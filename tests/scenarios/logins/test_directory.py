@@ -104,7 +104,7 @@ def test_a_node_outlasts_a_restart_of_the_directory_and_stops_while_it_hangs(clu
     ],
 )
 def test_a_backend_that_cannot_work_as_configured_stops_the_start(cluster, line, error):
-    command = [BUILD / "warren", "--check-config", *cluster.configured(line)]
+    command = [BUILD / "warren", "--check-config", cluster.configured(line)[1]]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode != 0
     assert error in done.stderr

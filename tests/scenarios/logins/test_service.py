@@ -75,8 +75,8 @@ def test_the_service_decides_what_a_user_of_the_http_api_sees_and_does(cluster, 
     ann.get("queues/secret", 401)
     ann.delete("queues/%2F/secret", 401)
     assert ann.get("rights/%2F/secret") == {"configure": False, "write": False, "read": False}
-    ann.post("queues/%2F/secret/messages/purge", {"count": 1}, 401)
-    ann.post("queues/%2F/open/messages/purge", {"count": 1}, None)
+    ann.post("queues/%2F/secret/purge", {"count": 1}, 401)
+    ann.post("queues/%2F/open/purge", {"count": 1}, None)
     wait_for(lambda: b.channel().ready("open") == 0, what="the job runs on the other node")
 
 

@@ -30,6 +30,8 @@ def test_a_connection_lives_as_long_as_its_tokens(cluster, provider):
     connection.send_method(0, "connection.update-secret", new_secret=provider.sign("read:*/*", seconds=4), reason="")
     connection.expect("connection.update-secret-ok")
     connection.channel(2).expect_refusal("queue.declare", 403, queue="new")
+    channel.expect("basic.cancel")
+    channel.send("basic.get", queue="any")
     assert "whose token has expired" in channel.expect("channel.close").reply_text
     connection.expect_connection_error(530, "the token of user 'app' has expired")
 

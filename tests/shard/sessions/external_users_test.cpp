@@ -49,10 +49,11 @@ struct ExternalUser : testing::SingleShard {
     while (!asked.empty()) answer({Status::granted});
   }
   // The client does not wait for any response.
-  void log_in(const BackendReply& user) {
+  void log_in(const BackendReply& user, bool accepts_cancel = true) {
     run(ClientConnected{kSession, {"client", true, "127.0.0.1"}});
     run(ClientBytes{kSession, amqp::kProtocolHeader});
-    send(0, "connection.start-ok mechanism='PLAIN' response='\\x00ann\\x00eyJh.eyJz.c2ln'");
+    send(0, fmt::format("connection.start-ok mechanism='PLAIN' response='\\x00ann\\x00eyJh.eyJz.c2ln' "
+                        "client-properties={{capabilities={{consumer_cancel_notify={}}}}}", accepts_cancel));
     send(0, "connection.tune-ok channel-max=10 frame-max=131072");
     send(0, "connection.open virtual-host='/'");
     send(1, "channel.open");
@@ -75,7 +76,9 @@ struct ServiceUser : ExternalUser {
 };
 
 struct TokenUser : ExternalUser {
-  TokenUser() : ExternalUser(Backend::oauth2) { log_in(token("ann", {"read:*/*", "write:*/*/*"})); }
+  explicit TokenUser(bool accepts_cancel = true) : ExternalUser(Backend::oauth2) {
+    log_in(token("ann", {"read:*/*", "write:*/*/*"}), accepts_cancel);
+  }
 
   BackendReply token(std::string name, std::initializer_list<std::string_view> texts) const {
     const auto scopes = std::make_shared<access::Scopes>();
@@ -159,7 +162,7 @@ TEST_CASE_FIXTURE(TokenUser, "at the end of its token a connection loses all rig
   send(1, "basic.consume queue='near'");
   take_sent();
   pass(10'000);
-  CHECK(take_sent() == "channel.close");
+  CHECK(take_sent() == "basic.cancel");
   publish("a", 2);
   CHECK(take_sent() == "channel.close");
   CHECK(renew(token("ann", {"read:*/*"})) == "connection.update-secret-ok");
@@ -170,10 +173,16 @@ TEST_CASE_FIXTURE(TokenUser, "at the end of its token a connection loses all rig
 TEST_CASE_FIXTURE(TokenUser, "a renewal ends the consumers and the cached routes that it no longer allows") {
   publish("a", 2);
   send(1, "basic.consume queue='near'");
-  CHECK(renew(token("ann", {"read:*/other"})) == "connection.update-secret-ok channel.close");
+  CHECK(renew(token("ann", {"read:*/other"})) == "connection.update-secret-ok basic.cancel");
   publish("a", 2);
   CHECK(take_sent() == "channel.close");
-  CHECK(enqueued() == 1);
+  CHECK(shard->queues().queue(shard->catalog().find_queue(VhostId(1), "near")->ref.id).stats().consumers == 0);
+}
+
+TEST_CASE("a client that cannot be sent basic.cancel loses the channel of a consumer that may no longer read") {
+  TokenUser user(/*accepts_cancel=*/false);
+  user.send(1, "basic.consume queue='near'");
+  CHECK(user.renew(user.token("ann", {"read:*/other"})) == "connection.update-secret-ok channel.close");
 }
 
 TEST_CASE("a renewal closes the connection unless it is for the same user and vhost") {

@@ -1,6 +1,7 @@
 """OpenLDAP's server, with a few users and groups."""
 
 import os
+import pathlib
 import shutil
 import socket
 import subprocess
@@ -25,7 +26,7 @@ class Directory:
 
     def __init__(self, cluster, authority):
         self.program = shutil.which("slapd", path=f"{os.environ['PATH']}:/usr/sbin") or "/usr/sbin/slapd"
-        require_file(self.program, "tests/scenarios/logins/install.sh")
+        require_file(pathlib.Path(self.program), "tests/scenarios/logins/install.sh")
         folder = cluster.folder / "directory"
         folder.mkdir()
         certificate, key = authority.certify("localhost")
