@@ -74,7 +74,9 @@ BackendReply read_service_answer(const access::BackendRequest& request, unsigned
     const std::string reason = without_password(fmt::format("{}", fmt::join(words.begin() + 1, words.end(), " ")), login);
     return BackendReply::refusal(fmt::format("the service denies it{}{:.200}", reason.empty() ? "" : ": ", reason));
   }
-  if (verdict != "allow") return BackendReply::failure("the answer of the service begins with neither 'allow' nor 'deny'");
+  if (verdict != "allow")
+    return BackendReply::failure(fmt::format("the answer of the service begins with neither 'allow' nor 'deny': {:.20}",
+                                             without_password(words.empty() ? "" : std::string(words.front()), login)));
   BackendReply reply{BackendReply::Status::granted};
   if (login == nullptr) return reply;
   const auto is_too_long = [](std::string_view word) { return word.size() > limits::kShortStringBytesMax; };

@@ -78,6 +78,7 @@ class Conversation {
   Directory& directory_;
   Trace& trace_;
   LdapVariables variables_;
+  std::string lookup_fault_;  // why the search has not found the user's DN; empty: it has, or there was none
   Secret password_;                        // the user's; empty: unknown
   const SearchAccount* bound_ = nullptr;  // null: this request has not bound yet
 };
@@ -140,7 +141,11 @@ Answer<Done> Conversation::find_user() {
     if (!found) return std::move(found.error());
     dn = std::move(*found);
   }
-  if (has_password) return bind_as(kAsUser);
+  if (has_password) {
+    Answer<Done> bound = bind_as(kAsUser);
+    if (!bound && !lookup_fault_.empty()) bound.error().reason.insert(0, lookup_fault_ + "; ");
+    return bound;
+  }
   // A certificate has proven the name, but not that the directory has this user.
   Answer<bool> exists = finds_entry({dn});
   if (!exists) return std::move(exists.error());
@@ -155,7 +160,9 @@ Answer<std::string> Conversation::look_up_dn(const SearchAccount& account, const
       search(account, {rules_.dn_lookup_base, SearchScope::subtree, equality_filter(rules_.dn_lookup_attribute, value)});
   if (!found) return std::move(found.error());
   if (found->size() == 1) return std::move(found->front().dn);
-  trace_.add("{} entries have this value, so '{}' is taken for the DN", found->size(), fallback);
+  lookup_fault_ = fmt::format("{} entries below '{}' have this {}, so the name is taken for the DN", found->size(),
+                              rules_.dn_lookup_base, rules_.dn_lookup_attribute);
+  trace_.add("{}", lookup_fault_);
   return fallback;
 }
 

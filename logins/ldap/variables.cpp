@@ -41,6 +41,18 @@ std::string normal_dn(std::string_view dn) {
 
 }  // namespace
 
+bool is_variable(std::string_view name) {
+  constexpr std::string_view kNames[] = {"username", "user_dn", "ad_domain",  "ad_user",    "vhost",
+                                         "resource", "name",    "permission", "routing_key"};
+  return std::ranges::count(kNames, name) != 0;
+}
+
+std::optional<std::string_view> find_unknown_variable(std::string_view text) {
+  for (std::size_t at = text.find("${"); at != text.npos; at = text.find("${", at + 1))
+    if (const std::string_view name = text.substr(at + 2, text.find('}', at) - at - 2); !is_variable(name)) return name;
+  return std::nullopt;
+}
+
 std::string fill_pattern(std::string_view pattern, const LdapVariables& variables, PatternUse use) {
   const bool is_dn = use == PatternUse::name && pattern.find('=') != pattern.npos;
   std::string filled;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -15,6 +16,11 @@ enum class PatternUse : std::uint8_t {
   name,  // of an entry or an account. It is a DN if the pattern has a '='; "${username}@example.org" is none
   regex,
 };
+
+// Whether some request has a variable of this name.
+bool is_variable(std::string_view name);
+// Returns the first NAME of a ${NAME} in the text that is no variable.
+std::optional<std::string_view> find_unknown_variable(std::string_view text);
 
 // Replaces each ${NAME}. An unknown variable stays as it is. ${user_dn} is not escaped within a DN, because it is one.
 std::string fill_pattern(std::string_view pattern, const LdapVariables& variables, PatternUse use);

@@ -160,6 +160,8 @@ Result<Done, std::string> read_scopes(const JsonValue& claims, const TokenRules&
     if (permissions > kPermissionScopesMax || user.tags.size() > limits::kUserTagsMax)
       return fmt::format("the token has more than {} permissions or {} tags", kPermissionScopesMax, limits::kUserTagsMax);
   }
+  if (permissions == 0 && user.tags.empty())
+    trace.add("no scope gives a permission or a tag; if the token has them in another claim than 'scope', name it in auth_oauth2.additional_scopes_key");
   user.scopes = std::move(scopes);
   return Done{};
 }

@@ -52,7 +52,10 @@ void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems) 
   });
 }
 
-void find_user_problems(const broker::Catalog& catalog, ProblemList& problems) {
+void find_user_problems(const broker::Catalog& catalog, const access::LoginRules& logins, ProblemList& problems) {
+  // The catalog does not show who may do what according to another backend.
+  const bool has_all_permissions = std::ranges::all_of(
+      logins.chain, [](const access::ChainEntry& entry) { return entry.authz.backend == access::Backend::internal; });
   std::set<std::string_view> permitted;
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     bool has_user = false;
@@ -60,7 +63,7 @@ void find_user_problems(const broker::Catalog& catalog, ProblemList& problems) {
       has_user = true;
       permitted.insert(permission.user);
     });
-    if (has_user) return;
+    if (has_user || !has_all_permissions) return;
     problems.add("vhost_without_users", Severity::notice, [&] {
       return Problem{fmt::format("No user may connect to vhost '{}'.", vhost.name),
                      {{"Give permissions to a user; replace USER.",
@@ -70,7 +73,7 @@ void find_user_problems(const broker::Catalog& catalog, ProblemList& problems) {
   bool has_administrator = false;
   catalog.for_each_user([&](const broker::UserDefinition& user) {
     has_administrator |= std::ranges::count(user.tags, "administrator") != 0;
-    if (user.tags.empty() && !permitted.contains(user.name))
+    if (has_all_permissions && user.tags.empty() && !permitted.contains(user.name))
       problems.add("user_without_permissions", Severity::notice, [&] {
         return Problem{fmt::format("User '{}' may not connect to any vhost.", user.name),
                        {{"Give permissions to the user; replace VHOST.",
@@ -82,7 +85,7 @@ void find_user_problems(const broker::Catalog& catalog, ProblemList& problems) {
                        {{"Remove the limit.", {ctl_command({"clear_user_limits"}, {user.name, "max-connections"})}}}};
       });
   });
-  if (!has_administrator)
+  if (!has_administrator && has_all_permissions)
     problems.add("no_administrator", Severity::notice, [] {
       return Problem{"No user may administer the cluster over HTTP.",
                      {{"Tag a user; replace USER.", {ctl_command({"set_user_tags"}, {"USER", "administrator"})}}}};

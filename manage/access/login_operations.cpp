@@ -10,6 +10,7 @@
 #include "manage/core/operation_table.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/names.hpp"
+#include "base/text/url.hpp"
 
 namespace warren::manage {
 namespace {
@@ -100,10 +101,18 @@ std::string heading_of(const access::Question& question) {
   return fmt::format("Permission {} for {} '{}'", name_of(question.permission), object, question.name);
 }
 
+// The narrowest scope that grants the access, without its prefix.
+std::string scope_for(const access::Access& wanted) {
+  const std::string vhost = encode_percent(wanted.vhost);
+  if (wanted.resource == Resource::vhost) return fmt::format("PERMISSION:{}/NAME", vhost);
+  const std::string scope = fmt::format("{}:{}/{}", name_of(wanted.permission), vhost, encode_percent(wanted.name));
+  return wanted.resource == Resource::topic ? fmt::format("{}/{}", scope, encode_percent(wanted.routing_key)) : scope;
+}
+
 // What decides an access that needs no backend.
 std::string local_rule_for(const access::Principal& user, const access::Access& wanted,
                            const broker::Catalog& catalog) {
-  if (!user.has_catalog_permissions()) return "the scopes of the token decide";
+  if (!user.has_catalog_permissions()) return "it needs a scope that matches " + scope_for(wanted);
   if (wanted.resource == Resource::topic) {
     const auto* found = catalog.tenants().topic_permission(wanted.vhost_id, user.account(), wanted.name);
     if (found == nullptr) return "the local user has no topic permissions for this exchange, so all keys are allowed";
@@ -132,6 +141,11 @@ RequestStep explain_accesses(const std::shared_ptr<Explanation>& explanation, co
   if (vhost == nullptr) return conclude(BackendReply::refusal("there is no such vhost"), context);
   const access::Access wanted{vhost->id,           vhost->name,   question.resource,
                               question.permission, question.name, question.routing_key};
+  const broker::Exchange* exchange =
+      question.resource == Resource::exchange ? context.catalog.find_exchange(vhost->id, question.name) : nullptr;
+  if (exchange != nullptr && exchange->type_info->name == "topic" && explanation->questions.empty() &&
+      question.permission != Permission::configure)
+    explanation->lines.emplace_back("  this is a topic exchange, so each routing key is checked too; try --routing-key");
   const access::Verdict verdict = access::Rights(explanation->user).check(context.catalog, wanted);
   if (verdict != access::Verdict::unknown)
     return conclude(

@@ -9,6 +9,7 @@
 #include "manage/core/problem.hpp"
 #include "manage/protocol/status.hpp"
 #include "manage/queues/backlog.hpp"
+#include "broker/access/login.hpp"
 
 namespace warren::registry {
 class Registry;
@@ -77,7 +78,7 @@ void find_member_problems(const broker::Catalog& catalog, const broker::QueueDef
                           std::size_t target_group_size, ProblemList& problems);
 // `rebalance`: the plan of a rebalance of all queues.
 void find_placement_problems(const PlanPreview& rebalance, const broker::Catalog& catalog, ProblemList& problems);
-void find_user_problems(const broker::Catalog& catalog, ProblemList& problems);
+void find_user_problems(const broker::Catalog& catalog, const access::LoginRules& logins, ProblemList& problems);
 
 // Nine tenths are in use. A limit of zero is never near.
 inline bool is_near_limit(std::uint64_t used, std::uint64_t limit) { return limit != 0 && used * 10 >= limit * 9; }

@@ -24,7 +24,7 @@ RequestStep report_problems(ProblemList& problems, const AdminContext& context) 
   find_registry_gaps(cluster, problems);
   // The definitions of a node that does not serve may be outdated.
   if (context.app_running) find_vhost_problems(catalog, problems);
-  if (context.app_running && sees_all) find_user_problems(catalog, problems);
+  if (context.app_running && sees_all) find_user_problems(catalog, context.rules.logins, problems);
   const auto is_visible = [&](std::string_view name) {
     const broker::VhostDefinition* vhost = catalog.find_vhost(name);
     return sees_all || name.empty() || (vhost != nullptr && context.user->may_open(catalog, *vhost));

@@ -209,9 +209,10 @@ logins::Directory::Answer<std::vector<logins::Directory::Entry>> LdapConnection:
   if (code == LDAP_INVALID_DN_SYNTAX)
     return BackendReply::refusal(fmt::format("{} is refused: {}", operation, text_of(code)));
   if (code != LDAP_SUCCESS && code != LDAP_NO_SUCH_OBJECT) return failure_of(operation, code);
-  trace_->add("{} finds {} ({} ms)", operation,
-              entries.size() == 1 ? fmt::format("'{}'", entries[0].dn) : fmt::format("{} entries", entries.size()),
-              read_instant() - started);
+  const std::string found = code == LDAP_NO_SUCH_OBJECT ? "nothing: that entry does not exist, or may not be read"
+                            : entries.size() == 1       ? fmt::format("'{}'", entries[0].dn)
+                                                        : fmt::format("{} entries", entries.size());
+  trace_->add("{} finds {} ({} ms)", operation, found, read_instant() - started);
   return entries;
 }
 

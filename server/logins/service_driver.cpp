@@ -26,6 +26,8 @@ void ServiceDriver::ask(logins::BackendQueue::JobPtr job, ReplyHandler done) {
                       started = read_instant()](const Result<HttpClient::Response, std::string>& response) {
     access::BackendReply reply = response ? logins::read_service_answer(job->request, response->status, response->body)
                                           : access::BackendReply::failure(response.error());
+    if (response && reply.status == access::BackendReply::Status::failed)
+      reply.reason.insert(0, logins::shown_url(url) + ": ");
     if (job->request.is_explained)
       reply.steps = {fmt::format("{} {}: {} ({} ms)", settings_.uses_post ? "POST" : "GET", logins::shown_url(url),
                                  response ? fmt::format("status {}", response->status) : "no response",

@@ -229,8 +229,8 @@ void FrameSocket::on_error(const error_code& error) {
 
 // The peer has been sent a TLS alert with the reason. One without TLS gets it in plain text.
 void FrameSocket::on_tls_failure() {
-  const std::string why = stream_.tls()->failure();
   const bool peer_is_plaintext = stream_.tls()->peer_is_plaintext();
+  const std::string why = stream_.tls()->failure() + (peer_is_plaintext ? " (cluster.ssl_options)" : "");
   has_tls_failure_ = true;
   stream_.drop_tls();
   drop_output();

@@ -120,7 +120,9 @@ std::string apply_value(Settings& settings, std::string_view name, std::string_v
   if (value.starts_with("encrypted:"))
     return fmt::format("{}: Warren cannot decrypt values; write the plain text", name);
   settings.value_hashes[std::string(name)] = std::hash<std::string_view>()(value);
-  if (row.parse({value, found->item, first}, settings)) return {};
+  std::string fault;
+  if (row.parse({value, found->item, first, &fault}, settings)) return {};
+  if (!fault.empty()) return fmt::format("{}: {}", name, fault);
   return fmt::format("'{}' is not a valid value of {}: expected {}", value, name, row.kind);
 }
 

@@ -94,6 +94,17 @@ std::string complete_sign_on(Settings& settings) {
   return {};
 }
 
+// RabbitMQ has the same defaults, but whoever listens there decides.
+void note_default_urls(Settings& settings) {
+  const logins::ServiceUrls& urls = settings.logins.http.urls;
+  const bool has_permissions = std::ranges::any_of(
+      settings.session.logins.chain, [](const access::ChainEntry& one) { return one.authz.backend == Backend::http; });
+  for (const auto& [name, url] : {std::pair{"user", &urls.user}, {"vhost", &urls.vhost}, {"resource", &urls.resource}, {"topic", &urls.topic}})
+    if (const std::string setting = fmt::format("auth_http.{}_path", name);
+        !settings.value_hashes.contains(setting) && (url == &urls.user || has_permissions))
+      settings.notices.push_back(fmt::format("{} is not set, so the node asks {}", setting, *url));
+}
+
 std::string check_ldap(const LdapSettings& ldap) {
   if (ldap.servers.empty()) return "the backend ldap needs auth_ldap.servers.1";
   if (ldap.uses_tls && ldap.uses_starttls) return "auth_ldap.use_ssl and auth_ldap.use_starttls exclude each other";
@@ -123,6 +134,7 @@ std::string complete_logins(Settings& settings) {
   const access::LoginRules& rules = settings.session.logins;
   if (error.empty() && rules.uses(Backend::oauth2)) error = complete_oauth(settings.logins);
   if (error.empty() && rules.uses(Backend::ldap)) error = check_ldap(settings.logins.ldap);
+  if (rules.uses(Backend::http)) note_default_urls(settings);
   settings.management.takes_tokens = settings.prometheus.takes_tokens = rules.uses(Backend::oauth2);
   return error.empty() ? complete_sign_on(settings) : error;
 }

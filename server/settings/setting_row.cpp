@@ -44,7 +44,8 @@ std::string fill_placeholders(std::string_view pattern, std::string_view name) {
   while (!pattern.empty()) {
     const std::string_view wanted = take_part(pattern);
     const std::string_view part = take_part(name);
-    filled.append(filled.empty() ? "" : ".").append(is_placeholder(wanted) && !part.empty() ? part : wanted);
+    const bool fits = !part.empty() && (wanted != "N" || part.find_first_not_of("0123456789") == part.npos);
+    filled.append(filled.empty() ? "" : ".").append(is_placeholder(wanted) && fits ? part : wanted);
   }
   return filled;
 }

@@ -139,7 +139,7 @@ void TlsSession::on_tls_failure() {
   const std::string reason = take_tls_reason();
   peer_is_plaintext_ = is_plaintext(code);
   if (peer_is_plaintext_) {
-    failure_ = "it does not use TLS, which this node requires (cluster.ssl_options)";
+    failure_ = "it does not use TLS, which this node requires";
   } else if (const long verified = SSL_get_verify_result(tls_.get()); verified != X509_V_OK) {
     failure_ = fmt::format("its certificate was rejected: {}", X509_verify_cert_error_string(verified));
   } else {

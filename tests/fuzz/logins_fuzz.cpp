@@ -57,7 +57,7 @@ struct FailingDirectory : Directory {
 };
 
 void use_as_query(std::string_view text) {
-  const std::optional<LdapQuery> query = server::read_ldap_query(text);
+  const Result<LdapQuery, std::string> query = server::read_ldap_query(text);
   if (!query) return;
   constexpr access::BackendUse kLdap{access::Backend::ldap};
   const auto user =

@@ -127,9 +127,15 @@ TEST_CASE("a query with an unknown part is invalid as a whole") {
   for (const char* text : {"", "true", "{constant, maybe}", "{exists}", "{'or', [{constant, true}, {evaluate, x}]}",
                            R"({match, "a", "("})", R"({in_group, "cn=g", "a)(b"})",
                            R"({in_group_nested, "cn=g", "member", everywhere})", "{constant, true}, {constant, true}"})
-    CHECK_FALSE(server::read_ldap_query(text).has_value());
+    CHECK_FALSE(server::read_ldap_query(text).ok());
   CHECK(server::read_tag_queries("[{monitoring, {constant, true}}]")->front().first == "monitoring");
-  CHECK_FALSE(server::read_tag_queries("[monitoring]").has_value());
+  CHECK_FALSE(server::read_tag_queries("[monitoring]").ok());
+}
+
+TEST_CASE("the error of a query names its invalid part") {
+  CHECK(server::read_ldap_query(R"({'or', [{constant, true}, {in_grup, "cn=g"}]})").error().starts_with(R"({'in_grup', "cn=g"} is no valid query)"));
+  CHECK(server::read_ldap_query("{for, [{permision, read, {constant, true}}]}").error() == "there is no variable 'permision'");
+  CHECK(find_unknown_variable("cn=${username},ou=${vhots}") == "vhots");
 }
 
 }  // namespace warren::logins::ldap_test

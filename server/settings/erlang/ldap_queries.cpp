@@ -14,16 +14,21 @@ namespace {
 
 using erlang::Term;
 using logins::LdapQuery;
-using MaybeQuery = std::optional<LdapQuery>;
+using MaybeQuery = Result<LdapQuery, std::string>;
 using Terms = std::span<const Term>;
 
 MaybeQuery query_in(const Term& term);
 
-std::optional<Term> only_term_of(std::string_view text) {
+std::string no_query(const Term& term) {
+  return fmt::format("{:.200} is no valid query (docs/guides/logins.md)", erlang::text_of(term));
+}
+
+Result<Term, std::string> only_term_of(std::string_view text) {
   text = text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
   if (text.ends_with('.')) text.remove_suffix(1);
   Result<Term, erlang::SyntaxError> list = erlang::parse_list_file(fmt::format("[{}\n].", text));
-  if (!list || list->items.size() != 1) return std::nullopt;
+  if (!list) return fmt::format("the value is no Erlang term: {}", list.error().why);
+  if (list->items.size() != 1) return std::string("the value must be one Erlang term");
   return std::move(list->items.front());
 }
 
@@ -43,14 +48,14 @@ MaybeQuery combination_of(LdapQuery::Combination::Kind kind, Terms terms) {
   LdapQuery::Combination combination{kind, {}};
   for (const Term& term : terms) {
     MaybeQuery part = query_in(term);
-    if (!part) return std::nullopt;
+    if (!part) return part;
     combination.parts.push_back(*std::move(part));
   }
   return LdapQuery{std::move(combination)};
 }
 
 // DN[, Attribute[, Scope]]
-MaybeQuery group_query(Terms arguments, bool is_nested) {
+std::optional<LdapQuery> group_query(Terms arguments, bool is_nested) {
   if (arguments.size() > (is_nested ? 3u : 2u) || !is_text(arguments[0])) return std::nullopt;
   LdapQuery::InGroup query{arguments[0].text};
   if (is_nested) query.nesting = logins::SearchScope::subtree;
@@ -70,15 +75,18 @@ MaybeQuery group_query(Terms arguments, bool is_nested) {
 MaybeQuery choice_of(Terms rows) {
   LdapQuery::Choice choice;
   for (const Term& row : rows) {
-    MaybeQuery query = row.is_tuple(3) ? query_in(row.items[2]) : std::nullopt;
-    if (!query || row.items[0].kind != Term::Kind::atom || !row.items[1].items.empty()) return std::nullopt;
+    if (!row.is_tuple(3) || row.items[0].kind != Term::Kind::atom || !row.items[1].items.empty())
+      return fmt::format("{:.200} is no {{Variable, Value, Query}}", erlang::text_of(row));
+    if (!logins::is_variable(row.items[0].text)) return fmt::format("there is no variable '{:.100}'", row.items[0].text);
+    MaybeQuery query = query_in(row.items[2]);
+    if (!query) return query;
     choice.cases.emplace_back(row.items[0].text, row.items[1].text);
     choice.queries.push_back(*std::move(query));
   }
   return LdapQuery{std::move(choice)};
 }
 
-MaybeQuery comparison_of(const Term& left_term, const Term& right_term, bool is_match) {
+std::optional<LdapQuery> comparison_of(const Term& left_term, const Term& right_term, bool is_match) {
   const std::optional<LdapQuery::Operand> left = operand_in(left_term);
   const std::optional<LdapQuery::Operand> right = operand_in(right_term);
   if (!left || !right) return std::nullopt;
@@ -87,12 +95,8 @@ MaybeQuery comparison_of(const Term& left_term, const Term& right_term, bool is_
   return LdapQuery{LdapQuery::Comparison{is_match, *left, *right}};
 }
 
-MaybeQuery query_in(const Term& term) {
-  using Kind = LdapQuery::Combination::Kind;
-  if (term.kind != Term::Kind::tuple || term.items.size() < 2 || term.items[0].kind != Term::Kind::atom)
-    return std::nullopt;
-  const std::string& name = term.items[0].text;
-  const Terms arguments = Terms(term.items).subspan(1);
+// A query that contains no other one.
+std::optional<LdapQuery> simple_query(const std::string& name, Terms arguments) {
   const Term& first = arguments[0];
   if (name == "in_group" || name == "in_group_nested") return group_query(arguments, name != "in_group");
   if (arguments.size() == 2 && (name == "equals" || name == "match"))
@@ -101,26 +105,43 @@ MaybeQuery query_in(const Term& term) {
   if (name == "constant" && (first.is_atom("true") || first.is_atom("false")))
     return LdapQuery{LdapQuery::Constant{first.is_atom("true")}};
   if (name == "exists" && is_text(first)) return LdapQuery{LdapQuery::Exists{first.text}};
-  if (name == "not") return combination_of(Kind::none, arguments);
-  if (first.kind != Term::Kind::list) return std::nullopt;
-  if (name == "and" || name == "or") return combination_of(name == "and" ? Kind::all : Kind::any, first.items);
-  return name == "for" ? choice_of(first.items) : std::nullopt;
+  return std::nullopt;
+}
+
+MaybeQuery query_in(const Term& term) {
+  using Kind = LdapQuery::Combination::Kind;
+  if (term.kind != Term::Kind::tuple || term.items.size() < 2 || term.items[0].kind != Term::Kind::atom)
+    return no_query(term);
+  const std::string& name = term.items[0].text;
+  const Terms arguments = Terms(term.items).subspan(1);
+  if (name == "not" && arguments.size() == 1) return combination_of(Kind::none, arguments);
+  if (arguments.size() == 1 && arguments[0].kind == Term::Kind::list) {
+    if (name == "and" || name == "or") return combination_of(name == "and" ? Kind::all : Kind::any, arguments[0].items);
+    if (name == "for") return choice_of(arguments[0].items);
+  }
+  std::optional<LdapQuery> query = simple_query(name, arguments);
+  if (!query) return no_query(term);
+  return *std::move(query);
 }
 
 }  // namespace
 
-std::optional<LdapQuery> read_ldap_query(std::string_view text) {
-  const std::optional<Term> term = only_term_of(text);
-  return term ? query_in(*term) : std::nullopt;
+Result<LdapQuery, std::string> read_ldap_query(std::string_view text) {
+  const Result<Term, std::string> term = only_term_of(text);
+  if (!term) return term.error();
+  return query_in(*term);
 }
 
-std::optional<std::vector<std::pair<std::string, LdapQuery>>> read_tag_queries(std::string_view text) {
-  const std::optional<Term> list = only_term_of(text);
-  if (!list || list->kind != Term::Kind::list || list->items.size() > limits::kUserTagsMax) return std::nullopt;
-  std::vector<std::pair<std::string, LdapQuery>> queries;
+Result<TagQueries, std::string> read_tag_queries(std::string_view text) {
+  const Result<Term, std::string> list = only_term_of(text);
+  if (!list) return list.error();
+  if (list->kind != Term::Kind::list || list->items.size() > limits::kUserTagsMax)
+    return fmt::format("the value must be a list of at most {} terms {{Tag, Query}}", limits::kUserTagsMax);
+  TagQueries queries;
   for (const Term& item : list->items) {
-    MaybeQuery query = item.is_property() ? query_in(item.items[1]) : std::nullopt;
-    if (!query) return std::nullopt;
+    if (!item.is_property()) return fmt::format("{:.200} is no {{Tag, Query}}", erlang::text_of(item));
+    MaybeQuery query = query_in(item.items[1]);
+    if (!query) return query.error();
     queries.emplace_back(item.items[0].text, *std::move(query));
   }
   return queries;

@@ -1,19 +1,21 @@
 // Reads the queries of the backend `ldap`, which are Erlang terms also in rabbitmq.conf (docs/guides/logins.md).
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "logins/ldap/rules.hpp"
+#include "base/result.hpp"
 
 namespace warren::server {
 
-// The text is one term, and may end with a full stop. Both return none if any part of it is invalid.
-std::optional<logins::LdapQuery> read_ldap_query(std::string_view text);
+using TagQueries = std::vector<std::pair<std::string, logins::LdapQuery>>;
+
+// The text is one term, and may end with a full stop. An error names the innermost part that is invalid.
+Result<logins::LdapQuery, std::string> read_ldap_query(std::string_view text);
 // A list of {Tag, Query}.
-std::optional<std::vector<std::pair<std::string, logins::LdapQuery>>> read_tag_queries(std::string_view text);
+Result<TagQueries, std::string> read_tag_queries(std::string_view text);
 
 }  // namespace warren::server

@@ -276,18 +276,38 @@ SearchAccount& as_service(SearchAccount& account) {
   return account;
 }
 
-template <class Value>
-bool assign_if_read(std::optional<Value> read, Value& out) {
-  if (read) out = *std::move(read);
-  return read.has_value();
+// An IPv6 address has several colons.
+bool is_bare_host(std::string_view text) { return text.find('/') == text.npos && std::ranges::count(text, ':') != 1; }
+
+// As in RabbitMQ, an unknown variable is plain text.
+void note_unknown_variable(std::string_view text, Settings& settings) {
+  if (const std::optional<std::string_view> name = logins::find_unknown_variable(text))
+    settings.notices.push_back(fmt::format("${{{:.100}}} in auth_ldap.* is not replaced: there is no such variable", *name));
+}
+
+bool parse_pattern(const SettingValue& value, Settings& settings, std::string& out) {
+  note_unknown_variable(value.text, settings);
+  return parse_text(value.text, out);
+}
+
+template <class Queries>
+bool parse_queries(Result<Queries, std::string> (*read)(std::string_view), const SettingValue& value, Settings& settings, Queries& out) {
+  Result<Queries, std::string> queries = read(value.text);
+  if (!queries) {
+    if (value.fault != nullptr) *value.fault = std::move(queries.error());
+    return false;
+  }
+  note_unknown_variable(value.text, settings);
+  out = *std::move(queries);
+  return true;
 }
 
 constexpr std::string_view kQuery = "a query as an Erlang term, such as {constant, true}";
 
 constexpr SettingRow kLdapRows[] = {
-    {"servers.N", "host", "of the directory; they are tried in order",
-     [](V v, S s) { return append_text(v.text, s.logins.ldap.servers); }},
-    {"servers", "none", {}, [](V v, S) { return v.text == "none"; }},
+    {"servers.N", "host, without ldap:// and a port", "of the directory; they are tried in order",
+     [](V v, S s) { return is_bare_host(v.text) && append_text(v.text, s.logins.ldap.servers); }},
+    {"servers", "none; list the hosts as auth_ldap.servers.1 and so on", {}, [](V v, S) { return v.text == "none"; }},
     {"port", "port", "of all servers (389)", [](V v, S s) { return parse_port(v.text, s.logins.ldap.port); }},
     {"use_ssl", "true or false", "TLS from the first byte, usually on port 636 (false)",
      [](V v, S s) { return parse_flag(v.text, s.logins.ldap.uses_tls); }},
@@ -301,9 +321,9 @@ constexpr SettingRow kLdapRows[] = {
     {"connection_pool_size", "integer, at most 1024", "most connections, each with a thread (64)",
      [](V v, S s) { return parse_number<std::size_t>(v.text, 1, 1024, s.logins.ldap.connections_max); }},
     {"user_dn_pattern", "pattern", "gives the DN of a user, or the value of dn_lookup_attribute (${username})",
-     [](V v, S s) { return parse_text(v.text, s.logins.ldap.rules.user_dn_pattern); }},
+     [](V v, S s) { return parse_pattern(v, s, s.logins.ldap.rules.user_dn_pattern); }},
     {"user_bind_pattern", "pattern", "gives the name with which a user binds (the same)",
-     [](V v, S s) { return v.text == "none" || parse_text(v.text, s.logins.ldap.rules.user_bind_pattern); }},
+     [](V v, S s) { return v.text == "none" || parse_pattern(v, s, s.logins.ldap.rules.user_bind_pattern); }},
     {"dn_lookup_attribute", "attribute or none", "by which the DN of a user is searched (none)",
      [](V v, S s) {
        return v.text == "none" ||
@@ -326,13 +346,13 @@ constexpr SettingRow kLdapRows[] = {
     {"group_lookup_base", "DN", "below which nested groups are searched (dn_lookup_base)",
      [](V v, S s) { return v.text == "none" || parse_text(v.text, s.logins.ldap.rules.group_lookup_base); }},
     {"queries.vhost_access", kQuery, "whether a user may open a vhost (always)",
-     [](V v, S s) { return assign_if_read(read_ldap_query(v.text), s.logins.ldap.rules.vhost_query); }},
+     [](V v, S s) { return parse_queries(read_ldap_query, v, s, s.logins.ldap.rules.vhost_query); }},
     {"queries.resource_access", kQuery, "whether a user may use a queue or exchange (always)",
-     [](V v, S s) { return assign_if_read(read_ldap_query(v.text), s.logins.ldap.rules.resource_query); }},
+     [](V v, S s) { return parse_queries(read_ldap_query, v, s, s.logins.ldap.rules.resource_query); }},
     {"queries.topic_access", kQuery, "whether a user may use a routing key of a topic exchange (always)",
-     [](V v, S s) { return assign_if_read(read_ldap_query(v.text), s.logins.ldap.rules.topic_query); }},
+     [](V v, S s) { return parse_queries(read_ldap_query, v, s, s.logins.ldap.rules.topic_query); }},
     {"queries.tags", "a list of {Tag, Query} as an Erlang term", "which tags a user has (none)",
-     [](V v, S s) { return assign_if_read(read_tag_queries(v.text), s.logins.ldap.rules.tag_queries); }},
+     [](V v, S s) { return parse_queries(read_tag_queries, v, s, s.logins.ldap.rules.tag_queries); }},
     ignored("log", "warrenctl explain_login shows the binds and searches"),
     ignored("anon_auth", "a user without a password uses auth_ldap.other_bind"),
 };

@@ -92,6 +92,7 @@ constexpr Requirement kRequirements[] = {
     {"", "/api/parameters", RequiredTag::policymaker},
     {"", "/api/global-parameters", RequiredTag::policymaker},
     {"", "/api/auth/hash_password", RequiredTag::administrator},
+    {"", "/api/auth/explain", RequiredTag::administrator},
     {"GET", "/api/auth/attempts", RequiredTag::monitoring},
     {"PUT", "/api/feature-flags", RequiredTag::administrator},
     {"", "/api/rebalance", RequiredTag::administrator},

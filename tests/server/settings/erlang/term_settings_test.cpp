@@ -89,13 +89,14 @@ TEST_CASE("a term that restricts something, and that cannot be applied, is an er
 }
 
 TEST_CASE("terms set the chain, the keys for tokens and the queries for LDAP") {
-  const Settings settings = configured(R"([
+  Settings settings = configured(R"([
     {rabbit, [{auth_backends, [{rabbit_auth_backend_cache, [rabbit_auth_backend_internal]}, rabbit_auth_backend_oauth2]}]},
     {rabbitmq_auth_backend_cache, [{cached_backend, rabbit_auth_backend_ldap}]},
     {rabbitmq_auth_backend_ldap, [{servers, ["a", "b"]}, {other_bind, {"cn=reader", "secret"}},
                                   {vhost_access_query, {exists, "ou=\"${vhost}\\"}}, {tag_queries, [{management, {constant, true}}]}]},
     {rabbitmq_auth_backend_oauth2, [{resource_server_id, <<"mq">>}, {scope_aliases, #{<<"a.b">> => [<<"x">>, <<"y">>]}},
                                     {key_config, [{signing_keys, #{<<"k.1">> => {map, #{<<"kty">> => <<"MAC">>}}}}]}]}].)");
+  REQUIRE(complete_logins(settings) == "");
   using access::Backend;
   CHECK(settings.session.logins.chain ==
         std::vector<access::ChainEntry>{{{Backend::ldap, true}, {}}, {{Backend::oauth2}, {Backend::oauth2}}});
@@ -112,7 +113,7 @@ TEST_CASE("terms set the chain, the keys for tokens and the queries for LDAP") {
 TEST_CASE("a value that a line may not have is an error in a term too") {
   CHECK(config_error(of_rabbit("\n{heartbeat, fast}")) ==
         "file:2: 'fast' is not a valid value of heartbeat: expected seconds");
-  CHECK_FALSE(is_valid(of_rabbit("{auth_backends, [{rabbit_auth_backend_ldap, [rabbit_auth_backend_internal]}]}")));
+  CHECK_FALSE(is_valid(of_rabbit("{auth_backends, [rabbit_auth_backend_amqp]}")));
   CHECK_FALSE(is_valid(of_rabbit("{default_pass, {encrypted, <<\"abc\">>}}")));
   CHECK_FALSE(is_valid(of_rabbit("{default_queue_type, <<\"other\">>}")));
   CHECK(config_error("[{rabbit, []}\n{kernel, []}].") == "file:2: expected ',' or ']'");

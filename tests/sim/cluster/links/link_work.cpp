@@ -116,7 +116,7 @@ void LinkWork::turn_of(Member& member) {
   const auto connect = [this, &member](const PipePtr& pipe, const shovel::Connect& wanted) {
     if (!wanted.uri.is_local()) return far_.accept(pipe);
     world_.connections_.push_back(local_pipes_.emplace_back(pipe).get());
-    world_.open_session(member, world_.connections_.size() - 1, wanted.client.link);
+    world_.open_session(member, world_.connections_.size() - 1, wanted.client.link, wanted.client.user);
   };
   if (host == nullptr)
     host = std::make_unique<LinkHost>(
