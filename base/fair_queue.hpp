@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,13 +39,23 @@ class FairQueue {
 
   // Returns the oldest item of the next source. Requires: size() > 0.
   Item pop() {
+    return *pop_if([](const std::string&) { return true; });
+  }
+
+  // Returns the oldest item of the next source for which may_go(source) is true; none: there is no such source.
+  template <class MayGo>
+  std::optional<Item> pop_if(const MayGo& may_go) {
     auto next = lines_.upper_bound(last_source_);
-    if (next == lines_.end()) next = lines_.begin();
-    last_source_ = next->first;
-    Weighted oldest = std::move(next->second.items.front());
-    next->second.items.pop_front();
-    on_removed(next, oldest.weight);
-    return std::move(oldest.item);
+    for (std::size_t left = lines_.size(); left != 0; --left, ++next) {
+      if (next == lines_.end()) next = lines_.begin();
+      if (!may_go(next->first)) continue;
+      last_source_ = next->first;
+      Weighted oldest = std::move(next->second.items.front());
+      next->second.items.pop_front();
+      on_removed(next, oldest.weight);
+      return std::move(oldest.item);
+    }
+    return std::nullopt;
   }
 
   std::size_t size() const { return size_; }

@@ -16,9 +16,9 @@ inline constexpr std::size_t kReplyTextBytesMax = 255;
 // User names are part of store keys, whose size is limited. Sum: none, because only administrators add users.
 inline constexpr std::size_t kUserNameBytesMax = 128;
 inline constexpr std::size_t kUserTagsMax = 64;
-// Of a user that a backend other than the catalog has accepted. It must fit into the property user_id.
+// The name of a user that a backend other than the catalog has accepted must fit into the property user_id.
 inline constexpr std::size_t kExternalNameBytesMax = 255;
-// Of an OAuth 2 token. If the node accepts tokens, a client may send one before its login.
+// If the node accepts OAuth 2 tokens, a client may send one before its login.
 inline constexpr std::size_t kTokenBytesMax = 64 << 10;
 
 // Policies. Their names are part of store keys too. Sum: DefinitionLimits::vhost_bytes.

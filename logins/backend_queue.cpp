@@ -53,13 +53,19 @@ void BackendQueue::add(const RequestKey& key, access::BackendRequest request, As
 
 BackendQueue::JobPtr BackendQueue::start_next(Instant now) {
   const auto has_left = [](const Asker& one) { return one.has_left && one.has_left(); };
-  while (running_ < limits_.running_max && waiting_.size() != 0) {
-    JobPtr job = waiting_.pop();
+  const auto has_room = [this](const std::string& source) {
+    const auto running = running_by_source_.find(source);
+    return running == running_by_source_.end() || 2 * running->second < limits_.running_max;
+  };
+  while (running_ < limits_.running_max) {
+    JobPtr job = waiting_.pop_if(has_room).value_or(nullptr);
+    if (job == nullptr) break;
     if (now - job->asked_at >= limits_.timeout_ms || std::ranges::all_of(job->askers, has_left)) {
       drop(*job, BackendReply::failure(fmt::format("earlier requests have occupied it for {} ms", now - job->asked_at)));
       continue;
     }
     ++running_;
+    ++running_by_source_[source_of(job->request)];
     return job;
   }
   return nullptr;
@@ -67,6 +73,7 @@ BackendQueue::JobPtr BackendQueue::start_next(Instant now) {
 
 void BackendQueue::finish(Job& job, const access::BackendReplyPtr& reply) {
   --running_;
+  if (const auto source = running_by_source_.find(source_of(job.request)); --source->second == 0) running_by_source_.erase(source);
   end(job, reply);
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "base/fair_queue.hpp"
@@ -21,7 +22,7 @@ struct Asker {
   std::function<bool()> has_left = nullptr;               // then it needs no reply; null: it stays
 };
 
-// Equal requests are asked once. Logins take turns by their address, and other requests by their user. Requires: `now`
+// Equal requests are asked once. Logins take turns by their address, and other requests by their user. Each of these sources gets at most half of the running jobs, so one whose requests hang delays no other. Requires: `now`
 // never decreases, and each job that was started is finished within the timeout.
 class BackendQueue {
  public:
@@ -32,7 +33,7 @@ class BackendQueue {
 
   struct Limits {
     std::size_t running_max = 1;
-    Instant timeout_ms = 0;  // a job that has waited for so long fails without being started
+    Instant timeout_ms = 0;  // a job that has waited for this time fails without being started
   };
   struct Job {
     const RequestKey key;
@@ -74,6 +75,7 @@ class BackendQueue {
   std::map<RequestKey, Job*> joinable_;  // the newest job of each key, until it ends
   std::deque<Patience> patient_;         // logins that are not overdue yet, the oldest first
   std::size_t running_ = 0;
+  std::map<std::string, std::size_t> running_by_source_;  // their sum is `running_`; none is zero
   std::uint64_t dropped_ = 0;
 };
 

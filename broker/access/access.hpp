@@ -1,4 +1,4 @@
-// What a user wants to do: the subject of every check of permissions.
+// An action of a user: the subject of every check of permissions.
 #pragma once
 
 #include <cstdint>

@@ -48,7 +48,7 @@ struct BackendReply {
   enum class Status : std::uint8_t {
     granted,
     refused,
-    failed,   // the backend is unreachable or silent, or its answer makes no sense
+    failed,   // the backend is unreachable or silent, or its answer is invalid
     busy,     // it was not asked, because too many requests wait for it
     overdue,  // not final: the backend is slow, or has failed last time
   };

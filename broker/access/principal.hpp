@@ -91,11 +91,11 @@ class Principal {
   bool has_remote_permissions() const {
     return entry_.authz.backend == Backend::http || entry_.authz.backend == Backend::ldap;
   }
-  // Those of the backends, and the present ones of the catalog. The operator has none, and needs none.
+  // Returns the tags from the backends, and the present ones of the catalog. The operator has none, and needs none.
   std::vector<std::string> tags(const broker::Catalog& catalog) const;
   bool has_tag(const broker::Catalog& catalog, std::string_view tag) const;
 
-  // That has accepted the login.
+  // The entry of the chain that has accepted the login.
   const ChainEntry& entry() const { return entry_; }
   const Identity& identity() const { return identity_; }
   // Empty unless the identity needs it.

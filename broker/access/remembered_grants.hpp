@@ -3,8 +3,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
+#include <memory>
 
+#include "base/hash_index.hpp"
 #include "base/time.hpp"
 #include "broker/access/access.hpp"
 
@@ -34,12 +35,16 @@ class RememberedGrants {
 
  private:
   struct Grant {
+    Question question;
     Instant ends_at;
     Instant refresh_at;
     Instant used_at;
   };
 
-  std::map<Question, Grant, QuestionOrder> grants_;
+  // `wanted`: an Access or a Question.
+  Grant* find(const auto& wanted) const;
+
+  broker::HashIndex<std::unique_ptr<Grant>> grants_;
   std::size_t bytes_ = 0;  // the footprint of their questions
 };
 

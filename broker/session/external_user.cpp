@@ -1,4 +1,4 @@
-// What only the sessions of external users do: they take the replies of backends, and renew and outlast tokens.
+// Sessions of external users take the replies of backends, and renew and outlast tokens.
 #include <fmt/core.h>
 
 #include <memory>
@@ -14,7 +14,7 @@ namespace {
 
 using amqp::ReplyCode;
 
-// For so long after the end of its token, a connection has no rights but may still renew it. Clients set their timers
+// For this time after the end of its token, a connection has no rights but may still renew it. Clients set their timers
 // by the token's lifetime, and so are a little late.
 constexpr Instant kLateRenewal_ms = 5000;
 
@@ -76,7 +76,7 @@ void Session::finish_renewal(SessionContext& context) {
 void Session::apply_new_rights(SessionContext& context) {
   channels_.for_each([&](Channel& channel) {
     if (channel.closing || channel.method_id == amqp::ChannelClose::id) return;
-    if (const auto& publish = channel.content.publish()) publish->cached_route.exchange_counts = nullptr;
+    if (const auto& publish = channel.content.publish()) publish->cached_route = {};
     MethodContext ctx{session_, channel, context};
     if (const MethodError failure = cancel_forbidden_consumers(ctx)) {
       channel.method_id = {0, 0};

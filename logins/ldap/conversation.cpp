@@ -18,7 +18,7 @@ template <class Value>
 using Answer = Directory::Answer<Value>;
 using Entries = std::vector<Directory::Entry>;
 
-// Of one user, with those that it is in through other groups.
+// The groups of one user include those that it is in through other groups.
 constexpr std::size_t kGroupsMax = 2000;
 
 bool has_zero_byte(std::string_view text) { return text.find('\0') != text.npos; }

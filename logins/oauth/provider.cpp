@@ -37,6 +37,9 @@ std::int64_t lifetime_in(const JsonMap& response) {
 
 // The text goes into the first line of a request as it is.
 bool is_http_url(std::string_view text) {
+  // Its parts become fields of a request's header, whose length is limited.
+  constexpr std::size_t kUrlBytesMax = 8 << 10;
+  if (text.size() > kUrlBytesMax) return false;
   const Result<Url, UrlError> url = parse_url(text);
   return url && (url->scheme == "http" || url->scheme == "https") && !url->host.empty() &&
          std::ranges::none_of(text, [](unsigned char byte) { return byte <= ' ' || byte == 0x7f; });

@@ -5,12 +5,12 @@
 #include <memory>
 #include <utility>
 
+#include "base/text/url.hpp"
 #include "broker/access/login.hpp"
 #include "broker/access/rights.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/names.hpp"
-#include "base/text/url.hpp"
 
 namespace warren::manage {
 namespace {
@@ -109,7 +109,7 @@ std::string scope_for(const access::Access& wanted) {
   return wanted.resource == Resource::topic ? fmt::format("{}/{}", scope, encode_percent(wanted.routing_key)) : scope;
 }
 
-// What decides an access that needs no backend.
+// Describes the rule that decides an access that needs no backend.
 std::string local_rule_for(const access::Principal& user, const access::Access& wanted,
                            const broker::Catalog& catalog) {
   if (!user.has_catalog_permissions()) return "it needs a scope that matches " + scope_for(wanted);
@@ -145,7 +145,8 @@ RequestStep explain_accesses(const std::shared_ptr<Explanation>& explanation, co
       question.resource == Resource::exchange ? context.catalog.find_exchange(vhost->id, question.name) : nullptr;
   if (exchange != nullptr && exchange->type_info->name == "topic" && explanation->questions.empty() &&
       question.permission != Permission::configure)
-    explanation->lines.emplace_back("  this is a topic exchange, so each routing key is checked too; try --routing-key");
+    explanation->lines.emplace_back(
+        "  this is a topic exchange, so each routing key is checked too; try --routing-key");
   const access::Verdict verdict = access::Rights(explanation->user).check(context.catalog, wanted);
   if (verdict != access::Verdict::unknown)
     return conclude(

@@ -2,6 +2,7 @@
 // is.
 #pragma once
 
+#include "broker/access/login.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/counts/queue_traffic.hpp"
 #include "broker/queue/queue.hpp"
@@ -9,7 +10,6 @@
 #include "manage/core/problem.hpp"
 #include "manage/protocol/status.hpp"
 #include "manage/queues/backlog.hpp"
-#include "broker/access/login.hpp"
 
 namespace warren::registry {
 class Registry;

@@ -187,8 +187,8 @@ void examine_backends(const ProcessStatus& process, const LoginRisks& risks, Pro
     if (!backend.last_error.empty())
       problems.add("auth_backend_down", Severity::critical, [&] {
         return confidential(
-            fmt::format("Node {} has got no valid answer from the backend {}, so its users may be refused: {}", process.node,
-                        backend.name, backend.last_error),
+            fmt::format("Node {} has got no valid answer from the backend {}, so its users may be refused: {}",
+                        process.node, backend.name, backend.last_error),
             {"Repair the backend, or its settings. The node tries it with every login. To try one, replace USER.",
              {ctl_command({"explain_login"}, {"USER"})},
              {},

@@ -41,4 +41,8 @@ inline constexpr int kVerifyTimeoutMax_ms = 600'000;
 
 static_assert(kRequestBytesMax < kDefinitionsBytesMax && kDefinitionsBytesMax < kResponseBytesMax);
 
+// The buffer from which Boost.Beast parses bounds each field of a header or trailer, for a longer one of which
+// Beast would throw, and the lines between the chunks of a body.
+inline constexpr std::size_t kUnparsedHttpBytesMax = 64 << 10;
+
 }  // namespace warren::manage::limits

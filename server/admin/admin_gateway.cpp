@@ -92,6 +92,10 @@ void AdminGateway::log_in(const HttpCaller& caller, const ApiRequestPtr& request
     if (login.result != HttpAuth::authenticated) return answer({login.result});
     if (issues_cookie && !login.user->entry().is_internal())
       request->login_token = cookies_.seal(caller.credentials, admin_.catalog(), read_clocks().wall_s);
+    if (request->login_token.size() > LoginCookies::kCookieBytesMax) {
+      request->refusal = manage::bad_request("name and password are too long for a cookie");
+      return answer({HttpAuth::refused});
+    }
     request->user = std::make_shared<manage::RequestUser>(login.user, caller.origin.address);
     authorize(request, answer, [answer] { answer({}); });
   };

@@ -52,6 +52,9 @@ struct HttpCaller {
 // That of a local user is signed with the user's password hash. An external user has no such hash, so its cookie has
 // the sealed credentials, and the backends check them with each request.
 struct LoginCookies {
+  // Browsers drop a cookie that has more than 4,096 bytes with its name and attributes (RFC 6265, 6.1).
+  static constexpr std::size_t kCookieBytesMax = 4000;
+
   struct Content {
     WallSeconds end_s = 0;
     std::string user;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "manage/protocol/limits.hpp"
 #include "server/http/request_checks.hpp"
 
 namespace warren::server {
@@ -23,8 +24,6 @@ using Clock = std::chrono::steady_clock;
 constexpr std::chrono::seconds kDiscardTime{2};
 // A timer that is later than this shows that the process was paused.
 constexpr std::chrono::seconds kPauseTime{1};
-// Bounds the lines between the chunks of a body, which the parser does not.
-constexpr std::size_t kUnparsedBytesMax = 64 << 10;
 
 // Whether the client has sent something wrong, as opposed to having left.
 bool is_protocol_error(const boost::system::error_code& error) {
@@ -39,7 +38,7 @@ HttpConnection::HttpConnection(ByteStream stream, const HttpLimits& limits, Http
       timer_(stream_.get_executor()),
       limits_(limits),
       handler_(handler),
-      input_(kUnparsedBytesMax) {
+      input_(manage::limits::kUnparsedHttpBytesMax) {
   Error error;
   const asio::ip::address address = stream_.bytes().peer(error).address();
   if (error) return;

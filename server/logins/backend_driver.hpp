@@ -1,4 +1,4 @@
-// What the thread for logins needs of an external backend.
+// The interface of an external backend, for the thread for logins.
 #pragma once
 
 #include <functional>

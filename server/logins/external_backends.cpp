@@ -22,7 +22,7 @@ using access::BackendReply;
 namespace {
 
 constexpr std::size_t kRequestKeyBytes = 32;
-// Of the provider's metadata, its keys, or its tokens.
+// A document is the provider's metadata, its keys, or its tokens.
 constexpr std::size_t kProviderDocumentBytesMax = 1 << 20;
 
 }  // namespace

@@ -15,6 +15,7 @@
 
 #include "base/text/url.hpp"
 #include "manage/http/http_format.hpp"
+#include "manage/protocol/limits.hpp"
 #include "server/clocks.hpp"
 #include "server/http/http_stream.hpp"
 #include "server/logins/backend_driver.hpp"
@@ -153,7 +154,7 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
   asio::ip::tcp::socket socket_;        // while it connects
   std::unique_ptr<HttpStream> stream_;  // afterwards
   bool is_reused_ = false;
-  boost::beast::flat_buffer input_;
+  boost::beast::flat_buffer input_{manage::limits::kUnparsedHttpBytesMax};
   std::optional<http::response_parser<http::string_body>> parser_;
   ResponseHandler done_;  // null: the exchange has ended
 };
@@ -177,7 +178,8 @@ std::unique_ptr<HttpStream> HttpClient::take_idle(const std::string& origin) {
     if ((--newest)->origin != origin) continue;
     std::unique_ptr<HttpStream> stream = std::move(newest->stream);
     newest = idle_.erase(newest);
-    // An idle connection has no input. What a server has sent unasked must not count as the answer to this request.
+    // An idle connection has no input. Bytes that a server has sent unasked must not count as the answer to this
+    // request.
     char unasked = 0;
     error_code error;
     stream->bytes().read_some(asio::buffer(&unasked, 1), error);

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <memory>
 
 #include "server/clocks.hpp"
 
@@ -15,10 +16,10 @@ namespace {
 
 using access::BackendReply;
 
-// Of one request, and so of each message.
+// Bounds the input for one request, and so each message.
 constexpr ber_len_t kDirectoryInputBytesMax = 4 << 20;
 
-// The functions in use. liblber, which libldap loads, has those that begin with ber_.
+// The functions in use. The first two are in liblber, which libldap loads.
 struct LdapLibrary {
   void* const handle = open_library();
   bool is_complete = handle != nullptr;
@@ -29,15 +30,20 @@ struct LdapLibrary {
   WARREN_LDAP_FUNCTION(ldap_err2string);
   WARREN_LDAP_FUNCTION(ldap_extended_operation_s);
   WARREN_LDAP_FUNCTION(ldap_first_entry);
+  WARREN_LDAP_FUNCTION(ldap_first_reference);
   WARREN_LDAP_FUNCTION(ldap_get_dn);
   WARREN_LDAP_FUNCTION(ldap_get_option);
   WARREN_LDAP_FUNCTION(ldap_get_values_len);
   WARREN_LDAP_FUNCTION(ldap_init_fd);
   WARREN_LDAP_FUNCTION(ldap_memfree);
   WARREN_LDAP_FUNCTION(ldap_msgfree);
+  WARREN_LDAP_FUNCTION(ldap_msgtype);
   WARREN_LDAP_FUNCTION(ldap_next_entry);
-  WARREN_LDAP_FUNCTION(ldap_sasl_bind_s);
-  WARREN_LDAP_FUNCTION(ldap_search_ext_s);
+  WARREN_LDAP_FUNCTION(ldap_next_message);
+  WARREN_LDAP_FUNCTION(ldap_parse_result);
+  WARREN_LDAP_FUNCTION(ldap_result);
+  WARREN_LDAP_FUNCTION(ldap_sasl_bind);
+  WARREN_LDAP_FUNCTION(ldap_search_ext);
   WARREN_LDAP_FUNCTION(ldap_set_option);
   WARREN_LDAP_FUNCTION(ldap_unbind_ext);
   WARREN_LDAP_FUNCTION(ldap_value_free_len);
@@ -116,6 +122,27 @@ bool is_refused_bind(int code) {
   return std::ranges::count(kCodes, code) != 0;
 }
 
+struct FreeMessages {
+  void operator()(LDAPMessage* chain) const { openldap().ldap_msgfree(chain); }
+};
+using Messages = std::unique_ptr<LDAPMessage, FreeMessages>;
+
+// Waits for all responses to the request `id`, and returns the code of the last one. The library's synchronous calls
+// would take the success of any other operation for that of this one, so the last must have the type `wanted`.
+int await_result(LDAP* session, int id, ber_tag_t wanted, Messages& responses) {
+  const LdapLibrary& library = openldap();
+  LDAPMessage* chain = nullptr;
+  const int waited = library.ldap_result(session, id, LDAP_MSG_ALL, nullptr, &chain);
+  responses.reset(chain);
+  if (waited <= 0) return LDAP_SERVER_DOWN;
+  while (LDAPMessage* next = library.ldap_next_message(session, chain)) chain = next;
+  int code = LDAP_DECODING_ERROR;
+  const bool is_valid =
+      library.ldap_msgtype(chain) == static_cast<int>(wanted) &&
+      library.ldap_parse_result(session, chain, &code, nullptr, nullptr, nullptr, nullptr, 0) == LDAP_SUCCESS;
+  return is_valid ? code : LDAP_DECODING_ERROR;
+}
+
 std::vector<logins::Directory::Entry> entries_in(LDAP* session, LDAPMessage* result, const std::string& attribute) {
   const LdapLibrary& library = openldap();
   std::vector<logins::Directory::Entry> entries;
@@ -179,8 +206,10 @@ logins::Directory::Answer<Done> LdapConnection::bind(const std::string& name, co
   kept_bind_.reset();
   const Instant started = read_instant();
   berval credentials{password.reveal().size(), const_cast<char*>(password.reveal().data())};
-  const int code =
-      openldap().ldap_sasl_bind_s(session_, name.c_str(), LDAP_SASL_SIMPLE, &credentials, nullptr, nullptr, nullptr);
+  int id = 0;
+  Messages responses;
+  int code = openldap().ldap_sasl_bind(session_, name.c_str(), LDAP_SASL_SIMPLE, &credentials, nullptr, nullptr, &id);
+  if (code == LDAP_SUCCESS) code = await_result(session_, id, LDAP_RES_BIND, responses);
   const std::string operation = name.empty() ? "the anonymous bind" : fmt::format("the bind as '{}'", name);
   if (is_refused_bind(code)) return BackendReply::refusal(fmt::format("{} is refused: {}", operation, text_of(code)));
   if (code != LDAP_SUCCESS) return failure_of(operation, code);
@@ -197,12 +226,18 @@ logins::Directory::Answer<std::vector<logins::Directory::Entry>> LdapConnection:
                                                                      : LDAP_SCOPE_SUBTREE;
   std::string attribute = search.attribute.empty() ? LDAP_NO_ATTRS : search.attribute;
   char* attributes[] = {attribute.data(), nullptr};
-  LDAPMessage* result = nullptr;
-  const int code = openldap().ldap_search_ext_s(session_, search.base.c_str(), scope, search.filter.c_str(), attributes,
-                                                0, nullptr, nullptr, nullptr, LDAP_NO_LIMIT, &result);
+  int id = 0;
+  Messages responses;
+  int code = openldap().ldap_search_ext(session_, search.base.c_str(), scope, search.filter.c_str(), attributes, 0,
+                                        nullptr, nullptr, nullptr, LDAP_NO_LIMIT, &id);
+  if (code == LDAP_SUCCESS) code = await_result(session_, id, LDAP_RES_SEARCH_RESULT, responses);
   std::vector<Entry> entries;
-  if (code == LDAP_SUCCESS && result != nullptr) entries = entries_in(session_, result, search.attribute);
-  openldap().ldap_msgfree(result);
+  if (code == LDAP_SUCCESS) entries = entries_in(session_, responses.get(), search.attribute);
+  // The entry is on another server, which does not mean that it is missing. Active Directory adds references to every
+  // search below a domain, so they count only for a single entry.
+  if (code == LDAP_SUCCESS && scope == LDAP_SCOPE_BASE &&
+      openldap().ldap_first_reference(session_, responses.get()) != nullptr)
+    code = LDAP_REFERRAL;
   const std::string operation =
       fmt::format("the search for {} {} '{}'", search.filter, scope == LDAP_SCOPE_BASE ? "at" : "below", search.base);
   // A client can cause it with a name, so it says nothing about the server.

@@ -34,7 +34,7 @@ class LoginBackends {
 
   // Sets the counters of the backends and of slow hashes.
   void describe(manage::ProcessStatus& status) const;
-  // What the settings allow beyond the operator's likely intention, for doctor.
+  // Settings that allow more than the operator is likely to want, for doctor.
   const manage::LoginRisks& risks() const { return risks_; }
 
  private:

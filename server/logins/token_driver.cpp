@@ -84,9 +84,10 @@ BackendReply TokenDriver::refuse_unknown_key(const access::BackendRequest& reque
   for (const logins::SigningKeys* keys : {&own_keys_, &provider_keys_})
     for (const auto& entry : *keys) known.push_back(entry.first);
   const std::string id = logins::split_token(token_in(request), settings_.tokens)->key_id;
-  const std::string reason = fmt::format("the token names {}key '{:.100}', and the known ones are [{:.500}]",
-                                         id == settings_.tokens.default_key ? "no key, or auth_oauth2.default_key: " : "", id,
-                                         fmt::format("{}", fmt::join(known, ", ")));
+  const std::string reason =
+      fmt::format("the token names {}key '{:.100}', and the known ones are [{:.500}]",
+                  id == settings_.tokens.default_key ? "no key, or auth_oauth2.default_key: " : "", id,
+                  fmt::format("{}", fmt::join(known, ", ")));
   if (download_error_.empty()) return BackendReply::refusal(reason);
   return BackendReply::failure(fmt::format("{}: {}", reason, download_error_));
 }

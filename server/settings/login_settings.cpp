@@ -94,12 +94,13 @@ std::string complete_sign_on(Settings& settings) {
   return {};
 }
 
-// RabbitMQ has the same defaults, but whoever listens there decides.
+// RabbitMQ has the same defaults, but any program that listens there would decide on access.
 void note_default_urls(Settings& settings) {
   const logins::ServiceUrls& urls = settings.logins.http.urls;
   const bool has_permissions = std::ranges::any_of(
       settings.session.logins.chain, [](const access::ChainEntry& one) { return one.authz.backend == Backend::http; });
-  for (const auto& [name, url] : {std::pair{"user", &urls.user}, {"vhost", &urls.vhost}, {"resource", &urls.resource}, {"topic", &urls.topic}})
+  for (const auto& [name, url] :
+       {std::pair{"user", &urls.user}, {"vhost", &urls.vhost}, {"resource", &urls.resource}, {"topic", &urls.topic}})
     if (const std::string setting = fmt::format("auth_http.{}_path", name);
         !settings.value_hashes.contains(setting) && (url == &urls.user || has_permissions))
       settings.notices.push_back(fmt::format("{} is not set, so the node asks {}", setting, *url));

@@ -33,7 +33,7 @@ struct BackendTlsSettings {
 struct OauthSettings {
   logins::TokenRules tokens = {};
   std::map<std::string, Secret> signing_keys = {};  // by id: a file, or the key itself as PEM or JWK
-  // What is set here replaces what discovery finds. With `keys_url`, tokens need no discovery.
+  // A URL that is set here replaces the discovered one. With `keys_url`, tokens need no discovery.
   logins::ProviderMetadata provider = {};
   std::string discovery_path = ".well-known/openid-configuration";
   std::map<std::string, std::string> discovery_fields = {};

@@ -14,8 +14,8 @@ struct Settings;
 
 struct SettingValue {
   std::string_view text;
-  std::string_view item;  // what the name has in place of the row's placeholder: "bob" in "loopback_users.bob"
-  bool first = true;      // no item before it in the same list: the item replaces the default list
+  std::string_view item;         // what the name has in place of the row's placeholder: "bob" in "loopback_users.bob"
+  bool first = true;             // no item before it in the same list: the item replaces the default list
   std::string* fault = nullptr;  // gets what is wrong with a long value, in place of the row's `kind`; null: not wanted
 };
 

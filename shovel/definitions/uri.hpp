@@ -52,7 +52,7 @@ struct Uri {
 // `default_vhost` applies to a URI without a path. The error never quotes the URI, which may have a password.
 Result<Uri, std::string> read_uri(std::string_view text, std::string_view default_vhost);
 Uri local_uri(std::string_view vhost, std::string_view user);
-// Whose rights a connection to this node has. Only an operator can define a URI without a user (with_author()).
+// Returns the user of a connection to this node. Only an operator can define a URI without a user (with_author()).
 access::PrincipalPtr local_user_of(const Uri& uri);
 
 }  // namespace warren::shovel

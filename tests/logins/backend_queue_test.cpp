@@ -88,6 +88,22 @@ TEST_CASE_FIXTURE(Waiting, "a flood from one address is bounded in bytes, and de
   CHECK(replies["ann"] == Statuses{Status::granted});
 }
 
+TEST_CASE("requests of one source that hang leave room for those of another") {
+  BackendQueue queue({.running_max = 4, .timeout_ms = 5000});
+  const auto add = [&queue](const access::BackendRequest& request) {
+    queue.add(key_of(request, "key"), request, {[](const access::BackendReplyPtr&) {}}, false, 0);
+  };
+  for (int i = 0; i < 10; ++i) add(login_of(std::to_string(i)));
+  const BackendQueue::JobPtr first = queue.start_next(0);
+  const BackendQueue::JobPtr second = queue.start_next(0);
+  CHECK(queue.start_next(0) == nullptr);
+  add(login_of("ann", "secret", "10.0.0.2"));
+  const BackendQueue::JobPtr other = queue.start_next(0);
+  CHECK((other != nullptr && other->request.address == "10.0.0.2"));
+  queue.finish(*first, reply_with(Status::failed));
+  CHECK(queue.start_next(0) != nullptr);
+}
+
 TEST_CASE("the cache keeps grants for their time, refusals only if asked to, and failures never") {
   for (const bool keeps_refusals : {false, true}) {
     AnswerCache cache({1000, keeps_refusals});

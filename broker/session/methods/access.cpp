@@ -6,10 +6,10 @@
 #include "broker/catalog/checks.hpp"
 #include "broker/exchange/exchange_type.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/session/channel/consumers.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/connection_log.hpp"
 #include "broker/session/methods/names.hpp"
-#include "broker/session/channel/consumers.hpp"
 
 namespace warren::broker::session {
 namespace {

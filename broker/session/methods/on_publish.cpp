@@ -32,14 +32,27 @@ MethodError check_size(const MethodContext& ctx, const IncomingPublish& publish)
                       fmt::format("message size {} is larger than configured max size {}", publish.body_bytes, most));
 }
 
+// `exchange`: null if it does not exist.
+MethodError check_may_write(MethodContext& ctx, IncomingPublish& publish, const Exchange* exchange) {
+  CachedRoute& cached = publish.cached_route;
+  const Instant now = ctx.step.now.instant_ms;
+  if (exchange != nullptr && cached.checked_exchange == exchange->definition.id && now < cached.checked_until)
+    return {};
+  MethodError failure = check_exchange_permission(ctx, Permission::write, publish.method.exchange);
+  if (failure || exchange == nullptr || ctx.session.rights.user()->has_catalog_permissions()) return failure;
+  cached.checked_exchange = exchange->definition.id;
+  cached.checked_until = now + access::RememberedGrants::kUse_ms;
+  return {};
+}
+
 // Performs the checks of a publish in RabbitMQ's order, and sets `exchange`.
-MethodError check_publish(MethodContext& ctx, const IncomingPublish& publish, const Exchange*& exchange) {
+MethodError check_publish(MethodContext& ctx, IncomingPublish& publish, const Exchange*& exchange) {
   const SessionState& session = ctx.session;
   if (MethodError failure = check_size(ctx, publish)) return failure;
   if (publish.method.immediate) return method_error(ReplyCode::not_implemented, "immediate=true");
   const std::string_view name = publish.method.exchange;
-  if (MethodError failure = check_exchange_permission(ctx, Permission::write, name)) return failure;
   exchange = ctx.step.catalog.find_exchange(session.vhost, name);
+  if (MethodError failure = check_may_write(ctx, publish, exchange)) return failure;
   if (exchange == nullptr) return exchange_not_found(name, session.vhost_name);
   if (exchange->definition.internal)
     return method_error(ReplyCode::access_refused,
@@ -71,8 +84,6 @@ void cache_route(MethodContext& ctx, IncomingPublish& publish, const RouteTarget
   CachedRoute& cached = publish.cached_route;
   cached.exchange_counts = &exchange;
   cached.catalog_version = ctx.step.catalog.version();
-  cached.checked_until =
-      ctx.session.remote_access == nullptr ? kNever : ctx.step.now.instant_ms + access::RememberedGrants::kUse_ms;
   cached.targets = targets;
 }
 

@@ -77,7 +77,8 @@ MaybeQuery choice_of(Terms rows) {
   for (const Term& row : rows) {
     if (!row.is_tuple(3) || row.items[0].kind != Term::Kind::atom || !row.items[1].items.empty())
       return fmt::format("{:.200} is no {{Variable, Value, Query}}", erlang::text_of(row));
-    if (!logins::is_variable(row.items[0].text)) return fmt::format("there is no variable '{:.100}'", row.items[0].text);
+    if (!logins::is_variable(row.items[0].text))
+      return fmt::format("there is no variable '{:.100}'", row.items[0].text);
     MaybeQuery query = query_in(row.items[2]);
     if (!query) return query;
     choice.cases.emplace_back(row.items[0].text, row.items[1].text);

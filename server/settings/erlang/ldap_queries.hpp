@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "logins/ldap/rules.hpp"
 #include "base/result.hpp"
+#include "logins/ldap/rules.hpp"
 
 namespace warren::server {
 

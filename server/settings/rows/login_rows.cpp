@@ -282,7 +282,8 @@ bool is_bare_host(std::string_view text) { return text.find('/') == text.npos &&
 // As in RabbitMQ, an unknown variable is plain text.
 void note_unknown_variable(std::string_view text, Settings& settings) {
   if (const std::optional<std::string_view> name = logins::find_unknown_variable(text))
-    settings.notices.push_back(fmt::format("${{{:.100}}} in auth_ldap.* is not replaced: there is no such variable", *name));
+    settings.notices.push_back(
+        fmt::format("${{{:.100}}} in auth_ldap.* is not replaced: there is no such variable", *name));
 }
 
 bool parse_pattern(const SettingValue& value, Settings& settings, std::string& out) {
@@ -291,7 +292,8 @@ bool parse_pattern(const SettingValue& value, Settings& settings, std::string& o
 }
 
 template <class Queries>
-bool parse_queries(Result<Queries, std::string> (*read)(std::string_view), const SettingValue& value, Settings& settings, Queries& out) {
+bool parse_queries(Result<Queries, std::string> (*read)(std::string_view), const SettingValue& value,
+                   Settings& settings, Queries& out) {
   Result<Queries, std::string> queries = read(value.text);
   if (!queries) {
     if (value.fault != nullptr) *value.fault = std::move(queries.error());

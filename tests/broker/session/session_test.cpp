@@ -70,7 +70,8 @@ TEST_CASE("a transcript with a wrong expectation is reported") {
 
 TEST_CASE("alarms block publishes of clients, but not those of operators") {
   CHECK(is_blocked_by_alarm({"client", true, {}}, "\\x00guest\\x00guest"));
-  CHECK(!is_blocked_by_alarm({.name = "operator", .address = {}, .internal = true, .user = access::Principal::of_operator()}, ""));
+  CHECK(!is_blocked_by_alarm(
+      {.name = "operator", .address = {}, .internal = true, .user = access::Principal::of_operator()}, ""));
 }
 
 TEST_CASE("during a memory alarm, a client with much unread output is not read") {

@@ -119,7 +119,8 @@ inline void import_file(broker::Catalog& catalog, std::string_view json, std::st
 inline std::string exported(const broker::Catalog& catalog, std::string vhost = {}) {
   const std::shared_ptr<TextSource> source = export_source(catalog, std::move(vhost));
   std::string text;
-  while (std::holds_alternative<TextContinues>(source->step({}, {catalog, std::make_shared<RequestUser>(access::Principal::of_operator()), "node"}, text))) {}
+  while (std::holds_alternative<TextContinues>(
+      source->step({}, {catalog, std::make_shared<RequestUser>(access::Principal::of_operator()), "node"}, text))) {}
   return text;
 }
 

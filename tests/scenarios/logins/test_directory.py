@@ -11,6 +11,7 @@ from tests.support.api import Api, single
 from tests.support.certificates import Authority
 from tests.support.logins.clients import begin_login, connect, is_accepted
 from tests.support.logins.directory import GROUPS, PASSWORD, PEOPLE, Directory
+from tests.support.logins.servers import scripted_server
 from tests.support.paths import BUILD
 
 QUERIES = f"""
@@ -75,6 +76,15 @@ def test_no_password_goes_to_a_directory_with_the_certificate_of_another_host(cl
     assert "the bind" not in node.ctl("explain_login", "ann", PASSWORD, exit_code=69, output="TLS has failed")
     assert doctor.find(node, "ldap_allows_all")
     assert not doctor.find(node, "auth_backend_without_tls")
+
+
+@pytest.mark.parametrize(("operation", "is_bind"), [(0x61, True), (0x65, False), (0x78, False)])
+def test_only_the_response_to_a_bind_accepts_a_password(cluster, operation, is_bind):
+    """The other two report the success of a search and of an extended operation (RFC 4511)."""
+    success = bytes([0x30, 12, 2, 1, 1, operation, 7, 10, 1, 0, 4, 0, 4, 0])
+    with scripted_server(success) as port:
+        node = single(cluster, f"auth_backends.1 = ldap\nauth_ldap.servers.1 = localhost\nauth_ldap.port = {port}\n").node
+        assert is_accepted(node, "ann", "any") == is_bind
 
 
 def test_a_node_outlasts_a_restart_of_the_directory_and_stops_while_it_hangs(cluster, authority, directory):

@@ -8,7 +8,7 @@ from tests.support import doctor, speed
 from tests.support.api import Api, metric, names, single
 from tests.support.certificates import Authority
 from tests.support.logins.clients import begin_login, connect, is_accepted
-from tests.support.logins.servers import Service
+from tests.support.logins.servers import Service, scripted_server
 from tests.support.operated import operated
 from tests.support.waiting import wait_for
 
@@ -94,6 +94,17 @@ def test_the_cookie_of_an_external_user_works_on_every_node_until_the_service_re
     assert service.count("user") < 10
     service.PASSWORD = "changed"
     wait_for(lambda: status_at(b) == 401)
+
+
+def test_no_long_field_ends_the_node(cluster, service):
+    """A cookie has the password, and the service chooses the trailer of its answer."""
+    service.PASSWORD = "x" * 4000
+    service.tags["ann"] = "management"
+    trailer = b"5\r\nallow\r\n0\r\nname: " + b"x" * 70_000 + b"\r\n\r\n"
+    with scripted_server(b"HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n" + trailer) as port:
+        node = single(cluster, f"{CHAIN}{service.settings}auth_http.vhost_path = http://localhost:{port}/\n").node
+        Api(node, f"ann:{service.PASSWORD}").post("web-login", {}, 400)
+        node.ctl("explain_login", "ann", service.PASSWORD, "--vhost", "/", exit_code=69, output="buffer overflow")
 
 
 def test_tls_to_the_service_checks_its_host(cluster):

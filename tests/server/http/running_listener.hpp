@@ -83,7 +83,8 @@ inline std::string operation_of(const manage::ApiRequest& request) {
 inline void echo(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer) {
   const bool known = caller.credentials.password == "let me in" && caller.origin.loopback;
   if (known && request->user == nullptr)
-    request->user = std::make_shared<manage::RequestUser>(access::Principal::of_local_user("guest"), caller.origin.address);
+    request->user =
+        std::make_shared<manage::RequestUser>(access::Principal::of_local_user("guest"), caller.origin.address);
   answer({known ? HttpAuth::authenticated : HttpAuth::unknown, JsonValue(operation_of(*request))});
 }
 

@@ -53,7 +53,8 @@ struct ExternalUser : testing::SingleShard {
     run(ClientConnected{kSession, {"client", true, "127.0.0.1"}});
     run(ClientBytes{kSession, amqp::kProtocolHeader});
     send(0, fmt::format("connection.start-ok mechanism='PLAIN' response='\\x00ann\\x00eyJh.eyJz.c2ln' "
-                        "client-properties={{capabilities={{consumer_cancel_notify={}}}}}", accepts_cancel));
+                        "client-properties={{capabilities={{consumer_cancel_notify={}}}}}",
+                        accepts_cancel));
     send(0, "connection.tune-ok channel-max=10 frame-max=131072");
     send(0, "connection.open virtual-host='/'");
     send(1, "channel.open");

@@ -80,15 +80,19 @@ void World::post_effects(Member& member, ShardIndex from, shard::ShardEffects& e
 
 // ---- sessions ----
 
-void World::open_session(Member& server, std::size_t client, broker::session::LinkRole role, access::PrincipalPtr user) {
+void World::open_session(Member& server, std::size_t client, broker::session::LinkRole role,
+                         access::PrincipalPtr user) {
   const auto index = static_cast<ShardIndex>(thread_rng_.below(server.shards));
   const SessionId session(std::uint64_t{index} << kSessionShift | ++server.sessions_given);
   server.session_shards[session] = index;
   connections_[client]->connect(server.index, session);
-  feed(
-      server, index,
-      shard::ClientConnected{
-          session, {.name = fmt::format("client {}", client), .loopback = true, .address = "127.0.0.1", .link = role, .user = std::move(user)}});
+  feed(server, index,
+       shard::ClientConnected{session,
+                              {.name = fmt::format("client {}", client),
+                               .loopback = true,
+                               .address = "127.0.0.1",
+                               .link = role,
+                               .user = std::move(user)}});
 }
 
 void World::adopt_session(Member& server, shard::MoveSession move) {

@@ -121,7 +121,8 @@ class World {
   void feed_all_shards(Member& member, const Input& input) {
     for (ShardIndex to = 0; member.up() && to < member.shards; ++to) feed_from_controller_thread(member, to, input);
   }
-  void open_session(Member& server, std::size_t client, broker::session::LinkRole role = {}, access::PrincipalPtr user = {});
+  void open_session(Member& server, std::size_t client, broker::session::LinkRole role = {},
+                    access::PrincipalPtr user = {});
   void adopt_session(Member& server, shard::MoveSession move);
   Connection* client_of(const Member& server, SessionId session);
   void send_client_output(Connection& client);

@@ -1,10 +1,12 @@
 """An HTTP service and an OpenID provider, as threads of the test."""
 
 import base64
+import contextlib
 import hashlib
 import http.server
 import json
 import secrets
+import socketserver
 import ssl
 import threading
 import time
@@ -16,6 +18,23 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 from tests.support.ports import free_port
 
 EVERYTHING = "configure:*/* write:*/*/* read:*/*/*"
+
+
+@contextlib.contextmanager
+def scripted_server(response):
+    """Yields the port of a server that sends these bytes in response to anything."""
+
+    class Handler(socketserver.BaseRequestHandler):
+        def handle(self):
+            with contextlib.suppress(OSError):
+                while self.request.recv(65536):
+                    self.request.sendall(response)
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", free_port()), Handler) as server:
+        server.daemon_threads = True
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        yield server.server_address[1]
+        server.shutdown()
 
 
 class Server:

@@ -148,8 +148,9 @@ void examine_external_users(const Survey& survey, bool has_external_backend, Fin
   };
   find_objects(survey.connections, is_external,
                {"Clients log in with LDAP, OAuth 2 or another backend",
-                has_external_backend ? "Try such a login here with 'warrenctl explain_login'."
-                                     : "Copy auth_backends and the settings of the backends to all nodes of Warren, and restart them.",
+                has_external_backend
+                    ? "Try such a login here with 'warrenctl explain_login'."
+                    : "Copy auth_backends and the settings of the backends to all nodes of Warren, and restart them.",
                 !has_external_backend},
                findings);
 }

@@ -43,7 +43,7 @@ class Exchange {
     return error_;
   }
   error_code read(http::response_parser<http::string_body>& parser) {
-    beast::flat_buffer buffer;
+    beast::flat_buffer buffer(manage::limits::kUnparsedHttpBytesMax);
     transfer([&](auto& stream, auto done) { http::async_read(stream, buffer, parser, done); });
     return error_;
   }

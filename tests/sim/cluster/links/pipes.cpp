@@ -45,7 +45,10 @@ LoneBroker::LoneBroker(const std::string& name, const Now& now)
       }) {
   feed(shard::ResourceUsage{0, 1ull << 40});
   feed(shard::Tick{});
-  accept(std::make_shared<Pipe>(), {.name = "test", .address = {}, .link = broker::session::LinkRole::shovel, .user = access::Principal::of_operator()});
+  accept(std::make_shared<Pipe>(), {.name = "test",
+                                    .address = {},
+                                    .link = broker::session::LinkRole::shovel,
+                                    .user = access::Principal::of_operator()});
   while (client_.has_output()) turn();
   WARREN_CHECK(client_.is_open(), "a lone broker serves at once");
 }

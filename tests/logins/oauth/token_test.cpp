@@ -114,6 +114,11 @@ TEST_CASE_FIXTURE(Claims, "scopes from all claims and aliases add up, and only t
   CHECK(read(R"("sub":"ann","scope":"read:{sub}/*")")->scopes->allow({{}, "ann"}));
 }
 
+TEST_CASE("a URL is too long if its host would not fit into a header") {
+  CHECK(is_http_url("https://" + std::string(200, 'h') + "/keys"));
+  CHECK_FALSE(is_http_url("https://" + std::string(70'000, 'h') + "/keys"));
+}
+
 TEST_CASE("metadata from HTTPS names no URL without TLS, and no script") {
   const auto read = [](std::string_view url) {
     return read_provider_metadata(fmt::format(R"({{"issuer":"i","jwks_uri":"{}"}})", url), "https://provider/metadata");
