@@ -28,7 +28,8 @@ nghttp2 = dependency('libnghttp2')
 zlib = dependency('zlib')
 libzip = dependency('libzip')
 libyaml = dependency('yaml-0.1')
-jose = dependency('jose', version: '>=11')
+# Only the headers: a node loads the library if it needs it (logins/shared_library.hpp).
+jose = dependency('jose', version: '>=11').partial_dependency(compile_args: true, includes: true)
 # The library is loaded at run time, and only by a node that uses LDAP.
 cpp.has_header('openldap.h', required: true)
 dl = dependency('dl')
@@ -86,6 +87,10 @@ add_project_arguments('-DWARREN_VERSION="' + meson.project_version() + '"', lang
 
 # For code that no message passes through: settings, administration, the controller and tools. It compiles in half the time of -O3.
 lightly_optimised = get_option('optimization') in ['2', '3'] ? ['optimization=1'] : []
+# Code that runs rarely. Most of it is resident nevertheless, because the kernel maps the neighbours of each page that is used.
+small_code = get_option('optimization') in ['2', '3'] ? ['optimization=s'] : []
+# Drops the copies of inline functions that nothing calls.
+add_project_link_arguments(cpp.get_supported_link_arguments('-Wl,--gc-sections'), language: 'cpp')
 # For a library whose headers take long to read, which each further group would repeat.
 larger_groups = get_option('unity_size') == 32 ? ['unity_size=48'] : []
 

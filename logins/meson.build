@@ -9,5 +9,5 @@ logins_sources = files(
   'oauth/token.cpp',
   'request_key.cpp',
 )
-logins_lib = static_library('logins', logins_sources, override_options: lightly_optimised, dependencies: [broker_dep, text_dep, jose])
-logins_dep = declare_dependency(link_with: logins_lib, dependencies: [broker_dep, text_dep, jose])
+logins_lib = static_library('logins', logins_sources, override_options: small_code, dependencies: [broker_dep, text_dep, crypto, dl, jose])
+logins_dep = declare_dependency(link_with: logins_lib, dependencies: [broker_dep, text_dep, crypto, dl, jose])

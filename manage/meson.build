@@ -1,13 +1,13 @@
-manage_socket_lib = static_library('manage-socket', files('local/run_directory.cpp'), override_options: lightly_optimised,
+manage_socket_lib = static_library('manage-socket', files('local/run_directory.cpp'), override_options: small_code,
   dependencies: base_dep)
-manage_http_lib = static_library('manage-http', files('http/http_format.cpp'), override_options: lightly_optimised,
+manage_http_lib = static_library('manage-http', files('http/http_format.cpp'), override_options: small_code,
   dependencies: manage_protocol_dep)
 manage_http_dep = declare_dependency(link_with: manage_http_lib, dependencies: manage_protocol_dep)
 
 manage_socket_dep = declare_dependency(link_with: manage_socket_lib, dependencies: base_dep)
 
 manage_secret_lib = static_library('manage-secret', files('secret/cookie.cpp', 'secret/handshake.cpp', 'secret/secret.cpp'),
-  override_options: lightly_optimised, dependencies: [cluster_dep, ssl])
+  override_options: small_code, dependencies: [cluster_dep, ssl])
 manage_secret_dep = declare_dependency(link_with: manage_secret_lib, dependencies: [cluster_dep, ssl])
 
 subdir('web')
@@ -147,7 +147,7 @@ manage_sources = files(
   'topology/topology_metrics.cpp',
   'topology/topology_operations.cpp',
 )
-manage_lib = static_library('manage', manage_sources, override_options: lightly_optimised, cpp_pch: '../broker/catalog/pch/broker.hpp', dependencies: [cluster_dep, shovel_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep, libzip, libyaml])
+manage_lib = static_library('manage', manage_sources, override_options: small_code, cpp_pch: '../broker/catalog/pch/broker.hpp', dependencies: [cluster_dep, shovel_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep, libzip, libyaml])
 manage_dep = declare_dependency(link_with: manage_lib, dependencies: [cluster_dep, shovel_dep, registry_dep, manage_protocol_dep, manage_http_dep, web_dep, libzip, libyaml])
 
 # Only the build and the tests need the generated texts.

@@ -155,6 +155,6 @@ server_backup_sources = files(
 server_needs = [shard_dep, logins_dep, dl, nacos_dep, manage_dep, manage_socket_dep, manage_secret_dep, manage_http_dep, persist_store_dep, boost, threads, ssl, zlib]
 server_lib = static_library('server', server_sources, cpp_pch: 'pch/server.hpp', dependencies: server_needs)
 server_control_lib = static_library('server-control', server_control_sources + server_registry_sources + server_backup_sources + server_login_sources,
-  cpp_pch: 'pch/server.hpp', dependencies: server_needs, override_options: lightly_optimised + larger_groups)
+  cpp_pch: 'pch/server.hpp', dependencies: server_needs, override_options: small_code + larger_groups)
 server_dep = declare_dependency(link_with: [server_lib, server_control_lib], dependencies: server_needs)
 server_main = files('main.cpp')

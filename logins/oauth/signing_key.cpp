@@ -15,9 +15,33 @@ extern "C" {
 
 #include "base/base64.hpp"
 #include "base/check.hpp"
+#include "logins/shared_library.hpp"
 
 namespace warren::logins {
 namespace {
+
+// The functions in use. The first ones are in Jansson, which libjose loads.
+struct JoseLibrary : SharedLibrary {
+  JoseLibrary() : SharedLibrary({"libjose.so.0"}) {}
+
+  WARREN_LIBRARY_FUNCTION(json_copy);
+  WARREN_LIBRARY_FUNCTION(json_delete);
+  WARREN_LIBRARY_FUNCTION(json_object);
+  WARREN_LIBRARY_FUNCTION(json_object_get);
+  WARREN_LIBRARY_FUNCTION(json_object_set_new);
+  WARREN_LIBRARY_FUNCTION(json_string_value);
+  WARREN_LIBRARY_FUNCTION(json_stringn);
+  WARREN_LIBRARY_FUNCTION(jose_cfg);
+  WARREN_LIBRARY_FUNCTION(jose_cfg_decref);
+  WARREN_LIBRARY_FUNCTION(jose_cfg_set_err_func);
+  WARREN_LIBRARY_FUNCTION(jose_jws_ver);
+  WARREN_LIBRARY_FUNCTION(jose_openssl_jwk_from_EVP_PKEY);
+};
+
+const JoseLibrary& jose() {
+  static const JoseLibrary kLibrary;
+  return kLibrary;
+}
 
 struct KeyType {
   std::string_view name;
@@ -33,21 +57,22 @@ const KeyType* key_type_named(std::string_view name) {
   return found == std::end(kTypes) ? nullptr : found;
 }
 
+// Requires: Jansson has no other reference to the value, whose members it may share.
 std::shared_ptr<json_t> owned_json(json_t* value) {
-  return {value, [](json_t* one) { json_decref(one); }};
+  return {value, [](json_t* one) { jose().json_delete(one); }};
 }
 
 // Returns false for a text that is not UTF-8.
 bool set_text(json_t* object, std::string_view name, std::string_view text) {
-  return json_object_set_new(object, std::string(name).c_str(), json_stringn(text.empty() ? "" : text.data(), text.size())) == 0;
+  return jose().json_object_set_new(object, std::string(name).c_str(), jose().json_stringn(text.empty() ? "" : text.data(), text.size())) == 0;
 }
 
 // By default libjose prints its errors.
 std::unique_ptr<jose_cfg_t, decltype(&jose_cfg_decref)> silent_library() {
-  jose_cfg_t* library = jose_cfg();
+  jose_cfg_t* library = jose().jose_cfg();
   WARREN_CHECK(library != nullptr, "libjose allocates its settings");
-  jose_cfg_set_err_func(library, [](void*, const char*, int, std::uint64_t, const char*, va_list) {}, nullptr);
-  return {library, jose_cfg_decref};
+  jose().jose_cfg_set_err_func(library, [](void*, const char*, int, std::uint64_t, const char*, va_list) {}, nullptr);
+  return {library, jose().jose_cfg_decref};
 }
 
 std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> public_key_in(std::string_view pem) {
@@ -65,6 +90,10 @@ std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> public_key_in(std::string_vi
 
 }  // namespace
 
+std::string load_signature_library() {
+  return jose().is_complete() ? "" : "the backend oauth2 needs the library libjose: install libjose0";
+}
+
 Result<SigningKey, std::string> SigningKey::from_jwk(const JsonMap& jwk) {
   // RFC 7518, 3.2.
   constexpr std::size_t kSecretBytesMin = 32;
@@ -77,7 +106,7 @@ Result<SigningKey, std::string> SigningKey::from_jwk(const JsonMap& jwk) {
   if (jwk.contains("use") && text_of(jwk, "use") != "sig") return std::string("the key is not for signatures");
   if (type_name == "oct" && decode_base64url(text_of(jwk, "k")).value_or("").size() < kSecretBytesMin)
     return fmt::format("a shared secret needs at least {} bytes", kSecretBytesMin);
-  std::shared_ptr<json_t> copy = owned_json(json_object());
+  std::shared_ptr<json_t> copy = owned_json(jose().json_object());
   set_text(copy.get(), "kty", type_name);
   for (const std::string_view member : type->members)
     if (text_of(jwk, member).empty() || !set_text(copy.get(), member, text_of(jwk, member)))
@@ -96,8 +125,8 @@ Result<SigningKey, std::string> SigningKey::from_text(std::string_view text) {
 Result<SigningKey, std::string> SigningKey::from_pem(std::string_view text) {
   const auto key = text.empty() ? public_key_in(" ") : public_key_in(text);
   if (key == nullptr) return std::string("it is neither a public key or certificate in PEM, nor a JWK");
-  const std::shared_ptr<json_t> jwk = owned_json(jose_openssl_jwk_from_EVP_PKEY(silent_library().get(), key.get()));
-  const char* type = json_string_value(json_object_get(jwk.get(), "kty"));
+  const std::shared_ptr<json_t> jwk = owned_json(jose().jose_openssl_jwk_from_EVP_PKEY(silent_library().get(), key.get()));
+  const char* type = jose().json_string_value(jose().json_object_get(jwk.get(), "kty"));
   if (type == nullptr || key_type_named(type) == nullptr) return std::string("it is a key for neither RSA nor ECDSA");
   return SigningKey(jwk, type, {});
 }
@@ -108,13 +137,13 @@ Result<Done, std::string> SigningKey::verify(const SignedToken& token) const {
     return fmt::format("the signature has the algorithm '{:.20}', and key '{:.100}' is for {}", token.algorithm,
                        token.key_id, algorithm_.empty() ? type_ : algorithm_);
   // libjose reads the header itself. With this member, it accepts only the algorithm that was checked here.
-  const std::shared_ptr<json_t> key = owned_json(json_copy(jwk_.get()));
-  const std::shared_ptr<json_t> signed_text = owned_json(json_object());
+  const std::shared_ptr<json_t> key = owned_json(jose().json_copy(jwk_.get()));
+  const std::shared_ptr<json_t> signed_text = owned_json(jose().json_object());
   const bool is_valid = set_text(key.get(), "alg", token.algorithm) && !token.signature.empty() &&
                         set_text(signed_text.get(), "protected", token.header) &&
                         set_text(signed_text.get(), "payload", token.claims) &&
                         set_text(signed_text.get(), "signature", token.signature) &&
-                        jose_jws_ver(silent_library().get(), signed_text.get(), nullptr, key.get(), false);
+                        jose().jose_jws_ver(silent_library().get(), signed_text.get(), nullptr, key.get(), false);
   ERR_clear_error();
   if (!is_valid) return fmt::format("the signature does not match key '{:.100}'", token.key_id);
   return Done{};

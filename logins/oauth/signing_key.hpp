@@ -14,6 +14,9 @@ struct json_t;
 
 namespace warren::logins {
 
+// Returns an error message if libjose is missing, or else an empty text. Everything below requires that it is there.
+std::string load_signature_library();
+
 // A key for RSA or ECDSA, or a shared secret for HMAC. Errors are reasons for the operator, and never quote a key.
 class SigningKey {
  public:

@@ -4,5 +4,5 @@ manage_protocol_sources = files(
   'operation.cpp',
   'request.cpp',
 )
-manage_protocol_lib = static_library('manage-protocol', manage_protocol_sources, override_options: lightly_optimised, cpp_pch: '../../base/pch/std.hpp', dependencies: amqp_json_dep)
+manage_protocol_lib = static_library('manage-protocol', manage_protocol_sources, override_options: small_code, cpp_pch: '../../base/pch/std.hpp', dependencies: amqp_json_dep)
 manage_protocol_dep = declare_dependency(link_with: manage_protocol_lib, dependencies: amqp_json_dep)

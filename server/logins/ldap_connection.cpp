@@ -1,6 +1,5 @@
 #include "server/logins/ldap_connection.hpp"
 
-#include <dlfcn.h>
 #include <fmt/core.h>
 #include <ldap.h>
 #include <openldap.h>
@@ -9,6 +8,7 @@
 #include <cerrno>
 #include <memory>
 
+#include "logins/shared_library.hpp"
 #include "server/clocks.hpp"
 
 namespace warren::server {
@@ -20,45 +20,32 @@ using access::BackendReply;
 constexpr ber_len_t kDirectoryInputBytesMax = 4 << 20;
 
 // The functions in use. The first two are in liblber, which libldap loads.
-struct LdapLibrary {
-  void* const handle = open_library();
-  bool is_complete = handle != nullptr;
-
-#define WARREN_LDAP_FUNCTION(name) decltype(&::name) const name = reinterpret_cast<decltype(&::name)>(find(#name))
-  WARREN_LDAP_FUNCTION(ber_sockbuf_add_io);
-  WARREN_LDAP_FUNCTION(ber_sockbuf_ctrl);
-  WARREN_LDAP_FUNCTION(ldap_err2string);
-  WARREN_LDAP_FUNCTION(ldap_extended_operation_s);
-  WARREN_LDAP_FUNCTION(ldap_first_entry);
-  WARREN_LDAP_FUNCTION(ldap_first_reference);
-  WARREN_LDAP_FUNCTION(ldap_get_dn);
-  WARREN_LDAP_FUNCTION(ldap_get_option);
-  WARREN_LDAP_FUNCTION(ldap_get_values_len);
-  WARREN_LDAP_FUNCTION(ldap_init_fd);
-  WARREN_LDAP_FUNCTION(ldap_memfree);
-  WARREN_LDAP_FUNCTION(ldap_msgfree);
-  WARREN_LDAP_FUNCTION(ldap_msgtype);
-  WARREN_LDAP_FUNCTION(ldap_next_entry);
-  WARREN_LDAP_FUNCTION(ldap_next_message);
-  WARREN_LDAP_FUNCTION(ldap_parse_result);
-  WARREN_LDAP_FUNCTION(ldap_result);
-  WARREN_LDAP_FUNCTION(ldap_sasl_bind);
-  WARREN_LDAP_FUNCTION(ldap_search_ext);
-  WARREN_LDAP_FUNCTION(ldap_set_option);
-  WARREN_LDAP_FUNCTION(ldap_unbind_ext);
-  WARREN_LDAP_FUNCTION(ldap_value_free_len);
-#undef WARREN_LDAP_FUNCTION
-
+struct LdapLibrary : logins::SharedLibrary {
   // The file of OpenLDAP 2.6, or that of 2.5.
-  static void* open_library() {
-    void* found = ::dlopen("libldap.so.2", RTLD_NOW);
-    return found != nullptr ? found : ::dlopen("libldap-2.5.so.0", RTLD_NOW);
-  }
-  void* find(const char* name) {
-    void* function = handle == nullptr ? nullptr : ::dlsym(handle, name);
-    is_complete &= function != nullptr;
-    return function;
-  }
+  LdapLibrary() : SharedLibrary({"libldap.so.2", "libldap-2.5.so.0"}) {}
+
+  WARREN_LIBRARY_FUNCTION(ber_sockbuf_add_io);
+  WARREN_LIBRARY_FUNCTION(ber_sockbuf_ctrl);
+  WARREN_LIBRARY_FUNCTION(ldap_err2string);
+  WARREN_LIBRARY_FUNCTION(ldap_extended_operation_s);
+  WARREN_LIBRARY_FUNCTION(ldap_first_entry);
+  WARREN_LIBRARY_FUNCTION(ldap_first_reference);
+  WARREN_LIBRARY_FUNCTION(ldap_get_dn);
+  WARREN_LIBRARY_FUNCTION(ldap_get_option);
+  WARREN_LIBRARY_FUNCTION(ldap_get_values_len);
+  WARREN_LIBRARY_FUNCTION(ldap_init_fd);
+  WARREN_LIBRARY_FUNCTION(ldap_memfree);
+  WARREN_LIBRARY_FUNCTION(ldap_msgfree);
+  WARREN_LIBRARY_FUNCTION(ldap_msgtype);
+  WARREN_LIBRARY_FUNCTION(ldap_next_entry);
+  WARREN_LIBRARY_FUNCTION(ldap_next_message);
+  WARREN_LIBRARY_FUNCTION(ldap_parse_result);
+  WARREN_LIBRARY_FUNCTION(ldap_result);
+  WARREN_LIBRARY_FUNCTION(ldap_sasl_bind);
+  WARREN_LIBRARY_FUNCTION(ldap_search_ext);
+  WARREN_LIBRARY_FUNCTION(ldap_set_option);
+  WARREN_LIBRARY_FUNCTION(ldap_unbind_ext);
+  WARREN_LIBRARY_FUNCTION(ldap_value_free_len);
 };
 
 const LdapLibrary& openldap() {
@@ -162,7 +149,7 @@ std::vector<logins::Directory::Entry> entries_in(LDAP* session, LDAPMessage* res
 }  // namespace
 
 std::string load_ldap_library() {
-  if (!openldap().is_complete) return "the backend ldap needs OpenLDAP's library: install libldap2 or libldap-2.5-0";
+  if (!openldap().is_complete()) return "the backend ldap needs OpenLDAP's library: install libldap2 or libldap-2.5-0";
   // The library initialises itself in its first call, which must not run on two threads.
   int version = 0;
   openldap().ldap_get_option(nullptr, LDAP_OPT_PROTOCOL_VERSION, &version);

@@ -42,6 +42,7 @@ TokenDriver::TokenDriver(boost::asio::io_context& context, const OauthSettings& 
       on_download_(std::move(on_download)),
       issuers_(settings.accepted_issuers),
       timer_(context) {
+  if (const std::string error = logins::load_signature_library(); !error.empty()) throw std::runtime_error(error);
   for (const auto& [id, value] : settings.signing_keys) own_keys_.emplace(id, read_signing_key(id, value.reveal()));
   if (settings.provider.keys_url.empty() && !settings.provider.issuer.empty()) {
     discovery_.emplace(client, settings.metadata_url(settings.provider.issuer));

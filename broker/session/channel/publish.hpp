@@ -33,10 +33,8 @@ struct PublishExtras {
 // The route of the last publish with the same arguments. It holds as long as the catalog is the same.
 struct CachedRoute {
   CatalogVersion catalog_version;
-  // An external user may write to `checked_exchange` until then, also with other arguments. After that, the route needs
-  // its checks again too.
-  Instant checked_until = kNever;
-  ExchangeId checked_exchange;
+  Instant checked_until = kNever;  // then a user with remote permissions needs its grants again
+  ExchangeId checked_exchange;     // the user may write to it, also with other arguments
   RouteTargets targets;
   Tracked<MessageCounts>* exchange_counts = nullptr;  // null: no route is cached
 };

@@ -36,12 +36,15 @@ MethodError check_size(const MethodContext& ctx, const IncomingPublish& publish)
 MethodError check_may_write(MethodContext& ctx, IncomingPublish& publish, const Exchange* exchange) {
   CachedRoute& cached = publish.cached_route;
   const Instant now = ctx.step.now.instant_ms;
-  if (exchange != nullptr && cached.checked_exchange == exchange->definition.id && now < cached.checked_until)
-    return {};
+  const CatalogVersion version = ctx.step.catalog.version();
+  const bool is_current = cached.catalog_version == version && now < cached.checked_until;
+  if (is_current && exchange != nullptr && cached.checked_exchange == exchange->definition.id) return {};
   MethodError failure = check_exchange_permission(ctx, Permission::write, publish.method.exchange);
-  if (failure || exchange == nullptr || ctx.session.rights.user()->has_catalog_permissions()) return failure;
+  if (failure || exchange == nullptr) return failure;
+  cached.catalog_version = version;
+  cached.checked_until = ctx.session.remote_access == nullptr ? kNever : now + access::RememberedGrants::kUse_ms;
   cached.checked_exchange = exchange->definition.id;
-  cached.checked_until = now + access::RememberedGrants::kUse_ms;
+  cached.exchange_counts = nullptr;
   return {};
 }
 
@@ -79,11 +82,9 @@ bool reply_directly(MethodContext& ctx, const IncomingPublish& publish, const Me
   return true;
 }
 
-void cache_route(MethodContext& ctx, IncomingPublish& publish, const RouteTargets& targets,
-                 Tracked<MessageCounts>& exchange) {
+void cache_route(IncomingPublish& publish, const RouteTargets& targets, Tracked<MessageCounts>& exchange) {
   CachedRoute& cached = publish.cached_route;
   cached.exchange_counts = &exchange;
-  cached.catalog_version = ctx.step.catalog.version();
   cached.targets = targets;
 }
 
@@ -163,7 +164,7 @@ void publish_to(MethodContext& ctx, IncomingPublish& publish, const MessageRef& 
   const bool traced = is_traced(ctx);
   const bool cacheable = ctx.step.router.last_is_cacheable() && !publish.extras && !traced;
   if (cacheable)
-    cache_route(ctx, publish, targets, counts);
+    cache_route(publish, targets, counts);
   else
     publish.cached_route.exchange_counts = nullptr;
   const bool is_routed_later = needs_blind_keys(ctx.step.catalog, publish, targets.queues);
