@@ -109,6 +109,7 @@ void NodeAdmin::forward(const manage::OperationRequest& request, ResultHandler a
 }
 
 std::uint64_t NodeAdmin::hold(Requester from) {
+  WARREN_CHECK(from.user != nullptr, "the node makes its own requests as the operator");
   pending_replies_[++last_id_] = std::move(from);
   return last_id_;
 }
@@ -442,7 +443,7 @@ void NodeAdmin::apply_effects(cluster::FormationServiceEffects effects) {
   for (const LogLine& line : effects.log) log(line);
   for (const auto& reply : effects.replies) peer_driver_.peers().reply(reply.rpc_id, reply.response);
   for (auto& proposal : effects.proposals)
-    propose(hold({{},
+    propose(hold({access::Principal::of_operator(),
                   [this, rpc_id = proposal.rpc_id](const manage::NodeReply& reply) {
                     const auto* error = std::get_if<broker::ClientError>(&reply);
                     cluster::FormationServiceEffects more;

@@ -105,7 +105,7 @@ class NodeAdmin {
   };
   // The sender of a command.
   struct Requester {
-    access::PrincipalPtr user;  // the author of its proposals
+    access::PrincipalPtr user;  // the author of its proposals; not null
     ReplyHandler answer;        // null: answered
   };
 

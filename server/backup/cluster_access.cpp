@@ -59,7 +59,7 @@ bool ClusterAccess::catch_up(std::chrono::seconds timeout) const {
   const auto applied = std::make_shared<std::promise<bool>>();
   std::future<bool> is_applied = applied->get_future();
   boost::asio::post(node_.shards.front()->context(), [&admin = admin_, applied] {
-    admin.run(manage::ChangeCatalog{broker::EndHandOver{}}, {},
+    admin.run(manage::ChangeCatalog{broker::EndHandOver{}}, access::Principal::of_operator(),
               [applied](const manage::NodeReply& reply) { applied->set_value(std::holds_alternative<Done>(reply)); });
   });
   return node_.await(std::move(is_applied), BackupNode::Clock::now() + timeout).value_or(false);

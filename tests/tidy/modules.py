@@ -19,6 +19,8 @@ LEVELS = [
 LEVEL_OF = {module: level for level, modules in enumerate(LEVELS) for module in modules}
 MODULE_OF_FOLDER = {folder: module for module in LEVEL_OF for folder in module.split()}
 IO_FOLDERS = ("persist/disk/", "persist/store/", "manage/local/", "manage/secret/", "server/", "tools/")
+# It does once what the dynamic linker would have done at the start.
+IO_FOLDERS += ("logins/shared_library.hpp",)
 FOLDERS = [
     "amqp",
     "base",
