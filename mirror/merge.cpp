@@ -29,8 +29,8 @@ broker::PositionSet positions_of(const std::map<Position, broker::QueuedMessage>
 
 }  // namespace
 
-Merge::Merge(QueueRef queue, NodeId self, std::vector<MergeSource> sources, ReplicationId& last_id)
-    : queue_(queue), self_(self), sources_(std::move(sources)), last_id_(last_id) {}
+Merge::Merge(QueueRef queue, NodeId self, std::vector<MergeSource> sources, ReplicationId& last_id, MergeTurns& turns)
+    : queue_(queue), self_(self), sources_(std::move(sources)), last_id_(last_id), turns_(turns) {}
 
 // ---- answers ----
 
@@ -78,6 +78,11 @@ Merge::Outcome Merge::step(const MergeTarget& target, Instant now, std::vector<O
     return Outcome::open;
   }
   if (!reported_.empty()) find_missing(target);
+  if (turn_ == nullptr && !missing_.empty()) {
+    turn_ = turns_.take();
+    asks_for_turn_at_ = turn_ == nullptr ? now + kTurnRetry_ms : kNever;
+    if (turn_ == nullptr) return Outcome::open;
+  }
   for (;; begin_batch()) {
     // Paging may have made new chunks since the last step.
     if (target.keeps_positions) want_replaced_chunks(target.messages);

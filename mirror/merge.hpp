@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -30,6 +31,29 @@ struct MergeTarget {
   bool keeps_positions = true;
 };
 
+// Lets only a few merges of a shard fetch messages at a time. Damage to a WAL counts for all its queues, and each of
+// their merges may hold a batch.
+class MergeTurns {
+ public:
+  struct End {
+    void operator()(MergeTurns* turns) const { --turns->taken_; }
+  };
+  // A turn lasts until this is destroyed. Requires: the MergeTurns outlive it.
+  using Turn = std::unique_ptr<MergeTurns, End>;
+
+  static constexpr std::size_t kTurnsMax = 4;
+
+  // Null: all turns are taken.
+  Turn take() {
+    if (taken_ == kTurnsMax) return nullptr;
+    ++taken_;
+    return Turn(this);
+  }
+
+ private:
+  std::size_t taken_ = 0;
+};
+
 // Asks each source for its positions, and then fetches the missing messages in batches. It uses the requests of a
 // catch-up and of a repair, so the sources need not know of the merge. One request is open at a time.
 //
@@ -44,6 +68,8 @@ class Merge {
   static constexpr std::size_t kBatchMessages = 64;
   // The wait for an answer.
   static constexpr Instant kTimeout_ms = 30'000;
+  // A merge without a turn asks for one again after this time.
+  static constexpr Instant kTurnRetry_ms = 50;
 
   enum class Outcome : std::uint8_t {
     open,
@@ -52,15 +78,15 @@ class Merge {
     timed_out,  // a source may have dropped its copy, so the election must ask again
   };
 
-  // Requires: `last_id` numbers the replications of this shard, and outlives this.
-  Merge(QueueRef queue, NodeId self, std::vector<MergeSource> sources, ReplicationId& last_id);
+  // Requires: `last_id` numbers the replications of this shard. It and `turns` outlive this.
+  Merge(QueueRef queue, NodeId self, std::vector<MergeSource> sources, ReplicationId& last_id, MergeTurns& turns);
 
   // These ignore the answers to other requests. step() must follow.
   void on(NodeId from, const MirrorPositions& reported);
   void on(NodeId from, const RepairResponse& response, const Now& now);
   Outcome step(const MergeTarget& target, Instant now, std::vector<OutboundReplication>& outbound);
   // When step() is due without input.
-  Instant deadline() const { return awaited_ ? answer_due_at_ : kNever; }
+  Instant deadline() const { return awaited_ ? answer_due_at_ : asks_for_turn_at_; }
 
   // Returns the messages for Mirror::merge(), ascending. Those that were missing are flagged as redelivered: the copy
   // cannot know whether it has lost a message or has removed it. Requires: Outcome::has_batch.
@@ -83,6 +109,9 @@ class Merge {
   NodeId self_;
   std::vector<MergeSource> sources_;
   ReplicationId& last_id_;
+  MergeTurns& turns_;
+  MergeTurns::Turn turn_;  // from the first batch on
+  Instant asks_for_turn_at_ = kNever;
   NodeId awaited_;  // has not answered the open request; none: there is no request
   std::uint64_t request_id_ = 0;
   Instant answer_due_at_ = kNever;

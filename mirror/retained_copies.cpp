@@ -216,7 +216,7 @@ std::vector<broker::QueuedMessage> CopyRelease::examine(const ServingOwner& owne
       return {};
     }
     source->wanted = source->wanted.without(appended_);
-    merge.emplace(owner.queue.ref, owner.queue.owner, std::vector{*std::move(source)}, last_id_);
+    merge.emplace(owner.queue.ref, owner.queue.owner, std::vector{*std::move(source)}, last_id_, turns_);
   }
   switch (merge->step({owner.messages, owner.reserved, false}, now, outbound)) {
     case Merge::Outcome::open: deadline_ = merge->deadline(); return {};

@@ -79,7 +79,8 @@ class CopyRelease {
  public:
   // `merged`: the unmerged copies whose messages the candidate has fetched. Requires: `last_id` numbers the
   // replications of this shard, and outlives this.
-  CopyRelease(std::vector<NodeId> merged, ReplicationId& last_id) : last_id_(last_id), merged_(std::move(merged)) {}
+  CopyRelease(std::vector<NodeId> merged, ReplicationId& last_id, MergeTurns& turns)
+      : last_id_(last_id), turns_(turns), merged_(std::move(merged)) {}
 
   // Returns whether the reply comes from the copy that is being examined. Then step() must follow.
   bool on(NodeId from, const ReplicationBody& reply, const Now& now);
@@ -113,6 +114,7 @@ class CopyRelease {
   bool are_merged_messages_safe(const ServingOwner& owner, Instant now);
 
   ReplicationId& last_id_;
+  MergeTurns& turns_;
   std::unique_ptr<Examination> examination_;  // null: none
   std::vector<NodeId> merged_;                // unmerged copies that have nothing more; until the catalog releases them
   std::optional<MergedEnd> merged_end_;       // none: merged_ has grown since it was taken

@@ -130,6 +130,11 @@ class QueueHost {
   }
   // These queues rest, and their mirrors here take nothing. Must precede start().
   void suspend(std::set<QueueId> queues) { suspended_ = std::move(queues); }
+  // Counts only the queues that exist.
+  std::size_t suspended_count() const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(suspended_, [this](QueueId id) { return catalog_.queue(id) != nullptr; }));
+  }
   // Whether the catalog lists this process. Until then its epochs may be those of a former one, which no queue may
   // continue.
   void set_registered(bool is_registered) { is_registered_ = is_registered; }
@@ -425,6 +430,7 @@ class QueueHost {
   QueueDeletions deletions_;                       // no queue is both here and in transfers_
   broker::WindowReserve window_reserve_;           // outlives the queues
   mirror::CatchUpBudget catch_up_budget_;          // outlives the queues
+  mirror::MergeTurns merge_turns_;                 // outlives the queues
   broker::StreamContext streams_;                  // outlives the queues
   broker::DeferredConsumers* deferred_consumers_;  // null: none is deferred
   FlatMap<QueueId, std::unique_ptr<LocalQueue>> queues_;

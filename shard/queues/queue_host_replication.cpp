@@ -217,7 +217,7 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
   Candidate& candidate = *hosted.candidate;
   if (auto sources = candidate.election.merge_sources(candidacy); !sources.empty() && sources != candidate.sources) {
     candidate.sources = sources;
-    candidate.merge.emplace(hosted.ref, queue->owner, std::move(sources), last_replication_id_);
+    candidate.merge.emplace(hosted.ref, queue->owner, std::move(sources), last_replication_id_, merge_turns_);
     if (!step_merge(hosted, now, effects)) return;
   }
   if (!candidate.election.list_unmerged(candidacy, now.instant_ms, effects.of_election())) return;
@@ -312,7 +312,7 @@ void QueueHost::update_release(LocalQueue& hosted, const broker::QueueDefinition
   const bool is_needed = !definition.retained->empty() || open_repairs_.contains(hosted.ref.id);
   if (hosted.candidate != nullptr || !is_needed) return hosted.release.reset();
   if (hosted.release == nullptr)
-    hosted.release = std::make_unique<mirror::CopyRelease>(std::move(merged), last_replication_id_);
+    hosted.release = std::make_unique<mirror::CopyRelease>(std::move(merged), last_replication_id_, merge_turns_);
   has_had_releases_ = true;
 }
 

@@ -55,7 +55,7 @@ struct Merging : mirror::testing::MirrorFixture {
 
   // Returns the number of messages that were added.
   std::uint64_t run(std::vector<MergeSource> sources) {
-    Merge merge(kQueue, kSelf, std::move(sources), last_id);
+    Merge merge(kQueue, kSelf, std::move(sources), last_id, turns);
     while (true) {
       std::vector<OutboundReplication> outbound;
       const Merge::Outcome outcome = merge.step({mirror, reserved}, now.instant_ms, outbound);
@@ -74,6 +74,7 @@ struct Merging : mirror::testing::MirrorFixture {
   std::vector<broker::ChunkMeta> stored;
   broker::PositionSet reserved;
   ReplicationId last_id = 0;
+  MergeTurns turns;
   std::size_t body_bytes = 3;
   int batches = 0;
 };
@@ -108,8 +109,23 @@ TEST_CASE_FIXTURE(Merging, "the batches of a merge are limited in messages and i
   CHECK(batches == 2);
 }
 
+TEST_CASE_FIXTURE(Merging, "a merge fetches nothing while other ones have all turns") {
+  readable[kSecond] = {1};
+  std::vector<MergeTurns::Turn> taken(MergeTurns::kTurnsMax);
+  for (MergeTurns::Turn& turn : taken) turn = turns.take();
+  Merge merge(kQueue, kSelf, {{kSecond}}, last_id, turns);
+  std::vector<OutboundReplication> outbound;
+  (void)merge.step({mirror, reserved}, now.instant_ms, outbound);
+  answer(merge, std::exchange(outbound, {}).at(0));
+  CHECK(merge.step({mirror, reserved}, now.instant_ms, outbound) == Merge::Outcome::open);
+  CHECK(outbound.empty());
+  taken.pop_back();
+  CHECK(merge.step({mirror, reserved}, merge.deadline(), outbound) == Merge::Outcome::open);
+  CHECK(std::holds_alternative<RepairRequest>(outbound.at(0).message.content));
+}
+
 TEST_CASE_FIXTURE(Merging, "a merge does not complete without the answer of a source") {
-  Merge merge(kQueue, kSelf, {{kSecond}}, last_id);
+  Merge merge(kQueue, kSelf, {{kSecond}}, last_id, turns);
   std::vector<OutboundReplication> outbound;
   CHECK(merge.step({mirror, reserved}, now.instant_ms, outbound) == Merge::Outcome::open);
   merge.on(kSecond, MirrorPositions{last_id + 1});
