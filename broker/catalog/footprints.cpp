@@ -7,7 +7,10 @@ namespace {
 
 // A record with its entries in the indexes.
 constexpr std::size_t kRecordBytes = 256;
-constexpr std::size_t kQueueBytes = 2 * kRecordBytes;
+// With the state that its owner has even for an empty queue.
+constexpr std::size_t kQueueBytes = 5 * kRecordBytes;
+// A level of priority, with the first message of it, which paging leaves in memory.
+constexpr std::size_t kLevelBytes = 512;
 // A topic exchange has a node for each word of a key.
 constexpr std::size_t kWordBytes = 96;
 
@@ -20,6 +23,13 @@ std::size_t heap_bytes(const amqp::Value& value) {
   if (const auto* array = value.get<amqp::Array>())
     for (const amqp::Value& item : *array) bytes += sizeof item + heap_bytes(item);
   return bytes;
+}
+
+// Beyond the first one.
+std::size_t priority_levels(const QueueDefinition& queue) {
+  const amqp::Value* argument = queue.arguments.find("x-max-priority");
+  return static_cast<std::size_t>(
+      std::clamp<std::int64_t>(argument == nullptr ? 0 : amqp::as_integer(*argument).value_or(0), 0, 255));
 }
 
 }  // namespace
@@ -35,7 +45,7 @@ std::size_t footprint_bytes(const ExchangeDefinition& exchange) {
 }
 
 std::size_t footprint_bytes(const QueueDefinition& queue) {
-  return kQueueBytes + queue.name.size() + footprint_bytes(queue.arguments);
+  return kQueueBytes + queue.name.size() + footprint_bytes(queue.arguments) + priority_levels(queue) * kLevelBytes;
 }
 
 std::size_t footprint_bytes(const PolicyDefinition& policy) {

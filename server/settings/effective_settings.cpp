@@ -54,6 +54,7 @@ void add_listeners(const Settings& settings, Lines& lines) {
   if (settings.amqp.listeners.empty())
     lines.add("listeners.tcp.1", address_of({settings.listen_address, settings.amqp_port}));
   add_http_listeners("management", settings.management, lines);
+  lines.add_list("management.allowed_hosts", settings.management.allowed_hosts);
   add_http_listeners("prometheus", settings.prometheus, lines);
 }
 
@@ -129,6 +130,7 @@ void add_resources(const Settings& settings, Lines& lines) {
   else
     lines.add("disk_free_limit.absolute", settings.disk_free_limit_bytes);
   lines.add("queue_hot_memory.absolute", settings.hot_messages_bytes);
+  if (const auto& bytes = settings.definition_limits.vhost_bytes) lines.add("vhost_definitions_max", *bytes);
   if (settings.backups.directory.empty()) return;
   lines.add("backup.directory", settings.backups.directory);
   lines.add("backup.interval", settings.backups.interval_s);

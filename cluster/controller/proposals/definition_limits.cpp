@@ -7,8 +7,10 @@
 #include <utility>
 #include <variant>
 
+#include "base/regex.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/footprints.hpp"
+#include "broker/queue/settings.hpp"
 
 namespace warren::cluster {
 namespace {
@@ -38,12 +40,38 @@ Growth growth_of_rule(const broker::Catalog& catalog, const broker::VhostDefinit
   return bytes <= former_bytes ? Growth() : Growth{&vhost, bytes - former_bytes, rule_bytes(catalog, vhost.id)};
 }
 
+std::size_t added_partition_bytes(const broker::QueueDefinition& queue, std::size_t count) {
+  const std::size_t present = std::max<std::size_t>(queue.partitioning->partitions.size(), 1);
+  return (count - std::min(count, present)) * footprint_bytes(queue);
+}
+
+// An upper bound, because another policy may have a higher priority for some of the queues.
+std::size_t added_partition_bytes(const broker::Catalog& catalog, VhostId vhost,
+                                  const broker::PolicyDefinition& policy) {
+  const std::size_t count = broker::partition_count(policy.definition.find(broker::kPartitionsKey));
+  if (count <= 1) return 0;
+  const Result<Regex, std::string> pattern = Regex::compile(policy.pattern);
+  std::size_t bytes = 0;
+  catalog.for_each_queue(vhost, [&](const broker::QueueDefinition& queue) {
+    if (pattern && pattern->matches(queue.name)) bytes += added_partition_bytes(queue, count);
+  });
+  return bytes;
+}
+
 // A declaration of what exists adds nothing, so clients of a full vhost can still start.
 Growth growth_of(const broker::Command& command, const broker::Catalog& catalog) {
   if (const auto* declare = std::get_if<broker::DeclareQueue>(&command)) {
     const broker::QueueDefinition& queue = declare->queue;
     if (catalog.find_queue(queue.vhost, queue.name) != nullptr) return {};
-    return {catalog.vhost(queue.vhost), footprint_bytes(queue)};
+    const std::size_t partitions =
+        std::max({std::size_t{1}, std::size_t{queue.partitioning->count},
+                  std::size_t{broker::partition_count(queue.arguments.find(broker::kPartitionsArgument))}});
+    return {catalog.vhost(queue.vhost), partitions * footprint_bytes(queue)};
+  }
+  if (const auto* set = std::get_if<broker::SetPartitions>(&command)) {
+    const broker::QueueDefinition* queue = catalog.queue(set->queue);
+    const std::size_t bytes = queue == nullptr ? 0 : added_partition_bytes(*queue, set->count);
+    return bytes == 0 ? Growth() : Growth{catalog.vhost(queue->vhost), bytes};
   }
   if (const auto* declare = std::get_if<broker::DeclareExchange>(&command)) {
     const broker::ExchangeDefinition& exchange = declare->exchange;
@@ -58,7 +86,7 @@ Growth growth_of(const broker::Command& command, const broker::Catalog& catalog)
     if (vhost == nullptr || set->policy.kind != broker::PolicyKind::user) return {};
     const broker::PolicyDefinition* former = catalog.find_policy(vhost->id, set->policy.kind, set->policy.name);
     return growth_of_rule(catalog, *vhost, former == nullptr ? 0 : footprint_bytes(*former),
-                          footprint_bytes(set->policy));
+                          footprint_bytes(set->policy) + added_partition_bytes(catalog, vhost->id, set->policy));
   }
   const auto* set = std::get_if<broker::SetParameter>(&command);
   const broker::VhostDefinition* vhost = set == nullptr ? nullptr : catalog.find_vhost(set->vhost);

@@ -195,9 +195,12 @@ constexpr SettingRow kSessionRows[] = {
      [](V v, S s) { return parse_limit(v.text, s.session.channel_max_per_node); }},
     {"vhost_max", "integer or 'infinity'", "virtual hosts in the cluster (infinity)",
      [](V v, S s) { return parse_limit(v.text, s.definition_limits.vhosts); }},
-    {"vhost_definitions_max", "bytes, with a unit",
+    {"vhost_definitions_max", "bytes above 0, with a unit, or 'infinity'",
      "memory of the definitions of one virtual host (half of the watermark, divided by one more than the shards)",
-     [](V v, S s) { return parse_bytes(v.text, s.definition_limits.vhost_bytes.emplace()); }},
+     [](V v, S s) {
+       std::uint64_t& bytes = s.definition_limits.vhost_bytes.emplace(INT64_MAX);
+       return v.text == "infinity" || (parse_bytes(v.text, bytes) && bytes != 0);
+     }},
     {"cluster_queue_limit", "integer or 'infinity'", "queues in the cluster (infinity)",
      [](V v, S s) { return parse_limit(v.text, s.definition_limits.queues); }},
     {"cluster_exchange_limit", "integer or 'infinity'",

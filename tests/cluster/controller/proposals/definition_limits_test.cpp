@@ -74,4 +74,25 @@ TEST_CASE("the definitions of a vhost count with their arguments, and free their
   CHECK(world.catalog.topology_bytes(world.vhost) < empty_bytes + 1000);
 }
 
+TEST_CASE("a queue counts with each of its priorities and partitions, however it gets them") {
+  OneVhost world;
+  REQUIRE(world.catalog.apply(world.queue("q")).ok());
+  const DefinitionLimits limits{.vhost_bytes = world.catalog.topology_bytes(world.vhost) + 30'000};
+  const QueueId id = world.catalog.find_queue(world.vhost, "q")->ref.id;
+  for (const std::int32_t count : {4, 200}) {
+    CAPTURE(count);
+    const auto declare = [&](const char* argument) {
+      Command command = world.queue("new");
+      std::get<DeclareQueue>(command).queue.arguments.set(argument, count);
+      return command;
+    };
+    SetPolicy policy{"/", {}};
+    policy.policy.pattern = "^q$";
+    policy.policy.definition.set("partitions", count);
+    for (const Command& command : {declare("x-max-priority"), declare("x-partitions"), Command(policy),
+                                   Command(SetPartitions{id, static_cast<PartitionNumber>(count)})})
+      CHECK(world.error(limits, command).empty() == (count == 4));
+  }
+}
+
 }  // namespace warren::definition_limits_test
