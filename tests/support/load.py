@@ -64,13 +64,16 @@ class History:
             f"{len(self.unexplained_duplicates())} of them neither flagged nor published twice, {self.reconnects} reconnects"
         )
 
-    def check(self, least=100):
-        """Checks that no message is lost, unexpected or duplicated without a reason, and that no client failed."""
+    def check(self, least=100, may_repeat=False):
+        """Checks that no message is lost, unexpected or duplicated without a reason, and that no client failed.
+
+        may_repeat: the broker itself passes the messages on, at least once.
+        """
         summary = self.summary()
         assert not self.errors, f"{self.errors[:3]}; {summary}"
         assert not self.lost(), f"lost {self.lost()[:5]}; {summary}"
         assert not self.unexpected(), f"unexpected {self.unexpected()[:5]}; {summary}"
-        assert not self.unexplained_duplicates(), (
+        assert may_repeat or not self.unexplained_duplicates(), (
             f"duplicates without the flag {self.unexplained_duplicates()[:5]}; {summary}"
         )
         assert len(self.confirmed) > least, f"too few messages were confirmed; {summary}"
@@ -121,6 +124,9 @@ class Publisher(Worker):
     Publishes again what was nacked, or had no confirm when the connection failed.
     """
 
+    exchange = ""
+    headers = None
+
     def __init__(self, history, nodes, queue, number, window=20, rate=400.0):
         super().__init__(history, nodes)
         self.queue, self.number, self.window, self.rate = queue, number, window, rate
@@ -140,6 +146,7 @@ class Publisher(Worker):
     def work(self, node):
         client, waiting, tag = Client(node), {}, 0
         client.channel(1).call("confirm.select")
+        properties = PERSISTENT if self.headers is None else {**PERSISTENT, "headers": self.headers}
         retries, began = collections.deque(self.unconfirmed), time.monotonic()
         while not self.done():
             while len(waiting) < self.window and self.due(tag, began) and (retries or not self.ending.is_set()):
@@ -147,7 +154,7 @@ class Publisher(Worker):
                 tag += 1
                 waiting[tag] = body
                 self.history.add_publish(body)
-                client.send(client.content(1, "", self.queue, body, PERSISTENT))
+                client.send(client.content(1, self.exchange, self.queue, body, properties))
             for event in client.receive(0.02):
                 self.on_confirm(event, waiting, retries)
         client.close_socket()
@@ -212,6 +219,7 @@ class Consumer(Worker):
     def __init__(self, history, nodes, queue, prefetch=50):
         super().__init__(history, nodes)
         self.queue, self.prefetch = queue, prefetch
+        self.arguments = {}
         self.cancels = 0
 
     def done(self):
@@ -220,7 +228,7 @@ class Consumer(Worker):
     def work(self, node):
         client = Client(node)
         client.channel(1).call("basic.qos", prefetch_count=self.prefetch)
-        client.send_method(1, "basic.consume", queue=self.queue)
+        client.send_method(1, "basic.consume", queue=self.queue, arguments=self.arguments)
         while not self.done():
             for event in client.receive(0.2):
                 if hasattr(event, "body"):
@@ -228,5 +236,5 @@ class Consumer(Worker):
                     client.send_method(1, "basic.ack", delivery_tag=event.tag)
                 elif event.name == "basic.cancel":
                     self.cancels += 1
-                    client.send_method(1, "basic.consume", queue=self.queue)
+                    client.send_method(1, "basic.consume", queue=self.queue, arguments=self.arguments)
         client.close_socket()

@@ -39,4 +39,4 @@ fi
 build "$next"
 
 [ "${1:-}" != --build-only ] || exit 0
-WARREN_BASELINE=$baseline WARREN_NEXT=$next/build/debug exec "$PYTHON" -m pytest tests/scenarios/upgrade/test_upgrades.py "$@"
+WARREN_BASELINE=$baseline WARREN_NEXT=$next/build/debug exec "$PYTHON" -m pytest tests/scenarios/upgrade/test_{upgrades,whole_cluster}.py "$@"

@@ -1,12 +1,9 @@
 """Clusters of the latest release and of the next version, which is the last commit (run.sh)."""
 
 import collections
-import os
-import pathlib
 import random
 
-import pytest
-
+from tests.scenarios.upgrade.versions import BASELINE, NEXT, needs_versions
 from tests.support.backlogs import PAGED, backlog
 from tests.support.doctor import KEPT, repair, with_messages
 from tests.support.load import Consumer, History, Publisher
@@ -16,12 +13,7 @@ from tests.support.speed import check_speed
 from tests.support.tenant import products
 from tests.support.waiting import wait_for
 
-BASELINE = pathlib.Path(os.environ.get("WARREN_BASELINE", "")).resolve()
-NEXT = pathlib.Path(os.environ.get("WARREN_NEXT", "")).resolve()
-
-pytestmark = pytest.mark.skipif(
-    "WARREN_NEXT" not in os.environ, reason="needs the next version; run tests/scenarios/upgrade/run.sh"
-)
+pytestmark = needs_versions
 
 
 def baseline_cluster(cluster):
