@@ -53,6 +53,7 @@ struct LogLine {
   std::string pid = {};         // of a connection, as list_connections prints it without the node: "<0.17.0>"
   std::string connection = {};  // its name: "127.0.0.1:41234 -> 127.0.0.1:5672"
   LastingFault fault = LastingFault::none;
+  bool ignores_levels = false;  // it is written although the levels of its category or an output are higher
 };
 
 inline LogLine fault_line(LastingFault fault, std::string text, LogLevel level = LogLevel::error) {

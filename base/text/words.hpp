@@ -20,6 +20,14 @@ inline std::vector<std::string_view> words_of(std::string_view text) {
   return words;
 }
 
+// "1 queue", "2 queues". `plural`: of a noun that does not just get an s.
+template <class Number>
+std::string counted(Number count, std::string_view noun, std::string_view plural = {}) {
+  std::string text = std::to_string(count) + ' ';
+  if (count != 1 && !plural.empty()) return text.append(plural);
+  return text.append(noun).append(count == 1 ? "" : "s");
+}
+
 // Changes only the letters A to Z, whatever the locale is.
 inline std::string in_lower_case(std::string_view text) {
   std::string lower(text);

@@ -160,6 +160,12 @@ class Catalog {
   std::size_t topology_bytes(VhostId vhost) const { return topology_.footprint_bytes(vhost); }
   // Queues and partitions that the node owns.
   std::size_t queues_of(NodeId node) const { return topology_.queue_count(node); }
+  // Queues whose owner is no member any more.
+  std::size_t queues_without_node() const {
+    std::size_t count = topology_.record_count();
+    for_each_node([&](const NodeDefinition& node) { count -= queues_of(node.id); });
+    return count;
+  }
   std::size_t exchange_count() const { return topology_.exchange_count(); }
   std::size_t binding_count() const { return topology_.binding_count(); }
 

@@ -1,4 +1,5 @@
 #include "broker/queue/removal_recorder.hpp"
+#include "base/text/words.hpp"
 
 #include <fmt/core.h>
 
@@ -43,7 +44,7 @@ std::string describe(const RemovalIncident& incident, std::uint64_t messages) {
   const bool is_upper_bound =
       incident.reason == RemovalReason::dead_letter_unconfirmed || incident.reason == RemovalReason::queue_unavailable;
   const std::string_view bound = is_lower_bound ? "at least " : is_upper_bound ? "up to " : "";
-  return fmt::format("has lost {}{} messages, because {}", bound, messages, cause);
+  return fmt::format("has lost {}{}, because {}", bound, counted(messages, "message"), cause);
 }
 
 void RemovalRecorder::record(RemovalReason reason, const QueueDefinition& queue, std::string_view vhost,

@@ -108,7 +108,7 @@ void emit_consumer_created(const SessionState& session, const Channel& channel, 
 
 void emit_consumer_deleted(const SessionState& session, const Channel& channel, const ChannelConsumer& consumer,
                            SessionContext& context) {
-  if (!is_event_wanted(session, context)) return;
+  if (!consumer.is_announced || !is_event_wanted(session, context)) return;
   const QueueDefinition* queue = context.catalog.queue(consumer.queue.id);
   const std::string_view name = queue == nullptr ? std::string_view() : queue->name;
   add_event("consumer.deleted", consumer_headers(session, channel, consumer, name), session, context);

@@ -87,10 +87,11 @@ class InputThrottle {
     is_blocked_ = true;
     if (!session.capabilities.connection_blocked) return;
     const bool memory = (alarms_of(session, context) & kMemoryAlarm) != 0;
-    const bool disk = (alarms_of(session, context) & kDiskAlarm) != 0;
+    const bool disk = (context.alarms & kDiskAlarm) != 0;
     session.send(0, amqp::ConnectionBlocked{.reason = memory && disk ? "low on memory & low on disk"
                                                       : memory       ? "low on memory"
-                                                                     : "low on disk"});
+                                                      : disk         ? "low on disk"
+                                                                     : "a disk fails or hangs"});
   }
 
   bool is_paused_ = false;

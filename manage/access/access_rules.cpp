@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text/words.hpp"
 #include "manage/core/rules.hpp"
 
 namespace warren::manage {
@@ -31,8 +32,8 @@ void examine_vhost(const broker::Catalog& catalog, const broker::VhostDefinition
     });
   if (vhost.limits.queues && queues >= *vhost.limits.queues)
     problems.add("vhost_queue_limit", Severity::warning, [&] {
-      return problem(fmt::format("has reached its limit of {} queues", *vhost.limits.queues), "Raise the limit.",
-                     set_limits({vhost.limits.connections, 2 * queues + 1}));
+      return problem(fmt::format("has reached its limit of {}", counted(*vhost.limits.queues, "queue")),
+                     "Raise the limit.", set_limits({vhost.limits.connections, 2 * queues + 1}));
     });
   if (vhost.metadata.tracing)
     problems.add("tracing_on", Severity::notice, [&] {

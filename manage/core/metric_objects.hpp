@@ -41,6 +41,7 @@ struct TrafficCounts {
 struct PeerStats {
   std::string name;
   bool is_reachable = false;  // this node receives its heartbeats
+  bool is_stalled = false;    // it is reachable, but does not process what this node sends
 };
 
 // The service registry. The last three count the clients of this node, the rest the whole cluster.
@@ -62,7 +63,9 @@ struct NodeStats {
   raft::Status controller;
   std::vector<PeerStats> peers;
   TrafficCounts traffic;
-  std::string_view endpoint = {};  // "aggregated", "per-object" or "detailed": the registry that is asked
+  std::string_view endpoint = {};       // "aggregated", "per-object" or "detailed": the registry that is asked
+  std::size_t queues_without_node = 0;  // whose owner is no member
+  std::size_t suspended_queues = 0;     // by --suspend-queue
   std::optional<RegistryStats> service_registry = {};  // none: it is off
 };
 // Messages to clients, by the type of their queue.

@@ -299,7 +299,9 @@ RequestStep first_step(const ApiRequest& request, const AdminContext& context) {
   if (needs_object_counts(request))
     return object_counts_step({std::string(route.operation->name), std::move(*arguments)}, request.path, *samples);
   RequestStep step = first_step(*route.operation, std::move(*arguments), context);
-  if (auto* rows = std::get_if<ShardQueryStep>(&step)) rows->query.samples = *samples;
+  // A command of warrenctl has the same result as on the control socket.
+  auto* rows = route.path == kOperationsPath ? nullptr : std::get_if<ShardQueryStep>(&step);
+  if (rows != nullptr) rows->query.samples = *samples;
   return step;
 }
 

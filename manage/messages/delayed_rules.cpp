@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "base/text/words.hpp"
 #include "broker/exchange/types/delayed_exchange.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/rules.hpp"
@@ -29,7 +30,7 @@ void find_delayed_problems(const ExaminedQueue& examined, ProblemList& problems)
   const std::optional<std::int64_t> limit = broker::delayed_limit(examined.catalog, queue);
   if (limit && std::cmp_greater_equal(stats.ready, *limit))
     add("delayed_limit_reached", Severity::warning,
-        {fmt::format("holds {} messages, and rejects further delayed ones.", stats.ready),
+        {fmt::format("holds {}, and rejects further delayed ones.", counted(stats.ready, "message")),
          {{fmt::format("Raise the policy key {}, or the argument {}.", broker::kMaxDelayedKey,
                        broker::kMaxDelayedArgument)},
           {"Or remove the messages.",

@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/text/words.hpp"
 #include "manage/core/count_cells.hpp"
 
 namespace warren::manage {
@@ -28,9 +29,10 @@ void add_job(JsonMap& sum, const JsonMap& more) {
   };
   const std::string remarks(remarks_in(former).size() >= remarks_in(text).size() ? remarks_in(former)
                                                                                  : remarks_in(text));
-  sum["message"] = fmt::format("{}: {} messages{} in all partitions; {} of {} examined{}", text_of(sum, "state"),
-                               to_json(sum["done"]), flag_of(sum, "dry_run") ? " selected" : " done",
-                               to_json(sum["scanned"]), to_json(sum["total"]), remarks);
+  sum["message"] = fmt::format("{}: {}{} in all partitions; {} of {} examined{}", text_of(sum, "state"),
+                               counted(integer_of(sum, "done").value_or(0), "message"),
+                               flag_of(sum, "dry_run") ? " selected" : " done", to_json(sum["scanned"]),
+                               to_json(sum["total"]), remarks);
 }
 
 struct Browsing {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/text/words.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/catalog/assignment/moves.hpp"
 #include "manage/replication/member_state.hpp"
@@ -79,7 +80,7 @@ StopEffects effects_of_stop(const MemberStatus& member, const NodeQueues& held, 
   const char* why = why_stuck_without(member, cluster);
   if (why != nullptr) effects.add(false, why);
   const auto add = [&](bool is_harmless, std::size_t queues, std::string_view text) {
-    if (queues != 0) effects.add(is_harmless, fmt::format("{} {} {}.", queues, queues == 1 ? "queue" : "queues", text));
+    if (queues != 0) effects.add(is_harmless, fmt::format("{} {}.", counted(queues, "queue"), text));
   };
   add(false, held.truncated, "may lose messages, because no mirror is in sync");
   add(false, held.unavailable, "will be unavailable until the node is back, and will keep only persistent messages");
@@ -124,8 +125,8 @@ JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& cata
                  {"queues", held.queues()},
                  {"mirrors", held.mirrors},
                  {"mirrors_in_sync", held.mirrors_in_sync}};
-    text += fmt::format("{} ({}, {}): {} queues, {} mirrors, {} in sync\n", member.name, member.kind,
-                        member_state(member), held.queues(), held.mirrors, held.mirrors_in_sync);
+    text += fmt::format("{} ({}, {}): {}, {}, {} in sync\n", member.name, member.kind, member_state(member),
+                        counted(held.queues(), "queue"), counted(held.mirrors, "mirror"), held.mirrors_in_sync);
     if (!member.reaches.empty()) text += fmt::format("  gets heartbeats from {}\n", fmt::join(member.reaches, ", "));
     if (member.is_reachable) {
       const StopEffects effects = effects_of_stop(member, held, cluster);
@@ -139,11 +140,13 @@ JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& cata
   for (const JsonValue& event : timeline)
     text += fmt::format("\n  {:%F %T}  {}", fmt::gmtime(integer_of(event.get_object(), "time").value_or(0) / 1000),
                         text_of(event.get_object(), "text"));
-  return {{"node", cluster.node},
-          {"leader", cluster.leader},
-          {"nodes", std::move(nodes)},
-          {"timeline", std::move(timeline)},
-          {"message", text}};
+  JsonMap report{{"node", cluster.node},
+                 {"leader", cluster.leader},
+                 {"nodes", std::move(nodes)},
+                 {"timeline", std::move(timeline)},
+                 {"message", text}};
+  add_feature_level(report, cluster);
+  return report;
 }
 
 }  // namespace warren::manage

@@ -93,12 +93,14 @@ class ClusterRules {
     std::set<std::string_view> versions;
     for (const MemberStatus& member : cluster_.members)
       if (!member.version.empty()) versions.insert(member.version);
-    if (versions.size() > 1)
-      problems_.add("mixed_versions", Severity::notice, [&] {
-        return Problem{
-            fmt::format("Nodes run the versions {}. New features are not active yet.", fmt::join(versions, " and ")),
-            {{"Finish the upgrade, one node at a time."}}};
-      });
+    const std::vector<std::string>& outdated = cluster_.outdated_members;
+    if (versions.size() <= 1 && outdated.empty()) return;
+    problems_.add("mixed_versions", Severity::notice, [&] {
+      std::string text = "The upgrade is not complete.";
+      if (versions.size() > 1) text += fmt::format(" Nodes run the versions {}.", fmt::join(versions, " and "));
+      if (!outdated.empty()) text += fmt::format(" New features wait for {}.", fmt::join(outdated, ", "));
+      return Problem{std::move(text), {{"Finish the upgrade, one node at a time."}}};
+    });
   }
 
   void examine_owners() {

@@ -63,6 +63,16 @@ bool is_awaited_partner(const cluster::MembershipView& view, const broker::NodeD
   return view.catalog().node_count() == 2 && are_disc_nodes && !cluster.is_paused && cluster.awaits(node.id);
 }
 
+std::vector<std::string> outdated_members(const broker::Catalog& catalog) {
+  FeatureLevel highest = 0;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) { highest = std::max(highest, node.feature_level); });
+  std::vector<std::string> names;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.feature_level < highest) names.push_back(node.name);
+  });
+  return names;
+}
+
 }  // namespace
 
 std::string_view health_of(const broker::NodeDefinition* node) {
@@ -78,6 +88,8 @@ ClusterStatus cluster_status(const cluster::MembershipView& view, bool lost_majo
     status.leader = leader->name;
   status.target_group_size = view.controller().placement_settings().target_group_size;
   status.restores_members = view.controller().placement_settings().is_automatic;
+  status.feature_level = view.catalog().feature_level();
+  status.outdated_members = outdated_members(view.catalog());
   status.waits_for = view.waits_for();
   status.no_majority = view.no_majority();
   if (const broker::NodeDefinition* node = view.most_current_node()) status.most_current = node->name;

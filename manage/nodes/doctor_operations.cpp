@@ -34,7 +34,9 @@ RequestStep report_problems(ProblemList& problems, const AdminContext& context) 
 }
 
 RequestStep examine_placement(const std::shared_ptr<ProblemList>& problems, const AdminContext& context) {
-  if (!context.app_running || context.catalog.node_count() < 2 || context.catalog.rebalance().is_running())
+  bool are_queues_moving = context.catalog.rebalance().is_running();
+  context.catalog.for_each_node([&](const broker::NodeDefinition& node) { are_queues_moving |= node.decommissioning; });
+  if (!context.app_running || context.catalog.node_count() < 2 || are_queues_moving)
     return report_problems(*problems, context);
   cluster::LayoutRequest request = layout_request(context);
   request.rebalance.emplace();

@@ -97,6 +97,10 @@ std::span<const Metric> health_metrics() {
       {"", "node_draining", gauge, "1: this node is in maintenance mode", none,
        process_value<&ProcessStatus::draining>},
       {"", "node_health", gauge, "0 healthy, 1 partly reachable, 2 slow disk, 3 failed disk", none, health_level},
+      {"", "queues_without_node", gauge, "Queues of the cluster whose node has returned without its data", none,
+       metric_source<NodeStats>([](const NodeStats& node) { return node.queues_without_node; })},
+      {"", "queues_suspended", gauge, "Queues that this node keeps at rest because of --suspend-queue", none,
+       metric_source<NodeStats>([](const NodeStats& node) { return node.suspended_queues; })},
       {"", "disk_sync_latency_seconds", gauge, "Median time of the recent small syncs of the WAL; 0: there were none",
        none, sync_latency_s},
       {"", "backup_age_seconds", gauge,
@@ -122,6 +126,9 @@ std::span<const Metric> peer_metrics() {
       {"", "unreachable_cluster_peers_count", gauge, "Nodes of the cluster that this node does not reach", none,
        metric_source<NodeStats>(
            [](const NodeStats& node) { return std::ranges::count(node.peers, false, &PeerStats::is_reachable); })},
+      {"", "stalled_cluster_peers_count", gauge, "Reachable nodes that do not process what this node sends them", none,
+       metric_source<NodeStats>(
+           [](const NodeStats& node) { return std::ranges::count(node.peers, true, &PeerStats::is_stalled); })},
       {"", "erlang_vm_dist_node_state", gauge, "State of the link to another node: 1 pending, 3 up", always,
        metric_source<PeerStats>([](const PeerStats& peer) { return peer.is_reachable ? 3 : 1; })},
   };

@@ -152,7 +152,12 @@ void examine_definition_bytes(const ProcessStatus& process, std::uint64_t limit,
 void examine_suspended(const ProcessStatus& process, QueueId id, const broker::Catalog& catalog,
                        ProblemList& problems) {
   const broker::QueueDefinition* queue = catalog.queue(id);
-  if (queue == nullptr || !queue->has_copy_on(catalog.find_node(process.node)->id)) return;
+  if (queue == nullptr || !queue->has_copy_on(catalog.find_node(process.node)->id))
+    return problems.add("suspension_unused", Severity::notice, [&] {
+      return Problem{
+          fmt::format("Node {} was started with --suspend-queue {}, but has no such queue.", process.node, id.value),
+          {{"Take the number from the report of the abort, or start the node without that option."}}};
+    });
   problems.add("queue_suspended", Severity::critical, [&] {
     return about_queue(catalog, *queue,
                        {fmt::format("is suspended on node {}, and serves no clients there.", process.node),

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "base/text/words.hpp"
 #include "broker/catalog/assignment/members.hpp"
 #include "broker/catalog/assignment/moves.hpp"
 #include "manage/core/columns.hpp"
@@ -104,12 +105,14 @@ std::string placement_text(const JsonMap& report) {
   for (const JsonValue& value : list_of(report, "shares")) {
     const JsonMap& share = value.get_object();
     const std::string_view zone = text_of(share, "zone");
-    lines.push_back(fmt::format("{} ({}{}{}): has {} copies, owns {}", text_of(share, "node"), text_of(share, "state"),
-                                zone.empty() ? "" : ", zone ", zone, to_json(share.at("copies")),
-                                to_json(share.at("owned"))));
+    lines.push_back(fmt::format(
+        "{} ({}{}{}): has {}, owns {}", text_of(share, "node"), text_of(share, "state"), zone.empty() ? "" : ", zone ",
+        zone, counted(integer_of(share, "copies").value_or(0), "copy", "copies"), to_json(share.at("owned"))));
   }
   lines.push_back(fmt::format("\nLast rebalance: {}. Moves left: {}.", text_of(report, "rebalance"),
                               to_json(report.at("moves_left"))));
+  for (const JsonValue& node : list_of(report, "decommissioning"))
+    lines.push_back(fmt::format("Node {} is being decommissioned.", std::string_view(node.get_string())));
   const JsonList& moves = list_of(report, "moves");
   for (std::size_t i = 0; i < std::min(moves.size(), kMovesInTextMax); ++i) {
     const JsonMap& move = moves[i].get_object();

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text/words.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/rules.hpp"
 #include "manage/placement/preview.hpp"
@@ -28,8 +29,9 @@ void examine_shares(const PlanPreview& preview, const broker::Catalog& catalog, 
     return preview.shares_before[node].copies + preview.shares_before[node].owned;
   };
   const auto describe = [&](std::size_t node) {
-    return fmt::format("{} has {} copies and owns {} queues", node_name(catalog, preview.nodes[node].id),
-                       preview.shares_before[node].copies, preview.shares_before[node].owned);
+    return fmt::format("{} has {} and owns {}", node_name(catalog, preview.nodes[node].id),
+                       counted(preview.shares_before[node].copies, "copy", "copies"),
+                       counted(preview.shares_before[node].owned, "queue"));
   };
   const auto extremes = std::ranges::minmax(nodes, {}, load_of);
   problems.add("shares_uneven", Severity::notice, [&] {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/features.hpp"
 #include "base/ids.hpp"
 #include "base/log_line.hpp"
 #include "base/text/json.hpp"
@@ -76,13 +77,21 @@ struct ClusterStatus {
   std::string most_current = {};  // the reachable node on which force_boot loses least; empty: none has the definitions
   std::size_t target_group_size = 0;  // the setting of the responding node; see cluster::PlacementSettings
   bool restores_members = true;       // its setting is_automatic
+  FeatureLevel feature_level = kFirstFeatureLevel;  // committed
+  // The members whose level is below that of another one, and which therefore keep the cluster's from rising.
+  std::vector<std::string> outdated_members = {};
 };
 
 // "Memory alarm on node w1@localhost"
 std::string alarm_message(std::string_view resource, std::string_view node);
 
-// Has the keys of `rabbitmqctl cluster_status --formatter json`, "leader" and "health".
+// Has the keys of `rabbitmqctl cluster_status --formatter json`, "leader", "health" and those of add_feature_level().
 JsonValue value_of(const ClusterStatus& status);
+
+// Sets "feature_level" and "feature_level_waits_for".
+void add_feature_level(JsonMap& cells, const ClusterStatus& status);
+// Describes these two cells: "Feature level: 1, waits for the upgrade of b@h". Empty: they are missing.
+std::string feature_level_text(const JsonMap& cells);
 
 struct CertificateExpiry {
   std::int64_t time_s = 0;  // Unix time

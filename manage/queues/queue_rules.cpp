@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/text/words.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/catalog/assignment/moves.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
@@ -162,7 +163,7 @@ class QueueRules {
 
   // Requires: the queue has a length limit.
   std::string limit_text() const {
-    const std::string messages = fmt::format("{} messages", settings_.max_length.value_or(0));
+    const std::string messages = counted(settings_.max_length.value_or(0), "message");
     const std::string bytes = fmt::format("{} bytes", settings_.max_length_bytes.value_or(0));
     const std::string limit = !settings_.max_length_bytes ? messages
                               : !settings_.max_length     ? bytes
@@ -172,8 +173,9 @@ class QueueRules {
 
   std::string waiting_text() const {
     const std::string age = duration_text(backlog_.oldest_age_s);
-    return stats_.ready == 1 ? fmt::format("One message has waited for {}.", age)
-                             : fmt::format("{} messages wait, the oldest for {}.", stats_.ready, age);
+    return stats_.ready == 1   ? fmt::format("One message has waited for {}.", age)
+           : stats_.ready == 1 ? fmt::format("1 message has waited for {}.", age)
+                               : fmt::format("{} messages wait, the oldest for {}.", stats_.ready, age);
   }
 
   Problem growing() const {

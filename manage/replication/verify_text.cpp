@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/text/words.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/protocol/exit_codes.hpp"
@@ -82,7 +83,8 @@ std::string summary(const std::vector<MirrorLine>& all, const VerifyResult& comp
     outcome = "was not compared with any mirror";
   else if (std::cmp_less(same, all.size()))
     outcome = "is the same on every node that was compared";
-  return fmt::format("{}: {} messages (digest {})", outcome, compared.messages, digest_text(compared.digest));
+  return fmt::format("{}: {} (digest {})", outcome, counted(compared.messages, "message"),
+                     digest_text(compared.digest));
 }
 
 JsonList details(const std::vector<MirrorLine>& all) {

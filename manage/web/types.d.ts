@@ -147,4 +147,4 @@ interface Move {
   bytes_copied: number | null; bytes_left: number | null; time_left_s: number | null;
 }
 interface Placement { shares: Share[]; moves: Move[]; moves_left: number; waits_for: string[]; rebalance: string }
-interface ClusterReport { node: string; leader: string; nodes: Member[]; timeline: { time: number; text: string }[] }
+interface ClusterReport { node: string; leader: string; feature_level: number; feature_level_waits_for: string[]; nodes: Member[]; timeline: { time: number; text: string }[] }

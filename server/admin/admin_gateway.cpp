@@ -129,8 +129,8 @@ void AdminGateway::authorize(const ApiRequestPtr& request, const HttpResultHandl
   if (!request->refusal) request->refusal = manage::check_restrictions(*request, admin_.rules());
   if (!request->refusal) return on_permitted();
   if (request->refusal->status == 401)
-    log({fmt::format("HTTP access denied: user '{}' may not run {}", user.name(), request->route->operation->name),
-         LogLevel::warning, LogCategory::connection});
+    log({describe_refusal(*request, user.name(), request->user->address()), LogLevel::warning,
+         LogCategory::connection});
   answer({HttpAuth::refused});
 }
 

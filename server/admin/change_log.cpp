@@ -92,6 +92,15 @@ Change change_of(const manage::ApiRequest& request, std::string_view address) {
           discloses(operation.name) || request.route->issues_token};
 }
 
+std::string describe_refusal(const manage::ApiRequest& request, std::string_view user, std::string_view address) {
+  const manage::Operation& operation = *request.route->operation;
+  // The body may not have been read.
+  const std::string object =
+      describe_object(operation, [&request](std::string_view argument) { return request.path.if_contains(argument); });
+  return fmt::format("HTTP access denied: {} may not run {}{}{}", author_of(user, address), operation.name,
+                     object.empty() ? "" : ": ", object);
+}
+
 bool changes_something(const manage::ShardQuery& query) {
   using Kind = manage::QueryKind;
   return query.kind == Kind::closing || query.kind == Kind::transfers || query.kind == Kind::history_reset ||
@@ -99,9 +108,12 @@ bool changes_something(const manage::ShardQuery& query) {
          (query.kind == Kind::job_start && !query.messages.is_dry_run);
 }
 
-std::string describe_change(const Change& change, bool has_succeeded) {
-  return fmt::format("admin: {}: {}{}{} {}", change.operation, change.object, change.object.empty() ? "" : ": ",
-                     has_succeeded ? "done by" : "failed, requested by", change.author);
+LogLine describe_change(const Change& change, bool has_succeeded) {
+  LogLine line = fmt::format("admin: {}: {}{}{} {}", change.operation, change.object, change.object.empty() ? "" : ": ",
+                             has_succeeded ? "done by" : "failed, requested by", change.author);
+  // The log must show who has silenced it.
+  line.ignores_levels = change.operation == "set_log_level";
+  return line;
 }
 
 }  // namespace warren::server

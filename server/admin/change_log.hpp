@@ -8,6 +8,7 @@
 #include "manage/core/shard_query.hpp"
 #include "manage/http/api_request.hpp"
 #include "manage/protocol/request.hpp"
+#include "server/log.hpp"
 
 namespace warren::server {
 
@@ -30,10 +31,13 @@ Change change_of(const manage::OperationRequest& request, std::string_view autho
 // A command of warrenctl over HTTP counts as that command. Requires: authorize() permits the request.
 Change change_of(const manage::ApiRequest& request, std::string_view address);
 
+// "HTTP access denied: user 'eve' from 192.0.2.7 may not run delete_user: username 'guest'"
+std::string describe_refusal(const manage::ApiRequest& request, std::string_view user, std::string_view address);
+
 bool changes_something(const manage::ShardQuery& query);
 
 // "admin: delete_queue: queue 'q', vhost '/': done by user 'guest' from 127.0.0.1". A request that failed may have
 // changed a part.
-std::string describe_change(const Change& change, bool has_succeeded);
+LogLine describe_change(const Change& change, bool has_succeeded);
 
 }  // namespace warren::server

@@ -230,7 +230,9 @@ persist::IoResult write_store(BackupAttempt& attempt, const persist::BackupWrite
 
 persist::IoError lacking(const BackupNode& node, const shard::Obstacles& obstacles) {
   if (node.is_cancelled) return {persist::IoErrorKind::failed, "the node stops"};
-  return {persist::IoErrorKind::failed, "it would be incomplete, because" + obstacles.text()};
+  return {persist::IoErrorKind::failed,
+          "it would be incomplete, because" + obstacles.text() +
+              "\nWith --skip-unavailable, a backup leaves out the messages that cannot be read."};
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "base/limits.hpp"
 #include "server/admin/offload.hpp"
 #include "server/http/request_checks.hpp"
+#include "server/log.hpp"
 
 namespace warren::server {
 
@@ -96,10 +97,17 @@ void ApiHandler::on_header() {
   connection_.read_body();
 }
 
+manage::HttpResponse ApiHandler::logged(manage::HttpResponse refusal, std::string_view reason) {
+  log({fmt::format("HTTP access denied: a request from {}, because {}", connection_.client_address(), reason),
+       LogLevel::warning, LogCategory::connection});
+  return refusal;
+}
+
 std::optional<manage::HttpResponse> ApiHandler::check_header() {
   const bool is_own_host = names_own_host(request(), site_->settings, site_->node_host);
   if (!is_own_host && !site_->settings.allowed_hosts.empty())
-    return manage::bad_request("the header Host names none of management.allowed_hosts");
+    return logged(manage::bad_request("the header Host names none of management.allowed_hosts"),
+                  "its header Host names none of management.allowed_hosts");
   caller_.origin.loopback = connection_.is_client_on_loopback() && is_own_host;
   std::string_view target = request().target();
   const std::string& prefix = site_->settings.path_prefix;
@@ -115,7 +123,8 @@ std::optional<manage::HttpResponse> ApiHandler::check_header() {
     if (!found.error().location.empty()) found.error().location.insert(0, prefix);
     return std::move(found.error());
   }
-  if (is_forged_by_other_site(request(), site_->settings)) return manage::not_authorised("Origin not allowed");
+  if (is_forged_by_other_site(request(), site_->settings))
+    return logged(manage::not_authorised("Origin not allowed"), "its header Origin names another site");
   call_ = std::make_shared<manage::ApiRequest>(*std::move(found));
   call_->vhost = request()["x-vhost"];
   if (site_->on_login && request()[http::field::authorization].empty() && login_cookie(request()).empty())
@@ -141,7 +150,8 @@ std::optional<manage::HttpResponse> ApiHandler::check_sign_on(std::string_view t
                                          : path == "/sign-on/token" && is_post ? std::optional(SignOnStep::token)
                                                                                : std::nullopt;
   if (!step) return std::nullopt;
-  if (is_forged_by_other_site(request(), site_->settings)) return manage::not_authorised("Origin not allowed");
+  if (is_forged_by_other_site(request(), site_->settings))
+    return logged(manage::not_authorised("Origin not allowed"), "its header Origin names another site");
   const std::uint64_t bytes_max = std::min<std::uint64_t>(HttpQuota::kShortBodyBytes, site_->settings.body_bytes_max);
   if (connection_.expected_body_bytes() > bytes_max) return too_long(bytes_max);
   sign_on_ = step;
@@ -204,7 +214,9 @@ void ApiHandler::on_login(HttpResult found) {
 
 manage::HttpResponse ApiHandler::login_refusal(HttpAuth login) {
   if (login == HttpAuth::refused) return *call_->refusal;
-  if (login == HttpAuth::not_local) return manage::not_authorised("User can only log in via localhost");
+  if (login == HttpAuth::not_local)
+    return logged(manage::not_authorised("User can only log in via localhost"),
+                  "its user may log in only from this host (loopback_users)");
   if (login == HttpAuth::busy) return try_again("too many logins wait for their check");
   if (login == HttpAuth::throttled) {
     connection_.close_after_response();

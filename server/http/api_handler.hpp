@@ -49,6 +49,8 @@ class ApiHandler final : public HttpHandler {
 
   // Finds the route. Returns the response if the request needs no further check.
   std::optional<manage::HttpResponse> check_header();
+  // Logs the reason, and returns the refusal.
+  manage::HttpResponse logged(manage::HttpResponse refusal, std::string_view reason);
   // For a request outside the API. Sets `sign_on_` if it is a step of single sign-on, or returns the response to the
   // return from the provider.
   std::optional<manage::HttpResponse> check_sign_on(std::string_view target);

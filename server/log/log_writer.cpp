@@ -48,7 +48,8 @@ LogWriter::~LogWriter() {
 }
 
 void LogWriter::add(LogLine line) {
-  const bool is_wanted = line.level >= levels_[static_cast<std::size_t>(line.category)].load(std::memory_order_relaxed);
+  const bool is_wanted = line.ignores_levels ||
+                         line.level >= levels_[static_cast<std::size_t>(line.category)].load(std::memory_order_relaxed);
   if (!is_wanted && line.level < LogLevel::warning) return;
   const LogTime time = std::chrono::system_clock::now();
   const Instant now = read_clocks().instant_ms;
@@ -148,9 +149,10 @@ void LogWriter::report_left_out(std::vector<TimedLine>& lines) {
 
 void LogWriter::write(const TimedLine& timed, Outputs& outputs) {
   const LogSettings& settings = outputs.settings;
-  if (outputs.file && timed.line.level >= settings.file_level) write_to_file(timed, outputs);
+  const auto passes = [&timed](LogLevel least) { return timed.line.ignores_levels || timed.line.level >= least; };
+  if (outputs.file && passes(settings.file_level)) write_to_file(timed, outputs);
   // Without its file, the log must be readable somewhere.
-  if (!(settings.console && timed.line.level >= settings.console_level) && !outputs.file_failed) return;
+  if (!(settings.console && passes(settings.console_level)) && !outputs.file_failed) return;
   const std::string text = text_of(timed, settings.console_format);
   const std::string_view prefix = console_prefix(timed.line.level);
   // A pipe keeps a write of this size apart from those of other processes.

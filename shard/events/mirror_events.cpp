@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "broker/catalog/assignment/epoch_numbers.hpp"
+#include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/queue/storage/contents.hpp"
 
 namespace warren::shard {
@@ -29,12 +30,13 @@ std::vector<MirrorEvent> events_of(const broker::Change& change, const broker::Q
   return queue == nullptr ? std::vector<MirrorEvent>{} : mirror_events(*mirrors, *queue);
 }
 
-std::string_view log_subject(broker::QueueType type) {
-  switch (type) {
+// A queue without a policy for mirrors has one while it moves.
+std::string_view log_subject(const broker::QueueDefinition& queue, const broker::Catalog& catalog) {
+  switch (queue.type) {
     case broker::QueueType::quorum: return "Quorum queue";
     case broker::QueueType::stream: return "Stream";
     case broker::QueueType::delayed: return "Delayed exchange";
-    default: return "Mirrored queue";
+    default: return broker::is_mirrored(catalog.policy_of(queue.ref.id).get()) ? "Mirrored queue" : "Queue";
   }
 }
 
@@ -45,7 +47,7 @@ std::string mirror_log_line(const MirrorEvent& event, const broker::QueueDefinit
   std::string meaning(event.log_text);
   if (const std::size_t placeholder = meaning.find("{}"); placeholder != meaning.npos)
     meaning.replace(placeholder, 2, node == nullptr ? "(unknown)" : node->name);
-  return fmt::format("{} '{}' in vhost '{}': {}", log_subject(queue.type), queue.name,
+  return fmt::format("{} '{}' in vhost '{}': {}", log_subject(queue, catalog), queue.name,
                      vhost == nullptr ? "" : vhost->name, meaning);
 }
 

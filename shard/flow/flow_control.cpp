@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/text/words.hpp"
 #include "broker/queue/undeliverable.hpp"
 
 namespace warren::shard {
@@ -50,8 +51,8 @@ std::vector<NodeId> FlowControl::update_stalled_nodes(Instant now) {
     parts_.queues.restart_replication(node);
     const std::uint64_t rejected = parts_.windows.take_rejected(node);
     if (rejected != 0)
-      parts_.pending.warn(fmt::format("peer: {} messages to queues of node {} rejected or dropped while it was stalled",
-                                      rejected, name_of(node)));
+      parts_.pending.warn(fmt::format("peer: {} to queues of node {} rejected or dropped while it was stalled",
+                                      counted(rejected, "message"), name_of(node)));
   }
   resume_publishers();
   return changes.stalled;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/text/words.hpp"
 #include "broker/access/principal.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/dead_letter.hpp"
@@ -185,7 +186,7 @@ JsonMap MessageJob::cells(std::string_view queue_name) const {
   constexpr std::pair<const char*, const char*> kWords[] = {
       {"move", "moved"}, {"redrive", "redriven"}, {"purge", "purged"}};
   const auto [action, result] = kWords[static_cast<std::size_t>(query_.action)];
-  std::string text = fmt::format("{}: {} messages {}{}; {} of {} examined", state(), done_,
+  std::string text = fmt::format("{}: {} {}{}; {} of {} examined", state(), counted(done_, "message"),
                                  query_.is_dry_run ? "would be " : "", result, scanned_, total_);
   if (skipped_ != 0)
     text +=

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/limits.hpp"
+#include "base/text/words.hpp"
 #include "broker/catalog/checks.hpp"
 
 namespace warren::shard {
@@ -105,7 +106,7 @@ broker::DeletionCause QueueDeletions::on_deleted(QueueId queue, std::uint64_t me
   Deletion* deletion = running_.find(queue);
   if (deletion == nullptr) return broker::DeletionCause::request;
   if (!deletion->log_text.empty())
-    log_.emplace_back(fmt::format("{}; it had {} messages", deletion->log_text, messages), LogLevel::info,
+    log_.emplace_back(fmt::format("{}; it had {}", deletion->log_text, counted(messages, "message")), LogLevel::info,
                       LogCategory::queue);
   return deletion->cause;
 }

@@ -165,8 +165,12 @@ manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, 
                                .subscriptions = own.subscriptions(),
                                .listeners = own.listeners(),
                                .connections = object.process.registry_connections};
-  for (const broker::NodeDefinition& peer : controller->peers())
-    object.peers.push_back({peer.name, !controller->detector().is_unreachable(peer.id)});
+  for (const broker::NodeDefinition& peer : controller->peers()) {
+    const bool is_reachable = !controller->detector().is_unreachable(peer.id);
+    object.peers.push_back({peer.name, is_reachable, is_reachable && contains(shard.stalled_nodes(), peer.id)});
+  }
+  object.queues_without_node = shard.catalog().queues_without_node();
+  object.suspended_queues = shard.queues().suspended_count();
   return object;
 }
 

@@ -63,6 +63,8 @@ tests:
       - {series: 'rabbitmq_node_running{job="warren", instance="e"}', values: 1 0x3 1x4}
       - {series: 'rabbitmq_queue_without_majority{job="warren", instance="a"}', values: 0 7x3 0x4}
       - {series: 'rabbitmq_queue_without_majority{job="warren", instance="b"}', values: 0 2x3 0x4}
+      - {series: 'rabbitmq_stalled_cluster_peers_count{job="warren", instance="a"}', values: 0 1x3 0x4}
+      - {series: 'rabbitmq_auth_backend_up{job="warren", instance="a", backend="ldap"}', values: 1 0x3 1x4}
     promql_expr_test:
       - {expr: *firing, eval_time: 1m}
       - expr: *firing
@@ -74,7 +76,23 @@ tests:
           - {labels: '{alertname="WarrenDiskFailed", instance="d"}', value: 1}
           - {labels: '{alertname="WarrenNodeNotRunning", instance="e"}', value: 1}
           - {labels: '{alertname="WarrenQueueWithoutMajority"}', value: 1}
+          - {labels: '{alertname="WarrenPeerStalled", instance="a"}', value: 1}
+          - {labels: '{alertname="WarrenLoginBackendDown", instance="a"}', value: 1}
       - {expr: *firing, eval_time: 9m}
+
+  - name: queues that serve no clients are reported after five minutes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="warren", instance="a"}', values: 1x9}
+      - {series: 'rabbitmq_queues_without_node{job="warren", instance="a"}', values: 2x9}
+      - {series: 'rabbitmq_queues_suspended{job="warren", instance="b"}', values: 1x9}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="WarrenQueueUnavailable", instance="a"}', value: 1}
+          - {labels: '{alertname="WarrenQueueUnavailable", instance="b"}', value: 1}
 
   - name: a loss is reported for ten minutes, but neither expired messages nor the restart of a counter
     interval: 1m

@@ -202,7 +202,11 @@ int CommandRun::change_members() {
       return print_error(
           fmt::format("Error: the change has begun, and continues when node {} is back", wait.blocked_by),
           manage::kTemporary);
-    if (is_timed_out()) return print_timeout();
+    if (is_timed_out())
+      return print_error(
+          "Error: time is up. The change continues when the queue has an owner that serves, and its members are in "
+          "sync; doctor says what it waits for",
+          manage::kTemporary);
   }
   print({});
   return manage::kOk;

@@ -86,7 +86,12 @@ CheckError Catalog::MoveCommands::execute(const EndRebalance& command) {
   using State = RebalanceDefinition::State;
   RebalanceDefinition& rebalance = catalog_.rebalance_;
   const bool is_cancelled = !command.finished;
-  if (is_cancelled) cancel_where([](const QueueMove&) { return true; });
+  // Version 0.4.0 also takes back the moves of a decommission, and all members must do the same.
+  const auto is_taken_back = [this](const QueueMove& move) {
+    const NodeDefinition* source = catalog_.node(move.from);
+    return catalog_.feature_level() == kFirstFeatureLevel || source == nullptr || !source->decommissioning;
+  };
+  if (is_cancelled) cancel_where(is_taken_back);
   if (!rebalance.is_running() || (!is_cancelled && command.finished != rebalance.begun_at)) return {};
   rebalance = {.state = is_cancelled ? State::cancelled : State::finished, .begun_at = rebalance.begun_at};
   changes_.push_back(RebalanceChanged{});

@@ -51,6 +51,7 @@ struct ChannelConsumer {
   bool awaits_owner = false;           // the owner is unreachable; the consumer is resubscribed when it returns
   bool pause_acked = false;            // the queue has confirmed the pause: no delivery is in transit
   bool window_update_due = false;      // is in Channel::due_consumers
+  bool is_announced = false;           // it has caused the event consumer.created, so its end causes one too
   std::uint32_t granted = 0;           // deliveries allowed in this turn of the shared limit
   std::uint32_t received = 0;          // deliveries received in this turn
   std::vector<Position> refused = {};  // deliveries beyond the shared limit, to be returned to the queue

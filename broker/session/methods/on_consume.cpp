@@ -73,6 +73,13 @@ MethodError check_get(const MethodContext& ctx, const QueueDefinition& queue) {
                                   describe_queue(queue.name, ctx.session.vhost_name)));
 }
 
+void announce_consumer(MethodContext& ctx, ChannelConsumer& consumer) {
+  consumer.is_announced = true;
+  const QueueDefinition* queue = ctx.step.catalog.queue(consumer.queue.id);
+  emit_consumer_created(ctx.session, ctx.channel, consumer, queue == nullptr ? std::string_view() : queue->name,
+                        ctx.step);
+}
+
 void open_consumer(MethodContext& ctx, const amqp::BasicConsume& method, const QueueDefinition& queue,
                    const std::string& tag, const ConsumerArguments& parsed) {
   ChannelConsumer consumer;
@@ -85,8 +92,8 @@ void open_consumer(MethodContext& ctx, const amqp::BasicConsume& method, const Q
   consumer.prefetch = ctx.channel.prefetch;
   consumer.arguments = method.arguments;
   if (queue.type == QueueType::stream) open_stream_cursor(consumer, ctx.step.now);
-  emit_consumer_created(ctx.session, ctx.channel, consumer, queue.name, ctx.step);
   if (!queue.is_partition()) return subscribe(ctx, std::move(consumer), queue);
+  announce_consumer(ctx, consumer);
   subscribe_to_partitions(ctx, std::move(consumer), queue);
   if (!method.nowait) ctx.reply(amqp::BasicConsumeOk{.consumer_tag = tag});
 }
@@ -147,8 +154,9 @@ MethodError on_consume_accepted(MethodContext& ctx, const ConsumeOk& accepted) {
   }
   amqp::BasicConsume method;
   amqp::decode(amqp::method_arguments(ctx.channel.method_payload), method);
-  const std::string& tag = ctx.channel.consumers.find(accepted.consumer)->tag;
-  if (!method.nowait) ctx.reply(amqp::BasicConsumeOk{.consumer_tag = tag});
+  ChannelConsumer& accepted_consumer = *ctx.channel.consumers.find(accepted.consumer);
+  announce_consumer(ctx, accepted_consumer);
+  if (!method.nowait) ctx.reply(amqp::BasicConsumeOk{.consumer_tag = accepted_consumer.tag});
   return {};
 }
 

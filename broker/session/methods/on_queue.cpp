@@ -301,8 +301,9 @@ MethodError on_purge_reply(MethodContext& ctx, const PurgeReply& purged) {
   amqp::QueuePurge method;
   amqp::decode(amqp::method_arguments(ctx.channel.method_payload), method);
   if (const QueueDefinition* queue = purged.gone ? ctx.step.catalog.queue(purged.queue.id) : nullptr)
-    return precondition_failed("the purge of " + describe_queue(queue->name, ctx.session.vhost_name) +
-                               " is not confirmed: the queue lacks its owner or a majority of its copies");
+    return precondition_failed(
+        "the purge of " + describe_queue(queue->name, ctx.session.vhost_name) +
+        " is not confirmed: the queue lacks its owner or a majority of its copies, or is suspended");
   if (purged.gone) return queue_not_found(method.queue, ctx.session.vhost_name);
   if (!method.nowait) ctx.reply(amqp::QueuePurgeOk{.message_count = purged.messages});
   return {};

@@ -88,6 +88,30 @@ groups:
           summary: Quorum queues, streams or delayed exchanges neither confirm nor deliver.
           description: Most of their members are down. `warrenctl doctor` names the queues and the nodes. Start these nodes.
 
+      - alert: WarrenQueueUnavailable
+        expr: rabbitmq_queues_without_node{job="warren"} > 0 or rabbitmq_queues_suspended{job="warren"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows queues that serve no clients."
+          description: Their node has returned without its data, or was started with --suspend-queue. `warrenctl doctor` names them.
+
+      - alert: WarrenPeerStalled
+        expr: rabbitmq_stalled_cluster_peers_count{job="warren"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A node does not process what {{ $labels.instance }} sends it. Publishes to its queues are rejected."
+          description: '`warrenctl doctor` names the node. Check its load and its disk, and the network between the two.'
+
+      - alert: WarrenLoginBackendDown
+        expr: rabbitmq_auth_backend_up{job="warren"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} gets no valid answer from the backend {{ $labels.backend }}. Its users may be refused."
+          description: '`warrenctl doctor` has the last error. After the repair, one login ends this alert.'
+
   - name: warren-warning
     rules:
       - alert: WarrenMessagesLost

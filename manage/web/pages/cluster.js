@@ -65,6 +65,13 @@ function memberView(member, leader) {
     member.state !== "down" && maintenanceButton(member.name, member.state === "maintenance"));
 }
 
+/** @param {ClusterReport} report */
+function featureLevelView({ feature_level: level, feature_level_waits_for: awaited }) {
+  return m("p", `Feature level: ${level}. `, awaited.length === 0
+    ? m("span.muted", "All nodes have this level.")
+    : [badge("upgrade", "notice"), `New features wait for the upgrade of ${text(awaited.join(", "))}.`]);
+}
+
 /** @param {Member[]} members */
 function linksView(members) {
   /** @param {Member} other @returns {Column<Member>} */
@@ -137,6 +144,7 @@ export function clusterPage() {
       placement && movesView(placement),
       problemsView(diagnosis, true),
       section("Nodes and links", m("p.muted", name(chosen.label || "Choose a queue below to see its owner and mirrors.")), clusterDrawing(report, chosen.places)),
+      featureLevelView(report),
       m(".columns.narrow", report.nodes.map((member) => memberView(member, report.leader))),
       placement && sharesView(placement, report.nodes),
       section("Heartbeats", linksView(report.nodes)),

@@ -123,7 +123,7 @@ TEST_CASE("verify_queue asks the owner, with the requested time limit") {
   const RequestStep result = needed.next_step(same, needed.arguments, admin_context(fixture));
   REQUIRE(std::get<AdminResult>(result).ok());
   CHECK(text_of(*std::get<AdminResult>(result)->if_object(), "message") ==
-        "Queue 'q' in vhost '/' is the same on every node: 1 messages (digest 0000000000000007)");
+        "Queue 'q' in vhost '/' is the same on every node: 1 message (digest 0000000000000007)");
   const RequestStep silent = needed.next_step({}, needed.arguments, admin_context(fixture));
   CHECK(std::get<AdminResult>(silent).error().code == kTemporary);
   fixture.apply(broker::DeleteQueue{queue.id});

@@ -50,7 +50,7 @@ def test_held_messages_are_counted_browsed_limited_and_purged(cluster):
     assert abs(found["due_at_ms"] - time.time() * 1000 - HOUR_MS) < 60_000, found
     subscriber = api.user("subscriber", "management", {"configure": "^$", "write": ".*", "read": ".*"})
     assert subscriber.send("POST", "delayed/%2F/x/purge", {}).status in (401, 403)
-    node.ctl("purge_delayed", "x", "--body", "b", output="1 messages purged")
+    node.ctl("purge_delayed", "x", "--body", "b", output="1 message purged")
     assert hold(channel, b"e", HOUR_MS)
     follow(node, "delayed_limit_reached", 1, loses=True)
     assert [(row["messages_delayed"], row["limit"]) for row in api.get("delayed/%2F")] == [(0, 3)]

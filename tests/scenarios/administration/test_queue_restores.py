@@ -27,7 +27,7 @@ def test_a_deleted_queue_returns_with_its_bindings_and_unchanged_messages(cluste
     channel.call("exchange.delete", exchange="shop")
 
     planned = node.rows("restore_queue", backup, "m", "--dry-run")
-    assert planned == [{"vhost": "/", "name": "m", "action": "create", "messages": 3}] and node.queues() == []
+    assert planned == [{"vhost": "/", "name": "m", "action": "would create", "messages": 3}] and node.queues() == []
     assert node.rows("restore_queue", backup, "m") == planned
     node.ctl("restore_queue", backup, "m", exit_code=65, output="use --append")
     node.ctl("restore_queue", backup, "other", exit_code=65, output="has no durable queue 'other'")

@@ -101,7 +101,7 @@ def test_waits_end_at_the_limit(cluster):
     confirmed.publish("q", b"nacked")
     plain.expect_refusal("basic.get", 404, DOWN.format(c.name, "q"), queue="q")
     confirmed.expect("basic.nack")
-    line = "queue_unavailable: queue 'q' in vhost '/' has lost up to 1 messages"
+    line = "queue_unavailable: queue 'q' in vhost '/' has lost up to 1 message"
     wait_for(lambda: line in a.log(), what="the loss is logged")
 
 

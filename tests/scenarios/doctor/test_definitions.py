@@ -42,7 +42,7 @@ def test_dead_letter_cycle_is_reported(cluster):
     await_removed(a, "dead_letter_cycle", 1)
     a.ctl("delete_queue", "q")
     await_removed(a, "dead_letter_cycle", 1)
-    text = "queue 'q' in vhost '/' has lost 1 messages"
+    text = "queue 'q' in vhost '/' has lost 1 message"
     assert text in find(a, "dead_letter_cycle")[0]["text"]
     wait_for(lambda: f"dead_letter_cycle: {text}" in a.log(), what="the log line")
 

@@ -99,7 +99,7 @@ def test_audit_log_names_object_and_author(cluster):
     api.messages("q")
     api.user("eve", "management").delete("users/guest", 401)
     for line in (
-        "HTTP access denied: user 'eve' may not run delete_user",
+        "HTTP access denied: user 'eve' from 127.0.0.1 may not run delete_user: username 'guest'",
         f"admin: close_connection: name '{name}': done by user 'guest'",
         "admin: get_messages: queue 'q', count 9, ackmode 'ack_requeue_false', vhost '/': done by user 'guest'",
     ):

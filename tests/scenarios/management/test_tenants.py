@@ -166,6 +166,10 @@ def test_clients_cause_events(cluster):
     assert [event.routing_key for event in events] == keys.split()
     assert events[4].properties["headers"]["queue"] == "q"
 
+    # The queue refuses this consumer, so it has never existed.
+    listener.connection.channel(2).expect_refusal("basic.consume", 403, queue=queue, exclusive=True)
+    assert [listener.expect("basic.deliver").routing_key for _ in range(2)] == ["channel.created", "channel.closed"]
+
     stranger = Connection((node.address, node.port))
     cluster.sockets.append(stranger.socket)
     stranger.start()

@@ -199,7 +199,7 @@ def test_a_migration_starts_and_ends_only_when_that_is_safe(cluster):
     assert all(channel.outcomes(1))
     channel.connection.close()
     node.ctl("migrate", "--to", url, "--no-wait")
-    node.ctl("migrate", "--to", url, "--finish", "--timeout", "2", exit_code=69, output="1 queues are not done")
+    node.ctl("migrate", "--to", url, "--finish", "--timeout", "2", exit_code=69, output="Queues that are not done: 1")
     assert len(node.rows("list_migrations")) == 1
     node.ctl("migrate", "--cancel")
     assert node.rows("list_migrations") == []

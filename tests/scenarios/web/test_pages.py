@@ -56,7 +56,7 @@ def test_an_operator_works_on_a_loaded_cluster(cluster):
     browser.submit("Move", confirm=True, headers="tenant=globex", destination="fresh")
     browser.see("finished: 4 messages moved")
     browser.submit("Purge matching", confirm=True, headers="", body="7002")
-    browser.see("finished: 1 messages purged")
+    browser.see("finished: 1 message purged")
     assert [depth(a, queue) for queue in ("orders.billing", "fresh", "orders.dead")] == [4, 5, 3]
     for page, text in (("Connections", "checkout"), ("Channels", "checkout"), ("Consumers", "mailer")):
         browser.open(page)

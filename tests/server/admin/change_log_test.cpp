@@ -8,7 +8,7 @@ namespace warren::server::change_log_test {
 namespace {
 
 std::string line_of_command(const manage::OperationRequest& request, bool has_succeeded = true) {
-  return describe_change(change_of(request, kToolAuthor), has_succeeded);
+  return describe_change(change_of(request, kToolAuthor), has_succeeded).text;
 }
 
 std::string line_of_http(std::string_view method, std::string_view path, std::string body, const char* user = "guest") {
@@ -16,7 +16,7 @@ std::string line_of_http(std::string_view method, std::string_view path, std::st
   REQUIRE(request.ok());
   REQUIRE_FALSE(manage::read_body(*request, {}, std::move(body)));
   request->caller.user = user;
-  return describe_change(change_of(*request, "::1"), true);
+  return describe_change(change_of(*request, "::1"), true).text;
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ TEST_CASE("added and removed mirrors cause events, as do changes of the in-sync 
   CHECK(lines(world, world.mirror_to_all()) == Lines{"mirror on node b added"});
   CHECK(lines(world, world.set_in_sync("q", 'b')) == Lines{"mirror on node b joined the in-sync set"});
   CHECK(lines(world, world.set_in_sync("q", 'b', false)) == Lines{"mirror on node b left the in-sync set"});
-  CHECK(lines(world, world.clear_policy()) == Lines{"mirror on node b removed"});
+  CHECK(lines(world, world.clear_policy()) == Lines{"Queue 'q' in vhost '/': mirror on node b removed"});
 }
 
 TEST_CASE("a new owner causes an event, as does the former owner that becomes a mirror") {

@@ -171,7 +171,7 @@ TEST_CASE("publishes to a node that processes nothing are rejected at the wait l
   received.batch.credit_bytes = 1000;
   const ShardEffects back = lone.step(std::move(received));
   REQUIRE(back.log.size() == 1);
-  CHECK(back.log.front().text == "peer: 1 messages to queues of node n2 rejected or dropped while it was stalled");
+  CHECK(back.log.front().text == "peer: 1 message to queues of node n2 rejected or dropped while it was stalled");
   CHECK_FALSE(lone.publish(publisher, "far", "x").peer_batches.empty());
 }
 

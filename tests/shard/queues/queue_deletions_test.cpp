@@ -182,7 +182,7 @@ TEST_CASE("the last consumer of an auto-delete queue gets its reply with the res
   test.report();
   CHECK(test.take_events() == "last;");
   CHECK(test.host.deletions().take_log().at(0).text ==
-        "queue 'q' in vhost '/': deleted because it is auto-delete and its last consumer has left; it had 1 messages");
+        "queue 'q' in vhost '/': deleted because it is auto-delete and its last consumer has left; it had 1 message");
 }
 
 TEST_CASE("an auto-delete queue whose deletion is refused serves the next consumer") {

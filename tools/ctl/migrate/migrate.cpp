@@ -10,6 +10,7 @@
 #include "base/limits.hpp"
 #include "base/text/url.hpp"
 #include "base/text/utf8.hpp"
+#include "base/text/words.hpp"
 #include "tools/ctl/migrate/brokers.hpp"
 #include "tools/ctl/migrate/definitions.hpp"
 #include "tools/ctl/migrate/plan.hpp"
@@ -306,7 +307,7 @@ class Migration {
       set_migration(text_of(fields_of(row), "vhost"), text_of(fields_of(row), "name"), {});
       ++count;
     }
-    say(fmt::format("Ended the migration of {} vhosts. All messages stay where they are.", count));
+    say(fmt::format("Ended the migration of {}. All messages stay where they are.", counted(count, "vhost")));
     return manage::kOk;
   }
 
@@ -413,9 +414,10 @@ class Migration {
     const std::vector<std::string> clients = remaining_clients(source, rows);
     for (const std::string& client : clients) say(fmt::format("{} still has the client {}", source_name(), client));
     if ((!open.empty() || !clients.empty()) && !flag("force"))
-      brokers_.fail(fmt::format(
-          "{} queues are not done, and {} clients have not moved. The migration continues; --force ends it anyway",
-          open.size(), clients.size()));
+      brokers_.fail(
+          fmt::format("Queues that are not done: {}. Clients that have not moved: {}. The migration continues; --force "
+                      "ends it anyway",
+                      open.size(), clients.size()));
     end_migration(plan);
     return manage::kOk;
   }

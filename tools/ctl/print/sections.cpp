@@ -153,6 +153,7 @@ std::string print_cluster_status(const JsonMap& cells) {
   Lines basics{fmt::format("Cluster name: {}", text_of(cells, "cluster_name"))};
   const std::string_view leader = text_of(cells, "leader");
   basics.push_back(fmt::format("Leader: {}", leader.empty() ? "(none)" : leader));
+  if (std::string level = manage::feature_level_text(cells); !level.empty()) basics.push_back(std::move(level));
   if (const std::string_view waits_for = text_of(cells, "waits_for"); !waits_for.empty())
     basics.push_back(fmt::format("This node waits for: {}", waits_for));
   if (const JsonValue* majority = cells.if_contains("majority"); majority != nullptr && !flag_of(cells, "majority"))

@@ -193,8 +193,9 @@ RestoreRun::Failure RestoreRun::send(const manage::OperationRequest& request) co
 }
 
 void RestoreRun::add_row(const RestoredQueue& queue, std::uint64_t messages) {
-  report_.rows.push_back(JsonMap{
-      {"vhost", vhost_}, {"name", queue.name}, {"action", queue.is_new ? "create" : "append"}, {"messages", messages}});
+  const std::string action =
+      fmt::format("{}{}", flag_of(arguments_, "dry_run") ? "would " : "", queue.is_new ? "create" : "append");
+  report_.rows.push_back(JsonMap{{"vhost", vhost_}, {"name", queue.name}, {"action", action}, {"messages", messages}});
 }
 
 }  // namespace

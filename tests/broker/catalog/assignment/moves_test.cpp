@@ -111,6 +111,16 @@ TEST_CASE_FIXTURE(MovesFixture, "a decommissioned node is removed only when no q
   CHECK(has_queue("q"));
 }
 
+TEST_CASE_FIXTURE(MovesFixture, "cancelling a rebalance leaves the moves of a decommission alone") {
+  for (const char node : {'a', 'b', 'c', 'd'})
+    apply(NodeUp{node_id(node), incarnation(node), "h", 1, {}, kFeatureLevel});
+  REQUIRE(catalog().feature_level() == kFeatureLevel);
+  apply(SetDecommissioning{node_id('a'), true});
+  apply(move('b', 'a', true));
+  apply(EndRebalance{});
+  CHECK(is_moving());
+}
+
 TEST_CASE_FIXTURE(MovesFixture, "a decommission outlasts a restart, and cancelling it takes its moves back") {
   apply(SetDecommissioning{node_id('a'), true});
   mark_up('a');

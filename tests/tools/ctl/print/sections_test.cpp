@@ -18,9 +18,10 @@ TEST_CASE("the status of a cluster is printed in sections") {
   facts.members[0].sync_latency_us = 1250;
   facts.members[1].name = "b@h";
   facts.members[1].kind = "ram";
+  facts.outdated_members = {"b@h"};
   const JsonValue value = manage::value_of(facts);
   CHECK(print_cluster_status(*value.if_object()) ==
-        "Basics\n\nCluster name: prod\nLeader: a@h\n\n"
+        "Basics\n\nCluster name: prod\nLeader: a@h\nFeature level: 1, waits for the upgrade of b@h\n\n"
         "Disk Nodes\n\na@h\n\n"
         "RAM Nodes\n\nb@h\n\n"
         "Running Nodes\n\na@h\n\n"
@@ -38,10 +39,10 @@ TEST_CASE("a node that waits or has no majority says so in the first section") {
   facts.waits_for = "a majority of its cluster";
   facts.no_majority = "1 of its 3 nodes can be reached";
   const JsonValue value = manage::value_of(facts);
-  CHECK(
-      print_cluster_status(*value.if_object())
-          .starts_with("Basics\n\nCluster name: prod\nLeader: (none)\nThis node waits for: a majority of its cluster\n"
-                       "This node reaches no majority of the cluster\n\n"));
+  CHECK(print_cluster_status(*value.if_object())
+            .starts_with("Basics\n\nCluster name: prod\nLeader: (none)\nFeature level: 1\nThis node waits for: a "
+                         "majority of its cluster\n"
+                         "This node reaches no majority of the cluster\n\n"));
 }
 
 TEST_CASE("alarms are named") {
