@@ -1,7 +1,12 @@
-"""Reads the code blocks of a Markdown page, with the comments that say how to run them (tests/docs/README.md)."""
+"""Reads the code blocks of a Markdown page, with the comments that say how to run them (tests/docs/README.md).
+
+pages.py PAGE FOLDER saves the files that the page shows.
+"""
 
 import dataclasses
+import pathlib
 import re
+import sys
 import textwrap
 
 PART = re.compile(
@@ -18,6 +23,10 @@ class Block:
     language: str  # "setup": commands in a comment, which readers do not see
     code: str
     marks: dict
+
+    @property
+    def is_command(self):
+        return "file" in self.marks or self.language not in NOT_COMMANDS
 
 
 def blocks(text):
@@ -51,3 +60,15 @@ def shows(shown, output):
     count."""
     parts = (re.escape(" ".join(part.split())) for part in shown.split("..."))
     return re.fullmatch(".*".join(parts), " ".join(output.split())) is not None
+
+
+def save_files(page, folder):
+    for block in blocks(page.read_text()):
+        if "file" in block.marks:
+            path = folder / block.marks["file"]
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(block.code)
+
+
+if __name__ == "__main__":
+    save_files(*map(pathlib.Path, sys.argv[1:]))

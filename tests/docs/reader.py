@@ -1,6 +1,6 @@
-"""reader.py PAGE FOLDER: does what a reader of the page does. Prints 'ok ...' for each block, until one fails.
+"""reader.py FOLDER PAGE...: does what a reader of the pages does. Prints 'ok ...' for each block, until one fails.
 
-test_pages.py starts it as the first process of new namespaces: the default ports are free, and its end kills all that
+running.py starts it as the first process of new namespaces: the default ports are free, and its end kills all that
 the page started.
 """
 
@@ -13,7 +13,7 @@ import sys
 import time
 
 from tests.docs import pages
-from tests.support.paths import BUILD, ROOT
+from tests.support.paths import BUILD, CACHE, ROOT
 from tests.support.waiting import PATIENCE
 
 HOSTS = ("host1", "host2", "host3")
@@ -44,6 +44,7 @@ def make_machine(folder):
     os.environ.update(
         PATH="/usr/sbin:/usr/bin:/sbin:/bin", HOME=str(folder / "home"), LC_ALL="C.UTF-8", WARREN_RUN_DIR="/run/laptop"
     )
+    os.environ["WARREN_TEST_CACHE"] = str(CACHE)
     socket.sethostname("laptop")
     shell(f"ip link set lo up; mount --bind {shlex.quote(str(folder))}/hosts /etc/hosts; mount -t tmpfs none /run")
 
@@ -64,9 +65,9 @@ def on_host(host, command):
     return f"ip netns exec {host} unshare --uts bash -ec {shlex.quote(script)}"
 
 
-def wait_until(attempt):
+def wait_until(attempt, within_s=PATIENCE_S):
     """Repeats `attempt` while it raises a Failure."""
-    deadline = time.monotonic() + PATIENCE_S
+    deadline = time.monotonic() + within_s
     while True:
         try:
             return attempt()
@@ -131,7 +132,10 @@ class Reader:
             for command, shown in pages.transcript(block.code):
                 for placed in self.per_host(block, command):
                     attempt = lambda: self.terminal.expect(placed, shown)
-                    wait_until(attempt) if "eventually" in block.marks else attempt()
+                    if "eventually" in block.marks:
+                        wait_until(attempt, float(block.marks["eventually"] or PATIENCE_S))
+                    else:
+                        attempt()
         elif block.language == "python":
             shown = "".join(line.partition("# prints: ")[2] for line in block.code.splitlines(keepends=True))
             self.terminal.expect(f"python3 '{self.terminal.file(block.code)}'", shown)
@@ -159,11 +163,11 @@ class Reader:
             wait_until(lambda: self.terminal.run(f": </dev/tcp/localhost/{port}"))
 
 
-def main(page, folder):
+def main(folder, *names):
     make_machine(pathlib.Path(folder))
     reader = Reader(pathlib.Path(folder))
-    for block in pages.blocks((ROOT / page).read_text()):
-        if "not run" in block.marks or block.language in pages.NOT_COMMANDS:
+    for page, block in [(name, block) for name in names for block in pages.blocks((ROOT / name).read_text())]:
+        if "not run" in block.marks or not block.is_command:
             continue
         try:
             reader.follow(block)

@@ -1,18 +1,15 @@
 """Runs the commands of the README and the guides as they are written, and checks the links and paths of all pages."""
 
 import re
-import subprocess
-import sys
-import tempfile
 
 import pytest
 
-from tests.docs import links, pages, reader
+from tests.docs import links, pages
+from tests.docs.running import follow
 from tests.support.paths import ROOT
-from tests.support.requirements import require_permission, require_programs
 
-UNSHARE = ["unshare", "--map-root-user", "--net", "--uts", "--mount", "--pid", "--mount-proc", "--kill-child"]
-PAGE_WITHIN = 300  # seconds
+# test_sequels.py runs these pages, which need large downloads.
+SLOW = ("docs/guides/spring.md",)
 # Pages that describe the past may name files that no longer exist.
 HISTORY = ("CHANGELOG.md",)
 # The folders of docs whose pages are for users.
@@ -39,23 +36,14 @@ def name_of(page):
 
 @pytest.mark.parametrize("page", guides(), ids=name_of)
 def test_commands_work_as_written(page):
-    blocks = [block for block in pages.blocks(page.read_text()) if block.language not in pages.NOT_COMMANDS]
+    blocks = [block for block in pages.blocks(page.read_text()) if block.is_command]
     for block in blocks:
         reason = block.marks.get("not run")
         assert reason != "", f"line {block.line}: 'not run' needs a reason"
         for test in re.findall(r"\btests/[\w/.]*\w", reason or ""):
             assert (ROOT / test).exists(), f"line {block.line} names a test that does not exist"
-    if all("not run" in block.marks for block in blocks):
-        return
-    require_programs("amqp-publish", "curl", "ip", "jq", "openssl")
-    require_permission("create namespaces", *UNSHARE, "true")
-    with tempfile.TemporaryDirectory(prefix="warren-docs-") as folder:
-        limit = ["timeout", "--signal=KILL", str(PAGE_WITHIN)]
-        command = [*limit, *UNSHARE, sys.executable, "-B", "-m", reader.__name__, name_of(page), folder]
-        done = subprocess.run(
-            command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False
-        )
-    assert done.returncode == 0, re.sub(r"^ok .*\n", "", done.stdout, flags=re.MULTILINE) or done.stdout
+    if name_of(page) not in SLOW and any("not run" not in block.marks for block in blocks):
+        follow(name_of(page))
 
 
 def test_links_and_paths_exist():
