@@ -10,10 +10,11 @@ theme:
   font: false  # the site loads nothing from other hosts
   features: [navigation.tabs, navigation.sections, navigation.top, search.highlight]
   palette:
-    - {media: "(prefers-color-scheme: light)", scheme: default, primary: teal, accent: teal}
-    - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: teal, accent: teal}
+    - {media: "(prefers-color-scheme: light)", scheme: default, primary: teal, accent: teal, toggle: {icon: material/weather-night, name: Dark}}
+    - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: teal, accent: teal, toggle: {icon: material/weather-sunny, name: Light}}
 
 markdown_extensions:
+  - md_in_html
   - tables
   - pymdownx.highlight
   - pymdownx.superfences
@@ -21,7 +22,7 @@ markdown_extensions:
 
 # An entry that ends with a slash stands for all pages of that folder.
 nav:
-  - Home: README.md
+  - Home: index.md  # docs/home.md
   - Tutorials:
       - tutorials/first-messages.md
       - tutorials/worker-with-retries.md
@@ -37,6 +38,8 @@ nav:
           - guides/policies.md
           - guides/reconnecting.md
           - guides/examples.md
+          - guides/celery.md
+          - guides/spring.md
       - Queues and other features:
           - guides/queue-types.md
           - guides/quorum-queues.md
@@ -53,6 +56,7 @@ nav:
           - guides/kubernetes-recovery.md
           - guides/configuration.md
           - guides/clustering.md
+          - guides/haproxy.md
           - guides/security.md
           - guides/logins.md
           - guides/sizing.md
@@ -103,3 +107,4 @@ nav:
           - Clusters: decisions/cluster/
           - Tools of operators: decisions/operating/
           - Building: decisions/building/
+  - All pages: contents.md  # docs/README.md

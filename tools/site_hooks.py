@@ -2,6 +2,8 @@
 
 Pages link to files outside docs/, such as ARCHITECTURE.md or an example. The site has each of these as a page below
 repository/, so that no link leads nowhere.
+
+A repository shows docs/README.md first, which lists all pages. The site begins with docs/home.md instead.
 """
 
 import os
@@ -12,6 +14,10 @@ from mkdocs.structure.files import File
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 DOCS = ROOT / "docs"
+HOME = ROOT / "docs/home.md"
+RENAMED = {HOME: "index", ROOT / "docs/README.md": "contents"}
+# A paragraph that is only a link to a section of the README. The home page shows that section instead.
+QUOTE = re.compile(r"(?<=\n\n)\[(?P<title>[^]]+)\]\(\.\./README\.md#[\w-]+\)$", re.MULTILINE)
 # Matches code blocks too, so that the links in them are passed over.
 LINK = re.compile(r"^ *```.*?^ *```$|\]\((?![a-z]+:)(?P<path>[^)#\s]+)", re.MULTILINE | re.DOTALL)
 
@@ -24,6 +30,8 @@ def target_of(page, path):
 
 def site_path(file):
     """Returns the path by which MkDocs knows a file of the repository."""
+    if file in RENAMED:
+        return f"{RENAMED[file]}.md"
     if file.is_relative_to(DOCS):
         return str(file.relative_to(DOCS))
     return f"repository/{file.relative_to(ROOT)}" + ("" if file.suffix == ".md" else ".md")
@@ -57,22 +65,39 @@ def on_config(config):
     config["nav"] = expand_folders(config["nav"])
 
 
+def site_file(source, config):
+    file = File(site_path(source), config["docs_dir"], config["site_dir"], config["use_directory_urls"])
+    file.abs_src_path = str(source)
+    return file
+
+
 def on_files(files, config):
+    for source in RENAMED:
+        files.remove(files.get_file_from_path(source.name))
+        files.append(site_file(source, config))
     unvisited = list(DOCS.rglob("*.md"))
     while unvisited:
         for target in linked_files(unvisited.pop()):
             if files.get_file_from_path(site_path(target)) is None:
-                page = File(site_path(target), config["docs_dir"], config["site_dir"], config["use_directory_urls"])
-                page.abs_src_path = str(target)
-                files.append(page)
+                files.append(site_file(target, config))
                 unvisited.append(target)
     return files
+
+
+def quoted_section(quote):
+    """Returns a section of the README without its title, and with links that are right for a page in docs/."""
+    _, section = (ROOT / "README.md").read_text().split(f"\n## {quote['title']}\n")
+    return LINK.sub(lambda link: f"](../{link['path']}" if link["path"] else link[0], section.partition("\n## ")[0])
 
 
 def on_page_markdown(markdown, page, **_):
     source = pathlib.Path(page.file.abs_src_path)
     if source.suffix != ".md":
         return f"# {source.relative_to(ROOT)}\n\n````{source.suffix[1:] or 'text'}\n{source.read_text()}````\n"
+
+    if source == HOME:
+        page.meta["hide"] = ["navigation", "toc"]
+        markdown = QUOTE.sub(quoted_section, markdown)
 
     def on_site(link):
         if not link["path"]:

@@ -51,7 +51,14 @@ def test_search_finds_the_sections_of_all_four_parts(site):
 def test_navigation_leads_to_every_page(site):
     home = (site / "index.html").read_text()
     pages = [page.relative_to(ROOT / "docs") for page in ROOT.glob("docs/**/*.md") if page.name != "README.md"]
-    assert [str(page) for page in pages if f'href="{page.with_suffix("")}/"' not in home] == []
+    folders = {str(page.with_suffix("")) for page in pages} - {"home"} | {"contents"}  # "contents" is docs/README.md
+    assert [folder for folder in sorted(folders) if f'href="{folder}/"' not in home] == []
+
+
+def test_home_page_has_the_figures_of_the_readme(site):
+    figures = re.findall(r"\| ([\d,.]+ ×) \|", (ROOT / "README.md").read_text())
+    home = (site / "index.html").read_text()
+    assert figures and [figure for figure in figures if f">{figure}</td>" not in home] == []
 
 
 def test_lists_tables_and_code_blocks_are_converted(site):
