@@ -140,7 +140,7 @@ class Reader:
             shown = "".join(line.partition("# prints: ")[2] for line in block.code.splitlines(keepends=True))
             self.terminal.expect(f"python3 '{self.terminal.file(block.code)}'", shown)
         elif block.language == "ini":
-            self.terminal.run(f"build/release/warren --check-config '{self.terminal.file(block.code)}'")
+            self.terminal.run(f"'{BUILD}/warren' --check-config '{self.terminal.file(block.code)}'")
         else:
             raise Failure(f"cannot run a block of the language '{block.language}'; see tests/docs/README.md")
 
