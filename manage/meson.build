@@ -152,5 +152,6 @@ manage_dep = declare_dependency(link_with: manage_lib, dependencies: [cluster_de
 
 # Only the build and the tests need the generated texts.
 manage_reference_dep = declare_dependency(dependencies: manage_dep, link_with: static_library('manage-reference',
-  'reference/openapi.cpp', 'reference/openapi_requests.cpp', 'reference/openapi_responses.cpp', 'reference/reference.cpp',
+  'reference/openapi.cpp', 'reference/openapi_names.cpp', 'reference/openapi_requests.cpp', 'reference/openapi_responses.cpp',
+  'reference/openapi_schemas.cpp', 'reference/reference.cpp',
   dependencies: manage_dep, override_options: ['optimization=0']))

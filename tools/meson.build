@@ -58,7 +58,6 @@ ctl_sources = files(
   'ctl/completion.cpp',
   'ctl/eval.cpp',
   'ctl/help/candidates.cpp',
-  'ctl/help/subjects.cpp',
   'ctl/invocation.cpp',
   'ctl/node/cluster_port.cpp',
   'ctl/node/find_node.cpp',

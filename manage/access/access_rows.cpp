@@ -14,7 +14,7 @@ constexpr Column<broker::UserDefinition> kUserColumns[] = {
      [](const broker::UserDefinition& user) {
        return user.password_hash.empty() ? kPasswordSha256 : hashing_algorithm(user.password_hash);
      }},
-    {"tags", [](const broker::UserDefinition& user) { return JsonList(user.tags.begin(), user.tags.end()); }},
+    {"tags", [](const broker::UserDefinition& user) { return TextList(user.tags.begin(), user.tags.end()); }},
     {api_only("limits"), [](const broker::UserDefinition& user) { return limits_map(user.limits); }},
 };
 
@@ -23,14 +23,14 @@ struct VhostListing {
   const broker::VhostDefinition& vhost;
 };
 
-JsonValue vhost_tags(const VhostListing& listing) {
-  JsonList tags;
+TextList vhost_tags(const VhostListing& listing) {
+  TextList tags;
   for (const std::string& tag : listing.vhost.metadata.tags) tags.emplace_back(tag);
   return tags;
 }
 
 // A vhost runs on every running node.
-JsonValue vhost_state_by_node(const VhostListing& listing) {
+JsonMap vhost_state_by_node(const VhostListing& listing) {
   JsonMap states;
   listing.catalog.for_each_node(
       [&](const broker::NodeDefinition& node) { states[node.name] = node.running ? "running" : "nodedown"; });
@@ -48,19 +48,21 @@ constexpr Column<VhostListing> kVhostColumns[] = {
      [](const VhostListing& listing) { return listing.vhost.metadata.default_queue_type; }},
     {"tracing", [](const VhostListing& listing) { return listing.vhost.metadata.tracing; }},
     {unless_null({"protected_from_deletion", "protected_from_deletion"}),
-     [](const VhostListing& listing) { return listing.vhost.metadata.is_protected ? JsonValue(true) : JsonValue(); }},
+     [](const VhostListing& listing) {
+       return listing.vhost.metadata.is_protected ? std::optional(true) : std::nullopt;
+     }},
     {"cluster_state", vhost_state_by_node},
     // Further fields from the cells above.
     {api_only(unless_null({"default_queue_type", "metadata.default_queue_type", type_or_null})), {}},
     {api_only({"description", "metadata.description"}), {}},
     {api_only({"tags", "metadata.tags"}), {}},
     // The route adds these counters from a query to the shards.
-    {api_only("messages"), {}},
-    {api_only("messages_ready"), {}},
-    {api_only("messages_unacknowledged"), {}},
-    {api_only("recv_oct"), {}},
-    {api_only("send_oct"), {}},
-    {api_only("message_stats"), {}},
+    {api_only(integer_column("messages")), {}},
+    {api_only(integer_column("messages_ready")), {}},
+    {api_only(integer_column("messages_unacknowledged")), {}},
+    {api_only(integer_column("recv_oct")), {}},
+    {api_only(integer_column("send_oct")), {}},
+    {api_only(object_column("message_stats")), {}},
 };
 
 JsonMap permission_cells(std::string_view first, std::string_view name,

@@ -110,8 +110,9 @@ const Operation kWebOperations[] = {
      .app = AppState::any,
      .run = change_login,
      .required_tag = RequiredTag::management,
-     .routes = {{.method = "POST", .path = "/api/web-login", .respond = respond_cookie, .issues_token = true},
-                {.method = "DELETE", .path = "/api/web-login", .respond = respond_cookie, .list = log_out}}},
+     .routes =
+         {{.method = "POST", .path = "/api/web-login", .respond = respond_cookie, .issues_token = true, .id = "log_in"},
+          {.method = "DELETE", .path = "/api/web-login", .respond = respond_cookie, .list = log_out, .id = "log_out"}}},
     {.name = "get_login",
      .meaning = "Shows the user of the request, the node that answers it, and the states and alarms of all nodes",
      .is_command = false,

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include <charconv>
+#include <optional>
 
 #include "broker/session/checks/consumer_timeout.hpp"
 #include "manage/clients/session_rows.hpp"
@@ -37,13 +38,13 @@ JsonValue no_garbage_collection(const JsonValue&) { return garbage_collection_ce
 
 JsonValue text_or_null(const JsonValue& text) { return text == JsonValue("") ? JsonValue() : text; }
 
-constexpr ColumnSpec tls_column(std::string_view name) { return {name, name, text_or_null}; }
+constexpr ColumnSpec tls_column(std::string_view name) { return nullable({name, name, text_or_null}); }
 
 // ---- connections ----
 
 struct Address {
   std::string_view host;
-  JsonValue port;
+  std::optional<std::uint16_t> port;
 };
 
 // Reads one side of "127.0.0.1:41234 -> 127.0.0.1:5672". Connections in tests have other names, without addresses.
@@ -66,8 +67,8 @@ const SessionState& session_state(const Listing& listing) {
 }
 
 template <class Listing>
-JsonValue node(const Listing& listing) {
-  return JsonValue(node_name(listing.catalog, session_state(listing).self.node));
+std::string_view node(const Listing& listing) {
+  return node_name(listing.catalog, session_state(listing).self.node);
 }
 
 template <class Listing>
@@ -77,24 +78,24 @@ JsonValue connection_pid(const Listing& listing) {
 }
 
 template <class Listing>
-JsonValue user(const Listing& listing) {
-  return JsonValue(session_state(listing).user());
+std::string_view user(const Listing& listing) {
+  return session_state(listing).user();
 }
 
 // Null for a local user.
 template <class Listing>
-JsonValue auth_backend(const Listing& listing) {
+std::optional<std::string_view> auth_backend(const Listing& listing) {
   const access::PrincipalPtr& user = session_state(listing).rights.user();
-  if (user == nullptr || user->is_operator() || user->is_in_catalog()) return nullptr;
-  return JsonValue(name_of(user->entry().authn.backend));
+  if (user == nullptr || user->is_operator() || user->is_in_catalog()) return {};
+  return name_of(user->entry().authn.backend);
 }
 
 template <class Listing>
-JsonValue vhost(const Listing& listing) {
-  return JsonValue(session_state(listing).vhost_name);
+std::string_view vhost(const Listing& listing) {
+  return session_state(listing).vhost_name;
 }
 
-JsonValue state(const SessionListing& listing) {
+std::string_view state(const SessionListing& listing) {
   if (!listing.session.running()) return "closing";
   if (listing.session.blocked()) return "blocked";
   return listing.has_alarm ? "blocking" : "running";
@@ -108,22 +109,22 @@ JsonValue socket_counter(const SessionListing& listing) {
 
 // Empty for a connection in plain text.
 template <std::string ClientTls::*member>
-JsonValue tls_text(const SessionListing& listing) {
+std::string_view tls_text(const SessionListing& listing) {
   const ClientTls* const tls = session_state(listing).client.tls.get();
-  return tls == nullptr ? JsonValue("") : JsonValue(tls->*member);
+  return tls == nullptr ? std::string_view() : tls->*member;
 }
 
 // Empty for a client without a certificate.
 template <std::string ClientCertificate::*member>
-JsonValue certificate_text(const SessionListing& listing) {
+std::string_view certificate_text(const SessionListing& listing) {
   const ClientTls* const tls = session_state(listing).client.tls.get();
-  return tls == nullptr || !tls->certificate ? JsonValue("") : JsonValue((*tls->certificate).*member);
+  return tls == nullptr || !tls->certificate ? std::string_view() : (*tls->certificate).*member;
 }
 
-JsonValue client_properties(const SessionListing& listing) {
+JsonMap client_properties(const SessionListing& listing) {
   if (session_state(listing).client_properties == nullptr) return JsonMap();
   const auto table = amqp::decode_table(*session_state(listing).client_properties);
-  return table ? value_of(*table) : JsonValue(JsonMap());
+  return table ? value_of(*table) : JsonMap();
 }
 
 constexpr Column<SessionListing> kConnectionColumns[] = {
@@ -156,17 +157,17 @@ constexpr Column<SessionListing> kConnectionColumns[] = {
     {"channel_max", [](const SessionListing& listing) { return session_state(listing).channel_max; }},
     {"client_properties", client_properties},
     {"connected_at", [](const SessionListing& listing) { return session_state(listing).connected_at_ms; }},
-    {"recv_oct", socket_counter<&broker::SocketCounts::recv_oct>},
+    {integer_column("recv_oct"), socket_counter<&broker::SocketCounts::recv_oct>},
     {"recv_cnt", [](const SessionListing& listing) { return session_state(listing).sockets.now.recv_cnt; }},
-    {"send_oct", socket_counter<&broker::SocketCounts::send_oct>},
+    {integer_column("send_oct"), socket_counter<&broker::SocketCounts::send_oct>},
     {"send_cnt", [](const SessionListing& listing) { return session_state(listing).sockets.now.send_cnt; }},
     {"send_pend", [](const SessionListing& listing) { return session_state(listing).pending_output_bytes(); }},
     // Further fields from the cells above.
     {api_only({"name", "type", connection_type}), {}},
     {api_only({"user", "user_who_performed_action"}), {}},
-    {api_only({"name", "reductions", always_zero}), {}},
-    {api_only({"name", "garbage_collection", no_garbage_collection}), {}},
-    {api_only(unless_null({"client_properties", "user_provided_name", provided_name})), {}},
+    {api_only(integer_column({"name", "reductions", always_zero})), {}},
+    {api_only(object_column({"name", "garbage_collection", no_garbage_collection})), {}},
+    {api_only(unless_null(json_column({"client_properties", "user_provided_name", provided_name}))), {}},
 };
 
 // ---- channels ----
@@ -179,26 +180,26 @@ JsonValue channel_pid(const Listing& listing) {
 }
 
 template <class Listing>
-JsonValue connection_name(const Listing& listing) {
-  return JsonValue(session_state(listing).client.name);
+std::string_view connection_name(const Listing& listing) {
+  return session_state(listing).client.name;
 }
 
 template <class Listing>
-JsonValue channel_name(const Listing& listing) {
-  return JsonValue(fmt::format("{} ({})", session_state(listing).client.name, listing.channel.ref.number));
+std::string channel_name(const Listing& listing) {
+  return fmt::format("{} ({})", session_state(listing).client.name, listing.channel.ref.number);
 }
 
 template <class Listing>
-JsonValue peer_host(const Listing& listing) {
-  return JsonValue(address_in(session_state(listing).client.name, true).host);
+std::string_view peer_host(const Listing& listing) {
+  return address_in(session_state(listing).client.name, true).host;
 }
 
 template <class Listing>
-JsonValue peer_port(const Listing& listing) {
+std::optional<std::uint64_t> peer_port(const Listing& listing) {
   return address_in(session_state(listing).client.name, true).port;
 }
 
-JsonValue channel_idle_since(const ChannelListing& listing) {
+std::optional<std::string> channel_idle_since(const ChannelListing& listing) {
   const broker::session::Channel& channel = listing.channel;
   return idle_since({channel.counts == nullptr ? channel.opened_in : channel.counts->interval(), listing.now});
 }
@@ -232,9 +233,9 @@ constexpr Column<ChannelListing> kChannelColumns[] = {
      }},
     // Further fields from the cells above.
     {api_only({"user", "user_who_performed_action"}), {}},
-    {api_only({"name", "pending_raft_commands", always_zero}), {}},
-    {api_only({"name", "reductions", always_zero}), {}},
-    {api_only({"name", "garbage_collection", no_garbage_collection}), {}},
+    {api_only(integer_column({"name", "pending_raft_commands", always_zero})), {}},
+    {api_only(integer_column({"name", "reductions", always_zero})), {}},
+    {api_only(object_column({"name", "garbage_collection", no_garbage_collection})), {}},
 };
 
 // ---- consumers ----
@@ -261,15 +262,16 @@ const broker::Shares* shares_of(const ConsumerListing& listing) {
 bool is_standby(const ConsumerListing& listing) { return listing.consumer.first && shares_of(listing)->is_standby(); }
 
 // Null unless the consumer reads a stream, and the stream has named its start.
-JsonValue consumer_next_offset(const ConsumerListing& listing) {
+std::optional<std::uint64_t> consumer_next_offset(const ConsumerListing& listing) {
   const auto& cursor = listing.consumer.stream;
-  return cursor != nullptr && cursor->next_offset ? JsonValue(*cursor->next_offset) : JsonValue();
+  if (cursor == nullptr) return {};
+  return cursor->next_offset;
 }
 
 constexpr Column<ConsumerListing> kConsumerColumns[] = {
     {{"queue_name", "queue.name"},
      [](const ConsumerListing& listing) {
-       return queue_of(listing) == nullptr ? JsonValue() : JsonValue(queue_of(listing)->name);
+       return queue_of(listing) == nullptr ? std::nullopt : std::optional(queue_of(listing)->name);
      }},
     {command_only("channel_pid"), channel_pid<ConsumerListing>},
     {"consumer_tag", [](const ConsumerListing& listing) { return listing.consumer.tag; }},
@@ -277,11 +279,12 @@ constexpr Column<ConsumerListing> kConsumerColumns[] = {
     {"prefetch_count", [](const ConsumerListing& listing) { return listing.consumer.prefetch; }},
     {"active",
      [](const ConsumerListing& listing) {
-       return has_single_active_consumer(listing) ? JsonValue() : JsonValue(!is_standby(listing));
+       return has_single_active_consumer(listing) ? std::nullopt : std::optional(!is_standby(listing));
      }},
     {"activity_status",
      [](const ConsumerListing& listing) {
-       return has_single_active_consumer(listing) ? JsonValue() : JsonValue(is_standby(listing) ? "waiting" : "up");
+       return has_single_active_consumer(listing) ? std::nullopt
+                                                  : std::optional(is_standby(listing) ? "waiting" : "up");
      }},
     {"exclusive", [](const ConsumerListing& listing) { return listing.consumer.exclusive; }},
     {"consumer_timeout",
@@ -318,7 +321,7 @@ constexpr Column<UnackedListing> kUnackedColumns[] = {
     {"consumer_tag",
      [](const UnackedListing& listing) {
        const auto* consumer = listing.channel.consumers.find(listing.delivery.consumer);
-       return consumer == nullptr ? JsonValue("") : JsonValue(consumer->tag);
+       return consumer == nullptr ? std::string_view() : std::string_view(consumer->tag);
      }},
     {"channel_name", channel_name<UnackedListing>},
     {"connection_name", connection_name<UnackedListing>},

@@ -83,9 +83,10 @@ std::vector<Parameter> parameters_of(const Operation& operation) {
   std::vector<Parameter> all;
   for (const Argument& argument : operation.arguments)
     all.push_back({argument.name, argument.presence == Presence::rest ? ValueType::list : argument.type,
-                   argument.presence == Presence::required, argument.api_name});
+                   argument.presence == Presence::required, argument.api_name, argument.accepted});
   for (const Option& option : operation.options)
-    all.push_back({option.name, option.value.empty() ? ValueType::boolean : option.type, false, option.api_name});
+    all.push_back({option.name, option.value.empty() ? ValueType::boolean : option.type, false, option.api_name,
+                   option.accepted});
   if (operation.takes_vhost) all.push_back({"vhost"});
   return all;
 }

@@ -14,6 +14,7 @@ struct Parameter {
   ValueType type = ValueType::text;
   bool is_required = false;
   std::string_view api_name = {};  // in the HTTP API, if it differs
+  AcceptedValues accepted = {};
 };
 
 // The arguments, the options and the vhost of the operation.

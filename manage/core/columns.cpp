@@ -35,7 +35,7 @@ JsonValue value_of(const amqp::Value& value) {
 
 }  // namespace
 
-JsonValue value_of(const amqp::Table& table) {
+JsonMap value_of(const amqp::Table& table) {
   JsonMap map;
   for (const auto& [name, value] : table.entries) map[name] = value_of(value);
   return map;

@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
+#include <optional>
 #include <ranges>
 #include <span>
 #include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "amqp/table.hpp"
@@ -23,22 +25,64 @@ namespace warren::manage {
 
 using ColumnNames = std::vector<std::string>;
 
-// The function that computes the cell of one column from the listed object.
+// A cell that is a list of texts. They must outlive the call that computes the cell.
+using TextList = std::vector<std::string_view>;
+
+// Converts what the function of a column returns. An empty optional becomes null.
+template <class Cell>
+JsonValue json_of_cell(Cell cell) {
+  if constexpr (requires { cell.has_value(); })
+    return cell ? json_of_cell(*std::move(cell)) : JsonValue();
+  else if constexpr (std::is_same_v<Cell, TextList>)
+    return JsonList(cell.begin(), cell.end());
+  else
+    return JsonValue(std::move(cell));
+}
+
+// The type of the field that shows such a cell. None: a JsonValue or a JsonList does not show it.
+template <class Cell>
+constexpr std::optional<FieldType> field_type_of() {
+  if constexpr (requires(Cell cell) { cell.has_value(); })
+    return FieldType{field_type_of<typename Cell::value_type>()->kind, true};
+  if (std::is_same_v<Cell, bool>) return FieldType{FieldKind::boolean};
+  if (std::is_integral_v<Cell>) return FieldType{FieldKind::integer};
+  if (std::is_floating_point_v<Cell>) return FieldType{FieldKind::number};
+  if (std::is_convertible_v<Cell, std::string_view>) return FieldType{FieldKind::text};
+  if (std::is_same_v<Cell, TextList>) return FieldType{FieldKind::texts};
+  if (std::is_same_v<Cell, JsonMap>) return FieldType{FieldKind::object};
+  return std::nullopt;
+}
+
+// The function that computes the cell of one column from the listed object. Its return type is the type of the field.
 template <class Listing>
 class CellValue {
  public:
   // Without a function the cell is null.
-  constexpr CellValue() = default;
-  constexpr CellValue(JsonValue (*get)(const Listing&)) : get_(get) {}
-  // `Get`: a lambda without captures that takes the listing and returns something that a JsonValue can hold.
+  constexpr CellValue() : get_(+[](const Listing&) { return JsonValue(); }) {}
+  // Requires: `Cell` is one of the types of Function.
+  template <class Cell>
+  constexpr CellValue(Cell (*get)(const Listing&)) : get_(get), type_(field_type_of<Cell>()) {}
+  // `Get`: a lambda without captures that takes the listing and returns something that json_of_cell() converts.
   template <class Get>
   requires std::is_empty_v<Get>
-  constexpr CellValue(Get) : get_([](const Listing& listing) { return JsonValue(Get{}(listing)); }) {}
+  constexpr CellValue(Get)
+      : get_(+[](const Listing& listing) { return json_of_cell(Get{}(listing)); }),
+        type_(field_type_of<std::invoke_result_t<Get, const Listing&>>()) {}
 
-  JsonValue operator()(const Listing& listing) const { return get_ == nullptr ? JsonValue() : get_(listing); }
+  JsonValue operator()(const Listing& listing) const {
+    return std::visit([&listing](auto get) { return json_of_cell(get(listing)); }, get_);
+  }
+  // None: the return type does not show it.
+  constexpr std::optional<FieldType> type() const { return type_; }
 
  private:
-  JsonValue (*get_)(const Listing&) = nullptr;
+  template <class... Cell>
+  using FunctionOf = std::variant<JsonValue (*)(const Listing&), Cell (*)(const Listing&)...,
+                                  std::optional<Cell> (*)(const Listing&)...>;
+  using Function = FunctionOf<std::int64_t, std::uint64_t, double, std::string, std::string_view, TextList, JsonMap>;
+
+  Function get_;
+  std::optional<FieldType> type_;
 };
 
 // A row of a table of columns. The order of the rows is that of the help, and of the fields in the HTTP API.
@@ -77,9 +121,19 @@ JsonMap select_columns(const Table& table, const ColumnNames& wanted,
   return cells;
 }
 
+// Returns the spec with the type of its field: the declared one, or else that of the first row with its name.
+template <class Table>
+constexpr ColumnSpec with_field_type(const Table& table, ColumnSpec spec) {
+  for (const auto& column : table)
+    if (!spec.type && column.spec.name == spec.name) spec.type = column.value.type();
+  return spec;
+}
+
 template <const auto& kTable, std::size_t... kRow>
 ColumnSpecs column_specs(std::index_sequence<kRow...>) {
-  static const ColumnSpecs kSpecs = {kTable[kRow].spec...};
+  static_assert(((kTable[kRow].spec.field.empty() || with_field_type(kTable, kTable[kRow].spec).type) && ...),
+                "a field needs a function whose return type is not JsonValue, or a type such as integer_column()");
+  static const ColumnSpecs kSpecs = {with_field_type(kTable, kTable[kRow].spec)...};
   return kSpecs;
 }
 
@@ -91,7 +145,7 @@ ColumnSpecs column_specs() {
 }
 
 // Converts an AMQP table to JSON; timestamps become numbers and byte arrays text.
-JsonValue value_of(const amqp::Table& table);
+JsonMap value_of(const amqp::Table& table);
 
 // "<node.a.b.0>", for columns named "pid". Opaque; equal for the same object.
 std::string opaque_pid(std::string_view node, std::uint64_t a, std::uint64_t b);

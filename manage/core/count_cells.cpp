@@ -117,10 +117,10 @@ JsonMap size_counts(const broker::MessageSizes& sizes) {
   return {{"counts", std::move(counts)}, {"bytes", sizes.total_bytes}};
 }
 
-JsonValue idle_since(const LastUse& use) {
+std::optional<std::string> idle_since(const LastUse& use) {
   if (use.last == 0 || use.now <= use.last + 1) return {};
   const auto end_s = static_cast<std::time_t>((WallSeconds{use.last} + 1) * broker::kStatsInterval_s);
-  return JsonValue(fmt::format("{:%Y-%m-%dT%H:%M:%S}.000+00:00", fmt::gmtime(end_s)));
+  return fmt::format("{:%Y-%m-%dT%H:%M:%S}.000+00:00", fmt::gmtime(end_s));
 }
 
 void add_cells(JsonValue& sum, const JsonValue& more) {

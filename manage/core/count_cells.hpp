@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -68,7 +70,7 @@ struct LastUse {
   broker::StatsInterval last = 0;
   broker::StatsInterval now = 0;
 };
-// The end of the last use, as "2026-01-31T09:05:00.000+00:00". Null until a whole interval has passed without use.
-JsonValue idle_since(const LastUse& use);
+// The end of the last use, as "2026-01-31T09:05:00.000+00:00". None until a whole interval has passed without use.
+std::optional<std::string> idle_since(const LastUse& use);
 
 }  // namespace warren::manage

@@ -209,17 +209,24 @@ constexpr Option kOlderThan{
     .name = "older_than", .value = "age", .meaning = "by x-death or timestamp; such as 90s, 15m, 2h or 7d"};
 constexpr Option kNewerThan{.name = "newer_than", .value = "age", .meaning = "the opposite of --older-than"};
 
-constexpr Option kInPartition{
-    .name = "partition", .value = "number", .meaning = "only this partition of the queue", .type = ValueType::integer};
+constexpr Option kInPartition{.name = "partition",
+                              .value = "number",
+                              .meaning = "only this partition of the queue",
+                              .type = ValueType::integer,
+                              .accepted = integers_from(0)};
 
-constexpr Option kBrowsedCount{
-    .name = "count", .value = "number", .meaning = "at most this many messages (20)", .type = ValueType::integer};
+constexpr Option kBrowsedCount{.name = "count",
+                               .value = "number",
+                               .meaning = "at most this many messages (20)",
+                               .type = ValueType::integer,
+                               .accepted = integers_from(1, kBrowsedMax)};
 constexpr Option kAfterCursor{
     .name = "after", .value = "cursor", .meaning = "continue behind the message with this cursor"};
 constexpr Option kTruncate{.name = "truncate",
                            .value = "bytes",
                            .meaning = "show only the first bytes of each payload (4096)",
-                           .type = ValueType::integer};
+                           .type = ValueType::integer,
+                           .accepted = integers_from(0, kShownPayloadBytesMax)};
 constexpr Option kDryRun{.name = "dry_run", .meaning = "only count the messages"};
 constexpr Option kNoWaitForJob{.name = "no_wait", .meaning = "do not wait for the end; see list_message_jobs"};
 
@@ -230,10 +237,19 @@ const std::initializer_list<Option> kJobOptions = {
     kOlderThan,
     kNewerThan,
     kInPartition,
-    {.name = "count", .value = "number", .meaning = "at most this many messages", .type = ValueType::integer},
-    {.name = "rate", .value = "number", .meaning = "at most this many messages per second", .type = ValueType::integer},
+    {.name = "count",
+     .value = "number",
+     .meaning = "at most this many messages",
+     .type = ValueType::integer,
+     .accepted = integers_from(1)},
+    {.name = "rate",
+     .value = "number",
+     .meaning = "at most this many messages per second",
+     .type = ValueType::integer,
+     .accepted = integers_from(1, UINT32_MAX)},
     kDryRun,
-    kNoWaitForJob};
+    kNoWaitForJob,
+};
 
 const Operation kInspectionOperations[] = {
     {.name = "browse_queue",
@@ -250,7 +266,8 @@ const Operation kInspectionOperations[] = {
                  {.name = "offset",
                   .value = "number",
                   .meaning = "begin at this offset of a stream",
-                  .type = ValueType::integer},
+                  .type = ValueType::integer,
+                  .accepted = integers_from(0)},
                  {.name = "since",
                   .value = "time",
                   .meaning = "begin at this time of arrival in a stream: an age, or seconds since 1970"},
@@ -313,7 +330,9 @@ const Operation kInspectionOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing message jobs in vhost '{vhost}' ...",
-     .columns = {"queue", "id", "user", "action", "dry_run", "state", "total", "scanned", "done", "skipped", "message"},
+     .columns = {"queue", integer_column("id"), "user", "action", boolean_column("dry_run"), "state",
+                 integer_column("total"), integer_column("scanned"), integer_column("done"), integer_column("skipped"),
+                 "message"},
      .run = list_message_jobs,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/message-jobs/{vhost}"}, {"GET", "/api/message-jobs/{vhost}/{queue}"}}},

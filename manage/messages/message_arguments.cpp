@@ -12,7 +12,6 @@ namespace warren::manage {
 namespace {
 
 constexpr std::uint32_t kShownPayloadBytes = 4096;
-constexpr std::uint32_t kShownPayloadBytesMax = 1 << 20;
 constexpr std::size_t kFilterBytesMax = 16 << 10;
 
 template <class Number>

@@ -8,6 +8,9 @@
 
 namespace warren::manage {
 
+// The highest value of the argument "truncate".
+inline constexpr std::uint32_t kShownPayloadBytesMax = 1 << 20;
+
 // Reads the argument "headers": an object, or a text with "name=value" or an object. Empty without it.
 Result<amqp::Table, AdminError> read_headers(const JsonMap& arguments);
 

@@ -226,7 +226,7 @@ const Operation kHealthOperations[] = {
      .run = cluster_status_step<list_listeners>},
     {.name = "check_port_listener",
      .meaning = "Fails when the node does not listen on a port",
-     .arguments = {{"port", Presence::required, ValueType::integer}},
+     .arguments = {{.name = "port", .type = ValueType::integer, .accepted = kPortNumbers}},
      .shape = ResultShape::text,
      .banner = "Asking node {node} if there's an active listener on port {port} ...",
      .run = cluster_status_step<check_port_listener>,

@@ -265,14 +265,57 @@ RequestStep get_auth_attempts(const JsonMap& arguments, const AdminContext& cont
   return auth_attempts_step(name);
 }
 
-const ColumnSpecs kAuthAttemptColumns = {"protocol", "auth_attempts", "auth_attempts_failed",
-                                         "auth_attempts_succeeded"};
+// ---- examples for the references ----
+
+MemberStatus example_member() {
+  MemberStatus member;
+  member.running = true;
+  member.listeners.emplace_back().protocol = "http";
+  member.cannot_see.emplace_back();
+  return member;
+}
+
+JsonMap example_churn_rates() { return churn_counts({broker::ChurnCounts{}}, {broker::QueueHostCounts{}}); }
+
+JsonList overview_examples() {
+  ClusterStatus status;
+  status.members.push_back(example_member());
+  JsonMap lengths;
+  add_depth(lengths, {broker::QueueDepth{}});
+  JsonMap objects;
+  for (const std::string_view name : {"channels", "connections", "consumers", "exchanges", "queues"}) objects[name] = 0;
+  const JsonMap totals{{"monitors", true},
+                       {"message_stats", shard_counts({broker::MessageCounts{}}, {broker::QueueHostCounts{}})},
+                       {"churn_rates", example_churn_rates()},
+                       {"queue_totals", std::move(lengths)},
+                       {"object_totals", std::move(objects)}};
+  return JsonList(1, *overview(status, totals));
+}
+
+// A node that has just started, and one that has all values.
+JsonList node_examples() {
+  ProcessStatus complete;
+  complete.config_file = "warren.conf";
+  complete.auth_mechanisms.emplace_back();
+  complete.sync_latency_us = 1;
+  complete.damage.emplace();
+  JsonMap counters = example_churn_rates();
+  counters["rates_mode"] = "basic";
+  JsonMap node = node_object(example_member(), node_cells(complete));
+  node.insert(counters.begin(), counters.end());
+  return JsonList{node_object(example_member(), node_cells(ProcessStatus{})), std::move(node)};
+}
+
+const ColumnSpecs kAuthAttemptColumns = {"protocol", integer_column("auth_attempts"),
+                                         integer_column("auth_attempts_failed"),
+                                         integer_column("auth_attempts_succeeded")};
 
 const Operation kStatisticsOperations[] = {
     {.name = "get_overview",
      .meaning = "Shows versions, totals and rates of the cluster",
      .is_command = false,
      .app = AppState::any,
+     .examples = overview_examples,
      .run = get_overview,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/overview", respond_with_details}}},
@@ -280,6 +323,7 @@ const Operation kStatisticsOperations[] = {
      .meaning = "Lists the nodes of the cluster with their resource usage",
      .is_command = false,
      .app = AppState::any,
+     .examples = node_examples,
      .run = list_nodes,
      .required_tag = RequiredTag::monitoring,
      .routes = {{"GET", "/api/nodes", respond_plain_list}, {"GET", "/api/nodes/{name}", respond_object}}},

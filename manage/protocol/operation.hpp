@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "manage/protocol/field_type.hpp"
 #include "manage/protocol/request.hpp"
 
 namespace warren::manage {
@@ -54,6 +55,7 @@ struct Argument {
   Presence presence = Presence::required;
   ValueType type = ValueType::text;
   std::string_view api_name = {};  // in the HTTP API, if it differs
+  AcceptedValues accepted = {};
 };
 
 struct Option {
@@ -63,6 +65,7 @@ struct Option {
   std::string_view meaning = {};
   ValueType type = ValueType::text;
   std::string_view api_name = {};  // in the HTTP API, if it differs
+  AcceptedValues accepted = {};
 };
 
 // A column of a listing, and the field that shows it in the objects of the HTTP API. If a table computes the cells,
@@ -79,6 +82,8 @@ struct ColumnSpec {
   Convert convert = nullptr;  // null: the field has the value of the cell
   bool is_in_command = true;
   bool omits_null = false;  // the field is left out if its value is null
+  // The type of the field. None: its table of columns computes it; without a table, the field is a text.
+  std::optional<FieldType> type = {};
 };
 using ColumnSpecs = std::initializer_list<ColumnSpec>;
 
@@ -89,6 +94,23 @@ constexpr ColumnSpec api_only(ColumnSpec column) {
 }
 constexpr ColumnSpec unless_null(ColumnSpec column) {
   column.omits_null = true;
+  return column;
+}
+
+// These declare the type of a field that no C++ type shows: a handler builds the row, or `convert` changes the type.
+constexpr ColumnSpec column_of_kind(FieldKind kind, ColumnSpec column) {
+  column.type = FieldType{kind};
+  return column;
+}
+constexpr ColumnSpec boolean_column(ColumnSpec column) { return column_of_kind(FieldKind::boolean, column); }
+constexpr ColumnSpec integer_column(ColumnSpec column) { return column_of_kind(FieldKind::integer, column); }
+constexpr ColumnSpec number_column(ColumnSpec column) { return column_of_kind(FieldKind::number, column); }
+constexpr ColumnSpec texts_column(ColumnSpec column) { return column_of_kind(FieldKind::texts, column); }
+constexpr ColumnSpec object_column(ColumnSpec column) { return column_of_kind(FieldKind::object, column); }
+constexpr ColumnSpec json_column(ColumnSpec column) { return column_of_kind(FieldKind::json, column); }
+// The field has the declared type, or else is a text, or it is null.
+constexpr ColumnSpec nullable(ColumnSpec column) {
+  column.type = FieldType{column.type.value_or(FieldType{}).kind, true};
   return column;
 }
 
@@ -128,6 +150,10 @@ struct Operation {
   int timeout_s = 0;             // 0: no timeout
   ColumnSpecs columns = {};      // for ResultShape::rows
   std::initializer_list<std::string_view> shown = {};  // the columns if a command names none; empty: all
+  // Without columns: returns the objects of its routes, computed from made-up inputs by the code that computes real
+  // ones. The references take the names and types of the fields from them. A field that may be null is null in one of
+  // them.
+  JsonList (*examples)() = nullptr;
   Adds adds = Adds::nothing;
   Handler run;
   RequiredTag required_tag = RequiredTag::administrator;

@@ -6,6 +6,7 @@
 #include <array>
 #include <iterator>
 #include <map>
+#include <optional>
 #include <ranges>
 #include <utility>
 #include <vector>
@@ -29,8 +30,9 @@ namespace {
 
 // Null if the queue's node is down.
 template <auto Member>
-JsonValue count(const QueueListing& listing) {
-  return listing.stats == nullptr ? JsonValue() : JsonValue(listing.stats->*Member);
+std::optional<std::uint64_t> count(const QueueListing& listing) {
+  if (listing.stats == nullptr) return {};
+  return listing.stats->*Member;
 }
 
 template <std::uint64_t (*Get)(const broker::QueueDepth&)>
@@ -44,7 +46,7 @@ JsonValue depth(const QueueListing& listing) {
 }
 
 // Null while the first message is paged out, too.
-JsonValue head_timestamp(const QueueListing& listing) {
+std::optional<std::uint64_t> head_timestamp(const QueueListing& listing) {
   const broker::Message* const message = listing.queue == nullptr ? nullptr : listing.queue->describe().next_message;
   amqp::PropertiesView properties;
   if (message == nullptr || !amqp::scan_properties(message->properties(), properties) ||
@@ -53,33 +55,34 @@ JsonValue head_timestamp(const QueueListing& listing) {
   return properties.timestamp;
 }
 
-JsonValue oldest_age(const QueueListing& listing) {
-  return listing.stats == nullptr ? JsonValue() : JsonValue(listing.backlog.oldest_age_s);
+std::optional<std::int64_t> oldest_age(const QueueListing& listing) {
+  if (listing.stats == nullptr) return {};
+  return listing.backlog.oldest_age_s;
 }
 
 template <std::optional<std::int64_t> Backlog::*kMember>
-JsonValue forecast(const QueueListing& listing) {
-  const std::optional<std::int64_t>& seconds = listing.backlog.*kMember;
-  return seconds ? JsonValue(*seconds) : JsonValue();
+std::optional<std::int64_t> forecast(const QueueListing& listing) {
+  return listing.backlog.*kMember;
 }
 
 // A row with this value needs CellSource::breakdown, and so do rows with the next four.
 template <std::uint64_t broker::MessageBreakdown::*member>
-JsonValue breakdown(const QueueListing& listing) {
-  return listing.queue == nullptr ? JsonValue() : JsonValue(listing.breakdown.*member);
+std::optional<std::uint64_t> breakdown(const QueueListing& listing) {
+  if (listing.queue == nullptr) return {};
+  return listing.breakdown.*member;
 }
 
-JsonValue message_bytes(const QueueListing& listing) {
+std::optional<std::uint64_t> message_bytes(const QueueListing& listing) {
   if (listing.queue == nullptr || listing.stats == nullptr) return {};
   return listing.stats->ready_body_bytes + listing.breakdown.unacked_body_bytes;
 }
 
-JsonValue messages_in_memory(const QueueListing& listing) {
+std::optional<std::uint64_t> messages_in_memory(const QueueListing& listing) {
   if (listing.queue == nullptr) return {};
   return listing.breakdown.ready_in_memory + listing.breakdown.unacked_in_memory;
 }
 
-JsonValue messages_paged_out(const QueueListing& listing) {
+std::optional<std::uint64_t> messages_paged_out(const QueueListing& listing) {
   if (listing.queue == nullptr || listing.stats == nullptr) return {};
   const std::uint64_t all = listing.stats->ready + listing.stats->unacked - listing.stats->unconfirmed_dead;
   return all - std::min(all, listing.breakdown.ready_in_memory + listing.breakdown.unacked_in_memory);
@@ -87,17 +90,18 @@ JsonValue messages_paged_out(const QueueListing& listing) {
 
 // An estimate from the average size, because counting these bytes would cost time for every message. It is exact if
 // all messages or none count.
-template <JsonValue (*kMessages)(const QueueListing&)>
-JsonValue bytes_of_messages(const QueueListing& listing) {
+template <std::optional<std::uint64_t> (*kMessages)(const QueueListing&)>
+std::optional<std::uint64_t> bytes_of_messages(const QueueListing& listing) {
   if (listing.queue == nullptr || listing.stats == nullptr) return {};
   const std::uint64_t all = listing.stats->ready + listing.stats->unacked - listing.stats->unconfirmed_dead;
-  const double share = all == 0 ? 0 : kMessages(listing).to_number<double>() / static_cast<double>(all);
-  return static_cast<std::uint64_t>(share * message_bytes(listing).to_number<double>());
+  const double share = all == 0 ? 0 : static_cast<double>(*kMessages(listing)) / static_cast<double>(all);
+  return static_cast<std::uint64_t>(share * static_cast<double>(*message_bytes(listing)));
 }
 
 // RabbitMQ shows the share of time in which the queue can deliver at once. This is its value at this moment.
-JsonValue consumer_capacity(const QueueListing& listing) {
-  return listing.queue == nullptr ? JsonValue() : JsonValue(listing.queue->describe().can_deliver ? 1.0 : 0.0);
+std::optional<double> consumer_capacity(const QueueListing& listing) {
+  if (listing.queue == nullptr) return {};
+  return listing.queue->describe().can_deliver ? 1.0 : 0.0;
 }
 
 JsonValue active_consumer(const QueueListing& listing) {
@@ -107,12 +111,12 @@ JsonValue active_consumer(const QueueListing& listing) {
 }
 
 template <broker::MessageCounter counter>
-JsonValue counter_of(const QueueListing& listing) {
+std::optional<std::uint64_t> counter_of(const QueueListing& listing) {
   if (listing.stats == nullptr) return {};
   return listing.traffic == nullptr ? 0 : listing.traffic->counts.now.*counter;
 }
 
-JsonValue message_stats(const QueueListing& listing) {
+JsonMap message_stats(const QueueListing& listing) {
   using Counts = std::vector<broker::MessageCounts>;
   return queue_counts(listing.traffic == nullptr ? Counts(1)
                                                  : values_at(&listing.traffic->counts, listing.samples.msg_rates));
@@ -146,17 +150,17 @@ JsonValue in_sync_mirrors(const QueueListing& listing) {
 
 // Null if the queue is not mirrored.
 template <std::vector<NodeId> broker::QueueDefinition::*nodes>
-JsonValue node_names(const QueueListing& listing) {
+std::optional<TextList> node_names(const QueueListing& listing) {
   if (!is_mirrored_classic(listing)) return {};
-  JsonList names;
+  TextList names;
   for (const NodeId node : listing.definition.*nodes) names.emplace_back(node_name(listing.catalog, node));
   return names;
 }
 
 // Null if the queue has no retained copies.
-JsonValue retained_nodes(const QueueListing& listing) {
+std::optional<TextList> retained_nodes(const QueueListing& listing) {
   if (listing.definition.retained->empty()) return {};
-  JsonList names;
+  TextList names;
   listing.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (listing.definition.retained->has(node.id)) names.emplace_back(node.name);
   });
@@ -177,21 +181,22 @@ std::size_t copies_by_policy(const QueueListing& listing) {
 }
 
 // Null if the queue is not replicated.
-JsonValue copies_wanted(const QueueListing& listing) {
+std::optional<std::uint64_t> copies_wanted(const QueueListing& listing) {
   const broker::QueueDefinition& queue = listing.definition;
   if (queue.has_members()) return planned_members(queue) + queue.group->vacant_seats;
-  return is_mirrored_classic(listing) ? JsonValue(copies_by_policy(listing)) : JsonValue();
+  if (!is_mirrored_classic(listing)) return {};
+  return copies_by_policy(listing);
 }
 
 // Wanted copies that do not exist, are not in sync, or are on a node that is down. Null if the queue is not replicated,
 // unless its only copy is missing.
-JsonValue copies_missing(const QueueListing& listing) {
+std::optional<std::int64_t> copies_missing(const QueueListing& listing) {
   const broker::QueueDefinition& queue = listing.definition;
   const auto is_online = [&](NodeId node) { return listing.catalog.node_reachable(node); };
-  const JsonValue wanted = copies_wanted(listing);
-  if (wanted.is_null()) return is_online(queue.owner) ? JsonValue() : JsonValue(1);
+  const std::optional<std::uint64_t> wanted = copies_wanted(listing);
+  if (!wanted) return is_online(queue.owner) ? std::nullopt : std::optional<std::int64_t>(1);
   const std::int64_t present = std::ranges::count_if(queue.in_sync, is_online) + (is_online(queue.owner) ? 1 : 0);
-  return std::max<std::int64_t>(wanted.to_number<std::int64_t>() - present, 0);
+  return std::max<std::int64_t>(static_cast<std::int64_t>(*wanted) - present, 0);
 }
 
 // The connection of an exclusive queue, with the same opaque pid as in list_connections.
@@ -201,7 +206,7 @@ JsonValue owner_pid(const QueueListing& listing) {
   return JsonValue(session_pid(node_name(listing.catalog, owner.node), owner.id));
 }
 
-JsonValue state(const QueueListing& listing) {
+std::string state(const QueueListing& listing) {
   if (is_in_minority(listing)) return "minority";
   if (listing.stats == nullptr) return listing.unreachable ? "unreachable" : "down";
   if (!broker::is_supported(listing.definition.type)) return "unavailable";
@@ -211,8 +216,8 @@ JsonValue state(const QueueListing& listing) {
   if (listing.phase == broker::QueuePhase::deleting) return "deleting";
   if (listing.phase == broker::QueuePhase::transferring) return "transferring";
   return listing.synced_messages && !listing.definition.has_members()
-             ? JsonValue(fmt::format("{{syncing, {}}}", *listing.synced_messages))
-             : JsonValue("running");
+             ? fmt::format("{{syncing, {}}}", *listing.synced_messages)
+             : "running";
 }
 
 // As in RabbitMQ, only the command has the tuple with the number of messages.
@@ -225,23 +230,25 @@ broker::PolicyList::EffectivePolicyPtr effective_policy(const QueueListing& list
 }
 
 // Null if the queue is not partitioned.
-JsonValue partitions(const QueueListing& listing) {
+std::optional<std::uint64_t> partitions(const QueueListing& listing) {
   const broker::QueueDefinition* first = listing.catalog.queue(listing.definition.partitioning->first);
-  return first == nullptr ? JsonValue() : JsonValue(first->partitioning->count);
+  if (first == nullptr) return {};
+  return first->partitioning->count;
 }
 
 // Only quorum queues have it.
-JsonValue unconfirmed_dead(const QueueListing& listing) {
+std::optional<std::uint64_t> unconfirmed_dead(const QueueListing& listing) {
   if (listing.definition.type != broker::QueueType::quorum) return {};
   return count<&broker::QueueStats::unconfirmed_dead>(listing);
 }
 
 // The limit that argument and policies give; null: there is none.
-JsonValue delivery_limit(const QueueListing& listing) {
+std::optional<std::int64_t> delivery_limit(const QueueListing& listing) {
   if (listing.definition.type != broker::QueueType::quorum) return {};
   const auto policy = effective_policy(listing);
   const auto quorum = broker::settings_of(listing.definition, policy ? &policy->settings : nullptr).quorum;
-  return quorum && quorum->delivery_limit >= 0 ? JsonValue(quorum->delivery_limit) : JsonValue();
+  if (!quorum || quorum->delivery_limit < 0) return {};
+  return quorum->delivery_limit;
 }
 
 // The field is left out if the cell is an empty text.
@@ -282,21 +289,21 @@ constexpr QueueColumn kQueueColumns[] = {
     {.spec = "exclusive",
      .value = [](const QueueListing& listing) { return listing.definition.exclusive(); },
      .source = CellSource::catalog},
-    {.spec = "messages_ready",
+    {.spec = nullable(integer_column("messages_ready")),
      .value = depth<ready_of>,
      .merge = PartitionMerge::sum,
      .metric = {.family = "queue_coarse_metrics",
                 .name = "queue_messages_ready",
                 .help = "Messages that are ready for delivery",
                 .rank = 1}},
-    {.spec = "messages_unacknowledged",
+    {.spec = nullable(integer_column("messages_unacknowledged")),
      .value = depth<unacked_of>,
      .merge = PartitionMerge::sum,
      .metric = {.family = "queue_coarse_metrics",
                 .name = "queue_messages_unacked",
                 .help = "Messages that were delivered and not acknowledged yet",
                 .rank = 2}},
-    {.spec = "messages",
+    {.spec = nullable(integer_column("messages")),
      .value = depth<messages_of>,
      .merge = PartitionMerge::sum,
      .metric = {.family = "queue_coarse_metrics",
@@ -370,7 +377,7 @@ constexpr QueueColumn kQueueColumns[] = {
                 .rank = 5}},
     {.spec = {"state", "state", state_word}, .value = state, .merge = PartitionMerge::state},
     {.spec = "type",
-     .value = [](const QueueListing& listing) { return JsonValue(broker::queue_type_name(listing.definition.type)); },
+     .value = [](const QueueListing& listing) { return broker::queue_type_name(listing.definition.type); },
      .source = CellSource::catalog},
     {.spec = api_only(unless_null("idle_since")),
      .value = [](const QueueListing& listing) { return idle_since(listing.use); },
@@ -380,7 +387,7 @@ constexpr QueueColumn kQueueColumns[] = {
      .value = [](const QueueListing&) { return garbage_collection_cell(); },
      .is_detail = true},
     {.spec = api_only("recoverable_slaves"),
-     .value = [](const QueueListing&) { return JsonValue(); },
+     .value = [](const QueueListing&) { return std::optional<TextList>(); },
      .is_detail = true},
     {.spec = api_only("storage_version"), .value = [](const QueueListing&) { return 1; }},
     {.spec = "messages_paged_out",
@@ -400,8 +407,8 @@ constexpr QueueColumn kQueueColumns[] = {
      .source = CellSource::breakdown,
      .merge = PartitionMerge::sum},
     {.spec = unless_empty("leader"), .value = leader_cell, .source = CellSource::catalog},
-    {.spec = unless_empty("members"), .value = members_cell, .source = CellSource::catalog},
-    {.spec = unless_empty("online"), .value = online_cell, .source = CellSource::catalog},
+    {.spec = texts_column(unless_empty("members")), .value = members_cell, .source = CellSource::catalog},
+    {.spec = texts_column(unless_empty("online")), .value = online_cell, .source = CellSource::catalog},
     {.spec = unless_null("messages_dlx"), .value = unconfirmed_dead, .merge = PartitionMerge::sum},
     {.spec = unless_null("delivery_limit"), .value = delivery_limit},
     {.spec = unless_null("first_offset"), .value = first_offset_cell},

@@ -8,6 +8,7 @@
 
 #include "manage/http/access.hpp"
 #include "manage/http/lists/page.hpp"
+#include "manage/protocol/subjects.hpp"
 #include "manage/reference/openapi_parts.hpp"
 
 namespace warren::manage {
@@ -19,20 +20,10 @@ constexpr std::string_view kOpenApiIntroduction =
     "Generated from the operations in manage/ by describe-operations. Do not edit.\n\n"
     "The user needs the tag in `x-required-tag`. `administrator` includes all tags; `monitoring` and `policymaker` "
     "include `management`. Names in a path are percent-encoded: the virtual host `/` is `%2F`.\n\n"
-    "The schemas of responses name fields without their types. An object may lack some of them, and have others. "
+    "An object in a response may lack fields, for example because of the parameter `columns`, and may have others. "
     "The header `x-unanswered-nodes` names the nodes whose rows are missing from a response.";
 
 // ---- paths ----
-
-std::vector<std::string_view> path_segments(std::string_view path) {
-  std::vector<std::string_view> segments;
-  while (!path.empty()) {
-    path.remove_prefix(1);
-    segments.push_back(path.substr(0, path.find('/')));
-    path.remove_prefix(segments.back().size());
-  }
-  return segments;
-}
 
 // "/api/users/{}"
 std::string path_without_names(std::string_view path) {
@@ -42,34 +33,33 @@ std::string path_without_names(std::string_view path) {
   return text;
 }
 
-JsonList path_parameters(std::string_view path) {
-  JsonList parameters;
-  for (const std::string_view segment : path_segments(path))
-    if (segment.starts_with('{'))
-      parameters.push_back(JsonMap{{"name", segment.substr(1, segment.size() - 2)},
-                                   {"in", "path"},
-                                   {"required", true},
-                                   {"schema", JsonMap{{"type", "string"}}}});
-  return parameters;
+bool is_in_subject(const Route& route, const HelpSubject& subject) {
+  return std::ranges::count(subject.operations(), route.operation->name) != 0;
 }
 
-// The name of the operation for the first route of its row, and "name_2" for the second one.
-std::string operation_id(const Route& route) {
-  const auto& all = route.operation->routes;
-  const auto own = std::ranges::find_if(
-      all, [&route](const Route& other) { return other.method == route.method && other.path == route.path; });
-  if (own == all.begin()) return std::string(route.operation->name);
-  return fmt::format("{}_{}", route.operation->name, own - all.begin() + 1);
+JsonList route_tags(const Route& route) {
+  JsonList tags;
+  for (const HelpSubject& subject : help_subjects())
+    if (is_in_subject(route, subject)) tags.emplace_back(subject.name);
+  return tags;
 }
 
-JsonMap described_route(const Route& route) {
+JsonList described_tags() {
+  JsonList tags;
+  for (const HelpSubject& subject : help_subjects())
+    if (std::ranges::any_of(routes(), [&subject](const Route& route) { return is_in_subject(route, subject); }))
+      tags.push_back(JsonMap{{"name", subject.name}, {"description", subject.title}});
+  return tags;
+}
+
+JsonMap described_route(const Route& route, std::string_view shown_path) {
   const std::string_view tag = tag_name(required_tag(route));
   JsonMap described{{"operationId", operation_id(route)},
                     {"summary", route.operation->meaning},
                     {"description", fmt::format("Needs the tag `{}`.", tag)},
-                    {"tags", JsonList(1, JsonValue(path_segments(route.path).at(1)))},
+                    {"tags", route_tags(route)},
                     {"x-required-tag", tag}};
-  if (JsonList parameters = openapi_parameters(route); !parameters.empty())
+  if (JsonList parameters = openapi_parameters(route, shown_path); !parameters.empty())
     described["parameters"] = std::move(parameters);
   if (JsonMap body = openapi_request_body(route); !body.empty()) described["requestBody"] = std::move(body);
   described["responses"] = openapi_responses(route);
@@ -81,10 +71,11 @@ JsonMap described_paths() {
   std::map<std::string, std::string_view> first_paths;
   JsonMap paths;
   for (const Route& route : routes()) {
-    const std::string_view path = first_paths.emplace(path_without_names(route.path), route.path).first->second;
+    std::string path(first_paths.emplace(path_without_names(route.path), route.path).first->second);
+    // Some tools cannot fill a parameter such as {connection_details.name}.
+    std::ranges::replace(path, '.', '_');
     JsonMap& item = paths.emplace(path, JsonMap{}).first->value().get_object();
-    if (JsonList parameters = path_parameters(path); !parameters.empty()) item["parameters"] = std::move(parameters);
-    item[lower_case(route.method)] = described_route(route);
+    item[lower_case(route.method)] = described_route(route, path);
   }
   return paths;
 }
@@ -109,6 +100,20 @@ std::string indented_json(const JsonValue& value, const std::string& indent) {
 
 }  // namespace
 
+std::vector<std::string_view> path_segments(std::string_view path) {
+  std::vector<std::string_view> segments;
+  while (!path.empty()) {
+    path.remove_prefix(1);
+    segments.push_back(path.substr(0, path.find('/')));
+    path.remove_prefix(segments.back().size());
+  }
+  return segments;
+}
+
+std::string_view parameter_in(std::string_view segment) {
+  return segment.starts_with('{') ? segment.substr(1, segment.size() - 2) : std::string_view();
+}
+
 JsonMap component_link(std::string_view section, std::string_view name) {
   return {{"$ref", fmt::format("#/components/{}/{}", section, name)}};
 }
@@ -123,6 +128,7 @@ std::string openapi_text() {
                      {"info", info},
                      {"servers", JsonList(1, JsonMap{{"url", "http://localhost:15672"}})},
                      {"security", JsonList(1, JsonMap{{"basic", JsonList{}}})},
+                     {"tags", described_tags()},
                      {"paths", described_paths()},
                      {"components", components}};
   return indented_json(file, "") + '\n';

@@ -1,5 +1,5 @@
 // The description of the HTTP API in the format OpenAPI 3.1. It says only what the rows of the operations and
-// manage/http know, so the fields of a response have names but no types.
+// manage/http know.
 #pragma once
 
 #include <string>

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "manage/core/arguments.hpp"
+#include "manage/http/lists/page.hpp"
 #include "manage/reference/openapi_parts.hpp"
 
 namespace warren::manage {
@@ -13,32 +14,40 @@ namespace {
 // A parameter that manage/http reads itself, so that no row declares it.
 struct SharedParameter {
   std::string_view name;
-  std::string_view type;
+  ValueType type;
   std::string_view meaning;
+  AcceptedValues accepted = {};
   std::string_view place = "query";
 };
 
+constexpr AcceptedValues kSampleSeconds = integers_from(1, UINT32_MAX);
+
 constexpr SharedParameter kSharedParameters[] = {
-    {"columns", "string", "only these fields, separated by commas; a.b is the field b within a"},
-    {"sort", "string", "the field by which the list is sorted"},
-    {"sort_reverse", "boolean", "reverses the order"},
-    {"page", "integer", "the number of a page, from 1; the response is then a page instead of a list"},
-    {"page_size", "integer", "objects on a page, at most 500 (100)"},
-    {"name", "string", "with page: only objects whose name contains this text, in upper or lower case"},
-    {"use_regex", "boolean", "name is a regular expression"},
-    {"disable_stats", "boolean", "leaves out the statistics of queues"},
-    {"enable_queue_totals", "boolean", "with disable_stats: keeps the numbers of messages"},
-    {"download", "string", "the name under which a browser saves the response"},
-    {"lengths_age", "integer", "with lengths_incr: adds samples of queue lengths for this many seconds"},
-    {"lengths_incr", "integer", "seconds between these samples"},
-    {"msg_rates_age", "integer", "with msg_rates_incr: adds samples of message counters for this many seconds"},
-    {"msg_rates_incr", "integer", "seconds between these samples"},
-    {"data_rates_age", "integer", "with data_rates_incr: adds samples of byte counters for this many seconds"},
-    {"data_rates_incr", "integer", "seconds between these samples"},
-    {"node_stats_age", "integer", "with node_stats_incr: adds samples of a node's resources for this many seconds"},
-    {"node_stats_incr", "integer", "seconds between these samples"},
-    {"x-vhost", "string", "only the objects of this virtual host", "header"},
-    {"x-reason", "string", "the reason that is sent to the clients", "header"},
+    {"columns", ValueType::text, "only these fields, separated by commas; a.b is the field b within a"},
+    {"sort", ValueType::text, "the field by which the list is sorted"},
+    {"sort_reverse", ValueType::boolean, "reverses the order"},
+    {"page", ValueType::integer, "the number of a page; the response is then a page instead of a list",
+     integers_from(1, INT32_MAX)},
+    {"page_size", ValueType::integer, "objects on a page (100)", integers_from(1, kPageSizeMax)},
+    {"name", ValueType::text, "with page: only objects whose name contains this text, in upper or lower case"},
+    {"use_regex", ValueType::boolean, "name is a regular expression"},
+    {"disable_stats", ValueType::boolean, "leaves out the statistics of queues"},
+    {"enable_queue_totals", ValueType::boolean, "with disable_stats: keeps the numbers of messages"},
+    {"download", ValueType::text, "the name under which a browser saves the response"},
+    {"lengths_age", ValueType::integer, "with lengths_incr: adds samples of queue lengths for this many seconds",
+     kSampleSeconds},
+    {"lengths_incr", ValueType::integer, "seconds between these samples", kSampleSeconds},
+    {"msg_rates_age", ValueType::integer, "with msg_rates_incr: adds samples of message counters for this many seconds",
+     kSampleSeconds},
+    {"msg_rates_incr", ValueType::integer, "seconds between these samples", kSampleSeconds},
+    {"data_rates_age", ValueType::integer, "with data_rates_incr: adds samples of byte counters for this many seconds",
+     kSampleSeconds},
+    {"data_rates_incr", ValueType::integer, "seconds between these samples", kSampleSeconds},
+    {"node_stats_age", ValueType::integer,
+     "with node_stats_incr: adds samples of a node's resources for this many seconds", kSampleSeconds},
+    {"node_stats_incr", ValueType::integer, "seconds between these samples", kSampleSeconds},
+    {"x-vhost", ValueType::text, "only the objects of this virtual host", {}, "header"},
+    {"x-reason", ValueType::text, "the reason that is sent to the clients", {}, "header"},
 };
 
 // The kinds of counters in the objects of an operation; see manage/http/rates.hpp.
@@ -104,21 +113,49 @@ std::string dashed_name(const Parameter& parameter) {
   return name;
 }
 
-JsonMap type_schema(ValueType type) {
+FieldKind field_kind_of(ValueType type) {
   switch (type) {
-    case ValueType::text: return {{"type", "string"}};
-    case ValueType::boolean: return {{"type", "boolean"}};
-    case ValueType::integer: return {{"type", "integer"}, {"format", "int64"}};
-    case ValueType::list: return {{"type", "array"}, {"items", type_schema(ValueType::text)}};
-    case ValueType::object: return {{"type", "object"}};
+    case ValueType::text: return FieldKind::text;
+    case ValueType::boolean: return FieldKind::boolean;
+    case ValueType::integer: return FieldKind::integer;
+    case ValueType::list: return FieldKind::texts;
+    case ValueType::object: return FieldKind::object;
     case ValueType::json:
     case ValueType::any: break;
   }
-  return {};
+  return FieldKind::json;
+}
+
+JsonMap value_schema(ValueType type, const AcceptedValues& accepted) {
+  JsonMap schema = kind_schema(accepted.kind.value_or(field_kind_of(type)));
+  if (!accepted.words.empty()) schema["enum"] = split_list(accepted.words);
+  if (accepted.least) schema["minimum"] = *accepted.least;
+  if (accepted.most) schema["maximum"] = *accepted.most;
+  return schema;
+}
+
+// A segment that is no argument selects rows by a text.
+JsonMap segment_schema(const Route& route, std::string_view name) {
+  const std::vector<Parameter> all = parameters_of(*route.operation);
+  const auto found = std::ranges::find(all, name, &Parameter::name);
+  return found == all.end() ? kind_schema(FieldKind::text) : value_schema(found->type, found->accepted);
+}
+
+JsonList path_parameters(const Route& route, std::string_view shown_path) {
+  const std::vector<std::string_view> own = path_segments(route.path);
+  const std::vector<std::string_view> shown = path_segments(shown_path);
+  JsonList described;
+  for (std::size_t at = 0; at < own.size(); ++at)
+    if (const std::string_view name = parameter_in(own[at]); !name.empty())
+      described.push_back(JsonMap{{"name", parameter_in(shown[at])},
+                                  {"in", "path"},
+                                  {"required", true},
+                                  {"schema", segment_schema(route, name)}});
+  return described;
 }
 
 JsonMap parameter_schema(const Route& route, const Parameter& parameter) {
-  JsonMap schema = type_schema(parameter.type);
+  JsonMap schema = value_schema(parameter.type, parameter.accepted);
   const auto& options = route.operation->options;
   const QueryParameters defaults = parse_query(route.defaults);
   // The meaning of an option names the default of the command, which is not that of such a route.
@@ -136,8 +173,8 @@ JsonMap body_with_schema(JsonMap schema, bool is_required) {
 
 }  // namespace
 
-JsonList openapi_parameters(const Route& route) {
-  JsonList described;
+JsonList openapi_parameters(const Route& route, std::string_view shown_path) {
+  JsonList described = path_parameters(route, shown_path);
   for (const Parameter& parameter : open_parameters(route))
     if (belongs_in_query(route, parameter))
       described.push_back(
@@ -168,8 +205,10 @@ JsonMap openapi_request_body(const Route& route) {
 JsonMap openapi_shared_parameters() {
   JsonMap shared;
   for (const SharedParameter& one : kSharedParameters)
-    shared[one.name] = JsonMap{
-        {"name", one.name}, {"in", one.place}, {"description", one.meaning}, {"schema", JsonMap{{"type", one.type}}}};
+    shared[one.name] = JsonMap{{"name", one.name},
+                               {"in", one.place},
+                               {"description", one.meaning},
+                               {"schema", value_schema(one.type, one.accepted)}};
   return shared;
 }
 

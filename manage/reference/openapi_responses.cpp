@@ -4,9 +4,12 @@
 #include <set>
 #include <vector>
 
+#include "manage/http/access.hpp"
 #include "manage/http/lists/binding_list.hpp"
 #include "manage/http/lists/queue_list.hpp"
+#include "manage/http/rates.hpp"
 #include "manage/http/responses.hpp"
+#include "manage/protocol/names.hpp"
 #include "manage/reference/openapi_parts.hpp"
 
 namespace warren::manage {
@@ -41,56 +44,40 @@ std::vector<JsonValue> example_results(const Operation& operation) {
   return {JsonValue(JsonMap{{"dry_run", false}}), JsonValue(JsonMap{{"dry_run", true}})};
 }
 
-std::set<unsigned> success_codes(const Route& route) {
-  if (route.method == "GET") return {200};
-  std::set<unsigned> codes;
-  for (const JsonValue& result : example_results(*route.operation))
-    for (const bool existed : {false, true})
-      codes.insert(respond({.route = &route, .existed = existed}, AdminResult(result)).status);
-  return codes;
-}
-
-JsonMap typed(std::string_view type) { return {{"type", type}}; }
-
-// "a.b" is the property b of the property a.
-void add_property(JsonMap& schema, std::string_view path) {
-  const auto inner_map = [](JsonValue& value) -> JsonMap& {
-    return value.is_object() ? value.get_object() : value.emplace_object();
-  };
-  const std::size_t dot = path.find('.');
-  JsonMap& property = inner_map(inner_map(schema["properties"])[path.substr(0, dot)]);
-  if (dot != std::string_view::npos) add_property(property, path.substr(dot + 1));
-}
-
-JsonMap columns_schema(const Route& route) {
-  const BodyForm form = body_form(route);
-  JsonMap schema = typed("object");
-  for (const ColumnSpec& column : route.operation->columns)
-    if (!column.field.empty())
-      add_property(schema, form == BodyForm::rows || form == BodyForm::row ? column.name : column.field);
-  return schema;
-}
-
-JsonMap page_schema(const JsonMap& list) {
-  JsonMap properties{{"items", list}};
-  return {{"allOf", JsonList{component_link("schemas", "Page"), JsonMap{{"properties", std::move(properties)}}}}};
+// The body of a route whose function does not show its form.
+JsonMap other_result_schema(const Route& route) {
+  const Operation& operation = *route.operation;
+  if (has_schema(operation)) return component_link("schemas", schema_name(route));
+  if (operation.shape == ResultShape::job) return component_link("schemas", "MessageJob");
+  const bool is_object = operation.shape != ResultShape::nothing || route.respond == respond_with_details;
+  return kind_schema(is_object ? FieldKind::object : FieldKind::json);
 }
 
 JsonMap result_schema(const Route& route) {
-  const Operation& operation = *route.operation;
-  JsonMap object = std::empty(operation.columns) ? typed("object") : component_link("schemas", operation.name);
-  JsonMap list{{"type", "array"}, {"items", object}};
+  JsonMap object =
+      has_schema(*route.operation) ? component_link("schemas", schema_name(route)) : kind_schema(FieldKind::object);
   switch (body_form(route)) {
-    case BodyForm::paged_list: return {{"oneOf", JsonList{list, page_schema(list)}}};
+    case BodyForm::paged_list:
+      return {{"oneOf", JsonList{list_schema(object), component_link("schemas", schema_name(route) + "Page")}}};
     case BodyForm::list:
-    case BodyForm::rows: return list;
+    case BodyForm::rows: return list_schema(object);
     case BodyForm::object:
     case BodyForm::whole_object:
     case BodyForm::row: return object;
     case BodyForm::health: return component_link("schemas", "Health");
     case BodyForm::unknown: break;
   }
-  return operation.shape == ResultShape::job ? component_link("schemas", "list_message_jobs") : JsonMap{};
+  return other_result_schema(route);
+}
+
+// Whether a setting of the node can forbid the route, for some values in its path.
+bool can_be_locked(const Route& route) {
+  AdminRules rules;
+  rules.locks_operator_policies = true;
+  rules.locks_members = true;
+  ApiRequest request{.route = &route};
+  if (route.path.find("{component}") != std::string_view::npos) request.path["component"] = names::kOperatorPolicy;
+  return check_restrictions(request, rules).has_value();
 }
 
 JsonMap response_with_body(std::string_view meaning, JsonMap schema) {
@@ -113,17 +100,31 @@ BodyForm body_form(const Route& route) {
   return route.operation->shape == ResultShape::rows ? BodyForm::rows : BodyForm::unknown;
 }
 
+std::set<unsigned> success_codes(const Route& route) {
+  if (route.method == "GET") return {200};
+  std::set<unsigned> codes;
+  for (const JsonValue& result : example_results(*route.operation))
+    for (const bool existed : {false, true})
+      codes.insert(respond({.route = &route, .existed = existed}, AdminResult(result)).status);
+  return codes;
+}
+
 JsonMap openapi_responses(const Route& route) {
   JsonMap responses;
   for (const unsigned code : success_codes(route)) responses[std::to_string(code)] = success_response(route, code);
-  if (route.respond != respond_operation) responses["400"] = component_link("responses", "BadRequest");
   responses["401"] = component_link("responses", "NotAuthorised");
+  responses["429"] = component_link("responses", "TooManyLogins");
   if (route.respond == respond_operation) {
-    responses["default"] = response_with_body("The command has failed", typed("object"));
+    for (const char* code : {"400", "404", "409", "503", "default"})
+      responses[code] = response_with_body("The command has failed", kind_schema(FieldKind::object));
     return responses;
   }
-  const bool is_check = body_form(route) == BodyForm::health;
+  responses["400"] = component_link("responses", "BadRequest");
   if (route.path.find('{') != std::string_view::npos) responses["404"] = component_link("responses", "NotFound");
+  if (can_be_locked(route)) responses["405"] = component_link("responses", "Locked");
+  if (std::ranges::count(route.operation->options, "expected_md5", &Option::name) != 0)
+    responses["409"] = component_link("responses", "Conflict");
+  const bool is_check = body_form(route) == BodyForm::health;
   responses["503"] = component_link("responses", is_check ? "CheckFailed" : "Unavailable");
   responses["default"] = component_link("responses", "OtherError");
   return responses;
@@ -134,27 +135,12 @@ JsonMap openapi_shared_responses() {
   return {{"BadRequest", response_with_body("An argument is missing or invalid, or the request is refused", error)},
           {"NotAuthorised", response_with_body("The login has failed, or the user lacks a tag or a permission", error)},
           {"NotFound", response_with_body("An object that the path names does not exist", error)},
+          {"Locked", response_with_body("The settings of the node forbid this change over HTTP", error)},
+          {"Conflict", response_with_body("The value has changed since the client has read it", error)},
+          {"TooManyLogins", response_with_body("Too many logins from this address have failed", error)},
           {"Unavailable", response_with_body("The request may succeed later, or on another node", error)},
           {"CheckFailed", response_with_body("The check has failed", component_link("schemas", "Health"))},
-          {"OtherError", response_with_body("Another error", error)}};
-}
-
-JsonMap openapi_schemas() {
-  const auto object_of = [](JsonMap properties, std::string_view required) {
-    return JsonMap{
-        {"type", "object"}, {"properties", std::move(properties)}, {"required", JsonList(1, JsonValue(required))}};
-  };
-  JsonMap numbers;
-  for (const char* name : {"page", "page_count", "page_size", "item_count", "filtered_count", "total_count"})
-    numbers[name] = typed("integer");
-  const JsonMap status{{"enum", JsonList{"ok", "failed"}}};
-  JsonMap schemas{{"Error", object_of({{"error", typed("string")}, {"reason", typed("string")}}, "reason")},
-                  {"Health", object_of({{"status", status}, {"reason", typed("string")}}, "status")},
-                  {"Page", object_of(std::move(numbers), "page")}};
-  for (const Route& route : routes())
-    if (!std::empty(route.operation->columns) && success_codes(route).contains(200))
-      schemas[route.operation->name] = columns_schema(route);
-  return schemas;
+          {"OtherError", response_with_body("Another error, such as a request that is too long or too slow", error)}};
 }
 
 }  // namespace warren::manage

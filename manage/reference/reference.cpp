@@ -7,7 +7,9 @@
 #include "manage/core/arguments.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/access.hpp"
+#include "manage/http/lists/page.hpp"
 #include "manage/http/routes.hpp"
+#include "manage/protocol/subjects.hpp"
 #include "manage/reference/openapi.hpp"
 
 namespace warren::manage {
@@ -44,7 +46,8 @@ Requests use Basic authentication, by default on port 15672. Names in a path are
 - The header `x-unanswered-nodes` names the nodes whose rows are missing from a response.
 - An error has a status of 400 or above, and the body `{"error": ..., "reason": ...}`.
 - Requests and answers are those of RabbitMQ 3.13, except for the [listed differences](differences.md).
-- [openapi.json](openapi.json) describes the same routes in the format OpenAPI 3.1, for tools that generate clients.
+- [openapi.json](openapi.json) describes the same routes with the types of their fields, in the format OpenAPI 3.1, for tools that
+  generate clients.
 )";
 
 // ---- Markdown ----
@@ -56,9 +59,11 @@ std::string code_list(const std::vector<std::string_view>& names) {
 
 std::string route_text(const Route& route) { return fmt::format("`{} {}`", route.method, route.path); }
 
+// Empty: the operation is no command.
 std::string command_section(const Operation& operation) {
+  if (!operation.is_command) return {};
   std::string text =
-      fmt::format("\n## {}\n\n{}.\n\n    warrenctl {}\n", operation.name, operation.meaning, command_usage(operation));
+      fmt::format("\n### {}\n\n{}.\n\n    warrenctl {}\n", operation.name, operation.meaning, command_usage(operation));
   std::string items;
   for (const Option& option : operation.options)
     items += fmt::format("- `{}`: {}\n", option_usage(option), option.meaning);
@@ -104,8 +109,10 @@ std::string parameter_item(const Operation& operation, const Parameter& paramete
                      option == operation.options.end() ? "" : fmt::format(": {}", option->meaning));
 }
 
+// Empty: the operation has no route.
 std::string api_section(const Operation& operation) {
-  std::string text = fmt::format("\n## {}\n\n{}.", operation.name, operation.meaning);
+  if (std::empty(operation.routes)) return {};
+  std::string text = fmt::format("\n### {}\n\n{}.", operation.name, operation.meaning);
   if (operation.is_command) text += fmt::format(" Command: [{0}](commands.md#{0}).", operation.name);
   text += "\n\n| route | tag |\n| --- | --- |\n";
   for (const Route& route : routes())
@@ -119,6 +126,29 @@ std::string api_section(const Operation& operation) {
   for (const ColumnSpec& column : operation.columns)
     if (!column.field.empty()) fields.push_back(column.field);
   return fields.empty() ? text : text + fmt::format("\nFields: {}\n", code_list(fields));
+}
+
+// The anchor that MkDocs and GitHub give to a heading.
+std::string anchor_of(std::string_view heading) {
+  std::string anchor = lower_case(heading);
+  std::erase(anchor, ',');
+  std::ranges::replace(anchor, ' ', '-');
+  return anchor;
+}
+
+// A list of the subjects, and then the sections of each one's operations. A subject without sections is left out.
+std::string sections_by_subject(std::string (*section_of)(const Operation&)) {
+  std::string contents = "\nSubjects:\n\n";
+  std::string text;
+  for (const HelpSubject& subject : help_subjects()) {
+    std::string sections;
+    for (const std::string_view name : subject.operations())
+      if (const Operation* operation = find_operation(name)) sections += section_of(*operation);
+    if (sections.empty()) continue;
+    contents += fmt::format("- [{}](#{})\n", subject.title, anchor_of(subject.title));
+    text += fmt::format("\n## {}\n{}", subject.title, sections);
+  }
+  return contents + text;
 }
 
 // ---- C++ ----
@@ -151,12 +181,9 @@ std::string row_source(const Operation& row) {
 }  // namespace
 
 std::vector<ReferencePage> reference_pages() {
-  std::string commands = fmt::format("{}\n{}", kGenerated, kCommandsIntroduction);
-  std::string api = fmt::format("{}\n{}", kGenerated, kApiIntroduction);
-  for (const Operation& operation : operations()) {
-    if (operation.is_command) commands += command_section(operation);
-    if (!std::empty(operation.routes)) api += api_section(operation);
-  }
+  const std::string commands =
+      fmt::format("{}\n{}{}", kGenerated, kCommandsIntroduction, sections_by_subject(command_section));
+  const std::string api = fmt::format("{}\n{}{}", kGenerated, kApiIntroduction, sections_by_subject(api_section));
   return {{"docs/reference/commands.md", commands},
           {"docs/reference/http-api.md", api},
           {"docs/reference/openapi.json", openapi_text()}};

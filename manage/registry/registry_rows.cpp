@@ -15,8 +15,8 @@ struct InstanceListing {
   bool is_persistent = false;
 };
 
-JsonValue registry_time(registry::WallMillis time_ms) {
-  return JsonValue(fmt::format("{:%FT%T}Z", fmt::gmtime(static_cast<WallSeconds>(time_ms / 1000))));
+std::string registry_time(registry::WallMillis time_ms) {
+  return fmt::format("{:%FT%T}Z", fmt::gmtime(static_cast<WallSeconds>(time_ms / 1000)));
 }
 
 std::string_view edit_name(registry::Edit edit) {

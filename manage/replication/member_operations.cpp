@@ -127,8 +127,10 @@ HttpResponse respond_accepted(const ApiRequest&, const AdminResult& result) {
 }
 
 constexpr Argument kMemberNode{.name = "member", .api_name = "node"};
-constexpr Option kMembership{
-    .name = "membership", .value = "status", .meaning = "promotable or voter; either counts only when it is in sync"};
+constexpr Option kMembership{.name = "membership",
+                             .value = "status",
+                             .meaning = "promotable or voter; either counts only when it is in sync",
+                             .accepted = one_of("promotable, voter")};
 constexpr Option kNoWaitForMembers{.name = "no_wait", .meaning = "do not wait for the end; see list_members"};
 constexpr Option kErrorsOnly{.name = "errors_only", .meaning = "leave out the queues whose result is ok"};
 
@@ -152,7 +154,7 @@ const Operation kMemberOperations[] = {
     {.name = "grow",
      .meaning = "Adds a node to quorum queues and delayed exchanges; strategy: all, or even for those with an even "
                 "number of members",
-     .arguments = {{"member"}, {"strategy"}},
+     .arguments = {{"member"}, {.name = "strategy", .accepted = one_of("all, even")}},
      .options = {kVhostPatternOption, kQueuePatternOption, kMembership, kErrorsOnly},
      .shape = ResultShape::rows,
      .banner = "Growing {strategy} quorum queues on {member}...",
@@ -171,7 +173,7 @@ const Operation kMemberOperations[] = {
     {.name = "convert_queue",
      .meaning = "Changes the type of a durable queue that may be in use, and waits until its members are in sync; "
                 "type: quorum or classic",
-     .arguments = {{"queue"}, {"type"}},
+     .arguments = {{"queue"}, {.name = "type", .accepted = one_of("classic, quorum")}},
      .options = {kNoWaitForMembers},
      .takes_vhost = true,
      .banner = "Converting queue '{queue}' in vhost '{vhost}' to a {type} queue ...",

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/queue/stream/stream_queue.hpp"
+#include "manage/core/columns.hpp"
 #include "manage/replication/member_state.hpp"
 
 namespace warren::manage {
@@ -32,7 +33,7 @@ const broker::StreamLog* stream_log(const QueueListing& listing) {
 }
 
 // -1 before the first message, as in RabbitMQ.
-JsonValue last_before(broker::Offset end) { return static_cast<std::int64_t>(end) - 1; }
+std::int64_t last_before(broker::Offset end) { return static_cast<std::int64_t>(end) - 1; }
 
 }  // namespace
 
@@ -50,14 +51,14 @@ JsonValue member_progress(const QueueListing& listing) {
   JsonMap progress{{"copies", std::move(copies)}, {"committed", committed}, {"readers", listing.stats->consumers}};
   if (const broker::StreamLog* log = stream_log(listing))
     progress.insert({{"offset", last_before(log->end())},
-                     {"committed_offset", committed_offset_cell(listing)},
-                     {"first_offset", first_offset_cell(listing)},
-                     {"segments", segments_cell(listing)}});
+                     {"committed_offset", json_of_cell(committed_offset_cell(listing))},
+                     {"first_offset", json_of_cell(first_offset_cell(listing))},
+                     {"segments", json_of_cell(segments_cell(listing))}});
   return progress;
 }
 
-JsonValue leader_cell(const QueueListing& listing) {
-  return JsonValue(listing.definition.has_members() ? node_name(listing.catalog, listing.definition.owner) : "");
+std::string_view leader_cell(const QueueListing& listing) {
+  return listing.definition.has_members() ? node_name(listing.catalog, listing.definition.owner) : "";
 }
 
 JsonValue members_cell(const QueueListing& listing) {
@@ -70,22 +71,25 @@ JsonValue online_cell(const QueueListing& listing) {
   return sorted_node_names(listing.catalog, broker::online_members(listing.catalog, listing.definition));
 }
 
-JsonValue first_offset_cell(const QueueListing& listing) {
+std::optional<std::uint64_t> first_offset_cell(const QueueListing& listing) {
   const broker::StreamLog* log = stream_log(listing);
-  return log == nullptr ? JsonValue() : JsonValue(log->offsets().first());
+  if (log == nullptr) return {};
+  return log->offsets().first();
 }
 
-JsonValue committed_offset_cell(const QueueListing& listing) {
+std::optional<std::int64_t> committed_offset_cell(const QueueListing& listing) {
   const broker::StreamLog* log = stream_log(listing);
-  return log == nullptr ? JsonValue() : last_before(log->offsets().committed());
+  if (log == nullptr) return {};
+  return last_before(log->offsets().committed());
 }
 
-JsonValue segments_cell(const QueueListing& listing) {
+std::optional<std::uint64_t> segments_cell(const QueueListing& listing) {
   const broker::StreamLog* log = stream_log(listing);
-  return log == nullptr ? JsonValue() : JsonValue(log->chunks()->size() + (log->messages_in_memory() == 0 ? 0 : 1));
+  if (log == nullptr) return {};
+  return log->chunks()->size() + (log->messages_in_memory() == 0 ? 0 : 1);
 }
 
-JsonValue readers_cell(const QueueListing& listing) {
+std::optional<JsonMap> readers_cell(const QueueListing& listing) {
   if (stream_log(listing) == nullptr) return {};
   JsonMap readers;
   for (const NodeId node : broker::members_of(listing.definition))

@@ -1,6 +1,8 @@
 // The cells of queues with members, and the rows of their members.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "manage/queues/queue_rows.hpp"
@@ -12,14 +14,14 @@ inline constexpr std::string_view kMemberProgress = "member_progress";
 JsonValue member_progress(const QueueListing& listing);
 
 // The columns leader, members and online. As in rabbitmqctl, a classic queue has an empty text.
-JsonValue leader_cell(const QueueListing& listing);
+std::string_view leader_cell(const QueueListing& listing);
 JsonValue members_cell(const QueueListing& listing);
 JsonValue online_cell(const QueueListing& listing);
 // Null unless the queue is a stream whose owner has answered. Segments are chunks, and one for the messages in memory.
-JsonValue first_offset_cell(const QueueListing& listing);
-JsonValue committed_offset_cell(const QueueListing& listing);
-JsonValue segments_cell(const QueueListing& listing);
-JsonValue readers_cell(const QueueListing& listing);
+std::optional<std::uint64_t> first_offset_cell(const QueueListing& listing);
+std::optional<std::int64_t> committed_offset_cell(const QueueListing& listing);
+std::optional<std::uint64_t> segments_cell(const QueueListing& listing);
+std::optional<JsonMap> readers_cell(const QueueListing& listing);
 // Whether the state is "minority": some members are online, but they may not serve.
 bool is_in_minority(const QueueListing& listing);
 

@@ -114,6 +114,9 @@ RequestStep reclaim_quorum_memory(const JsonMap& arguments, const AdminContext& 
   return NodeCommandStep{ProcessCommand(ReleaseMemory{})};
 }
 
+// The cell is an empty text while the owner has not reported the number.
+constexpr ColumnSpec reported_column(const char* name) { return column_of_kind(FieldKind::integer_or_text, name); }
+
 const Operation kMemberStatusOperations[] = {
     {.name = "list_members",
      .meaning = "Lists the members of a quorum queue or stream, and the nodes that join or leave",
@@ -122,7 +125,7 @@ const Operation kMemberStatusOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing members of queue '{queue}' in vhost '{vhost}' ...",
-     .columns = {"node", "role", "membership", "state", "partition"},
+     .columns = {"node", "role", "membership", "state", integer_column("partition")},
      .run = list_members,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/queues/{vhost}/{queue}/members"}}},
@@ -133,8 +136,10 @@ const Operation kMemberStatusOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Status of quorum queue {queue} on node {node} ...",
-     .columns = {"Node Name", "Raft State", "Membership", "Last Log Index", "Last Written", "Last Applied",
-                 "Commit Index", "Snapshot Index", "Term", "Machine Version", "partition"},
+     .columns = {"Node Name", "Raft State", "Membership", reported_column("Last Log Index"),
+                 reported_column("Last Written"), reported_column("Last Applied"), reported_column("Commit Index"),
+                 "Snapshot Index", integer_column("Term"), integer_column("Machine Version"),
+                 integer_column("partition")},
      .run = status_of_members<QueueType::quorum, quorum_status_row>,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/queues/quorum/{vhost}/{queue}/status", respond_member_status}}},
@@ -144,7 +149,9 @@ const Operation kMemberStatusOperations[] = {
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Status of stream {queue} on node {node} ...",
-     .columns = {"role", "node", "epoch", "offset", "committed_offset", "first_offset", "readers", "segments"},
+     .columns = {"role", "node", integer_column("epoch"), reported_column("offset"),
+                 reported_column("committed_offset"), reported_column("first_offset"), reported_column("readers"),
+                 reported_column("segments")},
      .run = status_of_members<QueueType::stream, stream_status_row>,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/queues/stream/{vhost}/{queue}/status", respond_member_status}}},

@@ -222,7 +222,7 @@ const Operation kMirrorOperations[] = {
      .run = cancel_sync_queue},
     {.name = "run_queue_action",
      .meaning = "Starts or stops the synchronisation of a queue's mirrors; action: sync or cancel_sync",
-     .arguments = {{"queue"}, {"action"}},
+     .arguments = {{"queue"}, {.name = "action", .accepted = one_of("sync, cancel_sync")}},
      .options = {kPartitionOption},
      .takes_vhost = true,
      .is_command = false,

@@ -37,9 +37,9 @@ constexpr Column<ListedExchange> kExchangeColumns[] = {
      }},
     {"vhost", [](const ListedExchange& listing) { return listing.vhost; }},
     // The route adds these counters from a query to the shards.
-    {api_only("message_stats"), {}},
-    {api_only(unless_null("messages_delayed")), {}},
-    {api_only(unless_null("overdue_ms")), {}},
+    {api_only(object_column("message_stats")), {}},
+    {api_only(unless_null(integer_column("messages_delayed"))), {}},
+    {api_only(unless_null(integer_column("overdue_ms"))), {}},
     // A further field from the name.
     {api_only({"name", "user_who_performed_action", author_of_exchange}), {}},
 };
@@ -62,7 +62,7 @@ constexpr Column<BindingListing> kBindingColumns[] = {
     {"routing_key", [](const BindingListing& listing) { return listing.key; }},
     {"arguments",
      [](const BindingListing& listing) {
-       return listing.arguments == nullptr ? JsonValue(JsonMap{}) : value_of(*listing.arguments);
+       return listing.arguments == nullptr ? JsonMap() : value_of(*listing.arguments);
      }},
     {"vhost", [](const BindingListing& listing) { return listing.vhost; }},
     {"properties_key",

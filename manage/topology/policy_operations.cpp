@@ -147,22 +147,30 @@ RequestStep list_matching_policies(const JsonMap& arguments, const AdminContext&
   return continue_search(std::make_shared<PolicySearch>(PolicySearch{text_in(arguments, "name"), std::move(policies)}));
 }
 
+constexpr Argument kPolicyDefinition{.name = "definition", .type = ValueType::json, .accepted = kOnlyObjects};
+
 const std::initializer_list<Option> kPolicyOptions = {
     {.name = "priority",
      .value = "priority",
      .meaning = "the matching policy with the highest priority applies (0)",
-     .type = ValueType::any},
+     .type = ValueType::any,
+     .accepted = {.kind = FieldKind::integer}},
     {.name = "apply_to",
      .value = "kind",
-     .meaning = "all, queues, exchanges, classic_queues, quorum_queues or streams (all)"}};
+     .meaning = "all, queues, exchanges, classic_queues, quorum_queues or streams (all)",
+     .accepted = one_of("all, queues, exchanges, classic_queues, quorum_queues, streams")}};
 
-const ColumnSpecs kPolicyColumns = {"vhost",   "name", "pattern", "apply-to", {"definition", "definition", parsed_json},
-                                    "priority"};
+const ColumnSpecs kPolicyColumns = {"vhost",
+                                    "name",
+                                    "pattern",
+                                    "apply-to",
+                                    object_column({"definition", "definition", parsed_json}),
+                                    integer_column("priority")};
 
 const Operation kPolicyOperations[] = {
     {.name = "set_policy",
      .meaning = "Sets a policy for queues and exchanges whose names match a pattern; its definition is JSON",
-     .arguments = {{"name"}, {"pattern"}, {"definition", Presence::required, ValueType::json}},
+     .arguments = {{"name"}, {"pattern"}, kPolicyDefinition},
      .options = kPolicyOptions,
      .takes_vhost = true,
      .banner = "Setting policy \"{name}\" for pattern \"{pattern}\" to \"{definition}\" for vhost \"{vhost}\" ...",
@@ -209,7 +217,7 @@ const Operation kPolicyOperations[] = {
      .run = set_stream_retention},
     {.name = "set_operator_policy",
      .meaning = "Sets limits that policies and arguments cannot exceed, for names that match a pattern",
-     .arguments = {{"name"}, {"pattern"}, {"definition", Presence::required, ValueType::json}},
+     .arguments = {{"name"}, {"pattern"}, kPolicyDefinition},
      .options = kPolicyOptions,
      .takes_vhost = true,
      .banner = "Setting operator policy override \"{name}\" for pattern \"{pattern}\" to \"{definition}\" for vhost "

@@ -33,14 +33,14 @@ JsonMap policy_map(const broker::PolicyDefinition& policy) {
           {"priority", policy.priority}};
 }
 
-JsonValue policy_name(const PolicyList::EffectivePolicyPtr& policy, PolicyKind kind) {
+std::optional<std::string> policy_name(const PolicyList::EffectivePolicyPtr& policy, PolicyKind kind) {
   if (policy == nullptr) return {};
   const std::string& name = kind == PolicyKind::user ? policy->user : policy->operators;
-  return name.empty() ? JsonValue() : JsonValue(name);
+  return name.empty() ? std::nullopt : std::optional(name);
 }
 
-JsonValue policy_settings(const PolicyList::EffectivePolicyPtr& policy) {
-  return policy == nullptr ? JsonValue(JsonMap{}) : value_of(policy->settings);
+JsonMap policy_settings(const PolicyList::EffectivePolicyPtr& policy) {
+  return policy == nullptr ? JsonMap() : value_of(policy->settings);
 }
 
 }  // namespace warren::manage

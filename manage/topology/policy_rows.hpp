@@ -1,6 +1,8 @@
 // Rows and columns about policies.
 #pragma once
 
+#include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/text/json.hpp"
@@ -15,8 +17,8 @@ JsonList policy_rows(const broker::Catalog& catalog, std::string_view vhost, bro
 JsonMap policy_map(const broker::PolicyDefinition& policy);
 
 // The name of the effective policy of this kind; null: none.
-JsonValue policy_name(const broker::PolicyList::EffectivePolicyPtr& policy, broker::PolicyKind kind);
+std::optional<std::string> policy_name(const broker::PolicyList::EffectivePolicyPtr& policy, broker::PolicyKind kind);
 // The merged settings of user and operator policy; empty if there is none.
-JsonValue policy_settings(const broker::PolicyList::EffectivePolicyPtr& policy);
+JsonMap policy_settings(const broker::PolicyList::EffectivePolicyPtr& policy);
 
 }  // namespace warren::manage

@@ -1,113 +1,71 @@
 """docs/reference/openapi.json is valid, and a real node behaves as it says."""
 
-import json
 import re
 import subprocess
 import sys
 
-import jsonschema
 import pytest
 
-from tests.support.api import EVERYTHING, Api, quote, single
-from tests.support.paths import CACHE, ROOT
-from tests.support.ports import free_port
+from tests.clients.described_api import FILE, MESSAGE, POLICY, ROUTES, SPEC, call, populated, resolved, succeeds
+from tests.support.api import Api, single
+from tests.support.operated import operated
+from tests.support.paths import CACHE
 from tests.support.requirements import require_file
 
-FILE = ROOT / "docs/reference/openapi.json"
-SPEC = json.loads(FILE.read_text())
-ROUTES = {
-    route["operationId"]: (method.upper(), path, route)
-    for path, item in SPEC["paths"].items()
-    for method, route in item.items()
-    if method != "parameters"
-}
-MESSAGE = {"properties": {}, "routing_key": "x", "payload": "text", "payload_encoding": "string"}
-POLICY = {"pattern": "^none$", "definition": {"max-length": 5}}
-
-# The id of a route, its body, and the names in its path, except those of vhost and node. Most objects have the name "x".
-CREATIONS = [
-    ("put_vhost", {"description": "a test"}),
-    ("put_user", {"password": "x", "tags": ["management"]}),
-    ("put_user", {"password": "y", "tags": ["management"]}),
-    ("set_permissions", EVERYTHING),
-    ("set_topic_permissions", {"exchange": "x", "write": ".*", "read": ".*"}),
-    ("set_vhost_limit", {"value": 100}, "max-queues"),
-    ("set_user_limit", {"value": 100}, "x", "max-channels"),
-    ("set_policy", POLICY | {"apply_to": "queues"}),
-    ("set_operator_policy", POLICY),
-    ("set_global_parameter", {"value": 1}),
-    ("set_cluster_name", {"name": "x"}),
-    ("declare_exchange", {"type": "direct", "durable": True}),
-    ("declare_queue", {"durable": True}),
-    ("declare_queue", {"durable": True}, "other"),
-    ("declare_binding", {"routing_key": "x"}),
-    ("convert_queue", {"type": "quorum"}),
-    ("publish_message", MESSAGE),
-    ("explain_route", {"routing_key": "x"}),
-    ("browse_queue", {"count": 1}),
-    ("get_messages", {"count": 1, "ackmode": "ack_requeue_true", "encoding": "auto"}),
-    ("move_messages", {"destination": "other", "dry_run": True}),
-    ("rebalance", {"dry_run": True}),
-    ("rebalance", {}),
-    ("set_config", {"content": "a"}),
-    ("set_config", {"content": "b"}),
-    ("import_definitions", {"queues": []}),
-    ("enable_feature_flag", {}, "all"),
-    ("change_login", None),
-    ("run_command", {"operation": "list_users"}),
+SCHEMAS = SPEC["components"]["schemas"]
+SAMPLES = "?" + "&".join(f"{kind}_age=10&{kind}_incr=5" for kind in ("lengths", "msg_rates", "data_rates", "node_stats"))
+# The objects whose names are not "x": the id of a route, and the names in its path.
+OTHER_READS = [
+    ("get_queue", "other"),
+    ("get_queue", "own"),
+    ("get_queue", "stream"),
+    ("get_queue", "parts"),
+    ("get_exchange", "later"),
+    ("list_unacked", "other"),
+    ("list_partitions", "parts"),
+    ("list_members", "x"),
+    ("stream_status", "stream"),
+]
+# Valid requests whose arguments have limits or a choice of words: the id, the body, and the names in the path.
+LIMITED = [
+    ("publish_message", MESSAGE | {"payload": "AAAA"}),
+    ("get_messages", {"count": 0, "ackmode": "ack_requeue_true", "encoding": "auto"}),
+    ("browse_queue", {}, "stream"),
+    ("set_policy", POLICY | {"definition": {"max-length-bytes": 1000}}, "limited"),
 ]
 REMOVALS = """purge_queue delete_binding delete_queue delete_exchange clear_config clear_policy clear_operator_policy
 clear_global_parameter close_user_connections clear_topic_permissions clear_permissions delete_user
 delete_vhost reset_statistics cancel_rebalance""".split()
 
 
-def resolved(part):
-    if "$ref" not in part:
-        return part
-    _, _, section, name = part["$ref"].split("/")
-    return SPEC["components"][section][name]
+def fields_without_schema(value, schema, path=""):
+    """Returns the paths of the fields that a schema with properties does not name."""
+    schema = resolved(schema)
+    if "oneOf" in schema:
+        return fields_without_schema(value, schema["oneOf"][0], path)
+    if isinstance(value, list):
+        return {field for one in value for field in fields_without_schema(one, schema.get("items", {}), path)}
+    if not isinstance(value, dict) or not schema.get("properties") or schema is SCHEMAS["Health"]:
+        return set()
+    missing = {path + name for name in value.keys() - schema["properties"].keys()}
+    for name in value.keys() & schema["properties"].keys():
+        missing |= fields_without_schema(value[name], schema["properties"][name], f"{path}{name}.")
+    return missing
 
 
-def check_content(described, value):
-    schema = described["content"]["application/json"]["schema"]
-    jsonschema.Draft202012Validator(schema | {"components": SPEC["components"]}).validate(value)
-
-
-def call(api, route_id, body=None, *names, query=""):
-    """Sends a request that the file allows, and checks that the file describes the response. Returns the response."""
-    method, pattern, route = ROUTES[route_id]
-    usual = {"vhost": "/", "node": api.node.name, "member": api.node.name, "port": "1", "within": "1", "unit": "days"}
-    given = iter(names)
-
-    def value_of(found):
-        return quote(usual[found[1]] if found[1] in usual else next(given, "x"))
-
-    if body is not None:
-        check_content(route["requestBody"], body)
-        schema = route["requestBody"]["content"]["application/json"]["schema"]
-        assert body.keys() <= schema.get("properties", body).keys(), f"the arguments of {route_id}"
-    response = api.send(method, re.sub(r"\{(.*?)\}", value_of, pattern) + query, body)
-    assert str(response.status) in route["responses"], f"the status of {route_id}, with {response.body[:200]}"
-    described = resolved(route["responses"][str(response.status)])
-    assert bool(response.body) == ("content" in described), f"the body of {route_id}"
-    if response.body:
-        check_content(described, response.json)
-    return response
-
-
-def succeeds(api, route_id, *request):
-    response = call(api, route_id, *request)
-    assert response.status < 300, f"{route_id}: {response.body[:200]}"
+def values_at_limits(schema):
+    """Returns the values at the edge of what a schema allows, and those just outside."""
+    inside, outside = list(schema.get("enum", [])), ["other"] if "enum" in schema else []
+    for limit, step in (("minimum", -1), ("maximum", 1)):
+        if limit in schema:
+            inside.append(schema[limit])
+            outside.append(schema[limit] + step)
+    return inside, outside
 
 
 @pytest.fixture
 def api(cluster):
-    """The administrator of a node that has an object of most kinds."""
-    administrator = single(cluster, f"registry.tcp.port = {free_port()}\n")
-    for request in CREATIONS:
-        succeeds(administrator, *request)
-    administrator.node.channel().consume("other")
-    return administrator
+    return populated(cluster)
 
 
 def test_validator_accepts_the_file():
@@ -143,5 +101,40 @@ def test_lists_have_the_described_pages_and_fields(api):
             assert response.json["page_size"] == 7, route_id
         if "sort" in names and (response := call(api, route_id, query="?columns=no_such_field")).status == 200:
             assert not any(response.json), route_id
-    for name in ("list_users", "list_policies", "list_permissions", "list_bindings", "list_configs"):
-        assert call(api, name).json[0].keys() == SPEC["components"]["schemas"][name]["properties"].keys(), name
+
+
+def test_every_field_of_an_object_has_its_described_type(api):
+    reads = [(route_id,) for route_id, (method, _, _) in ROUTES.items() if method == "GET"] + OTHER_READS
+    reads += [(f"get_{kind}", call(api, f"list_{kind}s").json[0]["name"]) for kind in ("connection", "channel", "node")]
+    seen = set()
+    for route_id, *names in reads:
+        response = call(api, route_id, None, *names, query=SAMPLES)
+        assert response.status == 200 or not names, route_id
+        if response.status == 200 and response.json:
+            schema = ROUTES[route_id][2]["responses"]["200"]["content"]["application/json"]["schema"]
+            assert not fields_without_schema(response.json, schema), route_id
+            seen.update(re.findall(r"schemas/(\w+)", str(schema)))
+    assert SCHEMAS.keys() - seen == {"Error", "Rate", "MessageStats", "Message", "PublishMessageResult"}
+
+
+def test_objects_of_a_stopped_node_have_the_described_types(cluster):
+    first, second, _ = operated(cluster)
+    for queue, arguments in (("x", {}), ("parts", {"x-partitions": 3}), ("quorum", {"x-queue-type": "quorum"})):
+        second.declare(queue=queue, durable=True, arguments=arguments)
+    second.stop()
+    api = Api(first)
+    for read in (("list_nodes",), ("list_queues_detailed",), ("list_partitions", "parts"), ("quorum_status", "quorum")):
+        succeeds(api, read[0], None, *read[1:])
+    assert call(api, "get_queue").json["messages"] is None
+
+
+def test_node_accepts_the_described_limits_and_words_and_no_others(api):
+    for route_id, body, *names in LIMITED:
+        arguments = ROUTES[route_id][2]["requestBody"]["content"]["application/json"]["schema"]["properties"]
+        for name in arguments.keys() - {"partition"}:
+            inside, outside = values_at_limits(arguments[name])
+            for value in inside:
+                succeeds(api, route_id, body | {name: value}, *names)
+            for value in outside:
+                response = call(api, route_id, body | {name: value}, *names, is_allowed=False)
+                assert response.status == 400, f"{route_id} with {name} = {value}"

@@ -17,6 +17,11 @@ std::span<const manage::Operation> commands_of(std::string_view program) {
   return kWithPlugins;
 }
 
+std::span<const manage::HelpSubject> subjects_of(std::string_view program) {
+  const std::span<const manage::HelpSubject> all = manage::help_subjects();
+  return program == kPluginTool ? all : all.first(all.size() - 1);
+}
+
 const manage::Operation* find_command(std::string_view program, std::string_view name) {
   const std::span<const manage::Operation> all = commands_of(program);
   const auto found = std::ranges::find(all, name, &manage::Operation::name);

@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "manage/protocol/subjects.hpp"
 #include "tools/ctl/commands.hpp"
 #include "tools/ctl/common_options.hpp"
-#include "tools/ctl/help/subjects.hpp"
 
 namespace warren::ctl {
 namespace {
@@ -24,7 +24,7 @@ std::string option_help(const Option& option) {
 }
 
 // The title, and the names of the commands on few lines.
-std::string subject_overview(const HelpSubject& subject) {
+std::string subject_overview(const manage::HelpSubject& subject) {
   constexpr std::size_t kLineWidth = 100;
   std::string text = fmt::format("{} (help {})\n", subject.title, subject.name);
   std::string line = "  ";
@@ -82,7 +82,7 @@ std::string usage_line(std::string_view program, const Operation& operation) {
 std::string usage(std::string_view program, const Operation& operation) {
   std::string text =
       fmt::format("\nUsage\n\n{}\n\n{}\n\nExample\n\n    {} {}\n\nOptions\n\n", usage_line(program, operation),
-                  operation.meaning, program, example_of(operation.name));
+                  operation.meaning, program, manage::example_of(operation.name));
   if (operation.takes_vhost) text += option_help(kVhostOption);
   for (const Option& option : operation.options) text += option_help(option);
   for (const Option& option : common_options())
@@ -99,7 +99,7 @@ std::string usage(std::string_view program) {
       "{0} help <subject>    the commands of a subject, each with its purpose\n"
       "{0} version           the version of this tool\n\n",
       program);
-  for (const HelpSubject& subject : help_subjects(program)) text += subject_overview(subject);
+  for (const manage::HelpSubject& subject : subjects_of(program)) text += subject_overview(subject);
   text += "\nOptions of all commands\n\n";
   for (const Option& option : common_options())
     if (is_shown_option(option)) text += option_help(option);
@@ -107,8 +107,8 @@ std::string usage(std::string_view program) {
 }
 
 std::string subject_usage(std::string_view program, std::string_view name) {
-  const std::span<const HelpSubject> subjects = help_subjects(program);
-  const auto subject = std::ranges::find(subjects, name, &HelpSubject::name);
+  const std::span<const manage::HelpSubject> subjects = subjects_of(program);
+  const auto subject = std::ranges::find(subjects, name, &manage::HelpSubject::name);
   if (subject == subjects.end()) return {};
   std::string text = fmt::format("\n{}\n\n", subject->title);
   for (const std::string_view command : subject->commands())
@@ -125,7 +125,7 @@ std::string manual_page(std::string_view program, std::string_view version) {
   for (const Operation& operation : commands_of(program)) {
     text += fmt::format(".SS {}\n{}\n.PP\n{}.\n{}", operation.name, roff(usage_line(program, operation)),
                         roff(operation.meaning), roff_options(operation.options));
-    text += fmt::format(".PP\nExample: {} {}\n", program, roff(example_of(operation.name)));
+    text += fmt::format(".PP\nExample: {} {}\n", program, roff(manage::example_of(operation.name)));
     if (!std::empty(operation.columns))
       text += fmt::format(".PP\nColumns: {}.\n", fmt::join(command_columns(operation), ", "));
   }

@@ -11,8 +11,6 @@
 namespace warren::manage {
 namespace {
 
-constexpr int kPageSizeDefault = 100;
-constexpr int kPageSizeMax = 500;
 constexpr std::size_t kPatternBytesMax = 1024;
 
 std::optional<int> integer_from(std::string_view text) {

@@ -15,6 +15,10 @@ namespace warren::manage {
 // Empty if the query has no such parameter.
 std::string parameter(const QueryParameters& query, std::string_view name);
 
+// The objects on a page if the parameter `page_size` is absent, and its highest value.
+inline constexpr int kPageSizeDefault = 100;
+inline constexpr int kPageSizeMax = 500;
+
 // A page by its number, from 1, and its size.
 struct Page {
   std::size_t number = 1;

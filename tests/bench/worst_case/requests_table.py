@@ -119,7 +119,7 @@ class Request:
 
 def sections(page):
     skipped = " ".join(NOT_RUN.values()).split()
-    for section in (REFERENCE / page).read_text().split("\n## ")[1:]:
+    for section in (REFERENCE / page).read_text().split("\n### ")[1:]:
         name, _, text = section.partition("\n")
         if name not in skipped:
             yield name, text

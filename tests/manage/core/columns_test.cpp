@@ -20,7 +20,7 @@ constexpr Column<int> kNumberColumns[] = {
     {{"half", "parts.half"}, [](const int& number) { return number / 2; }},
     {internal_column("twice"), [](const int& number) { return number * 2; }},
     {api_only({"half", "same"}), {}},
-    {api_only("later"), {}},
+    {api_only(nullable(boolean_column("later"))), {}},
 };
 
 }  // namespace
@@ -31,6 +31,22 @@ TEST_CASE("one table gives the cells, the columns of the command and the fields 
   const Operation listing{.name = "list", .meaning = "", .columns = column_specs<kNumberColumns>(), .run = kRunByTool};
   CHECK(command_columns(listing) == std::vector<std::string_view>{"half"});
   CHECK(to_json(api_object(listing.columns, row)) == R"({"parts":{"half":3},"same":3,"later":null})");
+}
+
+TEST_CASE("a field has the type that its function returns, unless its row declares another one") {
+  const std::vector<ColumnSpec> columns = column_specs<kNumberColumns>();
+  CHECK(columns[0].type == FieldType{FieldKind::integer});
+  CHECK(columns[2].type == FieldType{FieldKind::integer});
+  CHECK(columns[3].type == FieldType{FieldKind::boolean, true});
+}
+
+TEST_CASE("a function that returns an optional has a nullable field") {
+  const CellValue<int> words = [](const int& number) {
+    return number == 0 ? std::nullopt : std::optional(TextList{"a", "b"});
+  };
+  CHECK(words.type() == FieldType{FieldKind::texts, true});
+  CHECK(words(0).is_null());
+  CHECK(to_json(words(1)) == R"(["a","b"])");
 }
 
 TEST_CASE("AMQP arguments are converted to JSON") {

@@ -47,9 +47,9 @@ TEST_CASE("message sizes have a count for each limit and one for larger messages
 }
 
 TEST_CASE("an object is idle when a whole interval has passed without use") {
-  CHECK(idle_since({12, 13}).is_null());
+  CHECK(!idle_since({12, 13}));
   CHECK(idle_since({12, 14}) == "1970-01-01T00:01:05.000+00:00");
-  CHECK(idle_since({0, 0}).is_null());
+  CHECK(!idle_since({0, 0}));
 }
 
 }  // namespace warren::manage

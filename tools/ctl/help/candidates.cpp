@@ -5,9 +5,9 @@
 #include <set>
 #include <utility>
 
+#include "manage/protocol/subjects.hpp"
 #include "tools/ctl/commands.hpp"
 #include "tools/ctl/common_options.hpp"
-#include "tools/ctl/help/subjects.hpp"
 
 namespace warren::ctl {
 namespace {
@@ -68,7 +68,7 @@ class CandidateSearch {
   void add_commands() {
     for (const manage::Operation& operation : commands_of(environment_.program)) found_.emplace(operation.name);
     if (command_.empty()) return found_.insert({"help", "version"});
-    for (const HelpSubject& subject : help_subjects(environment_.program)) found_.emplace(subject.name);
+    for (const manage::HelpSubject& subject : subjects_of(environment_.program)) found_.emplace(subject.name);
   }
 
   void add_options() {

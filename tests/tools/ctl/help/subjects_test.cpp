@@ -1,4 +1,4 @@
-#include "tools/ctl/help/subjects.hpp"
+#include "manage/protocol/subjects.hpp"
 
 #include <doctest/doctest.h>
 
@@ -15,7 +15,7 @@ TEST_CASE("every command has an example in its help, and the example parses") {
   for (const manage::Operation& operation : commands_of(kPluginTool)) {
     const std::string name(operation.name);
     CAPTURE(name);
-    const std::string_view example = example_of(name);
+    const std::string_view example = manage::example_of(name);
     const std::vector<std::string> words = shell_words(example);
     REQUIRE(command_of(words) == operation.name);
     CHECK(read_invocation(kPluginTool, operation, words, [] { return std::optional<std::string>(); }).ok());
@@ -26,7 +26,7 @@ TEST_CASE("every command has an example in its help, and the example parses") {
 TEST_CASE("the subjects have each command once, and none has the name of a command") {
   for (const std::string_view program : {std::string_view("warrenctl"), std::string_view(kPluginTool)}) {
     std::vector<std::string_view> grouped;
-    for (const HelpSubject& subject : help_subjects(program)) {
+    for (const manage::HelpSubject& subject : subjects_of(program)) {
       CHECK(find_command(program, subject.name) == nullptr);
       for (const std::string_view command : subject.commands()) grouped.push_back(command);
     }

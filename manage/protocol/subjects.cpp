@@ -1,13 +1,10 @@
-#include "tools/ctl/help/subjects.hpp"
+#include "manage/protocol/subjects.hpp"
 
 #include <algorithm>
 
-#include "tools/ctl/plugins.hpp"
-
-namespace warren::ctl {
+namespace warren::manage {
 namespace {
 
-// Only rabbitmq-plugins has the last one.
 constexpr HelpSubject kHelpSubjects[] = {
     {"nodes", "Starting and stopping a node", R"(
 status --unit mb
@@ -48,6 +45,13 @@ post_upgrade
 list_feature_flags name state
 enable_feature_flag all
 list_deprecated_features --used
+)",
+     R"(
+get_overview
+list_nodes
+get_cluster_name
+list_extensions
+run_command
 )"},
     {"users", "Users and permissions", R"(
 add_user alice 'a long password'
@@ -72,6 +76,18 @@ list_user_topic_permissions alice
 set_user_limits alice '{"max-connections": 100}'
 clear_user_limits alice max-connections
 list_user_limits --user alice
+)",
+     R"(
+put_user
+delete_users
+list_users_without_permissions
+get_password_hash
+set_user_limit
+whoami
+get_rights
+change_login
+get_login
+change_own_password
 )"},
     {"vhosts", "Virtual hosts", R"(
 add_vhost shop --default-queue-type quorum
@@ -87,6 +103,11 @@ clear_vhost_limits -p shop
 list_vhost_limits --global
 trace_on -p shop
 trace_off -p shop
+)",
+     R"(
+put_vhost
+start_vhost
+set_vhost_limit
 )"},
     {"policies", "Policies and parameters", R"(
 set_policy mirrored '^orders' '{"ha-mode": "all"}' --apply-to queues
@@ -103,6 +124,9 @@ list_parameters -p shop
 set_global_parameter region '"north"'
 clear_global_parameter region
 list_global_parameters
+)",
+     R"(
+get_known_keys
 )"},
     {"queues", "Queues, exchanges and bindings", R"(
 list_queues -p shop name messages consumers
@@ -157,6 +181,9 @@ add_replica events warren@host4
 delete_replica events warren@host1
 restart_stream events
 stream_status events
+)",
+     R"(
+run_queue_action
 )"},
     {"clients", "Clients", R"(
 list_connections name user state
@@ -166,6 +193,13 @@ close_connection '10.0.0.7:41234 -> 10.0.0.1:5672' maintenance
 close_all_connections -p shop maintenance
 close_all_user_connections alice 'new password'
 list_node_auth_attempt_stats
+)",
+     R"(
+get_connection
+get_channel
+close_user_connections
+get_auth_attempts
+list_auth_attempt_sources
 )"},
     {"definitions", "Definitions and backups", R"(
 export_definitions definitions.json
@@ -224,6 +258,10 @@ check_caught_up
 check_if_metadata_store_is_initialized
 check_if_metadata_store_is_initialized_with_data
 check_if_any_deprecated_features_are_used
+)",
+     R"(
+check_in_service
+check_connection_limit
 )"},
     {"diagnostics", "Finding problems", R"(
 doctor
@@ -246,6 +284,10 @@ cipher_suites
 list_ciphers
 tls_versions
 resolve_hostname host2 --address-family ipv4
+)",
+     R"(
+get_node_memory
+reset_statistics
 )"},
     {"tool", "This tool", R"(
 completion bash
@@ -264,9 +306,9 @@ directories
 )"},
 };
 
-std::vector<std::string_view> example_lines(const HelpSubject& subject) {
+std::vector<std::string_view> subject_lines(std::string_view text) {
   std::vector<std::string_view> lines;
-  for (std::string_view rest = subject.examples; !rest.empty();) {
+  for (std::string_view rest = text; !rest.empty();) {
     const std::size_t end = std::min(rest.find('\n'), rest.size());
     if (end > 0) lines.push_back(rest.substr(0, end));
     rest.remove_prefix(std::min(end + 1, rest.size()));
@@ -279,21 +321,24 @@ std::string_view command_in_example(std::string_view example) { return example.s
 }  // namespace
 
 std::vector<std::string_view> HelpSubject::commands() const {
-  std::vector<std::string_view> names = example_lines(*this);
+  std::vector<std::string_view> names = subject_lines(examples);
   for (std::string_view& line : names) line = command_in_example(line);
   return names;
 }
 
-std::span<const HelpSubject> help_subjects(std::string_view program) {
-  const std::span<const HelpSubject> all(kHelpSubjects);
-  return program == kPluginTool ? all : all.first(all.size() - 1);
+std::vector<std::string_view> HelpSubject::operations() const {
+  std::vector<std::string_view> names = commands();
+  for (const std::string_view name : subject_lines(routes_only)) names.push_back(name);
+  return names;
 }
+
+std::span<const HelpSubject> help_subjects() { return kHelpSubjects; }
 
 std::string_view example_of(std::string_view command) {
   for (const HelpSubject& subject : kHelpSubjects)
-    for (const std::string_view example : example_lines(subject))
+    for (const std::string_view example : subject_lines(subject.examples))
       if (command_in_example(example) == command) return example;
   return {};
 }
 
-}  // namespace warren::ctl
+}  // namespace warren::manage
