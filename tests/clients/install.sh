@@ -1,6 +1,7 @@
 #!/bin/bash
 # Installs the missing clients and runtimes. Does nothing if all are installed.
 # Clients without a Debian package are installed into a cache directory outside the tree.
+# With --openapi-tools, it also installs Schemathesis and a generator of clients.
 source "$(dirname "$0")/../../tools/lib.sh"
 cd "$ROOT/tests/clients"
 CACHE=${WARREN_TEST_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/warren-tests}
@@ -50,10 +51,17 @@ if [ ! -e "$CACHE/promtool" ]; then
   cp "$folder/usr/bin/promtool" "$CACHE/promtool"
   rm -rf "$folder"
 fi
-# Debian 12 has no validator for OpenAPI. The folder is complete when it has a copy of the list that it was made from.
-if ! cmp -s openapi_requirements.txt "$CACHE/openapi-validator/requirements.txt"; then
-  rm -rf "$CACHE/openapi-validator"
+
+# install_python_packages LIST FOLDER: the folder is complete when it has a copy of the list that it was made from.
+install_python_packages() {
+  local list=$1 folder=$CACHE/$2
+  ! cmp -s "$list" "$folder/requirements.txt" || return 0
+  rm -rf "$folder"
   PIP_ROOT_USER_ACTION=ignore /usr/bin/python3 -m pip install -q --disable-pip-version-check --no-deps --no-compile \
-    --target "$CACHE/openapi-validator" -r openapi_requirements.txt
-  cp openapi_requirements.txt "$CACHE/openapi-validator/requirements.txt"
-fi
+    --target "$folder" -r "$list"
+  cp "$list" "$folder/requirements.txt"
+}
+
+# Debian 12 has no tools for OpenAPI.
+install_python_packages openapi_requirements.txt openapi-validator
+[ "${1:-}" != --openapi-tools ] || install_python_packages openapi_tools_requirements.txt openapi-tools

@@ -24,6 +24,7 @@ CONFORMANCE_JOBS = 6
 PYTEST = f"env -u CI {sys.executable} -m pytest -p tests.runner.outcomes -q -rN"
 SHOVELS_REFERENCE = "tests/scenarios/shovels/test_reference_rabbitmq.py"  # needs RabbitMQ 3.13 and 4, which only --all installs
 KEYCLOAK = "tests/scenarios/logins/test_keycloak.py"
+OPENAPI_TOOLS = "tests/clients/test_openapi_tools.py"
 MEMORY_LIMIT = "tests/scenarios/bounds/test_memory_limit.py"  # writes about 25 GB
 TENANT_FUZZER = "tests/scenarios/bounds/test_tenant.py -k random"
 KUBERNETES = f"tests/scenarios/kubernetes/run.sh {PYTEST} -p no:cacheprovider tests/scenarios/kubernetes"
@@ -100,7 +101,7 @@ def continuous():
         Step("install-clang", "source tools/lib.sh && ensure_clang", "install"),
         build("build-tools", "release", "warren-perf warren-logdump tests/bench/bench-stages"),
         Step("build-asan", f"tools/build asan fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),
-        live("clients", f"{PYTEST} tests/clients --ignore tests/clients/test_pika.py", clients),
+        live("clients", f"{PYTEST} tests/clients --ignore tests/clients/test_pika.py --ignore {OPENAPI_TOOLS}", clients),
         scenarios("partitions", clients, operators),
         scenarios("registry", "install-registry"),
         scenarios("operators", operators),
@@ -138,6 +139,7 @@ def remaining():
         # Debian has no Helm. It comes from conda-forge, like RabbitMQ, and --ci needs nothing from there.
         Step("install-helm", "tests/scenarios/helm/install.sh", "install"),
         Step("install-keycloak", "tests/scenarios/logins/install.sh --keycloak", "install", ("install-logins",)),
+        Step("install-openapi-tools", "tests/clients/install.sh --openapi-tools", "install", ("install-clients",)),
         Step("install-kubernetes", "tests/scenarios/kubernetes/install.sh", "install"),
         build("build-mutants", "mutants", f"{SIMULATORS} tests/broker-tests tests/cluster-tests tests/shard-tests"),
         Step("build-simulators-asan", f"tools/build asan warren warrenctl {SIMULATORS}", "build", ("build-asan",), 3600),
@@ -158,6 +160,7 @@ def remaining():
         live("tenant-asan", f"WARREN_BUILD=build/asan {PYTEST} {TENANT_FUZZER} --fuzz-seconds 600 --seed {first_fresh_seed()}", "build-simulators-asan"),
         live("keycloak", f"{PYTEST} {KEYCLOAK}", "install-keycloak", "install-web"),
         live("logins-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/logins -k 'service or directory'", "build-tsan", "install-logins", "install-web"),
+        live("openapi-tools", f"{PYTEST} {OPENAPI_TOOLS}", "install-openapi-tools"),
         scenarios("helm", "install-helm"),
         live("differential", f"{PYTEST} tests/differential/test_differences.py", "install-rabbitmq"),
         Step("everyday-events", f"{PYTEST} tests/differential/everyday/test_events.py", "nodes", ("build", "install-rabbitmq"), 3600),
