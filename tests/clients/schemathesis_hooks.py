@@ -7,6 +7,8 @@ import hypothesis
 import schemathesis
 
 EXISTING_SHARE = 0.9
+# Schemathesis also tries names that it has seen. A change of this user would lock it out.
+OWN_USER = "guest"
 QUEUES = ["x", "other", "stream", "parts"]
 EXISTING_NAMES = {
     "vhost": ["%2F"],
@@ -29,6 +31,6 @@ hypothesis.target = lambda observation, **_: observation
 def before_call(_context, case, **_options):
     # Equal inputs must give equal requests, so that Hypothesis can repeat a failure.
     choices = random.Random(repr((case.path_parameters, case.query, case.body)))
-    for name in case.path_parameters or {}:
-        if name in EXISTING_NAMES and choices.random() < EXISTING_SHARE:
+    for name, value in (case.path_parameters or {}).items():
+        if name in EXISTING_NAMES and (value == OWN_USER or choices.random() < EXISTING_SHARE):
             case.path_parameters[name] = choices.choice(EXISTING_NAMES[name])
