@@ -91,6 +91,8 @@ std::vector<QueuedMessage> PriorityLevel::take_coldest(std::size_t bytes_max, st
       batch.push_back(tail_.pop_front());
     }
     tail_bytes_ -= bytes;
+    // With many paged queues, their empty arrays would take more memory than their messages.
+    if (tail_.empty()) tail_ = {};
   } else {
     while (front_bytes_ - bytes > front_bytes && front_.size() > 1 && bytes < bytes_max) {
       bytes += front_.back().message->footprint_bytes();
@@ -98,6 +100,10 @@ std::vector<QueuedMessage> PriorityLevel::take_coldest(std::size_t bytes_max, st
     }
     front_bytes_ -= bytes;
     std::reverse(batch.begin(), batch.end());
+    if (!batch.empty() && front_.size() == 1) {
+      Ring<QueuedMessage> oversized = std::exchange(front_, {});
+      front_.push_back(oversized.pop_front());
+    }
   }
   for (const QueuedMessage& queued : batch) in_memory_.remove(*queued.message);
   return batch;

@@ -89,7 +89,11 @@ void ReadyMessages::Levels::mark_occupied(std::size_t level) {
 }
 
 void ReadyMessages::Levels::unmark_if_empty(std::size_t level) {
-  if (by_priority[level].empty()) occupied[level / 64] &= ~(std::uint64_t{1} << (level % 64));
+  if (!by_priority[level].empty()) return;
+  occupied[level / 64] &= ~(std::uint64_t{1} << (level % 64));
+  // An empty level keeps its arrays for the next messages. No limit counts that memory, so only a few levels may.
+  constexpr std::size_t kLevelsWithSpareArraysMax = 4;
+  if (by_priority.size() > kLevelsWithSpareArraysMax) by_priority[level].clear();
 }
 
 unsigned ReadyMessages::Levels::highest() const {

@@ -9,7 +9,7 @@
 namespace warren::broker {
 namespace {
 
-// Bytes of each level that stay in memory for consumers.
+// Bytes of all levels that stay in memory for consumers.
 constexpr std::size_t kFrontKeptBytes = 64 << 10;
 
 }  // namespace
@@ -17,7 +17,7 @@ constexpr std::size_t kFrontKeptBytes = 64 << 10;
 std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                    std::vector<ChunkWrite>& writes) {
   std::size_t taken = page_out_dead(bytes_max, chunk_bytes, now, writes);
-  const std::size_t front_bytes = std::min(consumed_ ? kFrontKeptBytes : 0, 2 * chunk_bytes);
+  const std::size_t front_bytes = std::min(consumed_ ? kFrontKeptBytes : 0, 2 * chunk_bytes) / ready_.level_count();
   for (std::size_t number = 0; number < ready_.level_count(); ++number) {
     const auto at = static_cast<Level>(number);
     PriorityLevel& level = ready_.level(at);
@@ -37,9 +37,9 @@ std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_byte
   return taken;
 }
 
-// A level keeps its first message in memory. Long ones of a few queues could hold the memory alarm, so they leave too.
-// That takes two calls: the first one writes the message, and the second one drops it, because a level cannot begin
-// with a range that is still being written.
+// A level keeps its first message in memory. Long ones of a few queues could hold the memory alarm, so they leave too,
+// and those that stay in all levels together are no larger than a chunk. That takes two calls: the first one writes the
+// message, and the second one drops it, because a level cannot begin with a range that is still being written.
 std::size_t FifoMessages::page_out_long_head(Level at, std::size_t chunk_bytes, const Now& now,
                                              std::vector<ChunkWrite>& writes) {
   PriorityLevel& level = ready_.level(at);
@@ -47,7 +47,7 @@ std::size_t FifoMessages::page_out_long_head(Level at, std::size_t chunk_bytes, 
   // A head with a deadline would be read again at once. So may another one, for a limit, and it then stays.
   if (head == nullptr || head->deadline != kNever || head->position == storage().paged_head()) return 0;
   const std::size_t bytes = head->message->footprint_bytes();
-  if (bytes <= chunk_bytes) return 0;
+  if (bytes <= chunk_bytes / ready_.level_count()) return 0;
   const std::optional<Position> chunk = storage().chunks().find_holding(at, head->position);
   if (!chunk) {
     (void)flush_to_chunks(head->position, head->position, SIZE_MAX, chunk_bytes, now, writes);

@@ -295,6 +295,18 @@ TEST_CASE("a message of a higher priority is delivered at once while the head is
   CHECK(fixture.take_deliveries() == "b c");
 }
 
+TEST_CASE("the first messages of all priorities together keep at most a chunk in memory") {
+  constexpr std::size_t kChunkBytes = 64 << 10;
+  QueueFixture fixture(durable_settings(9));
+  ChunkStore cold(fixture);
+  for (std::uint8_t priority = 0; priority <= 9; ++priority)
+    fixture.publish(message("head", 60'000, {.priority = priority, .persistent = true}));
+  // The first call writes them, and the second one drops them.
+  for (int call = 0; call < 2; ++call) cold.page_out(1 << 20, kChunkBytes);
+  CHECK(fixture.queue.stats().footprint_bytes < kChunkBytes);
+  CHECK(fixture.queue.stats().ready == 10);
+}
+
 TEST_CASE("a deleted queue erases its chunks and replies to waiting gets") {
   QueueFixture fixture;
   for (const std::string_view key : {"a", "b"}) fixture.publish(message(key, 100));
