@@ -64,6 +64,21 @@ class HistoryFixture {
 
 }  // namespace
 
+TEST_CASE("a long history for many queues is bounded, and ends with its last messages") {
+  HistoryFixture fixture;
+  fixture.declare("h", 2000);
+  fixture.declare("fanout", 0);
+  for (int i = 0; i < 100; ++i) {
+    fixture.catalog.declare_queue(std::to_string(i));
+    fixture.apply(fixture.catalog.queue_binding("fanout", std::to_string(i)));
+  }
+  for (int i = 1; i <= 2000; ++i) fixture.store("h", message(std::to_string(i)));
+  fixture.apply(fixture.catalog.exchange_binding("h", "fanout"));
+  const Names sent = fixture.sent();
+  CHECK(sent.size() <= 65'536);
+  CHECK(sent.back().ends_with(" 2000"));
+}
+
 TEST_CASE("8.2/136 a new queue gets the last messages, oldest first, and again for each new binding") {
   HistoryFixture fixture;
   fixture.declare("h", 2);
