@@ -126,7 +126,7 @@ std::span<const Metric> peer_metrics() {
       {"", "unreachable_cluster_peers_count", gauge, "Nodes of the cluster that this node does not reach", none,
        metric_source<NodeStats>(
            [](const NodeStats& node) { return std::ranges::count(node.peers, false, &PeerStats::is_reachable); })},
-      {"", "stalled_cluster_peers_count", gauge, "Reachable nodes that do not process what this node sends them", none,
+      {"", "stalled_cluster_peers", gauge, "Reachable nodes that do not process what this node sends them", none,
        metric_source<NodeStats>(
            [](const NodeStats& node) { return std::ranges::count(node.peers, true, &PeerStats::is_stalled); })},
       {"", "erlang_vm_dist_node_state", gauge, "State of the link to another node: 1 pending, 3 up", always,

@@ -63,7 +63,7 @@ tests:
       - {series: 'rabbitmq_node_running{job="warren", instance="e"}', values: 1 0x3 1x4}
       - {series: 'rabbitmq_queue_without_majority{job="warren", instance="a"}', values: 0 7x3 0x4}
       - {series: 'rabbitmq_queue_without_majority{job="warren", instance="b"}', values: 0 2x3 0x4}
-      - {series: 'rabbitmq_stalled_cluster_peers_count{job="warren", instance="a"}', values: 0 1x3 0x4}
+      - {series: 'rabbitmq_stalled_cluster_peers{job="warren", instance="a"}', values: 0 1x3 0x4}
       - {series: 'rabbitmq_auth_backend_up{job="warren", instance="a", backend="ldap"}', values: 1 0x3 1x4}
     promql_expr_test:
       - {expr: *firing, eval_time: 1m}

@@ -85,6 +85,7 @@ def test_guide_names_every_critical_finding_of_doctor():
 
 def test_real_node_exports_every_metric_and_label_of_the_rules(cluster):
     settings = f"backup.directory = {cluster.folder}/backups\n" + Authority(cluster).settings("node").read_text()
+    settings += "\nauth_backends.1 = internal\nauth_backends.2 = http\n"
     node, _ = operated(cluster, ("a", "b"), settings)
     node.declare(queue="full", durable=True, arguments={"x-max-length": 1, "x-overflow": "reject-publish"})
     node.ctl("publish_message", "amq.default", "{}", "full", "only", "string")

@@ -97,7 +97,7 @@ groups:
           description: Their node has returned without its data, or was started with --suspend-queue. `warrenctl doctor` names them.
 
       - alert: WarrenPeerStalled
-        expr: rabbitmq_stalled_cluster_peers_count{job="warren"} > 0
+        expr: rabbitmq_stalled_cluster_peers{job="warren"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:

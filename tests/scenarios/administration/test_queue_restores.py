@@ -28,7 +28,7 @@ def test_a_deleted_queue_returns_with_its_bindings_and_unchanged_messages(cluste
 
     planned = node.rows("restore_queue", backup, "m", "--dry-run")
     assert planned == [{"vhost": "/", "name": "m", "action": "would create", "messages": 3}] and node.queues() == []
-    assert node.rows("restore_queue", backup, "m") == planned
+    assert node.rows("restore_queue", backup, "m") == [{**planned[0], "action": "create"}]
     node.ctl("restore_queue", backup, "m", exit_code=65, output="use --append")
     node.ctl("restore_queue", backup, "other", exit_code=65, output="has no durable queue 'other'")
     node.ctl("restore_queue", backup, "m", "--to-queue", "copy")

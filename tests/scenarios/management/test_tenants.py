@@ -167,8 +167,10 @@ def test_clients_cause_events(cluster):
     assert events[4].properties["headers"]["queue"] == "q"
 
     # The queue refuses this consumer, so it has never existed.
-    listener.connection.channel(2).expect_refusal("basic.consume", 403, queue=queue, exclusive=True)
-    assert [listener.expect("basic.deliver").routing_key for _ in range(2)] == ["channel.created", "channel.closed"]
+    refused = node.connect().channel()
+    refused.expect_refusal("basic.consume", 403, queue=queue, exclusive=True)
+    keys = "user.authentication.success connection.created channel.created channel.closed"
+    assert [listener.expect("basic.deliver").routing_key for _ in keys.split()] == keys.split()
 
     stranger = Connection((node.address, node.port))
     cluster.sockets.append(stranger.socket)
