@@ -170,6 +170,7 @@ def test_clients_cause_events(cluster):
     refused = node.connect().channel()
     refused.expect_refusal("basic.consume", 403, queue=queue, exclusive=True)
     keys = "user.authentication.success connection.created channel.created channel.closed"
+    keys += " channel.created"  # expect_refusal() opens the channel again
     assert [listener.expect("basic.deliver").routing_key for _ in keys.split()] == keys.split()
 
     stranger = Connection((node.address, node.port))
