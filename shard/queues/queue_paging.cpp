@@ -24,7 +24,8 @@ void QueuePaging::page_out_largest(broker::PagingList& list, PageOut page_out, s
     const std::size_t first_write = job.writes.size();
     const std::size_t first_meta = job.chunk_metas.size();
     const std::size_t repeated_before = job.repeated_bytes;
-    const std::size_t more = (messages.*page_out)(bytes - taken, settings_.chunk_bytes, now, job.writes);
+    std::size_t more = (messages.*page_out)(bytes - taken, settings_.chunk_bytes, now, job.writes);
+    if (more == 0 && must_evict()) more = messages.evict(bytes - taken, settings_.chunk_bytes, now, job.writes);
     erase_empty_chunks(messages, job);
     add_chunk_metas(messages, first_write, first_meta, job);
     lists_.update(*entry->owner);

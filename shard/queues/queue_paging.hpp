@@ -65,6 +65,9 @@ class QueuePaging {
  private:
   using PageOut = decltype(&broker::QueueMessages::page_out);
 
+  // Whether queues must give up their first messages too. Consumers then wait for reads, so this limit is far above
+  // that of paging.
+  bool must_evict() const { return ready_bytes() > settings_.ready_bytes + settings_.unacked_bytes; }
   // Calls page_out for the largest entries of a list until they have freed about this many bytes.
   void page_out_largest(broker::PagingList& list, PageOut page_out, std::size_t bytes, const Now& now, StoreJob& job);
   // Completes the job for the chunks from `first_write` on and the metadata from `first_meta` on.

@@ -128,6 +128,11 @@ class FifoMessages final : public QueueMessages {
   QueueContents take_contents();
   // Messages that consumers need soon stay in memory.
   void set_consumed(bool consumed) { consumed_ = consumed; }
+  // The ready messages without which the queue cannot continue now. Their levels are not evicted.
+  enum class Demand : std::uint8_t { none, next_message, all_levels };
+  void set_demand(Demand demand) { demand_ = demand; }
+  // Lets the queue read the first message of each level again, as for new settings.
+  void end_evictions();
   struct ReadAhead {
     std::size_t bytes = 0;
     bool wanted = false;    // a client waits for messages
@@ -157,6 +162,8 @@ class FifoMessages final : public QueueMessages {
   MemoryUse memory() const override;
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<ChunkWrite>& writes) override;
+  std::size_t evict(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+                    std::vector<ChunkWrite>& writes) override;
   std::size_t page_out_unacked(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                std::vector<ChunkWrite>& writes) override;
   bool flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
@@ -179,16 +186,19 @@ class FifoMessages final : public QueueMessages {
   // Frees the marks of an empty queue, or gives the first one to messages that have none.
   void fit_arrivals(const Now& now, QueueEffects& effects);
 
-  // ---- ready messages (classic_paging.cpp) ----
+  // ---- ready messages (ready_paging.cpp) ----
 
+  bool is_demanded(Level level) const;
+  // Requires: stored chunks have all messages of the level that are in memory. Returns the footprints that have left
+  // it.
+  std::size_t evict_stored(Level level, const Now& now, std::vector<ChunkWrite>& writes);
   // Removes the messages at first..last that the chunk should have had. Otherwise they would be reported as lost again
   // after a restart.
   void remove_missing(Level level, Position first, Position last, const std::vector<StoredMessage>& loaded_messages);
 
-  // ---- messages that are or were unacked (classic_unacked_paging.cpp) ----
+  // ---- messages that are or were unacked (unacked_paging.cpp) ----
 
   std::size_t requeued_front_bytes() const;
-  std::size_t page_out_long_head(Level level, std::size_t chunk_bytes, const Now& now, std::vector<ChunkWrite>& writes);
   std::size_t page_out_requeued(Level level, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                 std::vector<ChunkWrite>& writes);
   std::size_t page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,
@@ -219,6 +229,7 @@ class FifoMessages final : public QueueMessages {
   bool durable_;
   bool mirrored_ = false;  // writes records for mirrors
   bool consumed_ = false;
+  Demand demand_ = Demand::none;
 };
 
 template <class Function>

@@ -78,6 +78,7 @@ void FifoQueue::end_batch(const Now& now, QueueEffects& effects) {
   confirms_.flush(effects);
   messages_.flush(now, effects);
   messages_.set_consumed(consumers() != 0);
+  messages_.set_demand(demand());
   if (consumers_ != nullptr) consumers_->end_batch(now.instant_ms, messages_.ready().size() > consumers());
 }
 
@@ -93,6 +94,7 @@ void FifoQueue::apply_settings(const QueueSettings& settings, const Now& now, Qu
   track_use(settings);
   dead_lettering_ = DeadLettering(settings);
   update_rules(settings, false, now);
+  messages_.end_evictions();
   on_head_changed(effects);
   discard_expired(now.instant_ms, effects);
   enforce_length_limit(effects);
@@ -225,6 +227,16 @@ QueueContents FifoQueue::take_contents() {
   for (DeliveryRule* rule : rules()) rule->release_all();
   rules_.reset();
   return messages_.take_contents();
+}
+
+FifoMessages::Demand FifoQueue::demand() const {
+  using enum FifoMessages::Demand;
+  if (messages_.ready().empty()) return none;
+  if (any_rule(&DeliveryRule::waits_for_chunks)) return all_levels;
+  // If anything had been waiting for this message, the batch would have taken it.
+  if (messages_.ready().available()) return none;
+  const bool is_client_waiting = !pending_gets_.empty() || (consumers_ != nullptr && consumers_->can_receive());
+  return is_client_waiting || (limits_ != nullptr && is_over_limit()) ? next_message : none;
 }
 
 bool FifoQueue::take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) {

@@ -13,6 +13,7 @@ void PriorityLevel::push(QueuedMessage queued) {
 
 void PriorityLevel::requeue(RequeuedMessages::Entry entry) {
   ++size_;
+  end_eviction();
   if (requeued_ == nullptr) requeued_ = std::make_unique<RequeuedMessages>();
   requeued_->insert(std::move(entry));
 }
@@ -24,8 +25,15 @@ Position PriorityLevel::first_position() const {
   return cold_.front().messages.empty() ? cold_.front().first : cold_.front().messages.front().position;
 }
 
+bool PriorityLevel::check_expiry(Instant now) {
+  if (next_deadline() > now) return false;
+  end_eviction();
+  return available();
+}
+
 QueuedMessage PriorityLevel::pop() {
   --size_;
+  end_eviction();
   if (requeued_ == nullptr) {
     QueuedMessage queued = front_.pop_front();
     front_bytes_ -= queued.message->footprint_bytes();
@@ -61,6 +69,7 @@ void PriorityLevel::clear() {
   requeued_.reset();
   size_ = front_bytes_ = tail_bytes_ = 0;
   in_memory_ = {};
+  end_eviction();
 }
 
 bool PriorityLevel::free_some(WorkBudget& work) {
@@ -109,11 +118,15 @@ std::vector<QueuedMessage> PriorityLevel::take_coldest(std::size_t bytes_max, st
   return batch;
 }
 
-QueuedMessage PriorityLevel::take_lone_front() {
-  took_from_front_ = true;
+std::vector<QueuedMessage> PriorityLevel::begin_eviction() {
+  evicted_deadline_ = next_deadline();
+  is_evicted_ = true;
+  std::vector<QueuedMessage> batch;
+  while (!front_.empty()) in_memory_.remove(*batch.emplace_back(front_.pop_front()).message);
+  front_ = {};
   front_bytes_ = 0;
-  in_memory_.remove(*front_.front().message);
-  return front_.pop_front();
+  took_from_front_ = true;
+  return batch;
 }
 
 void PriorityLevel::insert_cold(std::vector<ColdRange> runs) {
@@ -201,6 +214,7 @@ PriorityLevel::MissingMessages PriorityLevel::on_chunk_loaded(Position chunk, Po
     run.state = ColdRange::State::in_memory;
   }
   if (front_.empty()) advance();
+  if (lost.messages != 0) end_eviction();
   return lost;
 }
 
@@ -233,6 +247,7 @@ bool PriorityLevel::visit_behind(Position after, LevelChunks chunks, ReadyVisito
 PriorityLevel::TakenMessages PriorityLevel::take(std::span<const Removal> removals, LevelChunks chunks) {
   TakenMessages taken;
   if (removals.empty()) return taken;
+  end_eviction();
   if (requeued_ != nullptr) take_requeued(removals, taken);
   front_bytes_ -= take_from(front_, removals, taken);
   cold_.erase_if(cold_.partition_point([&](const ColdRange& run) { return run.last < removals.front().position; }),

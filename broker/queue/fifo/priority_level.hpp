@@ -62,7 +62,10 @@ class PriorityLevel {
   // Requires: available(). This holds for pop() too.
   const QueuedMessage& head() const { return requeued_ == nullptr ? front_.front() : requeued_->head().queued; }
   QueuedMessage pop();
-  Instant next_deadline() const { return available() ? head().deadline : kNever; }
+  // The deadline of the next message, if that is in memory or evicted.
+  Instant next_deadline() const { return available() ? head().deadline : is_evicted_ ? evicted_deadline_ : kNever; }
+  // Whether the next message has expired, and is in memory. If it is evicted, its expiry ends the eviction.
+  bool check_expiry(Instant now);
   // The lowest position, or a lower one in the same chunk. Requires: not empty.
   Position first_position() const;
   void clear();
@@ -95,10 +98,6 @@ class PriorityLevel {
   // small. Leaves at least one message and `front_bytes` of footprints at the front. Returns none if nothing is left to
   // take. Requires: the caller puts them back with insert_cold() at once.
   std::vector<QueuedMessage> take_coldest(std::size_t bytes_max, std::size_t front_bytes);
-  // The message that take_coldest() leaves; null: the front has none, or several.
-  const QueuedMessage* lone_front() const { return front_.size() == 1 ? &front_.front() : nullptr; }
-  // Takes that one too. Requires: there is one, and insert_cold() follows at once with a range that is paged out.
-  QueuedMessage take_lone_front();
   // Puts the taken messages back as ranges, in their order. Messages held by a range count as being in memory.
   void insert_cold(std::vector<ColdRange> runs);
   // Appends ranges from recovery and counts their messages.
@@ -128,6 +127,17 @@ class PriorityLevel {
     return requeued_ == nullptr ? !cold_.empty() && cold_.front().has_deadlines
                                 : requeued_->head().queued.deadline != kNever;
   }
+
+  // ---- eviction ----
+  //
+  // Paging leaves the first messages in memory, and reads them again if they are missing. An *evicted* level has given
+  // up those too, and is not read until its next message is needed, expires or changes.
+
+  bool is_evicted() const { return is_evicted_; }
+  // Marks the level as evicted, and takes its front. Requires: it is available or evicted, and insert_cold() follows at
+  // once with ranges that are paged out.
+  std::vector<QueuedMessage> begin_eviction();
+  void end_eviction() { is_evicted_ = false; }
 
   // Calls visit(const QueuedMessage&) for each message in memory. It may skip those outside of first..last.
   template <class Visit>
@@ -161,7 +171,9 @@ class PriorityLevel {
   MessageTotals in_memory_;  // without requeued messages
   std::size_t front_bytes_ = 0;
   std::size_t tail_bytes_ = 0;
-  bool took_from_front_ = false;  // whether take_coldest() took from the front
+  Instant evicted_deadline_ = kNever;  // of the next message; valid while is_evicted_
+  bool is_evicted_ = false;            // then the level is not empty
+  bool took_from_front_ = false;       // whether take_coldest() took from the front
 };
 
 template <class ChunkOf, class Load>

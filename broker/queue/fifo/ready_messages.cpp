@@ -25,7 +25,7 @@ void ReadyMessages::requeue(Level at, RequeuedMessages::Entry entry) {
 std::optional<QueuedMessage> ReadyMessages::pop_expired(Instant now) {
   if (empty()) return std::nullopt;
   if (levels_ == nullptr) {
-    if (single_level_.next_deadline() > now) return std::nullopt;
+    if (!single_level_.check_expiry(now)) return std::nullopt;
     return count_out(single_level_.pop());
   }
   const std::optional<unsigned> level = levels_->find_expired(now);
@@ -114,9 +114,9 @@ Instant ReadyMessages::Levels::next_deadline() const {
   return first;
 }
 
-std::optional<unsigned> ReadyMessages::Levels::find_expired(Instant now) const {
+std::optional<unsigned> ReadyMessages::Levels::find_expired(Instant now) {
   for (unsigned level = 0; level < by_priority.size(); ++level)
-    if (by_priority[level].next_deadline() <= now) return level;
+    if (by_priority[level].check_expiry(now)) return level;
   return std::nullopt;
 }
 

@@ -74,6 +74,8 @@ class ReadyMessages {
     if (levels_ == nullptr) return 0;
     return static_cast<Level>(std::min<std::size_t>(message.traits().priority, levels_->by_priority.size() - 1));
   }
+  // The level of the next message. Requires: not empty.
+  Level next_level() const { return levels_ == nullptr ? 0 : static_cast<Level>(levels_->highest()); }
   std::size_t level_count() const { return levels_ == nullptr ? 1 : levels_->by_priority.size(); }
   PriorityLevel& level(Level level) { return levels_ == nullptr ? single_level_ : levels_->by_priority[level]; }
   const PriorityLevel& level(Level level) const {
@@ -100,8 +102,8 @@ class ReadyMessages {
     unsigned highest() const;
     QueuedMessage pop_from(unsigned level);
     Instant next_deadline() const;
-    // Returns an occupied level whose head has expired.
-    std::optional<unsigned> find_expired(Instant now) const;
+    // Returns an occupied level whose head has expired; see PriorityLevel::check_expiry().
+    std::optional<unsigned> find_expired(Instant now);
   };
 
   void count_in(const QueuedMessage& queued) {

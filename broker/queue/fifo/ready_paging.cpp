@@ -30,36 +30,73 @@ std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_byte
       level.insert_cold(writer.page_out(at, std::move(batch), dead_.get(), now));
       memory_bytes_ -= hot_before - level.in_memory().bytes;
     }
-    if (taken < bytes_max && !consumed_) taken += page_out_long_head(at, chunk_bytes, now, writes);
     // Requeued messages go last, because they are delivered before the rest of the level.
     if (taken < bytes_max) taken += page_out_requeued(at, bytes_max - taken, chunk_bytes, now, writes);
   }
+  // Without consumers, long first messages need not wait until memory is scarce.
+  if (taken == 0 && !consumed_ && ready_.in_memory().bytes > chunk_bytes)
+    return evict(bytes_max, chunk_bytes, now, writes);
   return taken;
 }
 
-// A level keeps its first message in memory. Long ones of a few queues could hold the memory alarm, so they leave too,
-// and those that stay in all levels together are no larger than a chunk. That takes two calls: the first one writes the
-// message, and the second one drops it, because a level cannot begin with a range that is still being written.
-std::size_t FifoMessages::page_out_long_head(Level at, std::size_t chunk_bytes, const Now& now,
-                                             std::vector<ChunkWrite>& writes) {
-  PriorityLevel& level = ready_.level(at);
-  const QueuedMessage* head = level.lone_front();
-  // A head with a deadline would be read again at once. So may another one, for a limit, and it then stays.
-  if (head == nullptr || head->deadline != kNever || head->position == storage().paged_head()) return 0;
-  const std::size_t bytes = head->message->footprint_bytes();
-  if (bytes <= chunk_bytes / ready_.level_count()) return 0;
-  const std::optional<Position> chunk = storage().chunks().find_holding(at, head->position);
-  if (!chunk) {
-    (void)flush_to_chunks(head->position, head->position, SIZE_MAX, chunk_bytes, now, writes);
-    return bytes;
+bool FifoMessages::is_demanded(Level level) const {
+  return demand_ == Demand::all_levels ||
+         (demand_ == Demand::next_message && !ready_.empty() && level == ready_.next_level());
+}
+
+// An eviction may take two calls: the first one writes the messages, and the second one drops them, because a level
+// cannot begin with a range that is still being written.
+std::size_t FifoMessages::evict(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+                                std::vector<ChunkWrite>& writes) {
+  const ChunkIndex& chunks = storage().chunks();
+  std::size_t taken = 0;
+  Position first_unwritten = ~Position{0};
+  Position last_unwritten = 0;
+  for (std::size_t number = 0; number < ready_.level_count(); ++number) {
+    const auto at = static_cast<Level>(number);
+    const PriorityLevel& level = ready_.level(at);
+    const bool knows_deadline = level.available() || level.is_evicted();
+    if (level.in_memory().messages == 0 || !knows_deadline || is_demanded(at)) continue;
+    if (level.next_deadline() <= now.instant_ms) continue;
+    bool is_stored = true;
+    level.for_each_hot([&](const QueuedMessage& queued) {
+      const std::optional<Position> chunk = chunks.find_holding(at, queued.position);
+      is_stored &= chunk && chunks.is_stored(at, *chunk);
+      if (chunk) return;
+      first_unwritten = std::min<Position>(first_unwritten, queued.position);
+      last_unwritten = std::max<Position>(last_unwritten, queued.position);
+    });
+    if (is_stored) taken += evict_stored(at, now, writes);
   }
-  if (!storage().chunks().is_stored(at, *chunk)) return 0;
-  storage().set_paged_head(head->position);
-  std::vector<QueuedMessage> batch;
-  batch.push_back(level.take_lone_front());
-  level.insert_cold(ChunkWriter(ref_.id, storage().chunks(), writes).page_out(at, std::move(batch), dead_.get(), now));
-  memory_bytes_ -= bytes;
-  return bytes;
+  if (last_unwritten == 0) return taken;
+  const std::size_t before = writes.size();
+  (void)flush_to_chunks(first_unwritten, last_unwritten, bytes_max, chunk_bytes, now, writes);
+  for (std::size_t i = before; i < writes.size(); ++i) taken += footprint_bytes(writes[i]);
+  return taken;
+}
+
+std::size_t FifoMessages::evict_stored(Level at, const Now& now, std::vector<ChunkWrite>& writes) {
+  PriorityLevel& level = ready_.level(at);
+  const std::size_t before = level.in_memory().bytes;
+  ChunkWriter writer(ref_.id, storage().chunks(), writes);
+  level.insert_cold(writer.page_out(at, level.begin_eviction(), dead_.get(), now));
+  if (RequeuedMessages* requeued = level.requeued())
+    requeued->page_out(0, next_position_, [&](const QueuedMessage& queued) {
+      if (queued.redelivered != 0) storage().on_delivered(at, queued.position, needs_wal(*queued.message));
+      return true;
+    });
+  // These ranges were read ahead.
+  for (std::size_t i = 0; i < level.cold().size() && level.in_memory().messages != 0; ++i)
+    if (const ColdRange& range = level.cold()[i]; range.chunk != 0 && !range.messages.empty())
+      level.on_chunk_written(range.chunk);
+  const std::size_t taken = before - level.in_memory().bytes;
+  memory_bytes_ -= taken;
+  return taken;
+}
+
+void FifoMessages::end_evictions() {
+  for (std::size_t number = 0; number < ready_.level_count(); ++number)
+    ready_.level(static_cast<Level>(number)).end_eviction();
 }
 
 bool FifoMessages::flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes,
@@ -96,6 +133,8 @@ bool FifoMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkReque
   for (std::size_t number = ready_.level_count(); number-- > 0;) {
     const auto at = static_cast<Level>(number);
     PriorityLevel& level = ready_.level(at);
+    if (is_demanded(at)) level.end_eviction();
+    if (level.is_evicted()) continue;
     if (!level.has_cold() || !(ahead.wanted || ahead.limited || level.hides_deadline())) continue;
     left_out |= !ahead.wanted && !ahead.for_dead;
     if (!ahead.wanted && !ahead.for_dead) continue;

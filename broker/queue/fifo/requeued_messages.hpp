@@ -61,8 +61,7 @@ class RequeuedMessages {
   // Returns a range with the last messages in memory above front_end and below `below`: about `bytes`, and at most
   // `positions` long.
   Span last_in_memory(Position front_end, Position below, std::size_t bytes, Position positions) const;
-  // Pages out messages at first..last for which visit(const QueuedMessage&) returns true, except the head. Returns
-  // their footprints.
+  // Pages out messages at first..last for which visit(const QueuedMessage&) returns true. Returns their footprints.
   template <class Visit>
   std::size_t page_out(Position first, Position last, Visit&& visit);
 
@@ -149,7 +148,6 @@ template <class Visit>
 std::size_t RequeuedMessages::page_out(Position first, Position last, Visit&& visit) {
   if (empty() || last < first) return 0;
   const std::size_t before = in_memory_.bytes;
-  const Position head_position = head().queued.position;
   for (auto at = pages_.lower_bound(first / kPagePositions); at != pages_.end();) {
     Page& page = (at++)->second;
     if (page.number * kPagePositions > last) break;
@@ -157,8 +155,7 @@ std::size_t RequeuedMessages::page_out(Position first, Position last, Visit&& vi
       const unsigned index = lowest_bit(left);
       Entry& entry = page.entries[index];
       const Position position = entry.queued.position;
-      if (position < first || position > last || !visit(std::as_const(entry.queued)) || position == head_position)
-        continue;
+      if (position < first || position > last || !visit(std::as_const(entry.queued))) continue;
       entry.body_bytes = entry.queued.message->body_bytes();
       in_memory_.remove(*entry.queued.message);
       entry.queued.message = MessageRef();

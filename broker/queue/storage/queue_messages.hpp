@@ -61,6 +61,12 @@ class QueueMessages {
   // memory when the store has them. Returns the bytes taken.
   virtual std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                std::vector<ChunkWrite>& writes) = 0;
+  // Does the same with the first ready messages, which page_out() leaves so that they can be delivered without a read.
+  // Only those stay that the queue needs at this moment. For the case that all queues together keep too many.
+  virtual std::size_t evict(std::size_t /*bytes_max*/, std::size_t /*chunk_bytes*/, const Now&,
+                            std::vector<ChunkWrite>&) {
+    return 0;
+  }
   // Does the same with unacked messages. They are read again if they are requeued or dead-lettered.
   virtual std::size_t page_out_unacked(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                        std::vector<ChunkWrite>& writes) = 0;

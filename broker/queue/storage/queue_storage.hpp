@@ -55,9 +55,6 @@ class QueueStorage {
 
   ChunkIndex& chunks() { return chunks_; }
   const ChunkIndex& chunks() const { return chunks_; }
-  // The last message that was paged out although it was the first of its level; zero: none.
-  Position paged_head() const { return paged_head_; }
-  void set_paged_head(Position position) { paged_head_ = position; }
   // Whether this message or a later one of its level was delivered.
   bool was_delivered(Level level, Position position) const {
     return level < delivered_.size() && position <= delivered_[level];
@@ -122,7 +119,6 @@ class QueueStorage {
   }
 
   ChunkIndex chunks_;
-  Position paged_head_ = 0;
   Position recorded_arrival_ = 0;  // the position of the last mark that the WAL has got
   std::unique_ptr<Counted> counted_;
   std::vector<Run> removed_;

@@ -57,6 +57,13 @@ struct ChunkStore {
     for (std::size_t i = first; i < writes.size(); ++i)
       fixture.queue.messages().on_chunk_written(writes[i].key.level, writes[i].key.first);
   }
+  // The first call writes the messages, and the second one drops them.
+  void evict() {
+    QueueMessages& messages = fixture.queue.messages();
+    messages.evict(1 << 20, 1, fixture.now, writes);
+    for (const ChunkWrite& write : writes) messages.on_chunk_written(write.key.level, write.key.first);
+    messages.evict(1 << 20, 1, fixture.now, writes);
+  }
   std::vector<ChunkRequest> take_requests(std::size_t bytes = 1) {
     std::vector<ChunkRequest> loads;
     fixture.queue.take_chunk_requests(bytes, loads, true);
@@ -305,6 +312,37 @@ TEST_CASE("the first messages of all priorities together keep at most a chunk in
   for (int call = 0; call < 2; ++call) cold.page_out(1 << 20, kChunkBytes);
   CHECK(fixture.queue.stats().footprint_bytes < kChunkBytes);
   CHECK(fixture.queue.stats().ready == 10);
+}
+
+TEST_CASE("an evicted message with a TTL is read again only when it expires") {
+  QueueFixture fixture(durable_settings(9));
+  ChunkStore cold(fixture);
+  fixture.publish(persistent_message("soon", 1, 1000));
+  fixture.publish(persistent_message("late", 2, 5000));
+  cold.evict();
+  CHECK(fixture.queue.messages().memory().ready_bytes == 0);
+  CHECK(cold.take_requests().empty());
+  fixture.advance(1000);
+  cold.load_all();
+  CHECK(fixture.queue.stats().ready == 1);
+  CHECK(fixture.queue.messages().memory().ready_bytes == 0);
+}
+
+TEST_CASE("evicted messages, also requeued ones, are read again only when a consumer can take them") {
+  QueueFixture fixture(durable_settings());
+  ChunkStore cold(fixture);
+  for (const std::string_view key : {"a", "b", "c"}) fixture.publish(persistent_message(key));
+  fixture.get(false);
+  fixture.consume(1, {.prefetch = 1});
+  fixture.ack(1, 1, AckOutcome::requeued);
+  CHECK(fixture.take_deliveries() == "b");
+  cold.evict();
+  fixture.end_batch();
+  CHECK(fixture.queue.messages().memory().ready_bytes == 0);
+  CHECK(cold.take_requests().empty());
+  fixture.consume(2);
+  cold.load_all();
+  CHECK(fixture.take_deliveries() == "a* c");
 }
 
 TEST_CASE("a deleted queue erases its chunks and replies to waiting gets") {

@@ -77,7 +77,7 @@ TEST_CASE("requeued messages leave in the order of their positions, whether page
   }
 }
 
-TEST_CASE("the head stays in memory, and later messages are paged out first") {
+TEST_CASE("messages behind the front are paged out, the last ones first") {
   RequeuedMessages requeued;
   for (Position position = 1; position <= 100; ++position) requeued.insert(entry_in_memory(position));
   const std::size_t each = requeued.in_memory().bytes / 100;
@@ -89,7 +89,7 @@ TEST_CASE("the head stays in memory, and later messages are paged out first") {
   const RequeuedMessages::Span narrow = requeued.last_in_memory(front_end, 81, 20 * each, 5);
   CHECK(narrow.first == 76);
   CHECK(narrow.last == 80);
-  CHECK(requeued.page_out(1, 100, [](const QueuedMessage&) { return true; }) == 99 * each);
+  CHECK(requeued.page_out(2, 100, [](const QueuedMessage&) { return true; }) == 99 * each);
   CHECK(requeued.head().queued.message.get() != nullptr);
   CHECK(requeued.last_in_memory(front_end, 1000, 20 * each, 1000).empty());
 }

@@ -38,6 +38,8 @@ void QueueDisk::start_job(const Now& now) {
                                       job.writes);
   } else if (die == 2) {
     queue_.messages().page_out_unacked(1 + rng_.below(200'000), chunk_bytes, now, job.writes);
+  } else if (rng_.one_in(3)) {
+    queue_.messages().evict(1 + rng_.below(200'000), chunk_bytes, now, job.writes);
   } else {
     queue_.messages().page_out(1 + rng_.below(200'000), chunk_bytes, now, job.writes);
   }
