@@ -17,6 +17,8 @@ class WorkBudget {
   void refill(std::int64_t units = kStepUnits) { limit_ = spent_by_thread_ + units; }
   void spend(std::uint64_t units) { limit_ -= static_cast<std::int64_t>(units); }
   bool spent() const { return limit_ <= spent_by_thread_; }
+  // Negative if the budget was exceeded.
+  std::int64_t units_left() const { return limit_ - spent_by_thread_; }
 
   // Counts against every budget of this thread. For work whose cost its callers cannot know, such as the search for a
   // regular expression or the cells of a row: each loop that has a budget then stops in time.

@@ -44,6 +44,7 @@ broker_sources = fifo_sources + files(
   'exchange/exchange_type.cpp',
   'exchange/keyless_routes.cpp',
   'exchange/route_cache.cpp',
+  'exchange/resumable_route.cpp',
   'exchange/router.cpp',
   'exchange/types.cpp',
   'exchange/types/consistent_hash.cpp',

@@ -103,7 +103,7 @@ Shard::Shard(ShardSettings settings)
   // Random, because numbers of a former process must not be used again. Half of the range is left.
   queues_.dead_letter_publisher().start(address_of(broker::Service::dead_letters), rng_.next() >> 1);
   queues_.suspend(settings_.suspended_queues);
-  publishers_.history().set_limit(settings_.history_bytes);
+  publishers_.set_limit(settings_.history_bytes);
   // Must come before the catalog: new writes follow what the WAL holds.
   wal_tracker_.restore(std::exchange(settings_.wal, {}));
   wal_tracker_.ensure_buffer();
@@ -115,6 +115,7 @@ Shard::Shard(ShardSettings settings)
 void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   now_ = now;
   router_.begin_step();
+  publishers_.publisher().begin_step();
   const bool shares_bodies = catalog().feature_level() >= kSharedBodies.level;
   shard_sender_.begin_step(now.instant_ms, shares_bodies);
   queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()), now.instant_ms);
@@ -148,6 +149,11 @@ bool Shard::publish_events() {
     return publishers_.publish_client_events(sessions_.events(), now_, is_busy);
   }
   return replica_.queues_run() && publishers_.publish_node_events(settings_.identity.name, now_, shard_sender_.full());
+}
+
+bool Shard::may_publish_waiting() const {
+  return publishers_.publisher().has_waiting() && pending_.outgoing_commands.empty() && !flow_.is_overwhelmed() &&
+         blocking_alarms() == 0;
 }
 
 std::uint64_t Shard::waiting_publishes() const {
@@ -185,6 +191,7 @@ void Shard::on(Tick&) {
       sessions_.tick(SessionId(timer.number));
   }
   sessions_.run_turns();
+  if (may_publish_waiting()) publishers_.publisher().publish_waiting();
   const SessionRef inspector = address_of(broker::Service::message_jobs);
   const bool publishers_wait = flow_.is_congested() || blocking_alarms() != 0;
   queries_.messages().step({catalog(), queues_, inspector, now_, publishers_wait, host_effects()});
@@ -198,7 +205,7 @@ void Shard::on(ResourceUsage& input) {
     settings_.disk_free_limit_bytes = input.limits->disk_free_limit_bytes;
     settings_.divide_memory(input.memory_used_bytes - std::min(input.memory_used_bytes, input.message_bytes));
     wal_tracker_.change_settings(settings_.storage);
-    publishers_.history().set_limit(settings_.history_bytes);
+    publishers_.set_limit(settings_.history_bytes);
   }
   flow_.alarms().check(input, settings_.memory_high_watermark_bytes, settings_.disk_free_limit_bytes);
   queries_.record_usage(input, sessions_.counts().interval());
@@ -305,7 +312,8 @@ void Shard::collect_storage_effects(ShardEffects& effects) {
 
 Instant Shard::deadline() const {
   const Instant now = now_.instant_ms;
-  if (!sessions_.idle() || delivery_.interrupted() || queues_.has_background_work()) return now;
+  if (!sessions_.idle() || delivery_.interrupted() || queues_.has_background_work() || may_publish_waiting())
+    return now;
   if ((queues_.has_later_work() || !pending_.inbound_replication.empty()) && may_queues_serve()) return now;
   const Instant store_deadline = must_store_wait() ? kNever : store_scheduler_.deadline(now);
   Instant next = std::min(

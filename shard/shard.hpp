@@ -130,6 +130,8 @@ class Shard final : private CatalogFollower {
   void deliver_behind_barriers(std::span<broker::AddressedCommand> commands);
   // Returns whether there were any.
   bool publish_events();
+  // Whether the InternalPublisher has waiting messages, and their queues can take more.
+  bool may_publish_waiting() const;
   void deliver_session_events();
   void deliver_to_service(broker::Service service, const broker::QueueEvent& event);
   SessionRef address_of(broker::Service service) const {

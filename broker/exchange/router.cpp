@@ -17,12 +17,6 @@ constexpr std::size_t kDuplicatesMax = 65536;
 
 }  // namespace
 
-std::span<const QueueRef> Router::route(const Exchange& exchange, std::string_view routing_key,
-                                        const RoutingExtras& extras, Rng& rng) {
-  WorkBudget unlimited;
-  return *route(exchange, routing_key, extras, rng, unlimited);
-}
-
 std::optional<std::span<const QueueRef>> Router::route(const Exchange& exchange, std::string_view routing_key,
                                                        const RoutingExtras& extras, Rng& rng, WorkBudget& work) {
   const std::optional<std::span<const QueueRef>> queues = find_queues(exchange, routing_key, extras, rng, work);

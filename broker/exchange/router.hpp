@@ -64,11 +64,9 @@ class Router {
   // Returns the queues for a message that is published to the exchange, each once, in the order of their ids (oldest
   // first); for a partitioned queue, its partition. Valid until the next call or the next change of the catalog. A
   // cached route allocates no memory. Requires: the exchange belongs to the catalog.
-  std::span<const QueueRef> route(const Exchange& exchange, std::string_view routing_key, const RoutingExtras& extras,
-                                  Rng& rng);
-
-  // Returns nothing if the budget is spent before the end. interrupted() then returns the walk, and resume() continues
-  // it in a later step. The walk refers to the keys and properties that were passed here.
+  //
+  // Returns nothing if the budget is spent before the end. take_interrupted() then returns the walk, and resume()
+  // continues it in a later step. The walk refers to the keys and properties that were passed here.
   std::optional<std::span<const QueueRef>> route(const Exchange& exchange, std::string_view routing_key,
                                                  const RoutingExtras& extras, Rng& rng, WorkBudget& work);
   std::unique_ptr<RouteWalk> take_interrupted();

@@ -163,16 +163,17 @@ MessageRef make_dead_letter(const Message& message, std::string_view queue, Deat
   return derive_message(as_short_string(target.exchange), as_short_string(key), encoded.view(), message, traits);
 }
 
-bool is_dead_letter_cycle(const Message& dead_letter, std::string_view queue) {
+std::set<std::string> cycle_queues(const Message& dead_letter) {
   const Array deaths = deaths_of(properties_of(dead_letter).headers);
   const std::size_t recent = dead_letter.traits().recent_deaths;
   const std::size_t count = recent == MessageTraits::kAllDeaths ? deaths.size() : std::min(recent, deaths.size());
+  std::set<std::string> queues;
   for (const Value& one : std::span(deaths).first(count)) {
-    const Table* death = one.get<Table>();
-    if (death == nullptr || has_text(*death, "reason", name_of(DeathReason::rejected))) return false;
-    if (has_text(*death, "queue", queue)) return true;
+    const Table& death = *one.get<Table>();
+    if (has_text(death, "reason", name_of(DeathReason::rejected))) break;
+    queues.insert(*death.find("queue")->text());
   }
-  return false;
+  return queues;
 }
 
 MessageRef without_recent_deaths(MessageRef message) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,10 +30,10 @@ std::vector<std::string> dead_letter_keys(const Message& message, const DeadLett
 MessageRef make_dead_letter(const Message& message, std::string_view queue, DeathReason reason,
                             const DeadLetterTarget& target, WallSeconds now_s);
 
-// Returns whether a dead letter for `queue` would close a cycle: the message has died there before, and no client has
-// rejected or published it since. So a client that retries a task by publishing it with its old headers makes no cycle,
-// as in RabbitMQ 4.
-bool is_dead_letter_cycle(const Message& dead_letter, std::string_view queue);
+// Returns the names of the queues at which a dead letter would close a cycle: the message has died there before, and no
+// client has rejected or published it since. So a client that retries a task by publishing it with its old headers
+// makes no cycle, as in RabbitMQ 4.
+std::set<std::string> cycle_queues(const Message& dead_letter);
 
 // Returns the message as if a client had published it again: its former deaths make no cycle.
 MessageRef without_recent_deaths(MessageRef message);

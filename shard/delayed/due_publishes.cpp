@@ -1,5 +1,4 @@
 // How DeadLetterPublisher publishes the due messages of delayed queues.
-#include <string_view>
 #include <utility>
 
 #include "broker/catalog/assignment/partitions.hpp"
@@ -7,41 +6,48 @@
 
 namespace warren::shard {
 
-void DeadLetterPublisher::publish_delayed(const broker::Delivery& held, const broker::QueueDefinition& source,
+bool DeadLetterPublisher::publish_delayed(const broker::Delivery& held, const broker::QueueDefinition& source,
                                           Instant now, Rng& rng, DeadLetterEffects effects) {
   Letter letter{held.queue, held.position, held.channel};
   const broker::Exchange* exchange = catalog_.find_exchange(source.vhost, source.name);
   // A ram node knows its queues before their exchanges.
-  if (exchange == nullptr) return ack(letter, effects.queue_commands, broker::AckOutcome::requeued);
+  if (exchange == nullptr) {
+    ack(letter, effects.queue_commands, broker::AckOutcome::requeued);
+    return true;
+  }
   const broker::DueMessage due = broker::make_due(*held.message);
-  const std::vector<const broker::QueueDefinition*> targets = targets_of(due, *exchange, rng, effects);
-  if (targets.empty()) return ack(letter, effects.queue_commands, broker::AckOutcome::rejected);
+  const auto targets = targets_of(due, *exchange, rng, effects);
+  if (!targets) return false;
+  if (targets->empty()) {
+    ack(letter, effects.queue_commands, broker::AckOutcome::rejected);
+    return true;
+  }
   letter.message = due.message;
-  letter.unconfirmed = static_cast<std::uint32_t>(targets.size());
+  letter.unconfirmed = static_cast<std::uint32_t>(targets->size());
   letter.due = Due{due.waited_ms};
   const LetterId id = ++last_letter_;
   letters_.emplace(id, std::move(letter));
-  for (const broker::QueueDefinition* to : targets)
+  for (const broker::QueueDefinition* to : *targets)
     if (const auto backlog = backlogs_.find(to->ref.id);
         backlog != backlogs_.end() && !backlog->second.deferred.empty())
       defer(to->ref.id, id, held.redelivered, now);
     else
       send(id, *to, held.redelivered, now, effects.queue_commands);
+  return true;
 }
 
-std::vector<const broker::QueueDefinition*> DeadLetterPublisher::targets_of(const broker::DueMessage& due,
-                                                                            const broker::Exchange& exchange, Rng& rng,
-                                                                            DeadLetterEffects effects) {
+std::optional<std::vector<const broker::QueueDefinition*>> DeadLetterPublisher::targets_of(
+    const broker::DueMessage& due, const broker::Exchange& exchange, Rng& rng, DeadLetterEffects effects) {
   std::vector<const broker::QueueDefinition*> targets;
   for (const QueueId id : due.only_to)
     if (const broker::QueueDefinition* queue = catalog_.queue(id); queue && queue->vhost == exchange.definition.vhost)
       targets.push_back(&broker::current_partition(catalog_, *queue, *due.message));
   if (!due.only_to.empty()) return targets;
-  amqp::PropertiesView properties;
-  amqp::scan_properties(due.message->properties(), properties);
-  const std::vector<std::string_view> more_keys(due.keys.begin() + 1, due.keys.end());
-  for (const QueueRef& queue : router_.route(exchange, due.keys.front(), {more_keys, &properties}, rng))
-    targets.push_back(catalog_.queue(queue.id));
+  const auto queues = effects.route.find(router_, exchange, due.message, due.keys, rng, effects.work);
+  if (!queues) return std::nullopt;
+  // A route that took several steps may have queues that were deleted meanwhile.
+  for (const QueueRef& ref : *queues)
+    if (const broker::QueueDefinition* queue = catalog_.queue(ref.id)) targets.push_back(queue);
   for (const ExchangeId history : router_.history_exchanges()) effects.history.push_back({history, due.message});
   return targets;
 }

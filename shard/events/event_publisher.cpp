@@ -370,8 +370,7 @@ void EventPublisher::emit(const cluster::NodeEvent& node_event, std::string_view
 
 void EventPublisher::publish(const broker::Exchange& exchange, cluster::EventMessage event, std::string_view user,
                              const Now& now) {
-  const std::vector<std::string> keys{std::string(event.key)};
-  publisher_.publish(exchange, keys, make_message(std::move(event), user, now));
+  publisher_.publish(exchange, make_message(std::move(event), user, now));
 }
 
 }  // namespace warren::shard

@@ -6,23 +6,15 @@
 
 #include "base/limits.hpp"
 #include "broker/exchange/exchange_type.hpp"
-#include "broker/queue/dead_letter.hpp"
 
 namespace warren::shard {
 namespace {
 
-// A replay is not divided into steps, and cannot wait for its queues, so the commands of its step are bounded.
+// A replay to a queue is not divided into steps, because new messages would overtake it. So the commands of its step
+// are bounded.
 constexpr std::size_t kReplayedCommandsMax = 65'536;
 // The default length of a history. This many messages cost no more than a few publishes, and are always replayed.
 constexpr std::size_t kAlwaysReplayed = 20;
-
-// Returns the index of the next message of a replay: `next`, or a later one if the rest does not fit into the step.
-// `commands_each`: that one message causes.
-std::size_t skip_surplus(std::size_t next, std::size_t messages, std::size_t commands_each, std::size_t commands) {
-  const std::size_t room = kReplayedCommandsMax - std::min(commands, kReplayedCommandsMax);
-  const std::size_t fitting = std::max(room / std::max<std::size_t>(commands_each, 1), kAlwaysReplayed);
-  return std::max(next, messages - std::min(messages, fitting));
-}
 
 }  // namespace
 
@@ -110,17 +102,13 @@ void ExchangeHistory::replay(const broker::BindingDefinition& binding) {
 
 void ExchangeHistory::replay(const History& history, const QueueRef& destination) {
   const std::size_t count = history.messages.size();
-  for (std::size_t i = skip_surplus(0, count, 1, queue_commands_.size()); i < count; ++i)
+  const std::size_t room = kReplayedCommandsMax - std::min(queue_commands_.size(), kReplayedCommandsMax);
+  for (std::size_t i = count - std::min(count, std::max(room, kAlwaysReplayed)); i < count; ++i)
     queue_commands_.push_back({destination, broker::Enqueue{history.messages[i], {}, {}, 0}});
 }
 
 void ExchangeHistory::replay(const History& history, const broker::Exchange& destination) {
-  const std::size_t count = history.messages.size();
-  for (std::size_t i = skip_surplus(0, count, 1, queue_commands_.size()); i < count;) {
-    const std::size_t before = queue_commands_.size();
-    publisher_.publish(destination, broker::last_routing_keys(*history.messages[i]), history.messages[i]);
-    i = skip_surplus(i + 1, count, queue_commands_.size() - before, queue_commands_.size());
-  }
+  for (std::size_t i = 0; i < history.messages.size(); ++i) publisher_.publish(destination, history.messages[i]);
 }
 
 }  // namespace warren::shard

@@ -19,10 +19,18 @@ namespace warren::shard {
 class InternalPublishers {
  public:
   InternalPublishers(const broker::Catalog& catalog, broker::Router& router, Rng& rng, PendingMessages& pending)
-      : publisher_(router, rng, pending.outgoing_commands, pending.history),
+      : publisher_(catalog, router, rng, pending.outgoing_commands, pending.history),
         history_(catalog, publisher_, pending.outgoing_commands),
         events_(catalog, publisher_) {}
 
+  // The histories may take this much memory, and so may the messages that wait for the publisher.
+  void set_limit(std::size_t bytes_max) {
+    history_.set_limit(bytes_max);
+    publisher_.set_limit(bytes_max);
+  }
+
+  InternalPublisher& publisher() { return publisher_; }
+  const InternalPublisher& publisher() const { return publisher_; }
   ExchangeHistory& history() { return history_; }
   EventPublisher& events() { return events_; }
 

@@ -10,75 +10,89 @@ namespace {
 // A command, and what its publisher keeps until the confirm.
 constexpr std::size_t kCopyOverheadBytes = 256;
 
-const broker::Message& message_of(const DeadLetterLines::Dead& dead) {
-  const auto* released = std::get_if<DeadLetterLines::Released>(&dead);
-  return released != nullptr ? *released->letter.message : *std::get<broker::Delivery>(dead).message;
+std::size_t released_bytes_of(const DeadLetterLines::Dead& dead) {
+  return std::holds_alternative<broker::DeadLetter>(dead.event) ? sizeof dead + dead.message()->footprint_bytes() : 0;
 }
 
 std::size_t repeated_bytes_of(const DeadLetterLines::Dead& dead) {
-  const broker::Message& message = message_of(dead);
-  if (!std::holds_alternative<DeadLetterLines::Released>(dead) || message.traits().recent_deaths == 0) return 0;
+  const broker::Message& message = *dead.message();
+  if (!std::holds_alternative<broker::DeadLetter>(dead.event) || message.traits().recent_deaths == 0) return 0;
   return sizeof dead + (message.has_large_body() ? message.head_bytes() : message.footprint_bytes());
 }
 
 }  // namespace
 
+QueueId DeadLetterLines::Dead::queue() const {
+  const auto* letter = std::get_if<broker::DeadLetter>(&event);
+  return letter != nullptr ? letter->queue : std::get<broker::Delivery>(event).queue.id;
+}
+
+const broker::MessageRef& DeadLetterLines::Dead::message() const {
+  return std::visit([](const auto& any) -> const broker::MessageRef& { return any.message; }, event);
+}
+
 void DeadLetterLines::begin_step(const Conditions& conditions) {
   conditions_ = conditions;
-  spent_bytes_ = letters_ = 0;
-  has_paid_body_ = false;
+  spent_bytes_ = 0;
+  spent_units_ = 0;
+  has_paid_body_ = had_slow_turn_ = false;
   last_body_.reset();
 }
 
-bool DeadLetterLines::may_pass(QueueId source, const broker::Message& message) const {
-  if (is_spent() || lines_.contains(source)) return false;
-  return !conditions_.is_congested || spent_bytes_ + message.footprint_bytes() <= kLightBytesMax;
-}
-
-QueueId DeadLetterLines::source_of(const Dead& dead) {
-  const auto* released = std::get_if<Released>(&dead);
-  return released != nullptr ? released->letter.queue : std::get<broker::Delivery>(dead).queue.id;
+bool DeadLetterLines::may_pass(const Dead& dead) const {
+  if (is_spent() || lines_.contains(dead.queue())) return false;
+  return !conditions_.is_congested || spent_bytes_ + dead.message()->footprint_bytes() <= kLightBytesMax;
 }
 
 void DeadLetterLines::add(Dead dead) {
-  const Lines::iterator at = lines_.try_emplace(source_of(dead)).first;
-  at->second.bytes += message_of(dead).footprint_bytes();
-  if (const std::size_t bytes = repeated_bytes_of(dead); bytes != 0) {
-    repeated_bytes_ += bytes;
-    repeated_by_vhost_[std::get<Released>(dead).source->vhost] += bytes;
-  }
+  const Lines::iterator at = lines_.try_emplace(dead.queue()).first;
+  // The counts of a line are for one vhost, and a queue that the catalog lacks has none.
+  if (!at->second.dead.empty()) dead.vhost = at->second.dead.front().vhost;
+  count_in(at->second, dead);
   at->second.dead.push_back(std::move(dead));
-  list(at);
+  if (!at->second.is_slow) list(at);
 }
 
 std::optional<DeadLetterLines::Dead> DeadLetterLines::take_next() {
-  if (!has_work()) return std::nullopt;
+  if (!has_quick_turns() || is_spent()) return std::nullopt;
   if (conditions_.is_congested) return take_first(lines_.find(*light_.begin()));
-  Lines::iterator next = lines_.upper_bound(last_turn_);
-  if (next == lines_.end()) next = lines_.begin();
-  last_turn_ = next->first;
-  return take_first(next);
+  // The lines take turns in the order of their ids, whichever set has them.
+  const auto is_sooner = [this](QueueId a, QueueId b) {
+    return std::pair(a <= last_turn_, a) < std::pair(b <= last_turn_, b);
+  };
+  std::optional<QueueId> next;
+  for (const std::set<QueueId>* sources : {&light_, &heavy_}) {
+    if (sources->empty()) continue;
+    const auto later = sources->upper_bound(last_turn_);
+    const QueueId source = later == sources->end() ? *sources->begin() : *later;
+    if (!next || is_sooner(source, *next)) next = source;
+  }
+  last_turn_ = *next;
+  return take_first(lines_.find(last_turn_));
 }
 
-std::optional<DeadLetterLines::Dead> DeadLetterLines::take_first_of(QueueId source) {
-  const Lines::iterator at = lines_.find(source);
-  return at == lines_.end() ? std::nullopt : std::optional(take_first(at));
+void DeadLetterLines::count_in(Line& line, const Dead& dead) {
+  line.bytes += dead.message()->footprint_bytes();
+  line.released_bytes += released_bytes_of(dead);
+  if (line.is_slow) slow_released_.add(dead.vhost, released_bytes_of(dead));
+  repeated_.add(dead.vhost, repeated_bytes_of(dead));
+}
+
+DeadLetterLines::Dead DeadLetterLines::count_out(Line& line, Dead dead) {
+  line.bytes -= dead.message()->footprint_bytes();
+  line.released_bytes -= released_bytes_of(dead);
+  if (line.is_slow) slow_released_.remove(dead.vhost, released_bytes_of(dead));
+  repeated_.remove(dead.vhost, repeated_bytes_of(dead));
+  return dead;
 }
 
 DeadLetterLines::Dead DeadLetterLines::take_first(Lines::iterator at) {
-  Dead dead = at->second.dead.pop_front();
-  at->second.bytes -= message_of(dead).footprint_bytes();
-  if (const std::size_t bytes = repeated_bytes_of(dead); bytes != 0) {
-    repeated_bytes_ -= bytes;
-    const auto share = repeated_by_vhost_.find(std::get<Released>(dead).source->vhost);
-    share->second -= bytes;
-    if (share->second == 0) repeated_by_vhost_.erase(share);
-  }
+  Dead dead = count_out(at->second, at->second.dead.pop_front());
   list(at);
   return dead;
 }
 
-// Puts a line that has changed into its set, or erases it if it is empty.
+// Puts a line that has changed into its set, or erases it if it is empty. Requires: it is not slow.
 void DeadLetterLines::list(Lines::iterator at) {
   const QueueId source = at->first;
   const bool is_light = at->second.bytes <= kLightBytesMax;
@@ -92,8 +106,8 @@ void DeadLetterLines::list(Lines::iterator at) {
 }
 
 // With kSharedBodies, the WAL and each batch of this step have a large body once. Without, each queue may get a copy.
-void DeadLetterLines::pay(const broker::MessageRef& message, std::size_t queues) {
-  ++letters_;
+void DeadLetterLines::pay(const broker::MessageRef& message, std::int64_t route_units, std::size_t queues) {
+  spent_units_ += kLetterUnits + kUnitsPerPropertyByte * std::ssize(message->properties()) + route_units;
   if (queues == 0) return;
   const bool is_body_shared = conditions_.shares_bodies && message->has_large_body();
   spent_bytes_ += queues * (kCopyOverheadBytes + (is_body_shared ? message->head_bytes() : message->footprint_bytes()));
@@ -103,15 +117,68 @@ void DeadLetterLines::pay(const broker::MessageRef& message, std::size_t queues)
   last_body_ = message->large_body();
 }
 
-bool DeadLetterLines::is_overflowing(VhostId vhost, std::size_t bytes_max) const {
-  if (repeated_bytes_ <= bytes_max) return false;
-  const auto share = repeated_by_vhost_.find(vhost);
-  return share != repeated_by_vhost_.end() && share->second * repeated_by_vhost_.size() >= repeated_bytes_;
+// ---- slow lines ----
+
+void DeadLetterLines::put_back(Dead dead) {
+  const QueueId source = dead.queue();
+  Line& line = lines_[source];
+  WARREN_CHECK(!line.is_slow, "no message passes a slow line");
+  count_in(line, dead);
+  line.is_slow = true;
+  light_.erase(source);
+  heavy_.erase(source);
+  slow_[dead.vhost].sources.push_back(source);
+  slow_released_.add(dead.vhost, line.released_bytes);
+  line.dead.push_front(std::move(dead));
+}
+
+std::optional<DeadLetterLines::SlowTurn> DeadLetterLines::begin_slow_turn() {
+  if (!has_slow_turns() || std::exchange(had_slow_turn_, true)) return std::nullopt;
+  auto next = slow_.upper_bound(last_slow_turn_);
+  if (next == slow_.end()) next = slow_.begin();
+  last_slow_turn_ = next->first;
+  return SlowTurn{lines_.at(next->second.sources.front()).dead.front(), next->second.route};
+}
+
+void DeadLetterLines::end_slow_route() {
+  SlowLines& slow = slow_.at(last_slow_turn_);
+  const Lines::iterator at = lines_.find(slow.sources.pop_front());
+  slow.route = {};
+  if (slow.sources.empty()) slow_.erase(last_slow_turn_);
+  slow_released_.remove(last_slow_turn_, at->second.released_bytes);
+  at->second.is_slow = false;
+  take_first(at);
+}
+
+std::vector<DeadLetterLines::Dead> DeadLetterLines::take_slow_surplus(std::size_t bytes_max) {
+  std::vector<Dead> surplus;
+  Ring<QueueId>& sources = slow_.at(last_slow_turn_).sources;
+  const auto is_over = [&] { return slow_released_.must_give_way(last_slow_turn_, bytes_max); };
+  if (!is_over()) return surplus;
+  for (std::size_t i = sources.size(); i-- > 0 && is_over();) {
+    Line& line = lines_.at(sources[i]);
+    // The message whose route has begun stays, so that the vhost makes progress.
+    const std::size_t staying = i == 0 ? 1 : 0;
+    Ring<Dead> deliveries;
+    while (line.dead.size() > staying && line.released_bytes != 0 && is_over()) {
+      if (std::holds_alternative<broker::Delivery>(line.dead.back().event))
+        deliveries.push_front(line.dead.pop_back());
+      else
+        surplus.push_back(count_out(line, line.dead.pop_back()));
+    }
+    while (!deliveries.empty()) line.dead.push_back(deliveries.pop_front());
+    if (line.dead.empty()) lines_.erase(sources[i]);
+  }
+  sources.erase_if(0, sources.size(), [this](QueueId source) { return !lines_.contains(source); });
+  return surplus;
 }
 
 void DeadLetterLines::check_invariants() const {
-  WARREN_CHECK(light_.size() + heavy_.size() == lines_.size(), "each line is light or heavy");
-  WARREN_CHECK(!lines_.empty() || repeated_bytes_ == 0, "only waiting messages are counted");
+  std::size_t slow_lines = 0;
+  for (const auto& [vhost, slow] : slow_) slow_lines += slow.sources.size();
+  WARREN_CHECK(light_.size() + heavy_.size() + slow_lines == lines_.size(), "each line is light, heavy or slow");
+  WARREN_CHECK(!lines_.empty() || repeated_.empty(), "only waiting messages are counted");
+  WARREN_CHECK(!slow_.empty() || slow_released_.empty(), "only slow lines are counted");
 }
 
 }  // namespace warren::shard

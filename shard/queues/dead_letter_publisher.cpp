@@ -1,13 +1,12 @@
 #include "shard/queues/dead_letter_publisher.hpp"
 
 #include <algorithm>
+#include <set>
 #include <string>
-#include <string_view>
 #include <tuple>
 #include <utility>
 #include <variant>
 
-#include "amqp/properties.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/dead_letter.hpp"
 #include "broker/queue/fifo/dead_messages.hpp"
@@ -52,22 +51,22 @@ bool is_undefined(const broker::Catalog& catalog, VhostId vhost, const broker::D
 
 }  // namespace
 
-DeadLetterPublisher::Route DeadLetterPublisher::route(const broker::DeadLetter& letter, VhostId vhost,
-                                                      std::string_view queue_name,
-                                                      const broker::DeadLetterTarget& target, const Now& now, Rng& rng,
-                                                      DeadLetterEffects effects) {
-  const broker::Exchange* exchange = catalog_.find_exchange(vhost, target.exchange);
-  if (exchange == nullptr) return {};
-  const std::vector<std::string> keys = broker::dead_letter_keys(*letter.message, target);
-  Route found{broker::make_dead_letter(*letter.message, queue_name, letter.reason, target, now.wall_s)};
-  amqp::PropertiesView properties;
-  amqp::scan_properties(found.message->properties(), properties);
-  const std::vector<std::string_view> more_keys(keys.begin() + 1, keys.end());
-  for (const QueueRef& queue : router_.route(*exchange, keys.front(), {more_keys, &properties}, rng)) {
+std::optional<DeadLetterPublisher::Route> DeadLetterPublisher::route(const broker::DeadLetter& letter,
+                                                                     const DeadLetterSource& source, const Now& now,
+                                                                     Rng& rng, DeadLetterEffects effects) {
+  const broker::DeadLetterTarget& target = source.target;
+  const broker::Exchange* exchange = catalog_.find_exchange(source.vhost, target.exchange);
+  if (exchange == nullptr) return Route();
+  Route found{broker::make_dead_letter(*letter.message, source.queue_name, letter.reason, target, now.wall_s)};
+  const auto queues = effects.route.find(router_, *exchange, found.message,
+                                         broker::dead_letter_keys(*letter.message, target), rng, effects.work);
+  if (!queues) return std::nullopt;
+  std::set<std::string> cycle_queues;
+  if (letter.reason != broker::DeathReason::rejected) cycle_queues = broker::cycle_queues(*found.message);
+  for (const QueueRef& queue : *queues) {
     const QueueDefinition* to = catalog_.queue(queue.id);
     if (to == nullptr) continue;
-    if (letter.reason != broker::DeathReason::rejected && !to->is_delayed() &&
-        broker::is_dead_letter_cycle(*found.message, to->name))
+    if (!to->is_delayed() && cycle_queues.contains(to->name))
       ++found.cycles;
     else
       found.queues.push_back(to);
@@ -99,32 +98,39 @@ void DeadLetterPublisher::record_unconfirmed(const ConfirmedPublisher::EndedPubl
       removals_.record(RemovalReason::dead_letter_unconfirmed, one.queue);
 }
 
-void DeadLetterPublisher::publish_at_most_once(const broker::DeadLetter& letter, const DeadLetterSource& source,
+bool DeadLetterPublisher::publish_at_most_once(const broker::DeadLetter& letter, const DeadLetterSource& source,
                                                const Now& now, Rng& rng, DeadLetterEffects effects) {
-  Route found = route(letter, source.vhost, source.queue_name, source.target, now, rng, effects);
+  std::optional<Route> found = route(letter, source, now, rng, effects);
+  if (!found) return false;
   // A cycle ends only when a letter returns to a queue in which it has died. Among n queues that takes n! letters.
-  if (effects.is_overflowing && letter.message->traits().recent_deaths != 0 && found.queues.size() > 1)
-    found.cycles += std::exchange(found.queues, {}).size();
-  record_undelivered(letter.queue, found);
-  for (const QueueDefinition* to : found.queues)
-    once_publisher_.publish_once(self_, *to, {found.message}, now.instant_ms, effects.queue_commands);
+  if (effects.is_overflowing && letter.message->traits().recent_deaths != 0 && found->queues.size() > 1)
+    found->cycles += std::exchange(found->queues, {}).size();
+  record_undelivered(letter.queue, *found);
+  for (const QueueDefinition* to : found->queues)
+    once_publisher_.publish_once(self_, *to, {found->message}, now.instant_ms, effects.queue_commands);
+  return true;
 }
 
-void DeadLetterPublisher::publish_at_least_once(const broker::Delivery& dead, const broker::DeadLetterTarget* target,
+bool DeadLetterPublisher::publish_at_least_once(const broker::Delivery& dead, const DeadLetterSource* source,
                                                 const Now& now, Rng& rng, DeadLetterEffects effects) {
-  const QueueId source = dead.queue.id;
-  const QueueDefinition* queue = catalog_.queue(source);
+  const QueueDefinition* queue = catalog_.queue(dead.queue.id);
   if (queue != nullptr && queue->is_delayed()) return publish_delayed(dead, *queue, now.instant_ms, rng, effects);
-  Letter letter{dead.queue, dead.position, dead.channel};
   const auto reason = static_cast<broker::DeathReason>(dead.channel.number);
-  if (target == nullptr) {
-    removals_.record(removal_reason(reason), source);
-    return ack(letter, effects.queue_commands);
+  if (source == nullptr) {
+    removals_.record(removal_reason(reason), dead.queue.id);
+    ack({dead.queue, dead.position, dead.channel}, effects.queue_commands);
+    return true;
   }
-  const Route found =
-      queue == nullptr ? Route()
-                       : route({dead.message, source, reason}, queue->vhost, queue->name, *target, now, rng, effects);
-  if (found.queues.empty() && must_keep(source, *target)) {
+  const std::optional<Route> found = route({dead.message, dead.queue.id, reason}, *source, now, rng, effects);
+  if (found) publish_routed(dead, source->target, *found, now, effects);
+  return found.has_value();
+}
+
+void DeadLetterPublisher::publish_routed(const broker::Delivery& dead, const broker::DeadLetterTarget& target,
+                                         const Route& found, const Now& now, DeadLetterEffects effects) {
+  const QueueId source = dead.queue.id;
+  Letter letter{dead.queue, dead.position, dead.channel};
+  if (found.queues.empty() && must_keep(source, target)) {
     removals_.record_kept(found.cycles != 0 ? RemovalReason::dead_letter_cycle : RemovalReason::dead_letter_unroutable,
                           source);
     return ack(letter, effects.queue_commands, broker::AckOutcome::undelivered);

@@ -6,14 +6,13 @@
 #include <map>
 #include <optional>
 #include <span>
-#include <string_view>
 #include <vector>
 
 #include "base/ids.hpp"
 #include "base/rng.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
-#include "broker/exchange/router.hpp"
+#include "broker/exchange/resumable_route.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/delayed/delay_headers.hpp"
 #include "broker/queue/effects.hpp"
@@ -25,10 +24,12 @@
 
 namespace warren::shard {
 
-// Output of the publisher: dead letters, acks and exchange history.
+// Output of the publisher: dead letters, acks and exchange history; and the limits of one call.
 struct DeadLetterEffects {
   std::vector<broker::AddressedCommand>& queue_commands;
   std::vector<broker::HistoryMessage>& history;
+  broker::ResumableRoute& route;  // new, or that of the last attempt with the same dead message
+  WorkBudget& work;               // for the route
   // Dead letters that die again have used up their memory. Those that would multiply once more count as a cycle.
   bool is_overflowing = false;
 };
@@ -54,13 +55,15 @@ class DeadLetterPublisher {
     once_publisher_ = ConfirmedPublisher(broker::kAtMostOnceChannel, last_sequence);
   }
 
+  // These two return false if the work is spent before the route is found. Then nothing has happened yet.
+
   // Publishes a dead letter once. If a target queue does not confirm it, it counts as removed.
-  void publish_at_most_once(const broker::DeadLetter& letter, const DeadLetterSource& source, const Now& now, Rng& rng,
+  bool publish_at_most_once(const broker::DeadLetter& letter, const DeadLetterSource& source, const Now& now, Rng& rng,
                             DeadLetterEffects effects);
   // Publishes the dead letter of a message that stays in its queue until this acks it. Null: the queue has no
-  // dead-letter exchange any more.
-  void publish_at_least_once(const broker::Delivery& dead, const broker::DeadLetterTarget* target, const Now& now,
-                             Rng& rng, DeadLetterEffects effects);
+  // dead-letter exchange any more, or is a delayed queue.
+  bool publish_at_least_once(const broker::Delivery& dead, const DeadLetterSource* source, const Now& now, Rng& rng,
+                             DeadLetterEffects effects);
 
   // A target queue has confirmed or rejected dead letters.
   void on_reply(const broker::QueueEvent& event, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
@@ -115,8 +118,11 @@ class DeadLetterPublisher {
     std::size_t cycles = 0;                                   // further queues that match, but would close a cycle
   };
 
-  Route route(const broker::DeadLetter& letter, VhostId vhost, std::string_view queue_name,
-              const broker::DeadLetterTarget& target, const Now& now, Rng& rng, DeadLetterEffects effects);
+  // None: the work is spent.
+  std::optional<Route> route(const broker::DeadLetter& letter, const DeadLetterSource& source, const Now& now, Rng& rng,
+                             DeadLetterEffects effects);
+  void publish_routed(const broker::Delivery& dead, const broker::DeadLetterTarget& target, const Route& found,
+                      const Now& now, DeadLetterEffects effects);
   // Whether the source queue must keep a message whose dead letter reaches no queue.
   bool must_keep(QueueId source, const broker::DeadLetterTarget& target) const;
   // Records the copies of a dead letter that no queue gets.
@@ -135,11 +141,11 @@ class DeadLetterPublisher {
 
   // ---- due messages (shard/delayed/due_publishes.cpp) ----
 
-  void publish_delayed(const broker::Delivery& held, const broker::QueueDefinition& source, Instant now, Rng& rng,
+  bool publish_delayed(const broker::Delivery& held, const broker::QueueDefinition& source, Instant now, Rng& rng,
                        DeadLetterEffects effects);
-  std::vector<const broker::QueueDefinition*> targets_of(const broker::DueMessage& due,
-                                                         const broker::Exchange& exchange, Rng& rng,
-                                                         DeadLetterEffects effects);
+  std::optional<std::vector<const broker::QueueDefinition*>> targets_of(const broker::DueMessage& due,
+                                                                        const broker::Exchange& exchange, Rng& rng,
+                                                                        DeadLetterEffects effects);
   // Returns false if the letter must wait in the backlog of the target instead.
   bool leave_to_retry(QueueId target, LetterId id, bool repeated);
   // Requires: no target is unconfirmed, and some have refused.

@@ -199,7 +199,6 @@ void QueueHost::start_deletions(HostEffects effects) {
     // asks again.
     if (transfers_.has_begun(request.queue.id)) continue;
     transfers_.end(request.queue.id);
-    ending_sources_.push_back(request.queue.id);
     deletions_.start(std::move(request), effects.of_deletions());
   }
 }

@@ -383,7 +383,12 @@ class QueueHost {
 
   // Publishes those of this batch and those that have waited, as far as the step allows.
   void publish_dead_letters(const Now& now, Rng& rng, const HostEffects& effects);
-  void publish_now(const DeadLetterLines::Dead& dead, const Now& now, Rng& rng, const HostEffects& effects);
+  // Publishes a message that has just died, or makes it wait.
+  void admit_dead(DeadLetterLines::Dead dead, const Now& now, Rng& rng, const HostEffects& effects);
+  void continue_slow_route(const Now& now, Rng& rng, const HostEffects& effects);
+  // Returns false if the route needs more than the work of one step.
+  bool try_publish(const DeadLetterLines::Dead& dead, broker::ResumableRoute& route, const Now& now, Rng& rng,
+                   const HostEffects& effects);
 
   // The nodes whose consumers cannot subscribe here at present, but may do so later.
   std::span<const NodeId> away_nodes();
@@ -446,8 +451,6 @@ class QueueHost {
   DeadLetterPublisher dead_letter_publisher_;
   std::vector<broker::DeadLetter> at_most_once_dead_letters_;  // in this batch
   DeadLetterLines dead_letter_lines_;
-  std::vector<QueueId>
-      ending_sources_;  // queues whose deletion has begun in this batch; their dead letters cannot wait
   // The last message of this batch that make_persistent() has replaced, and its replacement.
   std::pair<broker::MessageRef, broker::MessageRef> made_persistent_;
   std::vector<QueueId> blocked_dead_letters_;  // queues that could not send because dead_letter_publisher_ was full

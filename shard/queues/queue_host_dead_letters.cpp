@@ -8,61 +8,79 @@
 namespace warren::shard {
 namespace {
 
-// See DeadLetterLines::is_overflowing(). The limit is this, or that of unacked messages if it is higher.
-constexpr std::size_t kRepeatedDeadBytesMin = 8 << 20;
+// The limit of DeadLetterLines::is_overflowing() and take_slow_surplus().
+std::size_t waiting_dead_bytes_max(const StorageSettings& storage) {
+  return std::max<std::size_t>(8 << 20, storage.unacked_bytes);
+}
 
 }  // namespace
 
 void QueueHost::publish_dead_letter(const broker::Delivery& dead, const Now& now, Rng& rng, HostEffects effects) {
-  const QueueId source = dead.queue.id;
-  // A message that its queue keeps would end with that queue.
-  if (dead_letter_lines_.may_pass(source, *dead.message) || deletions_.contains(source))
-    publish_now(dead, now, rng, effects);
-  else
-    dead_letter_lines_.add(dead);
+  const LocalQueue* hosted = find(dead.queue.id);
+  if (hosted == nullptr) return;
+  const broker::QueueDefinition* queue = catalog_.queue(dead.queue.id);
+  admit_dead({dead, queue == nullptr ? VhostId() : queue->vhost, hosted->dead_letters}, now, rng, effects);
 }
 
 void QueueHost::publish_dead_letters(const Now& now, Rng& rng, const HostEffects& effects) {
   for (broker::DeadLetter& letter : std::exchange(at_most_once_dead_letters_, {})) {
-    const QueueId source = letter.queue;
-    const LocalQueue* hosted = find(source);
-    if (hosted == nullptr || hosted->dead_letters == nullptr) {
-      removals_.record(removal_reason(letter.reason), source);
-      continue;
-    }
-    const bool may_pass = dead_letter_lines_.may_pass(source, *letter.message);
-    DeadLetterLines::Released released{std::move(letter), hosted->dead_letters};
-    if (may_pass)
-      publish_now(std::move(released), now, rng, effects);
+    const LocalQueue* hosted = find(letter.queue);
+    if (hosted == nullptr || hosted->dead_letters == nullptr)
+      removals_.record(removal_reason(letter.reason), letter.queue);
     else
-      dead_letter_lines_.add(std::move(released));
+      admit_dead({std::move(letter), hosted->dead_letters->vhost, hosted->dead_letters}, now, rng, effects);
   }
-  for (const QueueId source : std::exchange(ending_sources_, {}))
-    while (const auto dead = dead_letter_lines_.take_first_of(source)) publish_now(*dead, now, rng, effects);
-  while (const auto dead = dead_letter_lines_.take_next()) {
-    publish_now(*dead, now, rng, effects);
-    const QueueId source = DeadLetterLines::source_of(*dead);
+  while (std::optional<DeadLetterLines::Dead> dead = dead_letter_lines_.take_next()) {
+    const QueueId source = dead->queue();
+    if (broker::ResumableRoute route; !try_publish(*dead, route, now, rng, effects))
+      dead_letter_lines_.put_back(*std::move(dead));
     if (!dead_letter_lines_.has_line(source)) may_need_chunks_.push_back(source);
+  }
+  continue_slow_route(now, rng, effects);
+}
+
+void QueueHost::admit_dead(DeadLetterLines::Dead dead, const Now& now, Rng& rng, const HostEffects& effects) {
+  if (!dead_letter_lines_.may_pass(dead))
+    dead_letter_lines_.add(std::move(dead));
+  else if (broker::ResumableRoute route; !try_publish(dead, route, now, rng, effects))
+    dead_letter_lines_.put_back(std::move(dead));
+}
+
+void QueueHost::continue_slow_route(const Now& now, Rng& rng, const HostEffects& effects) {
+  const std::optional<DeadLetterLines::SlowTurn> turn = dead_letter_lines_.begin_slow_turn();
+  if (!turn) return;
+  if (try_publish(turn->dead, turn->route, now, rng, effects)) {
+    may_need_chunks_.push_back(turn->dead.queue());
+    return dead_letter_lines_.end_slow_route();
+  }
+  for (const DeadLetterLines::Dead& dead : dead_letter_lines_.take_slow_surplus(waiting_dead_bytes_max(storage_))) {
+    removals_.record(broker::RemovalReason::dead_letter_unconfirmed, dead.queue());
+    if (!dead_letter_lines_.has_line(dead.queue())) may_need_chunks_.push_back(dead.queue());
   }
 }
 
-void QueueHost::publish_now(const DeadLetterLines::Dead& dead, const Now& now, Rng& rng, const HostEffects& effects) {
-  const ServedQueue served(catalog_, DeadLetterLines::source_of(dead));
+bool QueueHost::try_publish(const DeadLetterLines::Dead& dead, broker::ResumableRoute& route, const Now& now, Rng& rng,
+                            const HostEffects& effects) {
+  const ServedQueue served(catalog_, dead.queue());
   const std::size_t before = effects.queue_commands.size();
-  DeadLetterEffects out{.queue_commands = effects.queue_commands, .history = effects.history};
-  if (const auto* released = std::get_if<DeadLetterLines::Released>(&dead)) {
-    out.is_overflowing = dead_letter_lines_.is_overflowing(released->source->vhost,
-                                                           std::max(kRepeatedDeadBytesMin, storage_.unacked_bytes));
-    dead_letter_publisher_.publish_at_most_once(released->letter, *released->source, now, rng, out);
-    return dead_letter_lines_.pay(released->letter.message, effects.queue_commands.size() - before);
+  WorkBudget work;
+  work.refill();
+  DeadLetterEffects out{effects.queue_commands, effects.history, route, work};
+  bool is_done = true;
+  if (const auto* letter = std::get_if<broker::DeadLetter>(&dead.event)) {
+    out.is_overflowing = dead_letter_lines_.is_overflowing(dead.vhost, waiting_dead_bytes_max(storage_));
+    is_done = dead_letter_publisher_.publish_at_most_once(*letter, *dead.source, now, rng, out);
+  } else {
+    // A queue that has a new owner or a new epoch sends the message again. A deleted one cannot.
+    const auto& kept = std::get<broker::Delivery>(dead.event);
+    if (const LocalQueue* hosted = find(kept.queue.id); hosted != nullptr && hosted->ref == kept.queue)
+      is_done = dead_letter_publisher_.publish_at_least_once(kept, hosted->dead_letters.get(), now, rng, out);
+    else if (dead.source != nullptr && catalog_.queue(kept.queue.id) == nullptr)
+      is_done = dead_letter_publisher_.publish_at_least_once(kept, dead.source.get(), now, rng, out);
   }
-  const auto& kept = std::get<broker::Delivery>(dead);
-  const LocalQueue* hosted = find(kept.queue.id);
-  // A queue that has a new owner or a new epoch sends it again.
-  if (hosted == nullptr || hosted->ref != kept.queue) return;
-  const broker::DeadLetterTarget* target = hosted->dead_letters == nullptr ? nullptr : &hosted->dead_letters->target;
-  dead_letter_publisher_.publish_at_least_once(kept, target, now, rng, out);
-  dead_letter_lines_.pay(kept.message, effects.queue_commands.size() - before);
+  dead_letter_lines_.pay(dead.message(), WorkBudget::kStepUnits - work.units_left(),
+                         effects.queue_commands.size() - before);
+  return is_done;
 }
 
 }  // namespace warren::shard

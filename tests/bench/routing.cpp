@@ -8,6 +8,7 @@
 #include "broker/exchange/router.hpp"
 #include "tests/bench/in_process.hpp"
 #include "tests/bench/timing.hpp"
+#include "tests/broker/exchange/whole_route.hpp"
 
 namespace warren::bench {
 namespace {
@@ -58,7 +59,7 @@ double measure_keys(broker::Router& router, const broker::Exchange& exchange, co
   std::size_t found = 0;
   for (int round = 0; round < kRounds; ++round) {
     const double begin = thread_ns();
-    for (const std::string& key : keys) found += router.route(exchange, key, {}, rng).size();
+    for (const std::string& key : keys) found += whole_route(router, exchange, key, {}, rng).size();
     rounds.add(thread_ns() - begin, keys.size());
   }
   WARREN_CHECK(found != 0, "keys match bindings");

@@ -13,6 +13,7 @@
 #include "tests/bench/allocations.hpp"
 #include "tests/bench/in_process.hpp"
 #include "tests/bench/timing.hpp"
+#include "tests/broker/exchange/whole_route.hpp"
 
 namespace warren::bench {
 namespace {
@@ -119,7 +120,7 @@ RoundTimes measure_route() {
   std::size_t found = 0;
   RoundTimes rounds = measure([&](auto timed) {
     timed([&] {
-      for (std::uint64_t i = 0; i < kMessages; ++i) found += router.route(exchange, kQueue, {}, rng).size();
+      for (std::uint64_t i = 0; i < kMessages; ++i) found += whole_route(router, exchange, kQueue, {}, rng).size();
     });
   });
   WARREN_CHECK(found != 0, "the queue is found");

@@ -76,9 +76,14 @@ void publish_copy(MethodContext& ctx, const Exchange& exchange, std::string key,
   amqp::encode_properties(properties, encoded);
   amqp::PropertiesView view;
   amqp::scan_properties(encoded.view(), view);
+  // Neither a publish nor a delivery waits for its copy, so there is none if its route takes longer than a step.
+  WorkBudget work;
+  work.refill();
+  const auto queues = ctx.step.router.route(exchange, key, {{}, &view}, ctx.step.rng, work);
+  ctx.step.work.spend(static_cast<std::uint64_t>(WorkBudget::kStepUnits - work.units_left()));
+  if (!queues) return;
   RouteTargets targets;
-  resolve_targets(ctx.step.catalog, ctx.session.self.node,
-                  ctx.step.router.route(exchange, key, {{}, &view}, ctx.step.rng), targets);
+  resolve_targets(ctx.step.catalog, ctx.session.self.node, *queues, targets);
   if (targets.queues.empty()) return;
   enqueue(ctx, derive_message(kTraceExchange, key, encoded.view(), message, {}), targets.queues, 0);
 }

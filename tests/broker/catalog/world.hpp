@@ -12,6 +12,7 @@
 
 #include "broker/catalog/catalog.hpp"
 #include "broker/exchange/router.hpp"
+#include "tests/broker/exchange/whole_route.hpp"
 
 namespace warren::broker {
 
@@ -105,7 +106,7 @@ class CatalogFixture {
   // Returns the names of the queues that a message is routed to, in the order of the route.
   Names route(std::string_view exchange, std::string_view key = {}, const RoutingExtras& extras = {}) {
     Names names;
-    for (const QueueRef& queue : router_.route(exchange_record(exchange), key, extras, rng_))
+    for (const QueueRef& queue : whole_route(router_, exchange_record(exchange), key, extras, rng_))
       names.push_back(catalog_.queue(queue.id)->name);
     return names;
   }

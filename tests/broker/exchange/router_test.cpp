@@ -4,6 +4,7 @@
 #include <string>
 
 #include "tests/broker/catalog/world.hpp"
+#include "tests/broker/exchange/whole_route.hpp"
 
 namespace warren::broker {
 namespace {
@@ -203,7 +204,7 @@ TEST_CASE("a message is not routed to queues of another vhost") {
   world.declare_queue("q");
   const Exchange& elsewhere = *world.catalog().find_exchange(world.catalog().find_vhost("other")->id, "");
   Router router(world.catalog());
-  CHECK(router.route(elsewhere, "q", {}, world.rng()).empty());
+  CHECK(whole_route(router, elsewhere, "q", {}, world.rng()).empty());
 }
 
 }  // namespace warren::broker

@@ -211,17 +211,17 @@ TEST_CASE("the headers of a dead letter are sorted by name") {
 
 TEST_CASE("8.6/254 a cycle ends where a message died before, unless a client has rejected it since") {
   const MessageRef expired = make_dead_letter(*plain_message(), "q1", DeathReason::expired, kKeepRoutingKey, 1);
-  CHECK(is_dead_letter_cycle(*expired, "q1"));
-  CHECK_FALSE(is_dead_letter_cycle(*expired, "q2"));
+  CHECK(cycle_queues(*expired).contains("q1"));
+  CHECK_FALSE(cycle_queues(*expired).contains("q2"));
   const MessageRef twice = make_dead_letter(*expired, "q2", DeathReason::maxlen, kKeepRoutingKey, 2);
-  CHECK(is_dead_letter_cycle(*twice, "q1"));
+  CHECK(cycle_queues(*twice).contains("q1"));
   const MessageRef rejected = make_dead_letter(*twice, "q3", DeathReason::rejected, kKeepRoutingKey, 3);
-  CHECK_FALSE(is_dead_letter_cycle(*rejected, "q1"));
-  CHECK_FALSE(is_dead_letter_cycle(*rejected, "q3"));
+  CHECK_FALSE(cycle_queues(*rejected).contains("q1"));
+  CHECK_FALSE(cycle_queues(*rejected).contains("q3"));
   const MessageRef after = make_dead_letter(*rejected, "q4", DeathReason::expired, kKeepRoutingKey, 4);
-  CHECK(is_dead_letter_cycle(*after, "q4"));
-  CHECK_FALSE(is_dead_letter_cycle(*after, "q1"));
-  CHECK_FALSE(is_dead_letter_cycle(*plain_message(), "q1"));
+  CHECK(cycle_queues(*after).contains("q4"));
+  CHECK_FALSE(cycle_queues(*after).contains("q1"));
+  CHECK_FALSE(cycle_queues(*plain_message()).contains("q1"));
 }
 
 TEST_CASE("deaths from before a client's publish make no cycle, but their counts continue") {
@@ -234,17 +234,17 @@ TEST_CASE("deaths from before a client's publish make no cycle, but their counts
   SUBCASE("moved by an operator") { again = without_recent_deaths(first); }
   SUBCASE("redriven") { again = make_redriven(*first)->message; }
   const MessageRef retried = expire(again, "long");
-  CHECK_FALSE(is_dead_letter_cycle(*retried, "short"));
-  CHECK(is_dead_letter_cycle(*retried, "long"));
-  CHECK_FALSE(is_dead_letter_cycle(*expire(retried, "long"), "short"));
+  CHECK_FALSE(cycle_queues(*retried).contains("short"));
+  CHECK(cycle_queues(*retried).contains("long"));
+  CHECK_FALSE(cycle_queues(*expire(retried, "long")).contains("short"));
   CHECK(history(*expire(retried, "short")) == "short/expired*2 long/expired*2");
 
   ByteBuffer stored;
   append_message(stored, *retried);
   VarintReader reader(stored.view());
   const MessageRef loaded = broker::testing::read_message(reader);
-  CHECK_FALSE(is_dead_letter_cycle(*loaded, "short"));
-  CHECK(is_dead_letter_cycle(*expire(loaded, "short"), "long"));
+  CHECK_FALSE(cycle_queues(*loaded).contains("short"));
+  CHECK(cycle_queues(*expire(loaded, "short")).contains("long"));
 }
 
 TEST_CASE("target names that are too long for a message are truncated") {

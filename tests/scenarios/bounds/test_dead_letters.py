@@ -3,6 +3,8 @@
 import pathlib
 import re
 
+import pytest
+
 from tests.support.tenant.products import MB, PATIENCE_S, call, confirming, count_of
 from tests.support.waiting import wait_for
 
@@ -44,3 +46,32 @@ def test_letters_with_large_headers_wait_for_their_target(cluster):
     wait_for(lambda: b"19" in observer.drain("dead"), PATIENCE_S, "the letters of the last message arrive")
     status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
     assert int(re.search(r"VmHWM:\s*(\d+) kB", status)[1]) * 1024 < 125 * MB, "the peak of the memory"
+
+
+@pytest.mark.parametrize("way", ["transient", "durable", "delayed", "history"])
+def test_a_long_route_delays_no_other_client(cluster, way):
+    """The route has about 200 million steps. Another client gets many replies before the message arrives."""
+    node = cluster.node("a", "--shards", "1").start()
+    channel = confirming(node, {})
+    call(channel, "queue.declare", queue="target", durable=True)
+    for number in range(100):
+        call(channel, "exchange.declare", exchange=f"x{number}", type="topic")
+        call(channel, "exchange.bind", source="amq.fanout", destination=f"x{number}")
+        call(channel, "queue.bind", queue="target", exchange=f"x{number}", routing_key=".".join(["#.a"] * 60))
+    headers = {"CC": [".".join("a" * 120)] * 200}
+    if way == "delayed":
+        call(channel, "exchange.declare", exchange="first", type="x-delayed-message", arguments={"x-delayed-type": "fanout"})
+        call(channel, "exchange.bind", source="first", destination="amq.fanout")
+        channel.publish("", b"m", exchange="first", headers={**headers, "x-delay": 1})
+    elif way == "history":
+        call(channel, "exchange.declare", exchange="first", type="x-recent-history")
+        channel.publish("", b"m", exchange="first", headers=headers)
+        channel.send("exchange.bind", source="first", destination="amq.fanout")
+    else:
+        arguments = {"x-max-length": 0, "x-dead-letter-exchange": "amq.fanout"}
+        call(channel, "queue.declare", queue="source", durable=way == "durable", arguments=arguments)
+        channel.publish("source", b"m", headers=headers, delivery_mode=2)
+    channel.expect("basic.ack", PATIENCE_S)
+    observer = node.channel()
+    assert [count_of(observer, "target") for _ in range(10)] == [0] * 10
+    wait_for(lambda: count_of(observer, "target") == 1, PATIENCE_S, "the message arrives")

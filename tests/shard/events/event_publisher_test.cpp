@@ -58,7 +58,7 @@ class PublisherFixture {
   broker::Router router_{catalog.catalog()};
   std::vector<broker::AddressedCommand> queue_commands_;
   std::vector<broker::HistoryMessage> history_messages_;
-  InternalPublisher publisher_{router_, catalog.rng(), queue_commands_, history_messages_};
+  InternalPublisher publisher_{catalog.catalog(), router_, catalog.rng(), queue_commands_, history_messages_};
   EventPublisher event_publisher_{catalog.catalog(), publisher_};
 };
 

@@ -52,19 +52,20 @@ class HistoryFixture {
     }
     return lines;
   }
+  InternalPublisher& publisher() { return publisher_; }
   std::vector<broker::HistoryMessage> take_history() { return std::exchange(history_messages_, {}); }
 
  private:
   broker::Router router_{catalog.catalog()};
   std::vector<broker::AddressedCommand> queue_commands_;
   std::vector<broker::HistoryMessage> history_messages_;
-  InternalPublisher publisher_{router_, catalog.rng(), queue_commands_, history_messages_};
+  InternalPublisher publisher_{catalog.catalog(), router_, catalog.rng(), queue_commands_, history_messages_};
   ExchangeHistory history_{catalog.catalog(), publisher_, queue_commands_};
 };
 
 }  // namespace
 
-TEST_CASE("a long history for many queues is bounded, and ends with its last messages") {
+TEST_CASE("a long history for many queues is replayed in steps, and in its order") {
   HistoryFixture fixture;
   fixture.declare("h", 2000);
   fixture.declare("fanout", 0);
@@ -73,10 +74,20 @@ TEST_CASE("a long history for many queues is bounded, and ends with its last mes
     fixture.apply(fixture.catalog.queue_binding("fanout", std::to_string(i)));
   }
   for (int i = 1; i <= 2000; ++i) fixture.store("h", message(std::to_string(i)));
+  fixture.publisher().begin_step();
   fixture.apply(fixture.catalog.exchange_binding("h", "fanout"));
-  const Names sent = fixture.sent();
-  CHECK(sent.size() <= 65'536);
-  CHECK(sent.back().ends_with(" 2000"));
+  Names sent = fixture.sent();
+  std::size_t total = sent.size();
+  while (fixture.publisher().has_waiting()) {
+    CHECK(sent.size() < 30'000);
+    fixture.publisher().begin_step();
+    fixture.publisher().publish_waiting();
+    sent = fixture.sent();
+    total += sent.size();
+    CHECK(sent.back() == "99 " + std::to_string(total / 100));
+  }
+  CHECK(total == 200'000);
+  CHECK(sent.size() < 30'000);
 }
 
 TEST_CASE("8.2/136 a new queue gets the last messages, oldest first, and again for each new binding") {

@@ -30,11 +30,12 @@ struct DeadLetterFixture : broker::session::testing::SessionFixture {
     publisher.start(kDeadLetterPublisher, 100);
   }
 
+  DeadLetterEffects effects() { return {queue_commands, history, route, route_work}; }
   void dead_letter(Position position, const std::string& routing_key = "target", bool repeated = false) {
-    const broker::DeadLetterTarget to{"", routing_key, is_mandatory};
+    const DeadLetterSource to{VhostId(1), "source", {"", routing_key, is_mandatory}};
     const broker::ChannelRef reason{0, static_cast<ChannelNumber>(broker::DeathReason::expired)};
     publisher.publish_at_least_once({message(std::to_string(position)), source, position, reason, {}, repeated}, &to,
-                                    now, rng, {queue_commands, history});
+                                    now, rng, effects());
   }
   void confirm(std::uint64_t first, std::uint64_t last) {
     publisher.on_reply(broker::PublishConfirmed{channel, first, last}, now.instant_ms, queue_commands);
@@ -70,6 +71,8 @@ struct DeadLetterFixture : broker::session::testing::SessionFixture {
   QueueRef source;
   QueueRef target;
   bool is_mandatory = false;
+  broker::ResumableRoute route;
+  WorkBudget route_work;
   broker::RemovalRecorder removals{catalog};
   DeadLetterPublisher publisher{catalog, router, removals};
 };
@@ -103,9 +106,9 @@ TEST_CASE("a dead message is acked when all of several target queues have confir
   const QueueRef second = world.declare_queue("second", kLocalNode, true);
   for (const char* queue : {"target", "second"})
     world.apply(broker::Bind{VhostId(1), "amq.fanout", broker::DestinationKind::queue, queue, "", {}});
-  const broker::DeadLetterTarget to{"amq.fanout", {}};
+  const DeadLetterSource to{VhostId(1), "source", {"amq.fanout", {}}};
   world.publisher.publish_at_least_once({message("m"), world.source, 7, {}, {}, false}, &to, world.now, world.rng,
-                                        {world.queue_commands, world.history});
+                                        world.effects());
   CHECK(world.sent() == "101 102");
   world.reject(101, 101);
   world.confirm(102, 102);
@@ -225,7 +228,7 @@ TEST_CASE("a dead letter that is published once counts as removed unless its que
   for (int i = 0; i < 4; ++i)
     world.publisher.publish_at_most_once({message("m"), world.source.id},
                                          {world.catalog.queue(world.source.id)->vhost, "source", {"", "target"}},
-                                         world.now, world.rng, {world.queue_commands, world.history});
+                                         world.now, world.rng, world.effects());
   CHECK(world.sent() == "once 101 once 102 once 103 once 104");
   world.confirm(101, 101);
   world.reject(102, 103);
@@ -262,9 +265,9 @@ TEST_CASE("a node that is cut off keeps dead letters whose key the other side ma
   DeadLetterFixture world;
   world.apply(broker::Bind{VhostId(1), "amq.direct", broker::DestinationKind::queue, "source", "bound", {}});
   const auto dead_letter = [&world] {
-    const broker::DeadLetterTarget to{"amq.direct", "other"};
+    const DeadLetterSource to{VhostId(1), "source", {"amq.direct", "other"}};
     world.publisher.publish_at_least_once({message("m"), world.source, 1, {}, {}, false}, &to, world.now, world.rng,
-                                          {world.queue_commands, world.history});
+                                          world.effects());
     return world.sent();
   };
   CHECK(dead_letter() == "ack 1-1");
@@ -272,6 +275,19 @@ TEST_CASE("a node that is cut off keeps dead letters whose key the other side ma
   CHECK(dead_letter() == "keep 1-1");
   world.apply(broker::NodeDown{kOther, 1});
   CHECK(dead_letter() == "ack 1-1");
+}
+
+TEST_CASE("a route that is longer than its budget continues in the next attempts, and is published once") {
+  DeadLetterFixture world;
+  world.apply(broker::Bind{VhostId(1), "amq.topic", broker::DestinationKind::queue, "target", "#.d", {}});
+  const DeadLetterSource to{VhostId(1), "source", {"amq.topic", "a.b.c.d"}};
+  const broker::Delivery dead{message("m"), world.source, 1, {}, {}, false};
+  world.route_work.refill(0);
+  for (int word = 1; word < 4; ++word)
+    CHECK_FALSE(world.publisher.publish_at_least_once(dead, &to, world.now, world.rng, world.effects()));
+  CHECK(world.sent() == "");
+  CHECK(world.publisher.publish_at_least_once(dead, &to, world.now, world.rng, world.effects()));
+  CHECK(world.sent() == "101");
 }
 
 }  // namespace warren::dead_letter_publisher_test

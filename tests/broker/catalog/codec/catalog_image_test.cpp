@@ -2,6 +2,7 @@
 
 #include "broker/catalog/codec/warnings.hpp"
 #include "tests/broker/catalog/codec/stored_world.hpp"
+#include "tests/broker/exchange/whole_route.hpp"
 
 namespace warren::broker {
 namespace {
@@ -85,7 +86,7 @@ TEST_CASE("messages are routed alike before and after a restart") {
   Rng rng(1);
   const auto route = [&](std::string_view exchange, std::string_view key) {
     std::vector<QueueId> queues;
-    for (const QueueRef& queue : router.route(*catalog.find_exchange(VhostId(1), exchange), key, {}, rng))
+    for (const QueueRef& queue : whole_route(router, *catalog.find_exchange(VhostId(1), exchange), key, {}, rng))
       queues.push_back(queue.id);
     return queues;
   };

@@ -2,6 +2,7 @@
 
 #include "tests/broker/catalog/codec/stored_world.hpp"
 #include "tests/broker/catalog/random_commands.hpp"
+#include "tests/broker/exchange/whole_route.hpp"
 
 namespace warren::broker {
 namespace {
@@ -25,7 +26,8 @@ std::string routes(const Catalog& catalog) {
     if (exchange == nullptr) continue;
     for (const char* key : {"b", "a.b", "q1"}) {
       text += std::to_string(id) + " " + key + ":";
-      for (const QueueRef& queue : router.route(*exchange, key, {}, rng)) text += " " + std::to_string(queue.id.value);
+      for (const QueueRef& queue : whole_route(router, *exchange, key, {}, rng))
+        text += " " + std::to_string(queue.id.value);
       text += "\n";
     }
   }

@@ -1,4 +1,5 @@
 #include "tests/broker/catalog/codec/stored_world.hpp"
+#include "tests/broker/exchange/whole_route.hpp"
 
 namespace warren::broker {
 namespace {
@@ -35,7 +36,7 @@ void bind(Definitions& all, std::uint64_t number, std::string key, amqp::Table a
 std::size_t route_count(const Catalog& catalog, std::string_view key) {
   Router router(catalog);
   Rng rng(1);
-  return router.route(*catalog.find_exchange(kVhost, "x"), key, {}, rng).size();
+  return whole_route(router, *catalog.find_exchange(kVhost, "x"), key, {}, rng).size();
 }
 
 // Restores the catalog and returns the warnings, except those about missing predeclared exchanges.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "tests/broker/catalog/world.hpp"
+#include "tests/broker/exchange/whole_route.hpp"
 
 namespace warren::broker {
 namespace {
@@ -21,7 +22,7 @@ std::vector<ExchangeId> storing_exchanges(CatalogFixture& world, Router& router,
   amqp::PropertiesView properties;
   properties.flags = static_cast<std::uint16_t>(amqp::Property::headers);
   properties.headers = encoded.view().substr(sizeof(std::uint32_t));
-  router.route(world.exchange_record(exchange), "k", {.more_keys = {}, .properties = &properties}, world.rng());
+  whole_route(router, world.exchange_record(exchange), "k", {.more_keys = {}, .properties = &properties}, world.rng());
   const std::span<const ExchangeId> found = router.history_exchanges();
   return {found.begin(), found.end()};
 }

@@ -7,6 +7,7 @@
 
 #include "base/rng.hpp"
 #include "tests/broker/catalog/world.hpp"
+#include "tests/broker/exchange/whole_route.hpp"
 
 namespace warren::broker {
 namespace {
@@ -162,7 +163,7 @@ TEST_CASE("a route that takes many steps is the same as one that takes a single 
     std::vector<std::string> keys;
     for (int i = 0; i < 5; ++i) keys.push_back(random_text(rng, {"a", "b", "c"}, 12));
     const std::vector<std::string_view> more_keys(keys.begin() + 1, keys.end());
-    const auto route = router.route(world.exchange_record("t"), keys[0], {.more_keys = more_keys}, world.rng());
+    const auto route = whole_route(router, world.exchange_record("t"), keys[0], {.more_keys = more_keys}, world.rng());
     const std::vector<QueueRef> expected(route.begin(), route.end());
     WorkBudget spent;
     spent.refill();
@@ -173,7 +174,7 @@ TEST_CASE("a route that takes many steps is the same as one that takes a single 
     int steps = 1;
     for (; !found; ++steps) {
       // Other messages and changed bindings do not disturb the walk.
-      router.route(world.exchange_record("t"), "x." + std::to_string(steps), {}, world.rng());
+      whole_route(router, world.exchange_record("t"), "x." + std::to_string(steps), {}, world.rng());
       if (steps == 7) {
         world.bind("t", "q0", "never.matches");
         world.apply(Unbind{world.queue_binding("t", "q0", "never.matches")});

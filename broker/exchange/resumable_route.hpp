@@ -1,0 +1,35 @@
+// Routes a message of the broker itself, such as a dead letter, in as many steps as that takes. Tenants choose the keys
+// and the bindings, so one route can take seconds.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "broker/exchange/router.hpp"
+#include "broker/message.hpp"
+
+namespace warren::broker {
+
+class ResumableRoute {
+ public:
+  // Returns the queues like Router::route(), or nothing if the budget is spent first. The next call then continues, and
+  // must be for the same message; it begins again if the exchange or the keys have changed. Requires: at least one key.
+  std::optional<std::span<const QueueRef>> find(Router& router, const Exchange& exchange, const MessageRef& message,
+                                                std::vector<std::string> keys, Rng& rng, WorkBudget& work);
+
+ private:
+  // The walk refers to the other fields.
+  struct Interrupted {
+    MessageRef message;
+    amqp::PropertiesView properties;
+    std::vector<std::string> keys;
+    std::unique_ptr<RouteWalk> walk;
+  };
+
+  std::unique_ptr<Interrupted> interrupted_;  // null: the last call has returned its queues
+};
+
+}  // namespace warren::broker
