@@ -129,6 +129,17 @@ bool FailureDetector::majority_reports(NodeId node, bool down) const {
   return seen >= majority();
 }
 
+bool FailureDetector::is_cut_off_from_majority() const {
+  std::size_t cut_off = 0;
+  for (const auto& [id, peer] : peers_) {
+    const auto reaches_it = [this, node = id](const auto& observer) {
+      return observer.first != node && reachability(observer.first, node) == Reachability::reachable;
+    };
+    if (peer.is_unreachable && std::ranges::any_of(peers_, reaches_it)) ++cut_off;
+  }
+  return cut_off >= majority();
+}
+
 bool FailureDetector::has_recent_report(const Peer& peer) const {
   return peer.has_reported && now_ - peer.reported_at <= settings_.down_after_ms;
 }

@@ -99,6 +99,8 @@ class FailureDetector {
   bool is_silent_since(NodeId node, Instant time) const;
   // Whether a majority of all members reports the node as unreachable or, without `down`, as reachable.
   bool majority_reports(NodeId node, bool down) const;
+  // Whether this node cannot reach a majority of all members, although other observers reach them.
+  bool is_cut_off_from_majority() const;
   Reachability reachability(NodeId observer, NodeId node) const;
 
  private:

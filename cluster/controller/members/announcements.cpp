@@ -104,6 +104,8 @@ void Announcements::announce_up(const ClusterView& view, Instant now, StepEffect
   if (view.is_paused || (view.has_registered() && view.self()->running && !unreported_epochs_)) return;
   if (announced_at_ != 0 && now < announced_at_ + kAnnounceEach_ms) return;
   if (view.proposals.contains(up_) || is_losing_queues(view) || awaits_failover(view, now)) return;
+  // A node that reaches the leader, but that most nodes do not reach, would be marked as down again at once.
+  if (!view.self()->running && view.detector.is_cut_off_from_majority()) return;
   announced_at_ = std::max<Instant>(now, 1);
   announced_epochs_ = unreported_epochs_;
   up_ = effects.propose({node_up(view, unreported_epochs_)});

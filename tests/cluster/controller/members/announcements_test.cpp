@@ -90,4 +90,16 @@ TEST_CASE("a node accepts clients once every reachable node knows that it runs, 
   }
 }
 
+TEST_CASE("a node that reaches only the leader stays down, instead of announcing itself again and again") {
+  ControllerCluster cluster;
+  cluster.start({Kinds::disc, Kinds::disc, Kinds::disc, Kinds::disc, Kinds::disc});
+  REQUIRE(cluster.leader() == NodeId(1));
+  for (const std::uint32_t other : {2u, 3u, 4u}) cluster.block_link(5, other);
+  cluster.advance(3000);
+  const auto down_count = cluster.node(1).catalog->node(NodeId(5))->down_count;
+  cluster.advance(3000);
+  CHECK(cluster.node(1).catalog->node(NodeId(5))->down_count == down_count);
+  CHECK_FALSE(cluster.node(1).catalog->node_running(NodeId(5)));
+}
+
 }  // namespace warren::announcements_test
