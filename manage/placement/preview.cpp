@@ -89,12 +89,32 @@ void add_queue_size(const broker::Catalog& catalog, const JsonMap& cells, DiskUs
       catalog, *queue, [&](const broker::QueueDefinition& one) { use.queue_bytes[one.ref.id] = bytes / partitions; });
 }
 
-RequestStep add_queue_sizes(const std::shared_ptr<Rows>& rows, const std::shared_ptr<DiskUse>& use,
-                            const AdminContext& context, const DiskUseHandler& then) {
+// A row has the counters of an exchange on one shard.
+void add_delayed_size(const broker::Catalog& catalog, const JsonMap& cells, DiskUse& use) {
+  const std::uint64_t bytes =
+      count_in(cells, "message_bytes_delayed") + kStoredBytesPerMessage * count_in(cells, "messages_delayed");
+  const broker::VhostDefinition* vhost = bytes == 0 ? nullptr : catalog.find_vhost(text_of(cells, "vhost"));
+  const broker::Exchange* exchange = vhost ? catalog.find_exchange(vhost->id, text_of(cells, "name")) : nullptr;
+  if (exchange != nullptr && exchange->delayed_queue != nullptr)
+    use.queue_bytes[exchange->delayed_queue->definition.ref.id] = bytes;
+}
+
+using AddSize = decltype(&add_queue_size);
+
+RequestStep add_sizes(const std::shared_ptr<Rows>& rows, AddSize add, const std::shared_ptr<DiskUse>& use,
+                      const AdminContext& context, const DiskUseHandler& then) {
   for (std::size_t done = 0; done < kSizeRowsPerStep && !rows->empty(); ++done, rows->pop_back())
-    add_queue_size(context.catalog, rows->back().cells, *use);
+    add(context.catalog, rows->back().cells, *use);
   if (rows->empty()) return then(use, context);
-  return LaterStep{[=](const AdminContext& now) { return add_queue_sizes(rows, use, now, then); }};
+  return LaterStep{[=](const AdminContext& now) { return add_sizes(rows, add, use, now, then); }};
+}
+
+ShardQueryStep query_sizes(ShardQuery query, AddSize add, const std::shared_ptr<DiskUse>& use, DiskUseHandler then) {
+  ShardQueryStep step{.query = std::move(query)};
+  step.next_step = [add, use, then = std::move(then)](Rows rows, const JsonMap&, const AdminContext& context) {
+    return add_sizes(std::make_shared<Rows>(std::move(rows)), add, use, context, then);
+  };
+  return step;
 }
 
 }  // namespace
@@ -151,10 +171,11 @@ std::optional<AdminError> DiskUse::check_room(const broker::Catalog& catalog, co
 
 RequestStep query_disk_use(DiskUseHandler then) {
   const auto use = std::make_shared<DiskUse>();
-  ShardQueryStep queues{.query = {QueryKind::queues, {}, {"name", "vhost", "messages", "message_bytes"}}};
-  queues.next_step = [use, then = std::move(then)](Rows rows, const JsonMap&, const AdminContext& context) {
-    return add_queue_sizes(std::make_shared<Rows>(std::move(rows)), use, context, then);
-  };
+  const ShardQueryStep exchanges =
+      query_sizes({QueryKind::exchange_counts, {}, {}}, add_delayed_size, use, std::move(then));
+  const ShardQueryStep queues =
+      query_sizes({QueryKind::queues, {}, {"name", "vhost", "messages", "message_bytes"}}, add_queue_size, use,
+                  [exchanges](const auto&, const AdminContext&) -> RequestStep { return exchanges; });
   ShardQueryStep nodes{.query = {QueryKind::process, {}, {}}};
   nodes.next_step = [use, queues](const Rows& rows, const JsonMap&, const AdminContext& context) -> RequestStep {
     for (const Row& row : rows) {

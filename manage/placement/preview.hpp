@@ -42,8 +42,7 @@ cluster::LayoutRequest layout_request(const AdminContext& context);
 // Plans in steps, and continues with `then`.
 RequestStep preview_plan(cluster::LayoutRequest request, const AdminContext& context, PreviewHandler then);
 
-// The sizes that the catalog does not know. Queues and nodes that have not answered are missing, and so are the
-// messages of delayed exchanges.
+// The sizes that the catalog does not know. Queues and nodes that have not answered are missing.
 struct DiskUse {
   std::map<QueueId, std::uint64_t> queue_bytes;  // of one copy; without empty queues
   std::map<NodeId, std::uint64_t> room_bytes;    // until the disk alarm of the node

@@ -173,9 +173,8 @@ class QueueRules {
 
   std::string waiting_text() const {
     const std::string age = duration_text(backlog_.oldest_age_s);
-    return stats_.ready == 1   ? fmt::format("One message has waited for {}.", age)
-           : stats_.ready == 1 ? fmt::format("1 message has waited for {}.", age)
-                               : fmt::format("{} messages wait, the oldest for {}.", stats_.ready, age);
+    return stats_.ready == 1 ? fmt::format("One message has waited for {}.", age)
+                             : fmt::format("{} messages wait, the oldest for {}.", stats_.ready, age);
   }
 
   Problem growing() const {

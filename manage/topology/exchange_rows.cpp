@@ -39,6 +39,7 @@ constexpr Column<ListedExchange> kExchangeColumns[] = {
     // The route adds these counters from a query to the shards.
     {api_only(object_column("message_stats")), {}},
     {api_only(unless_null(integer_column("messages_delayed"))), {}},
+    {api_only(unless_null(integer_column("message_bytes_delayed"))), {}},
     {api_only(unless_null(integer_column("overdue_ms"))), {}},
     // A further field from the name.
     {api_only({"name", "user_who_performed_action", author_of_exchange}), {}},

@@ -118,13 +118,15 @@ std::string exact_pattern(std::string_view name) {
 broker::PolicyDefinition own_policy(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                                     std::string_view purpose) {
   broker::PolicyDefinition policy;
-  policy.name = fmt::format("{}-{}", purpose, queue.ref.id.value);
+  // All partitions of a queue get the same advice, which a report then shows once.
+  const QueueId id = queue.is_partition() ? queue.partitioning->first : queue.ref.id;
+  policy.name = fmt::format("{}-{}", purpose, id.value);
   policy.pattern = exact_pattern(queue.name);
   // An import keeps the names of policies but not the ids of queues, so the name may be that of another queue's policy.
   for (std::size_t suffix = 2;; ++suffix) {
     const auto* named = catalog.find_policy(queue.vhost, broker::PolicyKind::user, policy.name);
     if (named == nullptr || named->pattern == policy.pattern) break;
-    policy.name = fmt::format("{}-{}-{}", purpose, queue.ref.id.value, suffix);
+    policy.name = fmt::format("{}-{}-{}", purpose, id.value, suffix);
   }
   policy.apply_to = broker::ApplyTo::queues;
   const auto effective = catalog.policy_of(queue.ref.id);

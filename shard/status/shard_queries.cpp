@@ -94,6 +94,7 @@ void add_exchange_counts(const manage::ShardQuery& query, const broker::Catalog&
   if (!holds) return;
   const broker::QueueStats stats = queues.queue(delayed->definition.ref.id).stats();
   row.cells["messages_delayed"] = stats.ready;
+  row.cells["message_bytes_delayed"] = stats.ready_body_bytes;
   row.cells["overdue_ms"] = stats.overdue_ms;
 }
 

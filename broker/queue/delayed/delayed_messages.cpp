@@ -49,6 +49,7 @@ void DelayedMessages::erase_from_memory(const QueuedMessage& queued) {
 
 const QueuedMessage& DelayedMessages::add(MessageRef message, bool redelivered, Instant due) {
   ++size_;
+  body_bytes_ += message->body_bytes();
   return insert(unstored_, {std::move(message), next_position_++, redelivered, due});
 }
 
@@ -84,6 +85,9 @@ bool DelayedMessages::remove(Position position, bool in_wal) {
   const std::optional<Position> chunk = index.find_holding(0, position);
   const QueuedMessage* queued = find(position);
   if (queued == nullptr && !chunk) return false;
+  const bool is_size_known = queued != nullptr && size_ > 1;
+  body_bytes_ -=
+      is_size_known ? std::min<std::uint64_t>(body_bytes_, queued->message->body_bytes()) : body_bytes_ / size_;
   if (queued != nullptr) erase_from_memory(*queued);
   --size_;
   storage_->on_removed(0, position, in_wal);
@@ -253,10 +257,13 @@ void DelayedMessages::load(QueueContents contents) {
     storage_ = std::move(contents.storage);
   }
   size_ = contents.messages.size();
-  for (QueuedMessage& queued : contents.messages) insert(unstored_, std::move(queued));
+  body_bytes_ = 0;
+  for (QueuedMessage& queued : contents.messages)
+    body_bytes_ += insert(unstored_, std::move(queued)).message->body_bytes();
   chunks()->for_each([&](Level, Position first, const ChunkIndex::Chunk& chunk) {
     if (!chunk.stored) return;
     size_ += chunk.live;
+    body_bytes_ += chunk.body_bytes * chunk.live / std::max(chunk.messages, 1u);
     set_cold_due(first, to_instant(chunk.earliest_deadline, stored_time(now_)));
   });
 }

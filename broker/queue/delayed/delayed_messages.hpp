@@ -27,7 +27,9 @@ class DelayedMessages final : public QueueMessages {
   void set_time(const Now& now) { now_ = now; }
   // Includes the messages that are sent.
   std::uint64_t size() const { return size_; }
-  // The sum of their due_weight().
+  // Of all messages. An estimate: one that is removed while it is paged out counts with the mean.
+  std::uint64_t body_bytes() const { return body_bytes_; }
+  // The sum of the due_weight() of those that are sent.
   std::size_t sent_weight() const { return sent_weight_; }
   // For how long the first message has been due, at most; zero: none is due.
   std::int64_t overdue_ms() const;
@@ -93,6 +95,7 @@ class DelayedMessages final : public QueueMessages {
   std::unique_ptr<QueueStorage> storage_ = std::make_unique<QueueStorage>();  // never null
   Position next_position_;
   std::uint64_t size_ = 0;
+  std::uint64_t body_bytes_ = 0;
   Now now_;
   ByPosition unstored_;  // in no chunk, or in one that is being written
   ByPosition stored_;    // in memory and in a stored chunk

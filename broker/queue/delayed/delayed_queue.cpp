@@ -84,7 +84,10 @@ class DelayedQueue final : public Queue {
 
   // The totals of vhosts and nodes do not count held messages.
   QueueDepth depth() const override { return {}; }
-  QueueStats stats() const override { return {.ready = messages_.size(), .overdue_ms = messages_.overdue_ms()}; }
+  QueueStats stats() const override {
+    return {
+        .ready = messages_.size(), .ready_body_bytes = messages_.body_bytes(), .overdue_ms = messages_.overdue_ms()};
+  }
   MessageBreakdown breakdown() const override { return {}; }
 
  private:

@@ -20,7 +20,7 @@ struct PlacementFixture : MirroredAdminFixture {
     apply(broker::SetDraining{NodeId(3), true});
   }
 
-  // Answers the two queries with which the operation begins.
+  // Answers the three queries with which the operation begins.
   RequestStep plan(const char* operation, JsonMap arguments, std::int64_t free_bytes = 100 * kPlacementMiB) const {
     const auto answer = [&](const RequestStep& step, Rows rows) {
       const auto* query = std::get_if<ShardQueryStep>(&step);
@@ -30,7 +30,9 @@ struct PlacementFixture : MirroredAdminFixture {
     const RequestStep queues =
         answer(request_step(*this, operation, std::move(arguments)),
                {{"b@h", JsonMap{{"disk_free", free_bytes + kPlacementMiB}, {"disk_free_limit", kPlacementMiB}}}});
-    return answer(queues, {{"", JsonMap{{"name", "large"}, {"vhost", "/"}, {"message_bytes", 10 * kPlacementMiB}}}});
+    const RequestStep exchanges =
+        answer(queues, {{"", JsonMap{{"name", "large"}, {"vhost", "/"}, {"message_bytes", 10 * kPlacementMiB}}}});
+    return answer(exchanges, {});
   }
 };
 

@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from tests.support.clients import confirming
 from tests.support.cluster import PROMPT_REPAIR
 from tests.support.doctor import problems
 from tests.support.mirrored import await_members, declared_quorum, drained, fill, members_of, numbered
@@ -170,3 +171,20 @@ def test_moves_that_cannot_end_are_refused(cluster):
     b.kill()
     wait_for(lambda: a.ctl_code("declare_queue", "alone") == 0, what="a continues alone")
     a.ctl("decommission", b.name, exit_code=69, output="remove it with forget_cluster_node")
+
+
+def test_a_plan_counts_the_bytes_of_delayed_messages(cluster):
+    """The messages of a delayed exchange need space on their next node, like those of a queue."""
+    a = cluster.node("a").start()
+    channel = confirming(a.channel())
+    channel.exchange("x-delayed-message", exchange="later", durable=True, arguments={"x-delayed-type": "fanout"})
+    channel.publish("", bytes(2_000_000), exchange="later", headers={"x-delay": 3_600_000})
+    channel.expect("basic.ack")
+    b, c = joined(cluster, "b", a), joined(cluster, "c", a)
+    d = joined(cluster, "d", a)
+    cluster.await_running(a, b, c, d)
+
+    def planned_bytes():
+        return max((move["bytes"] for move in b.rows("decommission", "--dry-run", a.name)["moves"]), default=0)
+
+    wait_for(lambda: planned_bytes() >= 2_000_000, what="a planned move has the size of the message")

@@ -123,6 +123,15 @@ def test_unmirrored_queue_gets_a_mirror(cluster):
     assert drained(a, AWKWARD) == [b"new"]
 
 
+def test_partitioned_queue_needs_one_policy(cluster):
+    """All partitions without a mirror get the same advice."""
+    a, _ = healthy(cluster, "disc", "disc")
+    a.declare(queue="parts", durable=True, arguments={"x-partitions": 4})
+    fill(a, [b"x"] * 40, "parts")
+    commands = {problem["remedies"][0]["commands"][0] for problem in find(a, "queue_not_mirrored") if "'parts'" in problem["text"]}
+    assert len(commands) == 1
+
+
 def test_policy_with_an_unknown_node_is_repaired(cluster):
     """The queue gets its mirror."""
     a, _ = healthy(cluster, "disc", "disc")
