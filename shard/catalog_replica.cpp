@@ -296,9 +296,10 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
 
 CatalogActions CatalogReplica::set_absent(const cluster::AbsentPeers& absent) {
   CatalogActions actions;
-  const cluster::AbsentPeers before{catalog_.unreachable(), catalog_.given_up()};
+  const cluster::AbsentPeers before{catalog_.unreachable(), catalog_.given_up(), catalog_.ending()};
   catalog_.set_unreachable(absent.unreachable);
   catalog_.set_given_up(absent.given_up);
+  catalog_.set_ending(absent.ending);
   for (const NodeId node : absent.unreachable)
     if (!contains(before.unreachable, node)) actions.push_back(AwaitPeer{node});
   for (const NodeId node : absent.given_up)
@@ -306,6 +307,7 @@ CatalogActions CatalogReplica::set_absent(const cluster::AbsentPeers& absent) {
   std::set<NodeId> resolved;
   std::ranges::set_difference(before.unreachable, absent.unreachable, std::inserter(resolved, resolved.end()));
   std::ranges::set_difference(before.given_up, absent.given_up, std::inserter(resolved, resolved.end()));
+  std::ranges::set_difference(before.ending, absent.ending, std::inserter(resolved, resolved.end()));
   for (const NodeId node : resolved) actions.push_back(ResolvePeer{{node, has_ended(node)}});
   return actions;
 }

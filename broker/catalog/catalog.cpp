@@ -105,10 +105,12 @@ void Catalog::reset() {
   const std::uint64_t instance = instance_ + 1;
   std::vector<NodeId> unreachable = std::move(unreachable_);
   std::vector<NodeId> given_up = std::move(given_up_);
+  std::vector<NodeId> ending = std::move(ending_);
   *this = Catalog();
   instance_ = instance;
   unreachable_ = std::move(unreachable);
   given_up_ = std::move(given_up);
+  ending_ = std::move(ending);
 }
 
 const BindingsTo& Catalog::bindings_of(QueueId queue) const {
@@ -140,6 +142,8 @@ bool Catalog::node_available(NodeId id) const {
   const NodeDefinition* found = node_record(id);
   return found != nullptr && (found->running || found->may_return) && !std::ranges::binary_search(given_up_, id);
 }
+
+bool Catalog::is_ending(const QueueDefinition& queue) const { return !queue.durable && contains(ending_, queue.owner); }
 
 void Catalog::set_given_up(std::vector<NodeId> nodes) {
   if (nodes == given_up_) return;

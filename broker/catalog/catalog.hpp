@@ -103,6 +103,11 @@ class Catalog {
   // Sets the nodes for which this node waits no longer, in order of identity. Invalidates cached routes.
   void set_given_up(std::vector<NodeId> nodes);
   const std::vector<NodeId>& given_up() const { return given_up_; }
+  // Sets the nodes whose processes have just seemed to end. A node is on this list for a few seconds at most.
+  void set_ending(std::vector<NodeId> nodes) { ending_ = std::move(nodes); }
+  const std::vector<NodeId>& ending() const { return ending_; }
+  // Returns whether the queue is about to be deleted with the process of its owner, unless that turns out to run.
+  bool is_ending(const QueueDefinition& queue) const;
   std::size_t node_count() const { return nodes_.size(); }
 
   const VhostDefinition* find_vhost(std::string_view name) const { return definition_of(tenants_.vhost(name)); }
@@ -264,6 +269,7 @@ class Catalog {
   std::vector<std::unique_ptr<NodeDefinition>> nodes_;  // by identity
   std::vector<NodeId> unreachable_;                     // local state of this node
   std::vector<NodeId> given_up_;                        // likewise
+  std::vector<NodeId> ending_;                          // likewise
   Tenants tenants_;
   Topology topology_;
 };

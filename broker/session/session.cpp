@@ -252,9 +252,15 @@ void Session::on_peer_change(const PeerChange& change, SessionContext& context) 
     Channel* channel = channels_.find(number);
     if (channel == nullptr) return;  // an error has closed the connection with all its channels
     MethodContext ctx{session_, *channel, context};
-    if (!std::visit([&ctx](const auto& any) { return must_retry_after(ctx, any); }, change)) continue;
-    channel->awaiting = ChannelWait::none;
-    resume_channel(*channel, retry_request(ctx, lost == nullptr ? NodeLoss{} : *lost), context);
+    if (std::visit([&ctx](const auto& any) { return must_retry_after(ctx, any); }, change)) {
+      channel->awaiting = ChannelWait::none;
+      resume_channel(*channel, retry_request(ctx, lost == nullptr ? NodeLoss{} : *lost), context);
+    } else if (channel->awaiting == ChannelWait::queue_end) {
+      channel->awaiting = ChannelWait::none;
+      const bool is_publish = channel->routed_publish != nullptr;
+      if (is_publish) resume_routed_publish(ctx);
+      resume_channel(*channel, is_publish ? MethodError() : retry_method(ctx), context);
+    }
   }
 }
 

@@ -116,6 +116,7 @@ enum class ChannelWait : std::uint8_t {
   queue_reply,    // of a queue, or of the session with a direct reply-to consumer
   backend_reply,  // of the backend that has the user's permissions
   commit,         // confirms of all publishes of a transaction
+  queue_end,      // of a queue for which Catalog::is_ending() is true
   // The session's next turn, to continue
   route,        // finding the route of a publish
   commit_rest,  // a tx.commit
@@ -185,6 +186,7 @@ struct Channel {
   // ---- publishing ----
   ContentReader content;
   std::unique_ptr<InterruptedPublish> interrupted_publish;  // while awaiting == route
+  std::unique_ptr<RoutedPublish> routed_publish;            // while a publish has awaiting == queue_end
   UnconfirmedPublishes unconfirmed;
   std::unique_ptr<ChannelTransaction> transaction;
 

@@ -63,4 +63,12 @@ struct InterruptedPublish {
   std::unique_ptr<RouteWalk> walk;
 };
 
+// A publish that has its route, and waits before it is sent.
+struct RoutedPublish {
+  MessageRef message;
+  ExchangeId exchange;
+  std::vector<QueueRef> queues;
+  bool is_mandatory = false;
+};
+
 }  // namespace warren::broker::session

@@ -45,6 +45,8 @@ MethodError on(MethodContext& ctx, const amqp::TxRollback& method);
 MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& incoming);
 // Continues the publish that waits for the session's next turn.
 MethodError resume_publish(MethodContext& ctx);
+// Sends Channel::routed_publish, or lets it wait again.
+void resume_routed_publish(MethodContext& ctx);
 MethodError resume_commit(MethodContext& ctx);
 // Continues an ack, nack or recover of more deliveries than one step can process (Channel::multiple_ack).
 MethodError continue_ack(MethodContext& ctx);

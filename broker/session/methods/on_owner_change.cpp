@@ -198,6 +198,8 @@ MethodError retry_request(MethodContext& ctx, const NodeLoss& lost) {
     return {};
   }
   const QueueDefinition* queue = ctx.step.catalog.queue(request.queue.id);
+  if (queue != nullptr && channel.method_id == amqp::QueueDeclare::id && ctx.step.catalog.is_ending(*queue))
+    return retry_method(ctx);
   if (queue != nullptr && (queue->survives_restart() || find_unreachable(ctx, request.queue.id, lost) != nullptr))
     return owner_down_error(ctx, *queue);
   return complete_as_deleted(ctx);

@@ -112,10 +112,10 @@ void count_publish(MethodContext& ctx, const Message& message, std::size_t queue
 }
 
 // Sends the message to its queues or buffers it for tx.commit, and handles confirms and returns.
-void dispatch(MethodContext& ctx, const IncomingPublish& publish, MessageRef message, const RouteTargets& targets,
+void dispatch(MethodContext& ctx, bool is_mandatory, MessageRef message, const RouteTargets& targets,
               Tracked<MessageCounts>& exchange, bool delivered_directly = false) {
   Channel& channel = ctx.channel;
-  const bool returnable = !delivered_directly && publish.method.mandatory;
+  const bool returnable = !delivered_directly && is_mandatory;
   // A message for an unavailable queue has a route. It is nacked, or counted as RemovalReason::queue_unavailable.
   const bool has_other_route = delivered_directly || !targets.unavailable.empty();
   count_publish(ctx, *message, targets.queues.size(),
@@ -156,20 +156,35 @@ bool needs_blind_keys(const Catalog& catalog, const IncomingPublish& publish, st
          });
 }
 
+// A queue that is about to be deleted would cause a nack, and the publisher would repeat the message for all other
+// queues. The message cannot be confirmed yet either, because the owner of that queue may turn out to run.
+bool must_await_queue_end(const MethodContext& ctx, const RouteTargets& targets) {
+  const Catalog& catalog = ctx.step.catalog;
+  const auto is_ending = [&](const QueueRef& ref) { return catalog.is_ending(*catalog.queue(ref.id)); };
+  return std::ranges::any_of(targets.unavailable, is_ending) && ctx.channel.mode == ChannelMode::confirming;
+}
+
 void publish_to(MethodContext& ctx, IncomingPublish& publish, const MessageRef& message,
                 std::span<const QueueRef> queues, ExchangeId exchange) {
   Tracked<MessageCounts>& counts = ctx.step.counts.exchange(exchange, ctx.step.catalog);
   RouteTargets& targets = ctx.step.route_targets;
   resolve_targets(ctx.step.catalog, ctx.session.self.node, queues, targets);
   const bool traced = is_traced(ctx);
-  const bool cacheable = ctx.step.router.last_is_cacheable() && !publish.extras && !traced;
+  const bool must_wait = must_await_queue_end(ctx, targets);
+  const bool cacheable = ctx.step.router.last_is_cacheable() && !publish.extras && !traced && !must_wait;
   if (cacheable)
     cache_route(publish, targets, counts);
   else
     publish.cached_route.exchange_counts = nullptr;
   const bool is_routed_later = needs_blind_keys(ctx.step.catalog, publish, targets.queues);
-  dispatch(ctx, publish, is_routed_later ? with_blind_keys(*message, publish.extras->extra_keys) : message, targets,
-           counts);
+  MessageRef sent = is_routed_later ? with_blind_keys(*message, publish.extras->extra_keys) : message;
+  if (must_wait) [[unlikely]] {
+    ctx.channel.routed_publish = std::make_unique<RoutedPublish>(
+        RoutedPublish{std::move(sent), exchange, {queues.begin(), queues.end()}, publish.method.mandatory});
+    ctx.channel.awaiting = ChannelWait::queue_end;
+  } else {
+    dispatch(ctx, publish.method.mandatory, std::move(sent), targets, counts);
+  }
   if (!cacheable) store_in_history(ctx, message, ctx.step.router.history_exchanges());
   if (!traced) return;
   std::vector<std::string_view> more_keys;
@@ -213,7 +228,7 @@ MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
   if (ctx.channel.partitions != nullptr) ctx.channel.partitions->last_get.reset();
   if (matches_cached_route(ctx, publish)) [[likely]] {
     const CachedRoute& cached = publish.cached_route;
-    dispatch(ctx, publish, publish.builder.finish(), cached.targets, *cached.exchange_counts);
+    dispatch(ctx, publish.method.mandatory, publish.builder.finish(), cached.targets, *cached.exchange_counts);
     return {};
   }
   if (ctx.session.client.link == LinkRole::migration) return publish_migrated(ctx, publish);
@@ -232,8 +247,8 @@ MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
   std::vector<std::string_view> more_keys;
   if (publish.extras) more_keys.assign(publish.extras->extra_keys.begin(), publish.extras->extra_keys.end());
   if (reply_directly(ctx, publish, message)) {
-    dispatch(ctx, publish, message, RouteTargets{}, ctx.step.counts.exchange(exchange->definition.id, ctx.step.catalog),
-             true);
+    dispatch(ctx, publish.method.mandatory, message, RouteTargets{},
+             ctx.step.counts.exchange(exchange->definition.id, ctx.step.catalog), true);
     if (is_traced(ctx)) trace_publish(ctx, *message, more_keys, {});
     return {};
   }
@@ -261,6 +276,22 @@ MethodError resume_publish(MethodContext& ctx) {
   ctx.channel.interrupted_publish = std::move(interrupted);
   ctx.await_turn(ChannelWait::route);
   return {};
+}
+
+void resume_routed_publish(MethodContext& ctx) {
+  const Catalog& catalog = ctx.step.catalog;
+  RoutedPublish& publish = *ctx.channel.routed_publish;
+  std::erase_if(publish.queues, [&](const QueueRef& ref) { return catalog.queue(ref.id) == nullptr; });
+  for (QueueRef& ref : publish.queues) ref = catalog.queue(ref.id)->ref;
+  RouteTargets& targets = ctx.step.route_targets;
+  resolve_buffered(catalog, ctx.session.self.node, *publish.message, publish.queues, targets);
+  if (must_await_queue_end(ctx, targets)) {
+    ctx.channel.awaiting = ChannelWait::queue_end;
+    return;
+  }
+  dispatch(ctx, publish.is_mandatory, std::move(publish.message), targets,
+           ctx.step.counts.exchange(publish.exchange, catalog));
+  ctx.channel.routed_publish.reset();
 }
 
 std::uint64_t expect_confirms(MethodContext& ctx, UnconfirmedPublishes& confirms, const RouteTargets& targets) {

@@ -181,6 +181,11 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
     }
     return declare_new(ctx, std::move(wanted));
   }
+  // The clients of a killed node connect to another one at once, and declare their transient queues again.
+  if (ctx.step.catalog.is_ending(*existing)) {
+    ctx.channel.awaiting = ChannelWait::queue_end;
+    return {};
+  }
   if (MethodError failure = existing->has_members() ? MethodError() : check_owner_up(ctx, *existing)) return failure;
   if (MethodError failure = check_type_supported(*existing, session.vhost_name)) return failure;
   if (MethodError failure = check_equivalence(*existing, wanted, session.vhost_name,

@@ -171,6 +171,7 @@ void abandon_channel(MethodContext& ctx) {
   for (std::size_t i = 0; i < channel.deferred.size(); ++i) ctx.session.deferred_bytes -= channel.deferred[i].bytes;
   channel.deferred.clear();
   channel.interrupted_publish.reset();
+  channel.routed_publish.reset();
   channel.awaiting = ChannelWait::none;
 }
 

@@ -221,6 +221,7 @@ AbsentPeers Liveness::absent_peers(const broker::Catalog& catalog, Instant now) 
     const bool is_lost = node.running ? is_failover_overdue : outages_.seems_ended(node) || excluded_.contains(node.id);
     if (is_unreachable) absent.unreachable.push_back(node.id);
     if (absent_ms >= outages_.wait_limit_ms() || is_lost) absent.given_up.push_back(node.id);
+    if (outages_.is_ending(node, now)) absent.ending.push_back(node.id);
   });
   return absent;
 }

@@ -41,6 +41,12 @@ bool Outages::seems_ended(const broker::NodeDefinition& node) const {
   return is_replaced(node) || refusal_of(node) != nullptr;
 }
 
+bool Outages::is_ending(const broker::NodeDefinition& node, Instant now) const {
+  if (is_replaced(node)) return !was_replaced_long_ago(node, now);
+  const Refusal* refusal = refusal_of(node);
+  return refusal != nullptr && now < refusal->since + refused_for_ms_ + kQuorumGrace_ms;
+}
+
 bool Outages::is_stopped(NodeId node) const {
   const auto found = refusals_.find(node);
   return found != refusals_.end() && found->second.has_lasted;

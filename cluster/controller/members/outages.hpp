@@ -43,6 +43,8 @@ class Outages {
   bool has_ended(const broker::NodeDefinition& node) const;
   // Likewise, but a recent refusal is enough. For decisions that are harmless if the process still runs.
   bool seems_ended(const broker::NodeDefinition& node) const;
+  // Whether it seems to have ended so recently that the cluster may still be about to commit that.
+  bool is_ending(const broker::NodeDefinition& node, Instant now) const;
   // Whether the last process that had connected counts as ended, so that the node runs none.
   bool is_stopped(NodeId node) const;
   // Returns the command that marks the node as down. An unreachable process may still run, so its exclusive queues and

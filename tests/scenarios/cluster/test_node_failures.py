@@ -33,6 +33,23 @@ def test_killed_node_is_marked_down(cluster):
         check_speed(f"marking {node.name} down", took, DOWN_WITHIN)
 
 
+def test_clients_of_a_killed_node_continue_at_once(cluster):
+    """A declaration of a transient queue of a killed node, and a confirmed publish to one, wait until that queue is deleted."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    for node, name in (a, "stays"), (c, "replies"):
+        channel = node.channel()
+        channel.call("queue.declare", queue=name, exclusive=node is c)
+        channel.bind(name, "amq.fanout")
+    returning, publisher = a.channel(), confirming(a.channel())
+    c.kill()
+    wait_for(lambda: a.running() == "ab", what="the killed node is marked down")
+    returning.send("queue.declare", queue="replies", exclusive=True)
+    publisher.publish("", b"once", exchange="amq.fanout")
+    publisher.expect("basic.ack")
+    returning.expect("queue.declare-ok")
+    assert b.channel().drain("stays") == [b"once"]
+
+
 def test_frozen_node_is_marked_down_and_rejoins(cluster):
     """All other nodes list a frozen node as down within a second; it rejoins when it resumes."""
     nodes = cluster.form("disc", "disc", "disc")
