@@ -12,7 +12,8 @@ namespace {
 using access::BackendReply;
 
 const access::BackendReplyPtr& overdue_reply() {
-  static const access::BackendReplyPtr kReply = std::make_shared<BackendReply>(BackendReply{BackendReply::Status::overdue});
+  static const access::BackendReplyPtr kReply =
+      std::make_shared<BackendReply>(BackendReply{BackendReply::Status::overdue});
   return kReply;
 }
 
@@ -33,7 +34,8 @@ const std::string& source_of(const access::BackendRequest& request) {
 
 void BackendQueue::add(const RequestKey& key, access::BackendRequest request, Asker asker, bool is_backend_down,
                        Instant now) {
-  if (const auto equal = joinable_.find(key); equal != joinable_.end() && equal->second->askers.size() < kAskersPerJobMax) {
+  if (const auto equal = joinable_.find(key);
+      equal != joinable_.end() && equal->second->askers.size() < kAskersPerJobMax) {
     if (equal->second->is_overdue) asker.on_reply(overdue_reply());
     return equal->second->askers.push_back(std::move(asker));
   }
@@ -61,7 +63,8 @@ BackendQueue::JobPtr BackendQueue::start_next(Instant now) {
     JobPtr job = waiting_.pop_if(has_room).value_or(nullptr);
     if (job == nullptr) break;
     if (now - job->asked_at >= limits_.timeout_ms || std::ranges::all_of(job->askers, has_left)) {
-      drop(*job, BackendReply::failure(fmt::format("earlier requests have occupied it for {} ms", now - job->asked_at)));
+      drop(*job,
+           BackendReply::failure(fmt::format("earlier requests have occupied it for {} ms", now - job->asked_at)));
       continue;
     }
     ++running_;
@@ -73,7 +76,8 @@ BackendQueue::JobPtr BackendQueue::start_next(Instant now) {
 
 void BackendQueue::finish(Job& job, const access::BackendReplyPtr& reply) {
   --running_;
-  if (const auto source = running_by_source_.find(source_of(job.request)); --source->second == 0) running_by_source_.erase(source);
+  if (const auto source = running_by_source_.find(source_of(job.request)); --source->second == 0)
+    running_by_source_.erase(source);
   end(job, reply);
 }
 
@@ -86,7 +90,8 @@ void BackendQueue::tick(Instant now) {
 }
 
 void BackendQueue::end(Job& job, const access::BackendReplyPtr& reply) {
-  if (const auto found = joinable_.find(job.key); found != joinable_.end() && found->second == &job) joinable_.erase(found);
+  if (const auto found = joinable_.find(job.key); found != joinable_.end() && found->second == &job)
+    joinable_.erase(found);
   for (const Asker& asker : std::exchange(job.askers, {})) asker.on_reply(reply);
 }
 

@@ -22,8 +22,9 @@ struct Asker {
   std::function<bool()> has_left = nullptr;               // then it needs no reply; null: it stays
 };
 
-// Equal requests are asked once. Logins take turns by their address, and other requests by their user. Each of these sources gets at most half of the running jobs, so one whose requests hang delays no other. Requires: `now`
-// never decreases, and each job that was started is finished within the timeout.
+// Equal requests are asked once. Logins take turns by their address, and other requests by their user. Each of these
+// sources gets at most half of the running jobs, so one whose requests hang delays no other. Requires: `now` never
+// decreases, and each job that was started is finished within the timeout.
 class BackendQueue {
  public:
   static constexpr std::size_t kWaitingBytesMax = 16 << 20;

@@ -66,12 +66,14 @@ Secret form_of(const access::BackendRequest& request) {
 }
 
 BackendReply read_service_answer(const access::BackendRequest& request, unsigned status, std::string_view body) {
-  if (status != 200 && status != 201) return BackendReply::failure(fmt::format("the service has answered with status {}", status));
+  if (status != 200 && status != 201)
+    return BackendReply::failure(fmt::format("the service has answered with status {}", status));
   const auto* login = std::get_if<access::UserQuestion>(&request.question);
   const std::vector<std::string_view> words = words_of(body);
   const std::string verdict = words.empty() ? "" : in_lower_case(words.front());
   if (verdict == "deny") {
-    const std::string reason = without_password(fmt::format("{}", fmt::join(words.begin() + 1, words.end(), " ")), login);
+    const std::string reason =
+        without_password(fmt::format("{}", fmt::join(words.begin() + 1, words.end(), " ")), login);
     return BackendReply::refusal(fmt::format("the service denies it{}{:.200}", reason.empty() ? "" : ": ", reason));
   }
   if (verdict != "allow")

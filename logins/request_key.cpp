@@ -37,8 +37,8 @@ void append_question(std::string& text, const access::AccessQuestion& asked, std
 }  // namespace
 
 RequestKey key_of(const access::BackendRequest& request, const Secret& key) {
-  std::string text = fmt::format("{} {} {} {} ", name_of(request.to.backend), request.to.is_cached, request.is_explained,
-                                 request.question.index());
+  std::string text = fmt::format("{} {} {} {} ", name_of(request.to.backend), request.to.is_cached,
+                                 request.is_explained, request.question.index());
   std::visit([&](const auto& question) { append_question(text, question, request.address); }, request.question);
   const Secret fields = std::move(text);
   RequestKey result{};

@@ -79,7 +79,7 @@ class Conversation {
   Trace& trace_;
   LdapVariables variables_;
   std::string lookup_fault_;  // why the search has not found the user's DN; empty: it has, or there was none
-  Secret password_;                        // the user's; empty: unknown
+  Secret password_;           // the user's; empty: unknown
   const SearchAccount* bound_ = nullptr;  // null: this request has not bound yet
 };
 
@@ -88,7 +88,8 @@ const SearchAccount kAsUser;
 BackendReply Conversation::answer(const access::UserQuestion& question) {
   // RFC 4513, 5.1.2: a directory may take this for an anonymous bind, and report success.
   if (question.password && question.password->empty()) return BackendReply::refusal("the password is empty");
-  if (question.name.empty() || has_zero_byte(question.name)) return BackendReply::refusal("the name is empty or invalid");
+  if (question.name.empty() || has_zero_byte(question.name))
+    return BackendReply::refusal("the name is empty or invalid");
   variables_ = variables_of(question.name);
   password_ = question.password.value_or(Secret());
   if (Answer<Done> found = find_user(); !found) return std::move(found.error());
@@ -156,8 +157,8 @@ Answer<Done> Conversation::find_user() {
 // As in RabbitMQ, the name itself is tried if no single entry has it. So a user can also log in with a DN.
 Answer<std::string> Conversation::look_up_dn(const SearchAccount& account, const std::string& fallback) {
   const std::string value = fill(rules_.user_dn_pattern, PatternUse::text);
-  Answer<Entries> found =
-      search(account, {rules_.dn_lookup_base, SearchScope::subtree, equality_filter(rules_.dn_lookup_attribute, value)});
+  Answer<Entries> found = search(
+      account, {rules_.dn_lookup_base, SearchScope::subtree, equality_filter(rules_.dn_lookup_attribute, value)});
   if (!found) return std::move(found.error());
   if (found->size() == 1) return std::move(found->front().dn);
   lookup_fault_ = fmt::format("{} entries below '{}' have this {}, so the name is taken for the DN", found->size(),
@@ -171,7 +172,8 @@ Answer<Done> Conversation::bind_as(const SearchAccount& account) {
   if (bound_ != nullptr && (bound_ == &account || (is_user && bound_->kind == account.kind))) return Done{};
   if (is_user && password_.empty())
     return BackendReply::refusal("a user without a password needs an account in auth_ldap.other_bind");
-  Answer<Done> bound = is_user ? directory_.bind(bind_name(), password_, false) : directory_.bind(account.dn, account.password, true);
+  Answer<Done> bound =
+      is_user ? directory_.bind(bind_name(), password_, false) : directory_.bind(account.dn, account.password, true);
   bound_ = bound ? &account : nullptr;
   // The node's own account is no fault of the user.
   if (!bound && !is_user) bound.error().status = BackendReply::Status::failed;
@@ -209,7 +211,8 @@ Answer<bool> Conversation::evaluate(const LdapQuery::InGroup& query) {
 Answer<bool> Conversation::evaluate(const LdapQuery::Choice& query) {
   for (std::size_t i = 0; i < query.cases.size(); ++i) {
     const auto& [name, value] = query.cases[i];
-    if (const auto variable = variables_.find(name); variable == variables_.end() || variable->second != value) continue;
+    if (const auto variable = variables_.find(name); variable == variables_.end() || variable->second != value)
+      continue;
     trace_.add("for: {} is '{}'", name, value);
     return evaluate(query.queries[i]);
   }
@@ -224,13 +227,15 @@ Answer<bool> Conversation::evaluate(const LdapQuery::Comparison& query) {
   bool is_true = !query.is_match && std::ranges::find_first_of(*left, *right) != left->end();
   for (std::size_t i = 0; query.is_match && !is_true && i < right->size(); ++i) {
     const Result<Regex, std::string> pattern = Regex::compile((*right)[i]);
-    if (!pattern) return BackendReply::refusal(fmt::format("'{:.200}' is no regular expression: {}", (*right)[i], pattern.error()));
+    if (!pattern)
+      return BackendReply::refusal(fmt::format("'{:.200}' is no regular expression: {}", (*right)[i], pattern.error()));
     // A longer text would not match, and so pass under a negation.
     if (std::ranges::any_of(*left, [](const std::string& one) { return one.size() > Regex::kNameBytesMax; }))
       return BackendReply::refusal("a value is too long for a query 'match'");
     is_true = std::ranges::any_of(*left, [&](const std::string& one) { return pattern->matches(one); });
   }
-  trace_.add("{} '{}', '{}': {}", query.is_match ? "match" : "equals", fmt::join(*left, "' or '"), fmt::join(*right, "' or '"), is_true);
+  trace_.add("{} '{}', '{}': {}", query.is_match ? "match" : "equals", fmt::join(*left, "' or '"),
+             fmt::join(*right, "' or '"), is_true);
   return is_true;
 }
 
@@ -249,13 +254,15 @@ Answer<bool> Conversation::is_in_nested_group(const std::string& group, const Ld
   std::vector<std::string> members{variables_.at("user_dn")};
   std::set<std::string> seen;
   for (std::size_t next = 0; next < members.size(); ++next) {
-    Answer<Entries> groups = search(rules_.query_account, {base, *query.nesting, equality_filter(query.attribute, members[next])});
+    Answer<Entries> groups =
+        search(rules_.query_account, {base, *query.nesting, equality_filter(query.attribute, members[next])});
     if (!groups) return std::move(groups.error());
     for (Directory::Entry& one : *groups) {
       if (is_same_dn(one.dn, group)) return true;
       if (seen.insert(one.dn).second) members.push_back(std::move(one.dn));
     }
-    if (seen.size() > kGroupsMax) return BackendReply::refusal(fmt::format("the user is in more than {} groups", kGroupsMax));
+    if (seen.size() > kGroupsMax)
+      return BackendReply::refusal(fmt::format("the user is in more than {} groups", kGroupsMax));
   }
   return false;
 }

@@ -29,7 +29,8 @@ class Directory {
 
   virtual ~Directory() = default;
 
-  // A simple bind (RFC 4511, 4.2); anonymous if both are empty. `may_skip`: a connection that has this identity keeps it.
+  // A simple bind (RFC 4511, 4.2); anonymous if both are empty. `may_skip`: a connection that has this identity keeps
+  // it.
   virtual Answer<Done> bind(const std::string& name, const Secret& password, bool may_skip) = 0;
   // A base that does not exist has no entries. Follows no referrals.
   virtual Answer<std::vector<Entry>> search(const Search& search) = 0;

@@ -79,7 +79,8 @@ std::string equality_filter(std::string_view attribute, std::string_view value) 
 }
 
 bool is_attribute_name(std::string_view text) {
-  return !text.empty() && in_lower_case(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.;:") == text.npos;
+  return !text.empty() &&
+         in_lower_case(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.;:") == text.npos;
 }
 
 bool is_same_dn(std::string_view a, std::string_view b) { return normal_dn(a) == normal_dn(b); }

@@ -64,26 +64,30 @@ std::shared_ptr<json_t> owned_json(json_t* value) {
 
 // Returns false for a text that is not UTF-8.
 bool set_text(json_t* object, std::string_view name, std::string_view text) {
-  return jose().json_object_set_new(object, std::string(name).c_str(), jose().json_stringn(text.empty() ? "" : text.data(), text.size())) == 0;
+  return jose().json_object_set_new(object, std::string(name).c_str(),
+                                    jose().json_stringn(text.empty() ? "" : text.data(), text.size())) == 0;
 }
 
 // By default libjose prints its errors.
 std::unique_ptr<jose_cfg_t, decltype(&jose_cfg_decref)> silent_library() {
   jose_cfg_t* library = jose().jose_cfg();
   WARREN_CHECK(library != nullptr, "libjose allocates its settings");
-  jose().jose_cfg_set_err_func(library, [](void*, const char*, int, std::uint64_t, const char*, va_list) {}, nullptr);
+  jose().jose_cfg_set_err_func(
+      library, [](void*, const char*, int, std::uint64_t, const char*, va_list) {}, nullptr);
   return {library, jose().jose_cfg_decref};
 }
 
 std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> public_key_in(std::string_view pem) {
   const auto open = [pem] {
-    return std::unique_ptr<BIO, decltype(&BIO_free)>(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
+    return std::unique_ptr<BIO, decltype(&BIO_free)>(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())),
+                                                     BIO_free);
   };
   // Without it, OpenSSL would ask on the terminal for the password of an encrypted block.
   const auto no_password = [](char*, int, int, void*) { return -1; };
   const std::unique_ptr<X509, decltype(&X509_free)> certificate(
       PEM_read_bio_X509(open().get(), nullptr, no_password, nullptr), X509_free);
-  EVP_PKEY* key = certificate ? X509_get_pubkey(certificate.get()) : PEM_read_bio_PUBKEY(open().get(), nullptr, no_password, nullptr);
+  EVP_PKEY* key = certificate ? X509_get_pubkey(certificate.get())
+                              : PEM_read_bio_PUBKEY(open().get(), nullptr, no_password, nullptr);
   ERR_clear_error();
   return {key, EVP_PKEY_free};
 }
@@ -99,7 +103,8 @@ Result<SigningKey, std::string> SigningKey::from_jwk(const JsonMap& jwk) {
   constexpr std::size_t kSecretBytesMin = 32;
   const std::string_view type_name = text_of(jwk, "kty");
   const std::string_view value = text_of(jwk, "value");
-  if (type_name == "MAC") return from_jwk({{"kty", "oct"}, {"k", encode_base64url(value)}, {"alg", text_of(jwk, "alg")}});
+  if (type_name == "MAC")
+    return from_jwk({{"kty", "oct"}, {"k", encode_base64url(value)}, {"alg", text_of(jwk, "alg")}});
   if (type_name == "RSA" && !jwk.contains("n") && !value.empty()) return from_pem(value);
   const KeyType* type = key_type_named(type_name);
   if (type == nullptr) return fmt::format("the type of the key is '{:.20}', and not RSA, EC or oct", type_name);
@@ -125,7 +130,8 @@ Result<SigningKey, std::string> SigningKey::from_text(std::string_view text) {
 Result<SigningKey, std::string> SigningKey::from_pem(std::string_view text) {
   const auto key = text.empty() ? public_key_in(" ") : public_key_in(text);
   if (key == nullptr) return std::string("it is neither a public key or certificate in PEM, nor a JWK");
-  const std::shared_ptr<json_t> jwk = owned_json(jose().jose_openssl_jwk_from_EVP_PKEY(silent_library().get(), key.get()));
+  const std::shared_ptr<json_t> jwk =
+      owned_json(jose().jose_openssl_jwk_from_EVP_PKEY(silent_library().get(), key.get()));
   const char* type = jose().json_string_value(jose().json_object_get(jwk.get(), "kty"));
   if (type == nullptr || key_type_named(type) == nullptr) return std::string("it is a key for neither RSA nor ECDSA");
   return SigningKey(jwk, type, {});

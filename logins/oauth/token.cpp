@@ -52,7 +52,8 @@ Result<WallMs, std::string> check_times(const JsonMap& claims, const TokenRules&
   if (const JsonValue* claim = claims.if_contains("nbf")) {
     const std::optional<WallMs> begin = time_in(*claim);
     if (!begin) return fmt::format("the claim 'nbf' is {}, which is not a time", shown_claim(claims, "nbf"));
-    if (*begin > now + kClockSlack_ms) return fmt::format("the token is not valid for another {} s", (*begin - now) / 1000);
+    if (*begin > now + kClockSlack_ms)
+      return fmt::format("the token is not valid for another {} s", (*begin - now) / 1000);
   }
   const JsonValue* claim = claims.if_contains("exp");
   if (claim == nullptr && !rules.requires_end) return kNever;
@@ -94,7 +95,8 @@ class ScopeFinder {
     if (object == nullptr) return;
     if (const JsonValue* whole = object->if_contains(path)) return add_claim(*whole);
     for (std::size_t dot = path.find('.'); dot != path.npos; dot = path.find('.', dot + 1))
-      if (const JsonValue* inner = object->if_contains(path.substr(0, dot))) return add_at(*inner, path.substr(dot + 1));
+      if (const JsonValue* inner = object->if_contains(path.substr(0, dot)))
+        return add_at(*inner, path.substr(dot + 1));
   }
 
   ScopeSet take_with_aliases(Trace& trace) {
@@ -158,10 +160,13 @@ Result<Done, std::string> read_scopes(const JsonValue& claims, const TokenRules&
       trace.add("scope '{:.255}' is ignored: it is neither tag:NAME nor PERMISSION:VHOST/NAME[/KEY]", whole);
     }
     if (permissions > kPermissionScopesMax || user.tags.size() > limits::kUserTagsMax)
-      return fmt::format("the token has more than {} permissions or {} tags", kPermissionScopesMax, limits::kUserTagsMax);
+      return fmt::format("the token has more than {} permissions or {} tags", kPermissionScopesMax,
+                         limits::kUserTagsMax);
   }
   if (permissions == 0 && user.tags.empty())
-    trace.add("no scope gives a permission or a tag; if the token has them in another claim than 'scope', name it in auth_oauth2.additional_scopes_key");
+    trace.add(
+        "no scope gives a permission or a tag; if the token has them in another claim than 'scope', name it in "
+        "auth_oauth2.additional_scopes_key");
   user.scopes = std::move(scopes);
   return Done{};
 }
@@ -169,7 +174,8 @@ Result<Done, std::string> read_scopes(const JsonValue& claims, const TokenRules&
 }  // namespace
 
 Result<SignedToken, std::string> split_token(std::string_view text, const TokenRules& rules) {
-  if (text.size() > limits::kTokenBytesMax) return fmt::format("the token has more than {} bytes", limits::kTokenBytesMax);
+  if (text.size() > limits::kTokenBytesMax)
+    return fmt::format("the token has more than {} bytes", limits::kTokenBytesMax);
   if (std::ranges::count(text, '.') != 2) return std::string("the token does not have three parts");
   const std::size_t first = text.find('.');
   const std::size_t last = text.rfind('.');
