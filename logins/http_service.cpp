@@ -67,7 +67,8 @@ Secret form_of(const access::BackendRequest& request) {
 
 BackendReply read_service_answer(const access::BackendRequest& request, unsigned status, std::string_view body) {
   if (status != 200 && status != 201)
-    return BackendReply::failure(fmt::format("the service has answered with status {}", status));
+    return BackendReply::failure(
+        fmt::format("the service has answered with status {}; 'allow' and 'deny' both need 200", status));
   const auto* login = std::get_if<access::UserQuestion>(&request.question);
   const std::vector<std::string_view> words = words_of(body);
   const std::string verdict = words.empty() ? "" : in_lower_case(words.front());

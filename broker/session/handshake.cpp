@@ -275,6 +275,9 @@ Handshake::Result Handshake::open_vhost(std::string_view name, access::Verdict a
     stage_ = Stage::asking_for_vhost;
     return {};
   }
+  if (verdict == access::Verdict::refused && session.rights.user()->entry().authz.backend == access::Backend::oauth2)
+    log_refused_access(session, "no scope of the token names this vhost; explain_login shows which ones count",
+                       context);
   if (verdict == access::Verdict::refused)
     return refuse(fmt::format("access to vhost '{}' refused for user '{}'", vhost->name, session.user()));
   session.vhost = vhost->id;

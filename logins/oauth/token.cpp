@@ -177,6 +177,8 @@ Result<SignedToken, std::string> split_token(std::string_view text, const TokenR
   if (text.size() > limits::kTokenBytesMax)
     return fmt::format("the token has more than {} bytes", limits::kTokenBytesMax);
   if (std::ranges::count(text, '.') != 2) return std::string("the token does not have three parts");
+  if (text.find_first_of(" \t\r\n") != text.npos)
+    return std::string("the token contains white space, such as a line break at its end");
   const std::size_t first = text.find('.');
   const std::size_t last = text.rfind('.');
   const std::optional<JsonMap> header = object_in(text.substr(0, first));

@@ -175,6 +175,7 @@ RequestStep explain_result(const std::shared_ptr<Explanation>& explanation, cons
     lines.push_back(fmt::format("It ends with its token, in {} s.", user.identity().ends_at_ms / 1000 - context.now_s));
   if (context.rules.logins.loopback_users.contains(std::string(user.name())))
     lines.emplace_back("From other hosts than the node's it is refused (loopback_users).");
+  if (explanation->questions.empty()) lines.emplace_back("No access was checked; add --vhost for that.");
   return explain_accesses(explanation, context);
 }
 

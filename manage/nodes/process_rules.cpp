@@ -194,8 +194,9 @@ void examine_backends(const ProcessStatus& process, const LoginRisks& risks, Pro
         return confidential(
             fmt::format("Node {} has got no valid answer from the backend {}, so its users may be refused: {}",
                         process.node, backend.name, backend.last_error),
-            {"Repair the backend, or its settings. The node tries it with every login. To try one, replace USER.",
-             {ctl_command({"explain_login"}, {"USER"})},
+            {"Repair the backend, or its settings. The node tries it with every login. To try one, replace USER and "
+             "VHOST.",
+             {ctl_command({"explain_login", "--vhost", "VHOST"}, {"USER"})},
              {},
              process.node});
       });

@@ -174,7 +174,7 @@ struct BackendStatus {
   std::uint64_t cache_hits = 0;  // likewise, because the cache had their answers
   std::uint64_t time_ms = 0;     // that its answers have taken together
   std::uint64_t waiting = 0;     // requests at present, with those in progress
-  std::string last_error = {};   // empty: its last request has got an answer
+  std::string last_error = {};   // empty: it has answered since
 };
 
 struct ProcessStatus {

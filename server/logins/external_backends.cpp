@@ -118,8 +118,7 @@ void ExternalBackends::on_job_done(Lane& lane, logins::BackendQueue::Job& job, B
   const Instant now = read_instant();
   count(lane, reply, now - started);
   // The driver for tokens reports its downloads instead, because a token with a known key says nothing of the provider.
-  if (job.request.to.backend != Backend::oauth2)
-    set_last_error(lane, reply.status == BackendReply::Status::failed ? reply.reason : std::string());
+  if (job.request.to.backend != Backend::oauth2) update_health(lane, job.request, reply, now);
   const access::BackendReplyPtr shared = std::make_shared<BackendReply>(std::move(reply));
   if (job.request.to.is_cached && !job.request.is_explained) cache_.add(job.key, shared, now);
   lane.queue.finish(job, shared);
@@ -133,6 +132,22 @@ void ExternalBackends::count(Lane& lane, const BackendReply& reply, Instant time
      : reply.status == BackendReply::Status::refused ? status.refused
                                                      : status.failed);
   status.time_ms += static_cast<std::uint64_t>(time_ms);
+}
+
+// Each kind of request has its own URL or query, so logins can succeed while every check of a vhost fails. But some
+// kinds are rare, and the error of a past outage must not stay until one of them is asked again.
+void ExternalBackends::update_health(Lane& lane, const access::BackendRequest& request, const BackendReply& reply,
+                                     Instant now) {
+  constexpr Instant kErrorOutlastsOtherKinds_ms = 60'000;
+  const auto* asked = std::get_if<access::AccessQuestion>(&request.question);
+  const auto resource = asked == nullptr ? std::nullopt : std::optional(asked->question.resource);
+  if (reply.status == BackendReply::Status::failed) {
+    lane.failed_resource = resource;
+    lane.failed_at = now;
+    set_last_error(lane, reply.reason);
+  } else if (resource == lane.failed_resource || now >= lane.failed_at + kErrorOutlastsOtherKinds_ms) {
+    set_last_error(lane, {});
+  }
 }
 
 void ExternalBackends::set_last_error(Lane& lane, const std::string& error) {

@@ -45,6 +45,9 @@ class ExternalBackends {
     boost::asio::steady_timer timer;
     Instant timer_at = kNever;
     manage::BackendStatus status;  // only the own thread changes it, under the mutex
+    // The request of status.last_error: what it has asked about, or none for a login, and when it has failed.
+    std::optional<access::Resource> failed_resource;
+    Instant failed_at = 0;
   };
 
   void add_lane(access::Backend backend, std::unique_ptr<BackendDriver> driver);
@@ -54,6 +57,7 @@ class ExternalBackends {
   void advance(Lane& lane);
   void on_job_done(Lane& lane, logins::BackendQueue::Job& job, access::BackendReply reply, Instant started);
   void count(Lane& lane, const access::BackendReply& reply, Instant time_ms);
+  void update_health(Lane& lane, const access::BackendRequest& request, const access::BackendReply& reply, Instant now);
   // Logs a change. An empty error: the backend has answered.
   void set_last_error(Lane& lane, const std::string& error);
 

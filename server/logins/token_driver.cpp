@@ -86,8 +86,8 @@ BackendReply TokenDriver::refuse_unknown_key(const access::BackendRequest& reque
     for (const auto& entry : *keys) known.push_back(entry.first);
   const std::string id = logins::split_token(token_in(request), settings_.tokens)->key_id;
   const std::string reason =
-      fmt::format("the token names {}key '{:.100}', and the known ones are [{:.500}]",
-                  id == settings_.tokens.default_key ? "no key, or auth_oauth2.default_key: " : "", id,
+      fmt::format("the token needs key '{:.100}'{}, and the known ones are [{:.500}]", id,
+                  id == settings_.tokens.default_key ? " (auth_oauth2.default_key, for tokens that name none)" : "",
                   fmt::format("{}", fmt::join(known, ", ")));
   if (download_error_.empty()) return BackendReply::refusal(reason);
   return BackendReply::failure(fmt::format("{}: {}", reason, download_error_));

@@ -106,8 +106,16 @@ void note_default_urls(Settings& settings) {
       settings.notices.push_back(fmt::format("{} is not set, so the node asks {}", setting, *url));
 }
 
+// With a constant name for the bind, the password of one entry would be valid for every user name.
+bool binds_by_user_name(const logins::LdapRules& rules) {
+  const std::string& pattern = rules.user_bind_pattern.empty() ? rules.user_dn_pattern : rules.user_bind_pattern;
+  return pattern.find("${username}") != pattern.npos || pattern.find("${ad_user}") != pattern.npos;
+}
+
 std::string check_ldap(const LdapSettings& ldap) {
   if (ldap.servers.empty()) return "the backend ldap needs auth_ldap.servers.1";
+  if (!binds_by_user_name(ldap.rules))
+    return "auth_ldap.user_dn_pattern, or user_bind_pattern if that is set, needs ${username} or ${ad_user}";
   if (ldap.uses_tls && ldap.uses_starttls) return "auth_ldap.use_ssl and auth_ldap.use_starttls exclude each other";
   if (!ldap.rules.dn_lookup_attribute.empty() && ldap.rules.dn_lookup_base.empty())
     return "auth_ldap.dn_lookup_attribute needs auth_ldap.dn_lookup_base";

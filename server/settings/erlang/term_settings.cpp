@@ -274,6 +274,9 @@ class ParameterReader {
     TermLines translated{erlang::setting_name_of(path)};
     if (path == "rabbitmq_shovel.shovels" && !value.items.empty())
       return out_.add_error(place_of(value), "Warren runs no static shovels; use 'warrenctl set_parameter shovel'");
+    // Without its query, every user of the directory would have that access.
+    if (path.ends_with("_access_query") && !translated.name.starts_with("auth_ldap."))
+      return out_.add_error(place_of(value), path + " must be a parameter of rabbitmq_auth_backend_ldap");
     if (translated.name.empty())
       return add_notice(path, value,
                         path.starts_with("rabbitmq_") && !path.starts_with("rabbitmq_shovel")

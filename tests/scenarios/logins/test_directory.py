@@ -106,6 +106,7 @@ def test_a_node_outlasts_a_restart_of_the_directory_and_stops_while_it_hangs(clu
     ("line", "error"),
     [
         ("auth_backends.1 = ldap", "needs auth_ldap.servers.1"),
+        ("auth_backends.1 = ldap\nauth_ldap.servers.1 = a\nauth_ldap.user_dn_pattern = cn=,o=t", "needs ${username}"),
         ("auth_backends.1 = cache", "needs auth_cache.cached_backend"),
         ("auth_backends.1 = oauth2", "needs auth_oauth2.resource_server_id"),
         ("management.oauth_enabled = true", "needs the backend oauth2"),

@@ -115,6 +115,8 @@ def test_tls_to_the_service_checks_its_host(cluster):
     node = single(cluster, settings).node
     connect(node, "ann", PASSWORD).channel().expect_refusal("queue.declare", 403, queue="q")
     assert service.count("resource") == 0
+    assert is_accepted(node, "ann", PASSWORD)
+    assert doctor.find(node, "auth_backend_down"), "a login does not show that permissions can be checked"
 
 
 def test_a_silent_service_delays_no_client_and_locks_no_local_user_out(cluster, service):

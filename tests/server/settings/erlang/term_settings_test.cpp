@@ -108,6 +108,7 @@ TEST_CASE("terms set the chain, the keys for tokens and the queries for LDAP") {
   CHECK(settings.logins.oauth.signing_keys.at("k.1").reveal() == R"({"kty":"MAC"})");
   CHECK_FALSE(is_valid(of_rabbit("{auth_backends, [{rabbit_auth_backend_internal, [http, internal]}]}")));
   CHECK_FALSE(is_valid("[{rabbitmq_auth_backend_ldap, [{vhost_access_query, {unknown, x}}]}]."));
+  CHECK_FALSE(is_valid("[{rabbit_auth_backend_ldap, [{vhost_access_query, {constant, false}}]}]."));
 }
 
 TEST_CASE("a value that a line may not have is an error in a term too") {
