@@ -82,9 +82,9 @@ class MirroredCatalogFixture : public CatalogFixture {
     return (queue.ref.epoch.value - 1) / kEpochStride + 1;
   }
 
- private:
   std::uint64_t incarnation(char node) const { return catalog().node(node_id(node))->incarnation; }
 
+ private:
   std::vector<Change> set_policy(std::string_view mode, std::optional<amqp::Value> params, amqp::Table more) {
     PolicyDefinition definition;
     definition.name = "ha";

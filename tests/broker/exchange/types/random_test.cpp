@@ -39,14 +39,14 @@ TEST_CASE("a local random exchange routes only to queues of this node") {
   std::set<NodeId> owners;
   std::set<QueueRef> queues;
   for (int i = 0; i < 100; ++i)
-    for (const QueueRef& queue : here.route(world.exchange_record("l"), "k", {}, world.rng())) {
+    for (const QueueRef& queue : whole_route(here, world.exchange_record("l"), "k", {}, world.rng())) {
       queues.insert(queue);
       owners.insert(world.catalog().queue(queue.id)->owner);
     }
   CHECK(owners == std::set<NodeId>{kHere});
   CHECK(queues.size() == 3);
   Router elsewhere(world.catalog(), NodeId{3});
-  CHECK(elsewhere.route(world.exchange_record("l"), "k", {}, world.rng()).empty());
+  CHECK(whole_route(elsewhere, world.exchange_record("l"), "k", {}, world.rng()).empty());
 }
 
 TEST_CASE("a local random exchange refuses keys and exchanges as destinations") {

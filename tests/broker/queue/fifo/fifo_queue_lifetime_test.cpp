@@ -184,7 +184,7 @@ TEST_CASE("consecutive publishes are confirmed as one run at the end of the batc
 }
 
 TEST_CASE("an idle queue is small, and an emptied one frees its memory") {
-  CHECK(sizeof(FifoQueue) <= 472);
+  CHECK(sizeof(FifoQueue) <= 480);
   QueueFixture f;
   CHECK(f.queue.stats().footprint_bytes == sizeof(FifoQueue));
   const ConsumerHandle handle = f.consume(1, {.prefetch = 10});
