@@ -40,6 +40,10 @@ inline constexpr Feature kRetainedCopies = {
 inline constexpr Feature kArrivalTimes = {
     "arrival_times", 2, "the times at which messages have arrived are stored, and sent to mirrors that catch up"};
 
+// Without it, a consumer of another node that does not read gets thousands of messages, however long their headers are.
+inline constexpr Feature kPropertyWindows = {
+    "property_windows", 2, "long properties count towards the deliveries that may be on their way to a consumer"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "everything that the first release of Warren has"},
@@ -47,6 +51,7 @@ inline constexpr Feature kFeatures[] = {
     kGuardedConversions,
     kRetainedCopies,
     kArrivalTimes,
+    kPropertyWindows,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

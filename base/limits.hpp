@@ -87,6 +87,8 @@ inline constexpr std::int64_t kWindowLoanBytes = 1 << 20;
 inline constexpr int kWindowLoansMax = 12;
 // Added to the body size when a delivery is counted against the window.
 inline constexpr std::int64_t kDeliveryOverheadBytes = 64;
+// Longer properties count against a second window of the same size.
+inline constexpr std::size_t kShortPropertiesBytesMax = 1024;
 
 // Bytes of commands that one channel defers while it waits for a response. Beyond it the session stops reading from its
 // socket. Sum: this counts for the whole connection, so the limits on connections.

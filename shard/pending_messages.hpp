@@ -126,7 +126,7 @@ class CommandDelivery {
 
   void begin_step(std::int64_t units) {
     budget_.refill(units);
-    body_bytes_ = 0;
+    message_bytes_ = 0;
     last_body_ = 0;
     interrupted_ = false;
   }
@@ -155,19 +155,21 @@ class CommandDelivery {
   }
 
  private:
-  bool is_spent() const { return budget_.spent() || body_bytes_ >= kStepBytes; }
+  bool is_spent() const { return budget_.spent() || message_bytes_ >= kStepBytes; }
   void spend(const broker::QueueCommand& command) {
     budget_.spend(cost_of(command));
     const auto* publish = std::get_if<broker::Enqueue>(&command);
-    if (publish == nullptr || !publish->message->has_large_body()) return;
+    if (publish == nullptr) return;
+    message_bytes_ += publish->message->properties().size();
+    if (!publish->message->has_large_body()) return;
     // The queues of a fanout share one body in the WAL.
     const std::uintptr_t body = publish->message->body_address();
-    if (std::exchange(last_body_, body) != body) body_bytes_ += publish->message->body_bytes();
+    if (std::exchange(last_body_, body) != body) message_bytes_ += publish->message->body_bytes();
   }
 
   WorkBudget budget_;
-  std::uint64_t body_bytes_ = 0;  // of the large messages of this step
-  std::uintptr_t last_body_ = 0;  // Message::body_address() of the last one
+  std::uint64_t message_bytes_ = 0;  // the properties and large bodies of this step
+  std::uintptr_t last_body_ = 0;     // Message::body_address() of the last large body
   bool interrupted_ = false;
   std::vector<broker::AddressedCommand> current_;  // a member, so that its memory is reused
 };

@@ -103,7 +103,7 @@ void Shard::deliver_behind_barriers(std::span<broker::AddressedCommand> commands
   for (broker::AddressedCommand& command : commands) {
     const broker::Enqueue* publish = client_publish(command);
     const SessionRef publisher = publish == nullptr ? SessionRef{} : publish->publisher;
-    const std::int64_t bytes = publish == nullptr ? 0 : broker::delivery_window_bytes(*publish->message);
+    const std::int64_t bytes = publish == nullptr ? 0 : broker::waiting_publish_bytes(*publish->message);
     if (order_barriers_.hold(command))
       flow_.pause_if_full(publisher, queue, bytes);
     else
@@ -128,7 +128,7 @@ void Shard::deliver_outgoing(std::span<broker::AddressedCommand> commands) {
       const ShardAddress owner = resender_.number(*publish, *queue);
       command.to = queue->ref;
       if (shard_sender_.full() || resender_.is_full(id))
-        flow_.pause_if_full(publisher, id, broker::delivery_window_bytes(*publish->message));
+        flow_.pause_if_full(publisher, id, broker::waiting_publish_bytes(*publish->message));
       if (!shard_sender_.is_local(owner)) {
         shard_sender_.send(owner, std::move(command));
         continue;

@@ -232,6 +232,17 @@ inline std::int64_t delivery_window_bytes(const Message& message) {
   return static_cast<std::int64_t>(message.body_bytes()) + limits::kDeliveryOverheadBytes;
 }
 
+// Bytes of a credit or buffer of this node that a waiting publish uses.
+inline std::int64_t waiting_publish_bytes(const Message& message) {
+  return delivery_window_bytes(message) + std::ssize(message.properties());
+}
+
+// Both ends must agree on delivery_window_bytes(), which has no properties in version 0.4.0. So long ones have a window
+// of their own, which any WindowUpdate opens again, and the session sends one soon after each such delivery.
+inline bool has_long_properties(const Message& message) {
+  return message.properties().size() > limits::kShortPropertiesBytesMax;
+}
+
 // The work that each queue of a fanout may spend on its copy of the message for the WAL and for other nodes, in units
 // of WorkBudget. It limits a step to about 10 MB of such copies; after that, flow control can stop the publisher. A
 // large message is not copied.

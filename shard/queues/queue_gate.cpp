@@ -86,7 +86,7 @@ QueueGate::Verdict verdict_of(GateRule rule, bool is_wait_over, bool holds_comma
 
 std::int64_t unnumbered_bytes(const broker::QueueCommand& command) {
   const auto* publish = std::get_if<broker::Enqueue>(&command);
-  return publish == nullptr || publish->is_numbered() ? 0 : broker::delivery_window_bytes(*publish->message);
+  return publish == nullptr || publish->is_numbered() ? 0 : broker::waiting_publish_bytes(*publish->message);
 }
 
 // None: the command names no session.

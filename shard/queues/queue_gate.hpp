@@ -32,7 +32,7 @@ struct GateEffects {
 // One for all queues of a shard. A serving queue has no state here.
 class QueueGate {
  public:
-  // The unnumbered publishes that all queues together may hold, in delivery_window_bytes(). Further ones are refused,
+  // The unnumbered publishes that all queues together may hold, in waiting_publish_bytes(). Further ones are refused,
   // except during a transfer, which has a short time limit.
   static constexpr std::int64_t kHeldBytesMax = 16 << 20;
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/features.hpp"
 #include "base/flat_map.hpp"
 #include "base/log_line.hpp"
 #include "base/rng.hpp"
@@ -119,6 +120,7 @@ class QueueHost {
   void begin_step(broker::StatsInterval interval, Instant now) {
     statistics_.begin_step(interval, queues_.size(), now);
     sweep_.work().refill();
+    window_reserve_.allow_property_windows(catalog_.feature_level() >= kPropertyWindows.level);
   }
 
   // Must precede the creation of the recovered queues. `has_stopped_in_order`: the former process of this node has.

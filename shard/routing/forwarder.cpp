@@ -29,7 +29,7 @@ void Forwarder::forward(broker::AddressedCommand& addressed) {
   }
   const ShardAddress owner = sender_.address_of(*queue);
   const SessionRef publisher = enqueue == nullptr ? SessionRef{} : enqueue->publisher;
-  const std::int64_t bytes = enqueue == nullptr ? 0 : broker::delivery_window_bytes(*enqueue->message);
+  const std::int64_t bytes = enqueue == nullptr ? 0 : broker::waiting_publish_bytes(*enqueue->message);
   sender_.send(owner, std::move(addressed));
   if (sender_.full() && sender_.windows().full(owner) && !sessions_.use_own_credit(publisher, bytes))
     sessions_.pause_publisher(publisher, owner);
@@ -52,7 +52,7 @@ void Forwarder::forward(ShardAddress to, broker::SessionMessage message) {
   if (reply == nullptr) return sender_.send(to, std::move(message));
   if (sender_.windows().stalled(to.node)) return sender_.windows().count_rejected(to.node);
   const SessionRef publisher = reply->publisher;
-  const std::int64_t bytes = broker::delivery_window_bytes(*reply->message);
+  const std::int64_t bytes = broker::waiting_publish_bytes(*reply->message);
   sender_.send(to, std::move(message));
   if (sender_.windows().full(to) && !sessions_.use_own_credit(publisher, bytes))
     sessions_.pause_publisher(publisher, to);

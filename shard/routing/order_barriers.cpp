@@ -21,7 +21,7 @@ bool follows_publishes(const broker::AddressedCommand& addressed) {
 
 std::size_t bytes_of(const broker::AddressedCommand& addressed) {
   const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
-  return enqueue == nullptr ? 0 : broker::delivery_window_bytes(*enqueue->message);
+  return enqueue == nullptr ? 0 : broker::waiting_publish_bytes(*enqueue->message);
 }
 
 }  // namespace

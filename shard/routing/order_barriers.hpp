@@ -39,7 +39,7 @@ class OrderBarriers {
     ShardAddress route;
   };
 
-  // The limit for all waiting publishes, in delivery_window_bytes().
+  // The limit for all waiting publishes, in waiting_publish_bytes().
   static constexpr std::size_t kHeldBytesMax = 4 << 20;
 
   // `wait_limit_ms`: after this time a publish that a former owner should forward counts as lost.

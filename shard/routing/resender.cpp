@@ -38,7 +38,7 @@ ShardAddress Resender::number(broker::Enqueue& publish, const broker::QueueDefin
     while (!producers_.insert(*id, Producer{queue.ref, sender_.address_of(queue)}).second);
   }
   Producer& producer = *producers_.find(*id);
-  kept_bytes_ += broker::delivery_window_bytes(*publish.message);
+  kept_bytes_ += broker::waiting_publish_bytes(*publish.message);
   producer.kept.push_back({.message = std::move(publish.message),
                            .publisher = publish.publisher,
                            .channel = publish.channel,
@@ -88,7 +88,7 @@ void Resender::answer(ProducerId id, std::uint64_t first, std::uint64_t last, bo
   if (is_confirmed) unnumbered_at_.erase(producer->queue.id);
   has_freed_ |= kept_bytes_ > kKeptBytesMax;
   for (; !producer->kept.empty() && producer->kept.front().is_answered; ++producer->first) {
-    kept_bytes_ -= broker::delivery_window_bytes(*producer->kept.pop_front().message);
+    kept_bytes_ -= broker::waiting_publish_bytes(*producer->kept.pop_front().message);
     producer->expires_at = kNever;
   }
   if (!producer->kept.empty()) return;

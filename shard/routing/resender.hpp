@@ -28,7 +28,7 @@ namespace warren::shard {
 
 class Resender {
  public:
-  // The credit of all publishers together, in delivery_window_bytes().
+  // The credit of all publishers together, in waiting_publish_bytes().
   static constexpr std::int64_t kKeptBytesMax = 2 * limits::kPublishWindowBytes;
 
   // `timeout_ms`: how long publishes wait for an answer after they were sent again or dropped. `first_producer` must be

@@ -26,6 +26,7 @@ struct QueueConsumer {
   std::int32_t priority = 0;
   std::uint32_t unacked = 0;
   std::uint32_t unacked_max = 0;
+  std::uint32_t long_property_bytes = 0;  // delivered since the last add_window()
   bool no_ack = false;
   bool exclusive = false;
   bool paused = false;
@@ -33,7 +34,10 @@ struct QueueConsumer {
   bool is_in_line = false;   // is in the line of its priority
 
   // The window must only be above zero, so the last delivery may exceed it.
-  bool can_receive() const { return !paused && !is_deferred && window_bytes > 0 && unacked < unacked_max; }
+  bool can_receive() const {
+    return !paused && !is_deferred && window_bytes > 0 && unacked < unacked_max &&
+           long_property_bytes < limits::kConsumerWindowBytes;
+  }
   // Counts a delivery. A consumer that has used up its window borrows from `reserve`, if there is one.
   void on_delivered(const Message& message, WindowReserve* reserve, bool is_mirrored) {
     window_bytes -= delivery_window_bytes(message);
@@ -41,11 +45,14 @@ struct QueueConsumer {
       loan = reserve->borrow(session, is_mirrored);
       if (loan) window_bytes += limits::kWindowLoanBytes;
     }
+    if (has_long_properties(message) && reserve != nullptr && reserve->has_property_window(session)) [[unlikely]]
+      long_property_bytes += static_cast<std::uint32_t>(message.properties().size());
     if (!no_ack) ++unacked;
   }
   // See Consumers::add_window().
   void add_window(std::int64_t bytes) {
     is_deferred = false;
+    long_property_bytes = 0;
     window_bytes += bytes;
     if (!loan || window_bytes <= limits::kWindowLoanBytes) return;
     window_bytes -= limits::kWindowLoanBytes;

@@ -31,9 +31,17 @@ class WindowReserve {
     return Loan(this);
   }
 
+  // Whether the cluster has the feature kPropertyWindows.
+  void allow_property_windows(bool on) { allows_property_windows_ = on; }
+  // Whether the session of this consumer opens the window for long properties (has_long_properties()).
+  bool has_property_window(const SessionRef& consumer) const {
+    return allows_property_windows_ || consumer.node == self_;
+  }
+
  private:
   NodeId self_;
   int loans_ = 0;
+  bool allows_property_windows_ = false;
 };
 
 }  // namespace warren::broker

@@ -79,7 +79,8 @@ void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Deliver
   if (is_traced(ctx)) [[unlikely]]
     trace_delivery(ctx, message, delivery.queue.id, delivery.redelivered);
   consumer.unreported_bytes += delivery_window_bytes(message);
-  if (consumer.unreported_bytes < kWindowUpdateBytesMin || consumer.window_update_due) return;
+  const bool needs_update = consumer.unreported_bytes >= kWindowUpdateBytesMin || has_long_properties(message);
+  if (!needs_update || consumer.window_update_due) return;
   consumer.window_update_due = true;
   channel.due_consumers.push_back(consumer.id);
   ctx.mark_unflushed();
