@@ -34,7 +34,8 @@ void DeadLettering::reject(FifoMessages& messages, QueuedMessage queued, QueueEf
 bool DeadLettering::must_keep(const FifoMessages& messages, const QueuedMessage& queued, DeathReason reason) const {
   if (!has_target_ || !is_confirmed_ || !messages.needs_wal(*queued.message)) return false;
   const DeadMessages* dead = messages.dead();
-  return reason != DeathReason::maxlen || dead == nullptr ||
+  // A backlog from before the limit cannot grow, so all of it is kept.
+  return reason != DeathReason::maxlen || dead == nullptr || messages.precedes_limits(queued.position) ||
          (dead->waiting() < kDeadOverLimitMax && dead->waiting_bytes() < kDeadOverLimitBytesMax);
 }
 
@@ -67,6 +68,19 @@ void DeadLettering::on_ack(FifoMessages& messages, const Ack& ack, Instant now, 
   const std::size_t before = messages.unconfirmed_dead();
   messages.confirm_dead(ack.first, ack.last);
   if (effects.host_counts != nullptr) effects.host_counts->dead_confirmed += before - messages.unconfirmed_dead();
+}
+
+bool DeadLettering::is_behind(const FifoMessages& messages) const {
+  if (!has_target_) return false;
+  const DeadMessages* dead = messages.dead();
+  const bool lacks_route = dead != nullptr && dead->retry_at() != kNever;
+  if (lacks_route) return false;
+  if (messages.has_rejected() || (dead != nullptr && dead->waiting() != 0)) return true;
+  for (std::size_t number = 0; number < messages.ready().level_count(); ++number)
+    if (const PriorityLevel& level = messages.ready().level(static_cast<Level>(number));
+        level.hides_deadline() && !level.is_evicted())
+      return true;
+  return false;
 }
 
 // The dead-letter session is responsible for the messages that it was sent. The others are published once, without

@@ -25,6 +25,9 @@ class DeadLettering {
   void send(FifoMessages& messages, Instant now, QueueEffects& effects) const;
   // The dead-letter session has published dead letters, or found no queue for them.
   void on_ack(FifoMessages& messages, const Ack& ack, Instant now, QueueEffects& effects) const;
+  // Whether messages are dead, or may have expired, and wait only for the broker. A queue that deleted itself now would
+  // turn that delay into a loss.
+  bool is_behind(const FifoMessages& messages) const;
   // The queue closes.
   void release(FifoMessages& messages, QueueEffects& effects) const;
 

@@ -108,6 +108,14 @@ class FifoMessages final : public QueueMessages {
 
   // ---- messages on their way to the dead-letter exchange ----
 
+  // The queue has got new settings.
+  void mark_new_limits() {
+    if (storage_ != nullptr) storage_->set_limits_from(next_position_);
+  }
+  // Whether the message has arrived before those, or before this owner has taken over or restarted.
+  bool precedes_limits(Position position) const {
+    return position < first_position(ref_.epoch) || (storage_ != nullptr && position < storage_->limits_from());
+  }
   // Keeps a dead message until its dead letter is confirmed.
   void add_dead(QueuedMessage queued, DeathReason reason);
   void confirm_dead(Position first, Position last);

@@ -95,6 +95,7 @@ void FifoQueue::apply_settings(const QueueSettings& settings, const Now& now, Qu
   dead_lettering_ = DeadLettering(settings);
   update_rules(settings, false, now);
   messages_.end_evictions();
+  messages_.mark_new_limits();
   on_head_changed(effects);
   discard_expired(now.instant_ms, effects);
   enforce_length_limit(effects);
@@ -179,7 +180,7 @@ void FifoQueue::end_use_batch(const Now& now, QueueEffects& effects) {
   if (effects.majority == Majority::lost) touch(now.instant_ms);
   if (deletion_due() > now.instant_ms) return;
   use_->on_deletion_requested(now.instant_ms);
-  if (effects.majority == Majority::lost) return;
+  if (effects.majority == Majority::lost || dead_lettering_.is_behind(messages_)) return;
   effects.deletions.push_back({messages_.ref(), is_abandoned() ? DeletionCause::auto_delete : DeletionCause::expiry});
 }
 

@@ -55,6 +55,9 @@ class QueueStorage {
 
   ChunkIndex& chunks() { return chunks_; }
   const ChunkIndex& chunks() const { return chunks_; }
+  // The first position that has arrived under the present limits of the queue. It is not stored.
+  Position limits_from() const { return limits_from_; }
+  void set_limits_from(Position position) { limits_from_ = position; }
   // Whether this message or a later one of its level was delivered.
   bool was_delivered(Level level, Position position) const {
     return level < delivered_.size() && position <= delivered_[level];
@@ -119,6 +122,7 @@ class QueueStorage {
   }
 
   ChunkIndex chunks_;
+  Position limits_from_ = 0;
   Position recorded_arrival_ = 0;  // the position of the last mark that the WAL has got
   std::unique_ptr<Counted> counted_;
   std::vector<Run> removed_;
