@@ -218,4 +218,31 @@ TEST_CASE("waiting dead messages can be paged out, and are loaded when it is the
   CHECK(f.queue.messages().positions().empty());
 }
 
+TEST_CASE("an unused queue expires only when its dead messages have been sent") {
+  QueueSettings settings = dead_lettering_settings();
+  settings.expires_ms = 5000;
+  QueueFixture f(settings);
+  f.effects.dead_letters_full = true;
+  f.publish(persistent_message("a", 10));
+  for (const bool is_full : {true, false}) {
+    f.effects.dead_letters_full = is_full;
+    f.advance(60'000);
+    f.end_batch();
+    CHECK(f.deletions.empty() == is_full);
+  }
+  CHECK(sent(f) == "a:expired");
+}
+
+TEST_CASE("a backlog that a new limit drops stays in its queue until its dead letters are confirmed") {
+  QueueSettings settings = dead_lettering_settings();
+  QueueFixture f(settings);
+  for (int i = 0; i < 12'000; ++i) f.step(Enqueue{persistent_message("old"), kPublisherSession, kChannel, 0});
+  f.end_batch();
+  settings.max_length = 0;
+  f.apply_settings(settings);
+  CHECK(f.dead_letters.empty());
+  f.publish(persistent_message("new"));
+  CHECK(f.take_dead_letters() == "new:maxlen");
+}
+
 }  // namespace warren::queue_dead_letters_test
