@@ -40,7 +40,12 @@ void add_fields(std::string& form, const access::AccessQuestion& asked, std::str
 std::string without_password(std::string text, const access::UserQuestion* login) {
   if (login == nullptr || !login->password || login->password->empty()) return text;
   const std::string_view password = login->password->reveal();
-  const bool has_it = text.find(password) != text.npos || text.find(encode_percent(password)) != text.npos;
+  std::string encoded = encode_percent(password);
+  bool has_it = text.find(password) != text.npos || text.find(encoded) != text.npos;
+  // A form may have '+' for a space.
+  for (std::size_t at = encoded.find("%20"); at != encoded.npos; at = encoded.find("%20", at))
+    encoded.replace(at, 3, "+");
+  has_it |= text.find(encoded) != text.npos;
   return has_it ? "(its reason has the password)" : text;
 }
 

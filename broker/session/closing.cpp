@@ -21,6 +21,8 @@ Instant close_deadline(const SessionState& core, const Now& now) {
 
 }  // namespace
 
+void Session::renew_close_deadline(const Now& now) { timers_.set_deadline(close_deadline(session_, now)); }
+
 void Session::on_disconnect(SessionContext& context) {
   lifecycle(context).abandon_all();
   count_channels(session_, 0, context);
@@ -45,7 +47,7 @@ void Session::fail_connection(amqp::ReplyCode code, std::string_view text, amqp:
   log_connection_error(session_, {code, std::string(text), method}, context);
   state_ = State::close_sent;
   throttle_.on_close_sent();
-  timers_.set_deadline(close_deadline(session_, context.now));
+  renew_close_deadline(context.now);
 }
 
 void Session::fail_framing(std::string_view text, SessionContext& context) {
@@ -64,7 +66,7 @@ void Session::discard_input(SessionContext& context, std::int64_t delay_ms) {
 // them must not be lost.
 void Session::close_when_idle(SessionContext& context) {
   state_ = State::finishing_methods;
-  timers_.set_deadline(close_deadline(session_, context.now));
+  renew_close_deadline(context.now);
   if (lifecycle(context).close_consuming()) begin_close(context);
 }
 
@@ -79,7 +81,7 @@ void Session::begin_close(SessionContext& context) {
 void Session::send_close_ok(SessionContext& context) {
   session_.send(0, amqp::ConnectionCloseOk{});
   state_ = State::close_ok_sent;
-  timers_.set_deadline(close_deadline(session_, context.now));
+  renew_close_deadline(context.now);
 }
 
 void Session::force_close(std::string_view reason, SessionContext& context, amqp::ReplyCode code) {

@@ -41,6 +41,8 @@ void Session::on_backend_reply(access::RequestId id, const access::BackendReply&
   }
   Channel* channel = take_access_reply(id, reply, session_, channels_, context);
   if (channel == nullptr) return;
+  // A client may close with many publishes that each need an answer. The deadline is for a lack of progress.
+  if (state_ == State::finishing_methods) renew_close_deadline(context.now);
   channel->awaiting = ChannelWait::none;
   MethodContext ctx{session_, *channel, context};
   // A publish waits as the first deferred method.

@@ -149,6 +149,7 @@ class Session {
   void fail_framing(std::string_view text, SessionContext& context);
   void discard_input(SessionContext& context, std::int64_t delay_ms);
   void close_when_idle(SessionContext& context);
+  void renew_close_deadline(const Now& now);
   void begin_close(SessionContext& context);
   void send_close_ok(SessionContext& context);
   void close_channel(Channel& channel, SessionContext& context);

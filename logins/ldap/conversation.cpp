@@ -251,6 +251,10 @@ Answer<bool> Conversation::finds_entry(const Directory::Search& wanted) {
 Answer<bool> Conversation::is_in_nested_group(const std::string& group, const LdapQuery::InGroup& query) {
   const std::string& base = rules_.group_lookup_base.empty() ? rules_.dn_lookup_base : rules_.group_lookup_base;
   if (base.empty()) return BackendReply::refusal("in_group_nested needs auth_ldap.group_lookup_base");
+  // A DN has many spellings, and only the directory knows which are equal. So its own one is compared.
+  Answer<Entries> wanted = search(rules_.query_account, {group});
+  if (!wanted) return std::move(wanted.error());
+  const std::string& group_dn = wanted->empty() ? group : wanted->front().dn;
   std::vector<std::string> members{variables_.at("user_dn")};
   std::set<std::string> seen;
   for (std::size_t next = 0; next < members.size(); ++next) {
@@ -258,7 +262,7 @@ Answer<bool> Conversation::is_in_nested_group(const std::string& group, const Ld
         search(rules_.query_account, {base, *query.nesting, equality_filter(query.attribute, members[next])});
     if (!groups) return std::move(groups.error());
     for (Directory::Entry& one : *groups) {
-      if (is_same_dn(one.dn, group)) return true;
+      if (is_same_dn(one.dn, group_dn)) return true;
       if (seen.insert(one.dn).second) members.push_back(std::move(one.dn));
     }
     if (seen.size() > kGroupsMax)

@@ -157,8 +157,9 @@ Result<Done, std::string> SigningKey::verify(const SignedToken& token) const {
 
 Result<SigningKeys, std::string> read_key_set(std::string_view text, std::string_view default_id) {
   const Result<JsonValue, std::string> document = read_json(text);
-  if (!document || !document->is_object() || !document->get_object().contains("keys"))
-    return std::string("the answer is not a JSON object with the member 'keys'");
+  if (!document || !document->is_object() || !document->get_object().contains("keys") ||
+      !document->at("keys").is_array())
+    return std::string("the answer is not a JSON object with the list 'keys'");
   SigningKeys keys;
   for (const JsonValue& one : list_of(document->get_object(), "keys")) {
     const JsonMap* jwk = one.if_object();
@@ -166,7 +167,6 @@ Result<SigningKeys, std::string> read_key_set(std::string_view text, std::string
     if (Result<SigningKey, std::string> key = SigningKey::from_jwk(*jwk); key && !key->is_shared_secret())
       keys.emplace(jwk->contains("kid") ? text_of(*jwk, "kid") : default_id, std::move(*key));
   }
-  if (keys.empty()) return std::string("it has no key for signatures with RSA or ECDSA");
   return keys;
 }
 

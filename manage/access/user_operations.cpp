@@ -131,7 +131,8 @@ JsonMap user_definitions(const JsonMap& arguments, const broker::UserDefinition&
 
 RequestStep put_user(const JsonMap& arguments, const AdminContext& context) {
   const std::string name(text_of(arguments, "username"));
-  if (name.empty() || name.size() > warren::limits::kUserNameBytesMax)
+  // A zero byte marks the accounts of external users.
+  if (name.empty() || name.size() > warren::limits::kUserNameBytesMax || name.find('\0') != name.npos)
     return AdminResult(invalid_argument("invalid user name"));
   if (!arguments.contains("tags")) return AdminResult(invalid_argument("tags_not_present"));
   Result<std::string, AdminError> hash = password_hash_in(arguments, context);

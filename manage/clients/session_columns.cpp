@@ -216,7 +216,7 @@ constexpr Column<ChannelListing> kChannelColumns[] = {
     {unless_null("idle_since"), channel_idle_since},
     {"number", [](const ChannelListing& listing) { return listing.channel.ref.number; }},
     {"user", user<ChannelListing>},
-    {api_only(unless_null("auth_backend")), auth_backend<ChannelListing>},
+    {unless_null("auth_backend"), auth_backend<ChannelListing>},
     {"vhost", vhost<ChannelListing>},
     {"transactional", [](const ChannelListing& listing) { return listing.channel.mode == ChannelMode::transactional; }},
     {"confirm", [](const ChannelListing& listing) { return listing.channel.mode == ChannelMode::confirming; }},
@@ -301,7 +301,7 @@ constexpr Column<ConsumerListing> kConsumerColumns[] = {
     {{"peer_port", "channel_details.peer_port"}, peer_port<ConsumerListing>},
     {{"connection_name", "channel_details.connection_name"}, connection_name<ConsumerListing>},
     {{"user", "channel_details.user"}, user<ConsumerListing>},
-    {api_only(unless_null({"auth_backend", "channel_details.auth_backend"})), auth_backend<ConsumerListing>},
+    {unless_null({"auth_backend", "channel_details.auth_backend"}), auth_backend<ConsumerListing>},
     {{"node", "channel_details.node"}, node<ConsumerListing>},
     {internal_column(kConsumerIdentity),
      [](const ConsumerListing& listing) {

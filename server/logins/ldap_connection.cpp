@@ -230,7 +230,9 @@ logins::Directory::Answer<std::vector<logins::Directory::Entry>> LdapConnection:
   // A client can cause it with a name, so it says nothing about the server.
   if (code == LDAP_INVALID_DN_SYNTAX)
     return BackendReply::refusal(fmt::format("{} is refused: {}", operation, text_of(code)));
-  if (code != LDAP_SUCCESS && code != LDAP_NO_SUCH_OBJECT) return failure_of(operation, code);
+  // A missing base of a wider search is a wrong setting. As an empty result it would grant access under a negation.
+  if (code != LDAP_SUCCESS && (code != LDAP_NO_SUCH_OBJECT || scope != LDAP_SCOPE_BASE))
+    return failure_of(operation, code);
   const std::string found = code == LDAP_NO_SUCH_OBJECT ? "nothing: that entry does not exist, or may not be read"
                             : entries.size() == 1       ? fmt::format("'{}'", entries[0].dn)
                                                         : fmt::format("{} entries", entries.size());

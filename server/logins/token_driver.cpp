@@ -139,7 +139,8 @@ void TokenDriver::download_keys(const std::string& url, std::string issuer) {
           return end_download(fmt::format("cannot read the keys at {}: {}", logins::shown_url(url), keys.error()));
         provider_keys_ = std::move(*keys);
         if (discovery_) issuers_.back() = issuer;
-        end_download({});
+        // An empty set is a fault too, but it has withdrawn the former keys.
+        end_download(provider_keys_.empty() ? "the provider has no key for signatures with RSA or ECDSA" : "");
       });
 }
 

@@ -108,6 +108,8 @@ TEST_CASE_FIXTURE(ScriptedDirectory, "nested groups are followed upwards, also i
   found["o=g (member=cn=team,o=g)"] = {{"cn=staff,o=g"}};
   found["o=g (member=cn=staff,o=g)"] = {{"cn=team,o=g"}};
   CHECK(ask(R"({in_group_nested, "CN=Staff, o=g"})") == Status::granted);
+  found["commonName=staff,o=g (objectClass=*)"] = {{"cn=staff,o=g"}};
+  CHECK(ask(R"({'not', {in_group_nested, "commonName=staff,o=g"}})") == Status::refused);
   CHECK(ask(R"({in_group_nested, "cn=admins,o=g"})") == Status::refused);
   CHECK(ask(R"({in_group, "cn=staff,o=g"})") == Status::refused);
 }

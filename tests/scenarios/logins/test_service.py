@@ -138,3 +138,36 @@ def test_a_silent_service_delays_no_client_and_locks_no_local_user_out(cluster, 
     service.is_awake.set()
     assert is_accepted(node, "ann", PASSWORD), "an outage is no guess, and the service is tried at once"
     assert not doctor.find(node, "auth_backend_down")
+
+
+def test_a_close_waits_for_all_publishes_that_need_an_answer(cluster, service):
+    """The answers together take longer than the heartbeat, which limits the wait of a close."""
+    node = single(cluster, CHAIN + service.settings).node
+    observer = node.channel()
+    queue = observer.queue()
+    observer.bind(queue, "amq.topic", "#")
+    service.topic = lambda _: time.sleep(0.05) or "allow"
+    channel = connect(node, "ann", PASSWORD, heartbeat=2).channel()
+    for number in range(60):
+        channel.publish(f"key{number}", b"m", exchange="amq.topic")
+    channel.connection.send_method(0, "connection.close", reply_code=200, reply_text="bye")
+    wait_for(lambda: observer.call("queue.declare", queue=queue, passive=True).message_count == 60, 30)
+
+
+def test_a_user_sees_only_its_own_channels_and_consumers_whatever_its_name_is(cluster, service):
+    admin = single(cluster, CHAIN + service.settings)
+    admin.put("users/ann", {"password": "local", "tags": "management"})
+    service.tags["ann"] = "management"
+    channel = connect(admin.node, "ann", PASSWORD).channel()
+    channel.consume(channel.queue())
+    for path in "channels", "consumers":
+        assert len(Api(admin.node, f"ann:{PASSWORD}").get(path)) == 1
+        assert Api(admin.node, "ann:local").get(path) == []
+
+
+def test_an_error_for_one_login_lets_no_other_one_skip_the_service(cluster, service):
+    admin = single(cluster, CHAIN + service.settings)
+    admin.put("users/ann", {"password": PASSWORD, "tags": "administrator"})
+    service.tags["ann"] = "management"
+    assert not is_accepted(admin.node, "moved", PASSWORD)
+    assert Api(admin.node, f"ann:{PASSWORD}").get("whoami")["tags"] == ["management"]
