@@ -237,8 +237,8 @@ inline std::int64_t waiting_publish_bytes(const Message& message) {
   return delivery_window_bytes(message) + std::ssize(message.properties());
 }
 
-// Both ends must agree on delivery_window_bytes(), which has no properties in version 0.4.0. So long ones have a window
-// of their own, which any WindowUpdate opens again, and the session sends one soon after each such delivery.
+// Both ends must agree on delivery_window_bytes(), which has no properties in version 0.4.0. Long ones thus have a
+// window of their own, which any WindowUpdate opens again, and the session sends one soon after each such delivery.
 inline bool has_long_properties(const Message& message) {
   return message.properties().size() > limits::kShortPropertiesBytesMax;
 }

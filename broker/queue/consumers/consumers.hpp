@@ -35,8 +35,8 @@ struct QueueConsumer {
 
   // The window must only be above zero, so the last delivery may exceed it.
   bool can_receive() const {
-    return !paused && !is_deferred && window_bytes > 0 && unacked < unacked_max &&
-           long_property_bytes < limits::kConsumerWindowBytes;
+    const bool has_window = window_bytes > 0 && long_property_bytes < limits::kConsumerWindowBytes;
+    return !paused && !is_deferred && has_window && unacked < unacked_max;
   }
   // Counts a delivery. A consumer that has used up its window borrows from `reserve`, if there is one.
   void on_delivered(const Message& message, WindowReserve* reserve, bool is_mirrored) {

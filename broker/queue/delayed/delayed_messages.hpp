@@ -27,7 +27,7 @@ class DelayedMessages final : public QueueMessages {
   void set_time(const Now& now) { now_ = now; }
   // Includes the messages that are sent.
   std::uint64_t size() const { return size_; }
-  // Of all messages. An estimate: one that is removed while it is paged out counts with the mean.
+  // An estimate for all messages: one that is removed while it is paged out counts with the mean.
   std::uint64_t body_bytes() const { return body_bytes_; }
   // The sum of the due_weight() of those that are sent.
   std::size_t sent_weight() const { return sent_weight_; }

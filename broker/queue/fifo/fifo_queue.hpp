@@ -131,7 +131,7 @@ class FifoQueue final : public Queue {
 
   // Whether the queue must drop its head. Requires: it has limits.
   bool is_over_limit() const;
-  // What the clients, limits and rules wait for at the end of a batch.
+  // The messages for which clients, limits and rules wait at the end of a batch.
   FifoMessages::Demand demand() const;
   void enforce_length_limit(QueueEffects& effects);
   void discard_expired(Instant now, QueueEffects& effects);
