@@ -78,7 +78,8 @@ void Session::continue_handshake(const Handshake::Result& result, SessionContext
   if (result.progress == Handshake::Progress::delayed) {
     timers_.delay_login(now + access::LoginThrottle::kDelay_ms);
   } else if (result.progress == Handshake::Progress::tuned) {
-    reader_.set_frame_max(session_.frame_max);
+    // The headers of a restored message may have grown beyond what a client can send.
+    reader_.set_frame_max(session_.client.link == LinkRole::migration ? 0 : session_.frame_max);
     timers_.start_heartbeats(session_.heartbeat_s, now);
   } else if (result.progress == Handshake::Progress::opened) {
     state_ = State::running;

@@ -18,6 +18,7 @@ std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_byte
                                    std::vector<ChunkWrite>& writes) {
   std::size_t taken = page_out_dead(bytes_max, chunk_bytes, now, writes);
   const std::size_t front_bytes = std::min(consumed_ ? kFrontKeptBytes : 0, 2 * chunk_bytes) / ready_.level_count();
+  std::size_t head_bytes = 0;
   for (std::size_t number = 0; number < ready_.level_count(); ++number) {
     const auto at = static_cast<Level>(number);
     PriorityLevel& level = ready_.level(at);
@@ -30,12 +31,12 @@ std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_byte
       level.insert_cold(writer.page_out(at, std::move(batch), dead_.get(), now));
       memory_bytes_ -= hot_before - level.in_memory().bytes;
     }
+    if (level.available()) head_bytes += level.head().message->footprint_bytes();
     // Requeued messages go last, because they are delivered before the rest of the level.
     if (taken < bytes_max) taken += page_out_requeued(at, bytes_max - taken, chunk_bytes, now, writes);
   }
   // Without consumers, long first messages need not wait until memory is scarce.
-  if (taken == 0 && !consumed_ && ready_.in_memory().bytes > chunk_bytes)
-    return evict(bytes_max, chunk_bytes, now, writes);
+  if (taken == 0 && !consumed_ && head_bytes > chunk_bytes) return evict(bytes_max, chunk_bytes, now, writes);
   return taken;
 }
 

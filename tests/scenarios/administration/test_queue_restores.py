@@ -96,3 +96,15 @@ def test_a_restore_that_lacks_messages_fails_and_says_why(cluster):
     node.ctl("restore_queue", backup, "m", "--to-queue", "rest", exit_code=65, output="unreadable")
     assert {bodies[0], bodies[100], bodies[-1]} & set(drained(node, "rest")) == {bodies[0], bodies[-1]}
     node.ctl("restore_messages", "m", "AAAA", exit_code=65, output="not a batch")
+
+
+def test_a_dead_letter_whose_headers_exceed_a_frame_is_restored(cluster):
+    node, backup = cluster.node("a").start(), cluster.folder / "backup"
+    channel = confirming(node.channel())
+    channel.queue(queue="dead", durable=True)
+    channel.queue(queue="source", arguments={"x-max-length": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"})
+    channel.publish_confirmed("source", b"long", headers={"h": "x" * 131_000}, delivery_mode=2)
+    channel.publish_confirmed("dead", b"later", delivery_mode=2)
+    node.ctl("backup", backup)
+    channel.call("queue.delete", queue="dead")
+    assert node.rows("restore_queue", backup, "dead")[0]["messages"] == 2
