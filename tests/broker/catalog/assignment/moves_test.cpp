@@ -112,8 +112,9 @@ TEST_CASE_FIXTURE(MovesFixture, "a decommissioned node is removed only when no q
 }
 
 TEST_CASE_FIXTURE(MovesFixture, "cancelling a rebalance leaves the moves of a decommission alone") {
+  // With another port, the catalog takes the announcement of the same process, and no queue ends with a restart.
   for (const char node : {'a', 'b', 'c', 'd'})
-    apply(NodeUp{node_id(node), incarnation(node), "h", 1, {}, kFeatureLevel});
+    apply(NodeUp{node_id(node), incarnation(node), "h", 2, {}, kFeatureLevel});
   REQUIRE(catalog().feature_level() == kFeatureLevel);
   apply(SetDecommissioning{node_id('a'), true});
   apply(move('b', 'a', true));

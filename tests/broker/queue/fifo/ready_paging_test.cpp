@@ -322,6 +322,7 @@ TEST_CASE("an evicted message with a TTL is read again only when it expires") {
   cold.evict();
   CHECK(fixture.queue.messages().memory().ready_bytes == 0);
   CHECK(cold.take_requests().empty());
+  ++fixture.now.wall_s;  // chunks have deadlines by the wall clock
   fixture.advance(1000);
   cold.load_all();
   CHECK(fixture.queue.stats().ready == 1);

@@ -33,7 +33,7 @@ std::string QueueModel::check_end_of_batch(Instant now, const std::vector<Addres
   expire();
   reply_to_pending_gets();
   send_dead_letters();
-  request_deletion_if_due();
+  end_use_batch();
   if (take_confirms(events) != std::exchange(confirms_, {})) set_error("other confirms");
   return finish_check();
 }
@@ -64,7 +64,7 @@ std::string QueueModel::check_loaded(Instant now, const std::vector<AddressedEve
 std::string QueueModel::check_tick(Instant now, const std::vector<AddressedEvent>& events, DeadLetters& dead_letters) {
   start_check(now, events, dead_letters);
   expire();
-  request_deletion_if_due();
+  end_use_batch();
   return finish_check();
 }
 
@@ -377,6 +377,12 @@ void QueueModel::enforce_length_limit() {
     discard(ready_.begin()->first.second, ready_.begin()->second, DeathReason::maxlen);
     ready_.erase(ready_.begin());
   }
+}
+
+// Messages that still wait for their dead letters put the deletion off.
+void QueueModel::end_use_batch() {
+  if (rejected_.empty() && awaiting_dead_letter_.empty()) return request_deletion_if_due();
+  if (deletion_due() <= now_) asks_again_at_ = now_ + broker::timeouts::kAwaitConsumers_ms;
 }
 
 void QueueModel::request_deletion_if_due() {

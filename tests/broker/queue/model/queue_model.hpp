@@ -151,6 +151,7 @@ class QueueModel {
     return late;
   }
   Instant deletion_due() const;
+  void end_use_batch();
   void request_deletion_if_due();
 
   QueueSettings settings_;
