@@ -134,7 +134,8 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   }
   queues_.allow_dead_letters({.allowance_bytes = settings_.storage.job_bytes,
                               .is_congested = !is_stopping_ && flow_.is_overwhelmed(),
-                              .shares_bodies = shares_bodies});
+                              .shares_bodies = shares_bodies,
+                              .is_busy = is_stopping_ ? BusyTargets() : flow_.busy_targets()});
   // A session that ends its step may send messages, and these may give other sessions more to do.
   do {
     while (publish_events() || route_all() || control_->run()) {}
@@ -153,7 +154,7 @@ bool Shard::publish_events() {
 
 bool Shard::may_publish_waiting() const {
   return publishers_.publisher().has_waiting() && pending_.outgoing_commands.empty() && !flow_.is_overwhelmed() &&
-         blocking_alarms() == 0;
+         !shard_sender_.windows().is_any_node_overwhelmed() && blocking_alarms() == 0;
 }
 
 std::uint64_t Shard::waiting_publishes() const {
@@ -253,6 +254,7 @@ void Shard::on(StoreJobDone& input) {
 }
 
 void Shard::on(ChunkReply& input) {
+  queues_.on_read_ended(input.load.queue.id);
   const bool damaged = input.error && input.error->kind == persist::IoErrorKind::corrupt;
   if (input.error && !input.load.for_replay && repairs_.on_damaged(input)) return;
   if (input.load.for_scrub) return scrubber_.on_chunk_loaded(input, now_.instant_ms);

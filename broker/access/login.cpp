@@ -19,6 +19,11 @@ bool looks_like_token(const std::optional<Secret>& password) {
   return password && password->reveal().starts_with('e') && std::ranges::count(password->reveal(), '.') == 2;
 }
 
+// Whether the backend may have a password for this name. The refusal of a remote one does not show that.
+bool may_know(Backend backend, std::string_view user, const broker::Catalog& catalog) {
+  return backend == Backend::internal ? catalog.find_user(user) != nullptr : backend != Backend::oauth2;
+}
+
 BackendUse with_cache(BackendUse use) {
   use.is_cached = use.backend == Backend::http || use.backend == Backend::ldap;
   return use;
@@ -115,8 +120,8 @@ void Login::take_answer(std::size_t index, const BackendReply& reply, const Cont
   if (reply.status != Status::granted) {
     has_outage_ |= reply.status != Status::refused;
     was_busy_ |= reply.status == Status::busy;
-    has_wrong_local_password_ |= backend == Backend::internal && reply.status == Status::refused &&
-                                 !was_authenticated && context.catalog.find_user(credentials_.user) != nullptr;
+    was_password_refused_ |=
+        reply.status == Status::refused && !was_authenticated && may_know(backend, credentials_.user, context.catalog);
     const bool names_backend = context.rules.has_external_backend();
     attempt.reason = names_backend ? fmt::format("{}: {}", name_of(backend), reply.reason) : reply.reason;
     attempt.stage = Attempt::Stage::ended;
@@ -142,9 +147,9 @@ void Login::refuse() {
   std::string reason = fmt::format("user '{:.255}' - ", credentials_.user);
   for (const Attempt& attempt : attempts_)
     reason.append(&attempt == attempts_.data() ? "" : "; ").append(attempt.reason);
-  // An outage of one backend must not allow unlimited guesses at the catalog.
+  // An outage of one backend must not allow unlimited guesses at another one.
   result_ = {was_busy_ ? LoginResult::Status::busy : LoginResult::Status::refused, nullptr, std::move(reason),
-             !has_outage_ || has_wrong_local_password_};
+             !has_outage_ || was_password_refused_};
 }
 
 void Login::explain(std::size_t index, const BackendReply& reply) {

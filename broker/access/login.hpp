@@ -109,7 +109,7 @@ class Login {
   std::vector<Attempt> attempts_;  // of the first entries of the chain
   bool has_outage_ = false;        // a backend has failed, or was busy
   bool was_busy_ = false;
-  bool has_wrong_local_password_ = false;
+  bool was_password_refused_ = false;  // by a backend that may know the user
   std::optional<LoginResult> result_;
   std::vector<std::string> steps_;
 };

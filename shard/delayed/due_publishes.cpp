@@ -6,50 +6,53 @@
 
 namespace warren::shard {
 
-bool DeadLetterPublisher::publish_delayed(const broker::Delivery& held, const broker::QueueDefinition& source,
-                                          Instant now, Rng& rng, DeadLetterEffects effects) {
+DeadLetterAttempt DeadLetterPublisher::publish_delayed(const broker::Delivery& held,
+                                                       const broker::QueueDefinition& source, Instant now, Rng& rng,
+                                                       DeadLetterEffects effects) {
   Letter letter{held.queue, held.position, held.channel};
   const broker::Exchange* exchange = catalog_.find_exchange(source.vhost, source.name);
   // A ram node knows its queues before their exchanges.
   if (exchange == nullptr) {
     ack(letter, effects.queue_commands, broker::AckOutcome::requeued);
-    return true;
+    return {};
   }
   const broker::DueMessage due = broker::make_due(*held.message);
-  const auto targets = targets_of(due, *exchange, rng, effects);
-  if (!targets) return false;
-  if (targets->empty()) {
+  const std::optional<Route> found = route(due, *exchange, rng, effects);
+  const DeadLetterAttempt attempt = begin_publish(found, effects);
+  if (attempt.outcome != DeadLetterAttempt::Outcome::done) return attempt;
+  if (found->queues.empty()) {
     ack(letter, effects.queue_commands, broker::AckOutcome::rejected);
-    return true;
+    return {};
   }
   letter.message = due.message;
-  letter.unconfirmed = static_cast<std::uint32_t>(targets->size());
+  letter.unconfirmed = static_cast<std::uint32_t>(found->queues.size());
   letter.due = Due{due.waited_ms};
   const LetterId id = ++last_letter_;
   letters_.emplace(id, std::move(letter));
-  for (const broker::QueueDefinition* to : *targets)
+  for (const broker::QueueDefinition* to : found->queues)
     if (const auto backlog = backlogs_.find(to->ref.id);
         backlog != backlogs_.end() && !backlog->second.deferred.empty())
       defer(to->ref.id, id, held.redelivered, now);
     else
       send(id, *to, held.redelivered, now, effects.queue_commands);
-  return true;
+  return {};
 }
 
-std::optional<std::vector<const broker::QueueDefinition*>> DeadLetterPublisher::targets_of(
-    const broker::DueMessage& due, const broker::Exchange& exchange, Rng& rng, DeadLetterEffects effects) {
-  std::vector<const broker::QueueDefinition*> targets;
+std::optional<DeadLetterPublisher::Route> DeadLetterPublisher::route(const broker::DueMessage& due,
+                                                                     const broker::Exchange& exchange, Rng& rng,
+                                                                     DeadLetterEffects effects) {
+  Route found{due.message};
   for (const QueueId id : due.only_to)
     if (const broker::QueueDefinition* queue = catalog_.queue(id); queue && queue->vhost == exchange.definition.vhost)
-      targets.push_back(&broker::current_partition(catalog_, *queue, *due.message));
-  if (!due.only_to.empty()) return targets;
+      found.queues.push_back(&broker::current_partition(catalog_, *queue, *due.message));
+  if (!due.only_to.empty()) return found;
   const auto queues = effects.route.find(router_, exchange, due.message, due.keys, rng, effects.work);
   if (!queues) return std::nullopt;
   // A route that took several steps may have queues that were deleted meanwhile.
   for (const QueueRef& ref : *queues)
-    if (const broker::QueueDefinition* queue = catalog_.queue(ref.id)) targets.push_back(queue);
-  for (const ExchangeId history : router_.history_exchanges()) effects.history.push_back({history, due.message});
-  return targets;
+    if (const broker::QueueDefinition* queue = catalog_.queue(ref.id)) found.queues.push_back(queue);
+  for (const ExchangeId history : router_.history_exchanges()) found.histories.push_back(history);
+  return found;
 }
 
 // All refusing queues of a letter take the same way. Otherwise its retry would wait for the queue that keeps it here.

@@ -180,8 +180,16 @@ bool FlowControl::is_overwhelmed() const {
   constexpr std::size_t kPendingCommandsMax = 50'000;
   // Each dead letter has its own copy of the headers, and a step can make more of those than its queues take.
   const std::vector<broker::AddressedCommand>& commands = parts_.pending.queue_commands;
-  return is_congested() || parts_.windows.is_any_overwhelmed() || commands.size() > kPendingCommandsMax ||
+  return is_congested() || parts_.windows.is_any_shard_overwhelmed() || commands.size() > kPendingCommandsMax ||
          exceeds(commands, 4 * parts_.settings.storage.job_bytes);
+}
+
+BusyTargets FlowControl::busy_targets() const {
+  if (!parts_.windows.is_any_node_overwhelmed()) return {};
+  return [this](QueueId id) {
+    const broker::QueueDefinition* queue = parts_.catalog.queue(id);
+    return queue != nullptr && parts_.windows.needs_overwhelmed_node(*queue, parts_.catalog);
+  };
 }
 
 void FlowControl::update_alarms() {

@@ -43,8 +43,10 @@ class FlowControl {
 
   // Whether publishers must wait for the disk.
   bool is_congested() const;
-  // Whether work that multiplies messages must wait, because the disk or the receivers of commands are far behind.
+  // Whether work that multiplies messages must wait, because the disk or the queues of this node are far behind.
   bool is_overwhelmed() const;
+  // The queues for which such work must wait, because another node is far behind. Valid as long as this.
+  BusyTargets busy_targets() const;
   // Call when a congestion may have begun or ended, or a window may have got room.
   void check_paused_publishers();
   // Call when a destination has got room.

@@ -37,11 +37,18 @@ void DeadLetterLines::begin_step(const Conditions& conditions) {
   spent_units_ = 0;
   has_paid_body_ = had_slow_turn_ = false;
   last_body_.reset();
+  std::erase_if(held_, [this](const auto& entry) {
+    const auto& [target, sources] = entry;
+    if (conditions_.is_busy && conditions_.is_busy(target)) return false;
+    for (const QueueId source : sources) list(lines_.find(source));
+    return true;
+  });
 }
 
 bool DeadLetterLines::may_pass(const Dead& dead) const {
   if (is_spent() || lines_.contains(dead.queue())) return false;
-  return !conditions_.is_congested || spent_bytes_ + dead.message()->footprint_bytes() <= kLightBytesMax;
+  const bool is_any_behind = conditions_.is_congested || conditions_.is_busy;
+  return !is_any_behind || spent_bytes_ + dead.message()->footprint_bytes() <= kLightBytesMax;
 }
 
 void DeadLetterLines::add(Dead dead) {
@@ -50,7 +57,7 @@ void DeadLetterLines::add(Dead dead) {
   if (!at->second.dead.empty()) dead.vhost = at->second.dead.front().vhost;
   count_in(at->second, dead);
   at->second.dead.push_back(std::move(dead));
-  if (!at->second.is_slow) list(at);
+  if (at->second.state == Line::State::quick) list(at);
 }
 
 std::optional<DeadLetterLines::Dead> DeadLetterLines::take_next() {
@@ -74,14 +81,16 @@ std::optional<DeadLetterLines::Dead> DeadLetterLines::take_next() {
 void DeadLetterLines::count_in(Line& line, const Dead& dead) {
   line.bytes += dead.message()->footprint_bytes();
   line.released_bytes += released_bytes_of(dead);
-  if (line.is_slow) slow_released_.add(dead.vhost, released_bytes_of(dead));
+  waiting_.add(dead.vhost, dead.message()->footprint_bytes());
+  if (line.state == Line::State::slow) slow_released_.add(dead.vhost, released_bytes_of(dead));
   repeated_.add(dead.vhost, repeated_bytes_of(dead));
 }
 
 DeadLetterLines::Dead DeadLetterLines::count_out(Line& line, Dead dead) {
   line.bytes -= dead.message()->footprint_bytes();
   line.released_bytes -= released_bytes_of(dead);
-  if (line.is_slow) slow_released_.remove(dead.vhost, released_bytes_of(dead));
+  waiting_.remove(dead.vhost, dead.message()->footprint_bytes());
+  if (line.state == Line::State::slow) slow_released_.remove(dead.vhost, released_bytes_of(dead));
   repeated_.remove(dead.vhost, repeated_bytes_of(dead));
   return dead;
 }
@@ -92,9 +101,10 @@ DeadLetterLines::Dead DeadLetterLines::take_first(Lines::iterator at) {
   return dead;
 }
 
-// Puts a line that has changed into its set, or erases it if it is empty. Requires: it is not slow.
+// Puts a line that has changed into its set, or erases it if it is empty. Requires: neither slow_ nor held_ keeps it.
 void DeadLetterLines::list(Lines::iterator at) {
   const QueueId source = at->first;
+  at->second.state = Line::State::quick;
   const bool is_light = at->second.bytes <= kLightBytesMax;
   (is_light ? heavy_ : light_).erase(source);
   if (!at->second.dead.empty()) {
@@ -117,19 +127,39 @@ void DeadLetterLines::pay(const broker::MessageRef& message, std::int64_t route_
   last_body_ = message->large_body();
 }
 
+// The line leaves the quick turns.
+DeadLetterLines::Line& DeadLetterLines::return_first(Dead dead, Line::State state) {
+  const QueueId source = dead.queue();
+  Line& line = lines_[source];
+  WARREN_CHECK(line.state == Line::State::quick, "no message passes a slow or held line");
+  count_in(line, dead);
+  line.dead.push_front(std::move(dead));
+  line.state = state;
+  light_.erase(source);
+  heavy_.erase(source);
+  return line;
+}
+
+// ---- held lines ----
+
+const BusyTargets* DeadLetterLines::busy_targets_for(const Dead& dead) const {
+  if (!conditions_.is_busy) return nullptr;
+  const auto line = lines_.find(dead.queue());
+  const std::size_t bytes = dead.message()->footprint_bytes() + (line == lines_.end() ? 0 : line->second.bytes);
+  return bytes > kLightBytesMax ? &conditions_.is_busy : nullptr;
+}
+
+void DeadLetterLines::hold(Dead dead, QueueId target) {
+  held_[target].push_back(dead.queue());
+  return_first(std::move(dead), Line::State::held);
+}
+
 // ---- slow lines ----
 
 void DeadLetterLines::put_back(Dead dead) {
-  const QueueId source = dead.queue();
-  Line& line = lines_[source];
-  WARREN_CHECK(!line.is_slow, "no message passes a slow line");
-  count_in(line, dead);
-  line.is_slow = true;
-  light_.erase(source);
-  heavy_.erase(source);
-  slow_[dead.vhost].sources.push_back(source);
-  slow_released_.add(dead.vhost, line.released_bytes);
-  line.dead.push_front(std::move(dead));
+  const VhostId vhost = dead.vhost;
+  slow_[vhost].sources.push_back(dead.queue());
+  slow_released_.add(vhost, return_first(std::move(dead), Line::State::slow).released_bytes);
 }
 
 std::optional<DeadLetterLines::SlowTurn> DeadLetterLines::begin_slow_turn() {
@@ -140,14 +170,14 @@ std::optional<DeadLetterLines::SlowTurn> DeadLetterLines::begin_slow_turn() {
   return SlowTurn{lines_.at(next->second.sources.front()).dead.front(), next->second.route};
 }
 
-void DeadLetterLines::end_slow_route() {
+DeadLetterLines::Dead DeadLetterLines::end_slow_route() {
   SlowLines& slow = slow_.at(last_slow_turn_);
   const Lines::iterator at = lines_.find(slow.sources.pop_front());
   slow.route = {};
   if (slow.sources.empty()) slow_.erase(last_slow_turn_);
   slow_released_.remove(last_slow_turn_, at->second.released_bytes);
-  at->second.is_slow = false;
-  take_first(at);
+  at->second.state = Line::State::quick;
+  return take_first(at);
 }
 
 std::vector<DeadLetterLines::Dead> DeadLetterLines::take_slow_surplus(std::size_t bytes_max) {
@@ -174,10 +204,11 @@ std::vector<DeadLetterLines::Dead> DeadLetterLines::take_slow_surplus(std::size_
 }
 
 void DeadLetterLines::check_invariants() const {
-  std::size_t slow_lines = 0;
-  for (const auto& [vhost, slow] : slow_) slow_lines += slow.sources.size();
-  WARREN_CHECK(light_.size() + heavy_.size() + slow_lines == lines_.size(), "each line is light, heavy or slow");
-  WARREN_CHECK(!lines_.empty() || repeated_.empty(), "only waiting messages are counted");
+  std::size_t listed = light_.size() + heavy_.size();
+  for (const auto& [vhost, slow] : slow_) listed += slow.sources.size();
+  for (const auto& [target, sources] : held_) listed += sources.size();
+  WARREN_CHECK(listed == lines_.size(), "each line is light, heavy, slow or held");
+  WARREN_CHECK(!lines_.empty() || (waiting_.empty() && repeated_.empty()), "only waiting messages are counted");
   WARREN_CHECK(!slow_.empty() || slow_released_.empty(), "only slow lines are counted");
 }
 

@@ -8,6 +8,9 @@
 // leaves those turns. Each step continues one slow route. For that the vhosts take turns, each with its oldest slow
 // line.
 //
+// A heavy line whose first message has a busy target is *held* until that has room. So a slow or paused node holds up
+// only the lines that need it.
+//
 // Invariants:
 // - The dead messages of a queue leave in their order.
 // - A step exceeds its allowance by at most one letter and one large body.
@@ -29,6 +32,7 @@
 #include "base/work_budget.hpp"
 #include "broker/exchange/resumable_route.hpp"
 #include "broker/queue/effects.hpp"
+#include "shard/flow/busy_targets.hpp"
 #include "shard/flow/vhost_shares.hpp"
 #include "shard/queues/dead_letter_source.hpp"
 
@@ -49,10 +53,11 @@ class DeadLetterLines {
 
   struct Conditions {
     std::size_t allowance_bytes = 4 << 20;
-    bool is_congested = false;   // the disk, another shard or another node is far behind
+    bool is_congested = false;   // the disk or another shard is far behind
     bool shares_bodies = false;  // the cluster has the feature kSharedBodies
+    BusyTargets is_busy = {};
   };
-  // Gives the step its allowance.
+  // Gives the step its allowance, and releases the held lines whose targets have room.
   void begin_step(const Conditions& conditions);
 
   // Returns whether the message may be published now. If not, it must be added.
@@ -72,6 +77,16 @@ class DeadLetterLines {
   // bodies, and this vhost must give way. No client has published them, so no alarm stops their growth.
   bool is_overflowing(VhostId vhost, std::size_t bytes_max) const { return repeated_.must_give_way(vhost, bytes_max); }
 
+  // Whether too much waits, and the queues of this vhost should keep their further dead messages, and read none.
+  bool is_full(VhostId vhost) const { return waiting_.must_give_way(vhost, kWaitingBytesMax); }
+
+  // ---- held lines ----
+
+  // The targets for which this message, which has its turn, must wait. Null: it waits for none.
+  const BusyTargets* busy_targets_for(const Dead& dead) const;
+  // Puts a message that has had its turn to the front of its line, which is held while the target is busy.
+  void hold(Dead dead, QueueId target);
+
   // ---- slow lines ----
 
   // Puts a message that has passed, or had its turn, to the front of its line, which becomes slow.
@@ -83,8 +98,8 @@ class DeadLetterLines {
   };
   // None: this step has had its slow turn, or no slow line may advance.
   std::optional<SlowTurn> begin_slow_turn();
-  // The message of that turn is published. Removes it, and its line takes the usual turns again.
-  void end_slow_route();
+  // The message of that turn has found its route. Takes it out, and its line takes the usual turns again.
+  Dead end_slow_route();
   // After a turn that has not found the route. Publishers are faster than slow lines, which would hold the memory alarm
   // for hours. So while these have more than `bytes_max` of DeadLetters and the vhost of that turn must give way, this
   // takes the newest ones away from it.
@@ -95,16 +110,19 @@ class DeadLetterLines {
  private:
   // A line with at most this many bytes is light.
   static constexpr std::size_t kLightBytesMax = 64 << 10;
+  static constexpr std::size_t kWaitingBytesMax = 64 << 20;
   // Decoding and encoding the properties of a letter takes about 10 microseconds, and more for many headers.
   static constexpr std::int64_t kLetterUnits = 1000;
   static constexpr std::int64_t kUnitsPerPropertyByte = 2;
   static constexpr std::int64_t kUnitsPerStep = 4 * WorkBudget::kStepUnits;
 
   struct Line {
+    enum class State : std::uint8_t { quick, slow, held };
+
     Ring<Dead> dead;                 // not empty
     std::size_t bytes = 0;           // their footprints
     std::size_t released_bytes = 0;  // of the DeadLetters among them
-    bool is_slow = false;
+    State state = State::quick;
   };
   using Lines = std::map<QueueId, Line>;
   struct SlowLines {
@@ -117,6 +135,7 @@ class DeadLetterLines {
   bool has_slow_turns() const { return !slow_.empty() && !conditions_.is_congested; }
   void count_in(Line& line, const Dead& dead);
   Dead count_out(Line& line, Dead dead);
+  Line& return_first(Dead dead, Line::State state);
   Dead take_first(Lines::iterator at);
   void list(Lines::iterator at);
 
@@ -126,12 +145,14 @@ class DeadLetterLines {
   bool has_paid_body_ = false;                  // a letter of this step had a large body
   std::weak_ptr<const SharedBytes> last_body_;  // the last of those
   Lines lines_;
-  std::set<QueueId> light_;  // each key of lines_ is in one of the three
+  std::set<QueueId> light_;  // each key of lines_ is in one of the four
   std::set<QueueId> heavy_;
   std::map<VhostId, SlowLines> slow_;
+  std::map<QueueId, std::vector<QueueId>> held_;  // by the target for which they wait
   QueueId last_turn_;
   VhostId last_slow_turn_;
   bool had_slow_turn_ = false;  // in this step
+  VhostShares waiting_;         // the bytes of all lines
   VhostShares repeated_;        // see is_overflowing()
   VhostShares slow_released_;   // the released_bytes of slow lines
 };

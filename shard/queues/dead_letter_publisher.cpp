@@ -17,6 +17,7 @@ namespace {
 using broker::AddressedCommand;
 using broker::QueueDefinition;
 using broker::RemovalReason;
+using Outcome = DeadLetterAttempt::Outcome;
 
 // A target queue that rejects dead letters gets one after the first delay, then after twice as long, and so on.
 constexpr Instant kBacklogDelayMin_ms = 50;
@@ -71,8 +72,18 @@ std::optional<DeadLetterPublisher::Route> DeadLetterPublisher::route(const broke
     else
       found.queues.push_back(to);
   }
-  for (const ExchangeId history : router_.history_exchanges()) effects.history.push_back({history, found.message});
+  for (const ExchangeId history : router_.history_exchanges()) found.histories.push_back(history);
   return found;
+}
+
+DeadLetterAttempt DeadLetterPublisher::begin_publish(const std::optional<Route>& found,
+                                                     const DeadLetterEffects& effects) {
+  if (!found) return {Outcome::searching};
+  if (effects.is_busy != nullptr)
+    for (const QueueDefinition* to : found->queues)
+      if ((*effects.is_busy)(to->ref.id)) return {Outcome::held, to->ref.id};
+  for (const ExchangeId history : found->histories) effects.history.push_back({history, found->message});
+  return {};
 }
 
 // During a partition the other side may have declared the target, or bound it for this key, so a dead letter is not yet
@@ -98,39 +109,43 @@ void DeadLetterPublisher::record_unconfirmed(const ConfirmedPublisher::EndedPubl
       removals_.record(RemovalReason::dead_letter_unconfirmed, one.queue);
 }
 
-bool DeadLetterPublisher::publish_at_most_once(const broker::DeadLetter& letter, const DeadLetterSource& source,
-                                               const Now& now, Rng& rng, DeadLetterEffects effects) {
+DeadLetterAttempt DeadLetterPublisher::publish_at_most_once(const broker::DeadLetter& letter,
+                                                            const DeadLetterSource& source, const Now& now, Rng& rng,
+                                                            DeadLetterEffects effects) {
   std::optional<Route> found = route(letter, source, now, rng, effects);
-  if (!found) return false;
+  const DeadLetterAttempt attempt = begin_publish(found, effects);
+  if (attempt.outcome != Outcome::done) return attempt;
   // A cycle ends only when a letter returns to a queue in which it has died. Among n queues that takes n! letters.
   if (effects.is_overflowing && letter.message->traits().recent_deaths != 0 && found->queues.size() > 1)
     found->cycles += std::exchange(found->queues, {}).size();
   record_undelivered(letter.queue, *found);
   for (const QueueDefinition* to : found->queues)
     once_publisher_.publish_once(self_, *to, {found->message}, now.instant_ms, effects.queue_commands);
-  return true;
+  return attempt;
 }
 
-bool DeadLetterPublisher::publish_at_least_once(const broker::Delivery& dead, const DeadLetterSource* source,
-                                                const Now& now, Rng& rng, DeadLetterEffects effects) {
+DeadLetterAttempt DeadLetterPublisher::publish_at_least_once(const broker::Delivery& dead,
+                                                             const DeadLetterSource* source, const Now& now, Rng& rng,
+                                                             DeadLetterEffects effects) {
   const QueueDefinition* queue = catalog_.queue(dead.queue.id);
   if (queue != nullptr && queue->is_delayed()) return publish_delayed(dead, *queue, now.instant_ms, rng, effects);
   const auto reason = static_cast<broker::DeathReason>(dead.channel.number);
   if (source == nullptr) {
     removals_.record(removal_reason(reason), dead.queue.id);
     ack({dead.queue, dead.position, dead.channel}, effects.queue_commands);
-    return true;
+    return {};
   }
   const std::optional<Route> found = route({dead.message, dead.queue.id, reason}, *source, now, rng, effects);
-  if (found) publish_routed(dead, source->target, *found, now, effects);
-  return found.has_value();
+  const DeadLetterAttempt attempt = begin_publish(found, effects);
+  if (attempt.outcome == Outcome::done) publish_routed(dead, *source, *found, now, effects);
+  return attempt;
 }
 
-void DeadLetterPublisher::publish_routed(const broker::Delivery& dead, const broker::DeadLetterTarget& target,
-                                         const Route& found, const Now& now, DeadLetterEffects effects) {
+void DeadLetterPublisher::publish_routed(const broker::Delivery& dead, const DeadLetterSource& from, const Route& found,
+                                         const Now& now, DeadLetterEffects effects) {
   const QueueId source = dead.queue.id;
   Letter letter{dead.queue, dead.position, dead.channel};
-  if (found.queues.empty() && must_keep(source, target)) {
+  if (found.queues.empty() && must_keep(source, from.target)) {
     removals_.record_kept(found.cycles != 0 ? RemovalReason::dead_letter_cycle : RemovalReason::dead_letter_unroutable,
                           source);
     return ack(letter, effects.queue_commands, broker::AckOutcome::undelivered);
@@ -146,7 +161,8 @@ void DeadLetterPublisher::publish_routed(const broker::Delivery& dead, const bro
                                    effects.queue_commands);
   if (durable.empty()) return ack(letter, effects.queue_commands);
   letter.unconfirmed = static_cast<std::uint32_t>(durable.size());
-  bytes_ += letter.message->footprint_bytes();
+  letter.vhost = from.vhost;
+  bytes_.add(letter.vhost, letter.message->footprint_bytes());
   const LetterId id = ++last_letter_;
   letters_.emplace(id, std::move(letter));
   for (const QueueDefinition* to : durable) {
@@ -200,7 +216,7 @@ void DeadLetterPublisher::finish(LetterId id, bool complete, std::vector<Address
   const std::optional<Due>& due = letter->second.due;
   if (due && !due->refused.empty()) return schedule_retry(id);
   if (due && due->is_kept) kept_weight_ -= broker::due_weight(*letter->second.message);
-  if (!due) bytes_ -= letter->second.message->footprint_bytes();
+  if (!due) bytes_.remove(letter->second.vhost, letter->second.message->footprint_bytes());
   if (!letter->second.incomplete) ack(letter->second, queue_commands);
   letters_.erase(letter);
 }

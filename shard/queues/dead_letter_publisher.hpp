@@ -19,6 +19,8 @@
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/settings.hpp"
 #include "broker/session/session_messages.hpp"
+#include "shard/flow/busy_targets.hpp"
+#include "shard/flow/vhost_shares.hpp"
 #include "shard/queues/confirmed_publisher.hpp"
 #include "shard/queues/dead_letter_source.hpp"
 
@@ -32,6 +34,19 @@ struct DeadLetterEffects {
   WorkBudget& work;               // for the route
   // Dead letters that die again have used up their memory. Those that would multiply once more count as a cycle.
   bool is_overflowing = false;
+  const BusyTargets* is_busy = nullptr;  // the letter waits for these targets; null: for none
+};
+
+// The result of an attempt to publish a dead letter. Unless it is done, nothing has happened yet.
+struct DeadLetterAttempt {
+  enum class Outcome : std::uint8_t {
+    done,
+    searching,  // the work was spent before the route was found
+    held,
+  };
+
+  Outcome outcome = Outcome::done;
+  QueueId busy_target = {};  // for which it is held
 };
 
 // The session of kDeadLetterSession. A dead letter whose source queue keeps the message is published until every
@@ -55,15 +70,13 @@ class DeadLetterPublisher {
     once_publisher_ = ConfirmedPublisher(broker::kAtMostOnceChannel, last_sequence);
   }
 
-  // These two return false if the work is spent before the route is found. Then nothing has happened yet.
-
   // Publishes a dead letter once. If a target queue does not confirm it, it counts as removed.
-  bool publish_at_most_once(const broker::DeadLetter& letter, const DeadLetterSource& source, const Now& now, Rng& rng,
-                            DeadLetterEffects effects);
+  DeadLetterAttempt publish_at_most_once(const broker::DeadLetter& letter, const DeadLetterSource& source,
+                                         const Now& now, Rng& rng, DeadLetterEffects effects);
   // Publishes the dead letter of a message that stays in its queue until this acks it. Null: the queue has no
   // dead-letter exchange any more, or is a delayed queue.
-  bool publish_at_least_once(const broker::Delivery& dead, const DeadLetterSource* source, const Now& now, Rng& rng,
-                             DeadLetterEffects effects);
+  DeadLetterAttempt publish_at_least_once(const broker::Delivery& dead, const DeadLetterSource* source, const Now& now,
+                                          Rng& rng, DeadLetterEffects effects);
 
   // A target queue has confirmed or rejected dead letters.
   void on_reply(const broker::QueueEvent& event, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
@@ -78,8 +91,8 @@ class DeadLetterPublisher {
   // Publishes waiting dead letters. Must be called at the deadline.
   void publish_due(Instant now, std::vector<broker::AddressedCommand>& queue_commands);
   Instant deadline() const { return retries_.empty() ? next_due_ : 0; }
-  // Whether queues must not send more, because too much is unconfirmed.
-  bool full() const { return bytes_ >= kBytesMax; }
+  // Whether the queues of this vhost must not send more, because too much is unconfirmed.
+  bool is_full(VhostId vhost) const { return bytes_.must_give_way(vhost, kBytesMax); }
   std::size_t unconfirmed() const { return letters_.size(); }
 
  private:
@@ -98,6 +111,7 @@ class DeadLetterPublisher {
     Position position = 0;
     broker::ChannelRef channel;
     broker::MessageRef message = {};
+    VhostId vhost = {};             // of a dead letter
     std::uint32_t unconfirmed = 0;  // target queues
     bool source_moved = false;      // the source queue sends it again itself
     bool incomplete = false;        // some target queue did not get it, because it was abandoned
@@ -116,13 +130,16 @@ class DeadLetterPublisher {
     broker::MessageRef message = {};                          // the dead letter; null: there is no such exchange
     std::vector<const broker::QueueDefinition*> queues = {};  // that get it
     std::size_t cycles = 0;                                   // further queues that match, but would close a cycle
+    std::vector<ExchangeId> histories = {};                   // the exchanges that keep it
   };
 
   // None: the work is spent.
   std::optional<Route> route(const broker::DeadLetter& letter, const DeadLetterSource& source, const Now& now, Rng& rng,
                              DeadLetterEffects effects);
-  void publish_routed(const broker::Delivery& dead, const broker::DeadLetterTarget& target, const Route& found,
-                      const Now& now, DeadLetterEffects effects);
+  // Decides whether the letter leaves now, and if so, adds it to the histories.
+  static DeadLetterAttempt begin_publish(const std::optional<Route>& found, const DeadLetterEffects& effects);
+  void publish_routed(const broker::Delivery& dead, const DeadLetterSource& from, const Route& found, const Now& now,
+                      DeadLetterEffects effects);
   // Whether the source queue must keep a message whose dead letter reaches no queue.
   bool must_keep(QueueId source, const broker::DeadLetterTarget& target) const;
   // Records the copies of a dead letter that no queue gets.
@@ -141,11 +158,10 @@ class DeadLetterPublisher {
 
   // ---- due messages (shard/delayed/due_publishes.cpp) ----
 
-  bool publish_delayed(const broker::Delivery& held, const broker::QueueDefinition& source, Instant now, Rng& rng,
-                       DeadLetterEffects effects);
-  std::optional<std::vector<const broker::QueueDefinition*>> targets_of(const broker::DueMessage& due,
-                                                                        const broker::Exchange& exchange, Rng& rng,
-                                                                        DeadLetterEffects effects);
+  DeadLetterAttempt publish_delayed(const broker::Delivery& held, const broker::QueueDefinition& source, Instant now,
+                                    Rng& rng, DeadLetterEffects effects);
+  std::optional<Route> route(const broker::DueMessage& due, const broker::Exchange& exchange, Rng& rng,
+                             DeadLetterEffects effects);
   // Returns false if the letter must wait in the backlog of the target instead.
   bool leave_to_retry(QueueId target, LetterId id, bool repeated);
   // Requires: no target is unconfirmed, and some have refused.
@@ -161,7 +177,7 @@ class DeadLetterPublisher {
   LetterId last_letter_ = 0;
   std::map<LetterId, Letter> letters_;
   std::map<QueueId, Backlog> backlogs_;
-  std::size_t bytes_ = 0;          // footprints of the dead letters in letters_; delayed queues have their own windows
+  VhostShares bytes_;              // footprints of the dead letters in letters_; delayed queues have their own windows
   std::size_t kept_weight_ = 0;    // at most kRefusedWeightMax
   std::vector<LetterId> retries_;  // for the next publish_due()
   Instant next_due_ = kNever;

@@ -280,7 +280,7 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffe
           .events_when_durable = commit.confirms,
           .erased_chunks = effects.erased_chunks,
           .replication = commit.mirror_records,
-          .dead_letters_full = dead_letter_publisher_.full(),
+          .dead_letters_full = hosted.dead_letters != nullptr && has_too_many_dead(hosted.dead_letters->vhost),
           .majority = hosted.candidate != nullptr ? broker::Majority::lost : majority,
           .phase = phase_of(hosted, majority),
           .wait_limit_ms = gate_.wait_limit_ms(),
@@ -360,9 +360,6 @@ void QueueHost::mark_dirty(LocalQueue& hosted) {
 }
 
 void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
-  if (!blocked_dead_letters_.empty() && !dead_letter_publisher_.full())
-    for (const QueueId id : std::exchange(blocked_dead_letters_, {}))
-      if (LocalQueue* hosted = find(id)) mark_dirty(*hosted);
   for (const QueueId id : catch_up_budget_.take_turns())
     if (LocalQueue* hosted = find(id)) mark_dirty(*hosted);
   for (const QueueId id : dirty_) {
@@ -381,7 +378,7 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     if (!deletion_requests_.empty()) start_deletions(effects);
     update_gate(*hosted, now, effects);
     statistics_.end_call(hosted->traffic, *hosted->queue);
-    if (out.has_blocked_dead_letters) blocked_dead_letters_.push_back(id);
+    if (out.has_blocked_dead_letters) blocked_dead_letters_[hosted->dead_letters->vhost].insert(id);
     finish_replication(*hosted, out.majority, now, effects);
     if (transfers_.contains(id)) {
       transfers_.step(hosted->ref, hosted->replicator.get(), now, proposals);

@@ -29,6 +29,7 @@
 #include "shard/divergent/divergent_messages.hpp"
 #include "shard/queues/dead_letter_lines.hpp"
 #include "shard/queues/dead_letter_publisher.hpp"
+#include "shard/queues/dead_reads.hpp"
 #include "shard/queues/local_queue.hpp"
 #include "shard/queues/queue_deletions.hpp"
 #include "shard/queues/queue_gate.hpp"
@@ -286,6 +287,8 @@ class QueueHost {
   // messages of the queue wait for their turn, chunks are not read only to dead-letter their messages, which would fill
   // the memory of other queues.
   void request_chunks(std::vector<broker::ChunkRequest>& loads, bool paging_is_behind = false);
+  // The store has answered a request for a chunk of this queue, with or without success.
+  void on_read_ended(QueueId id) { dead_reads_.end_read(id); }
   // The messages of the queue or mirror here; null: neither is.
   const broker::QueueMessages* messages_of(QueueId id) const {
     const LocalQueue* hosted = find(id);
@@ -383,14 +386,19 @@ class QueueHost {
 
   // ---- dead letters (queue_host_dead_letters.cpp) ----
 
+  // Whether the queues of this vhost must keep their dead messages for now.
+  bool has_too_many_dead(VhostId vhost) const;
+  void unblock_dead_letters();
+  void request_dead_chunks(std::size_t bytes_ahead, std::vector<broker::ChunkRequest>& loads);
   // Publishes those of this batch and those that have waited, as far as the step allows.
   void publish_dead_letters(const Now& now, Rng& rng, const HostEffects& effects);
   // Publishes a message that has just died, or makes it wait.
   void admit_dead(DeadLetterLines::Dead dead, const Now& now, Rng& rng, const HostEffects& effects);
+  void take_quick_turn(DeadLetterLines::Dead dead, const Now& now, Rng& rng, const HostEffects& effects);
   void continue_slow_route(const Now& now, Rng& rng, const HostEffects& effects);
-  // Returns false if the route needs more than the work of one step.
-  bool try_publish(const DeadLetterLines::Dead& dead, broker::ResumableRoute& route, const Now& now, Rng& rng,
-                   const HostEffects& effects);
+  // The route gets the work of one step.
+  DeadLetterAttempt try_publish(const DeadLetterLines::Dead& dead, broker::ResumableRoute& route, const Now& now,
+                                Rng& rng, const HostEffects& effects);
 
   // The nodes whose consumers cannot subscribe here at present, but may do so later.
   std::span<const NodeId> away_nodes();
@@ -447,7 +455,7 @@ class QueueHost {
   std::vector<QueueId> dirty_;
   std::vector<QueueId> merging_;          // candidates whose merge has a batch; empty outside end_batch()
   std::vector<QueueId> may_need_chunks_;  // had input since the last request_chunks()
-  std::vector<QueueId> recheck_chunks_;   // to check again when the store has written something
+  DeadReads dead_reads_;
   broker::RemovalRecorder removals_;
   QueueGate gate_;
   DeadLetterPublisher dead_letter_publisher_;
@@ -455,10 +463,10 @@ class QueueHost {
   DeadLetterLines dead_letter_lines_;
   // The last message of this batch that make_persistent() has replaced, and its replacement.
   std::pair<broker::MessageRef, broker::MessageRef> made_persistent_;
-  std::vector<QueueId> blocked_dead_letters_;  // queues that could not send because dead_letter_publisher_ was full
-  std::vector<broker::DeletionRequest> deletion_requests_;  // of the last call to a queue
-  std::vector<NodeId> away_nodes_;                          // as of the catalog in nodes_version_
-  std::vector<NodeId> running_nodes_;                       // likewise
+  std::map<VhostId, std::set<QueueId>> blocked_dead_letters_;  // queues that wait because of has_too_many_dead()
+  std::vector<broker::DeletionRequest> deletion_requests_;     // of the last call to a queue
+  std::vector<NodeId> away_nodes_;                             // as of the catalog in nodes_version_
+  std::vector<NodeId> running_nodes_;                          // likewise
   broker::CatalogVersion nodes_version_;
   mirror::Absences absences_;
   std::map<QueueId, mirror::StoredInSync> last_in_sync_;

@@ -8,12 +8,28 @@
 namespace warren::shard {
 namespace {
 
+using Outcome = DeadLetterAttempt::Outcome;
+
 // The limit of DeadLetterLines::is_overflowing() and take_slow_surplus().
 std::size_t waiting_dead_bytes_max(const StorageSettings& storage) {
   return std::max<std::size_t>(8 << 20, storage.unacked_bytes);
 }
 
 }  // namespace
+
+bool QueueHost::has_too_many_dead(VhostId vhost) const {
+  return dead_letter_publisher_.is_full(vhost) || dead_letter_lines_.is_full(vhost);
+}
+
+void QueueHost::unblock_dead_letters() {
+  std::erase_if(blocked_dead_letters_, [this](const auto& entry) {
+    const auto& [vhost, queues] = entry;
+    if (has_too_many_dead(vhost)) return false;
+    for (const QueueId id : queues)
+      if (LocalQueue* hosted = find(id)) mark_dirty(*hosted);
+    return true;
+  });
+}
 
 void QueueHost::publish_dead_letter(const broker::Delivery& dead, const Now& now, Rng& rng, HostEffects effects) {
   const LocalQueue* hosted = find(dead.queue.id);
@@ -32,26 +48,39 @@ void QueueHost::publish_dead_letters(const Now& now, Rng& rng, const HostEffects
   }
   while (std::optional<DeadLetterLines::Dead> dead = dead_letter_lines_.take_next()) {
     const QueueId source = dead->queue();
-    if (broker::ResumableRoute route; !try_publish(*dead, route, now, rng, effects))
-      dead_letter_lines_.put_back(*std::move(dead));
+    take_quick_turn(*std::move(dead), now, rng, effects);
     if (!dead_letter_lines_.has_line(source)) may_need_chunks_.push_back(source);
   }
   continue_slow_route(now, rng, effects);
+  unblock_dead_letters();
 }
 
 void QueueHost::admit_dead(DeadLetterLines::Dead dead, const Now& now, Rng& rng, const HostEffects& effects) {
   if (!dead_letter_lines_.may_pass(dead))
     dead_letter_lines_.add(std::move(dead));
-  else if (broker::ResumableRoute route; !try_publish(dead, route, now, rng, effects))
-    dead_letter_lines_.put_back(std::move(dead));
+  else
+    take_quick_turn(std::move(dead), now, rng, effects);
+}
+
+void QueueHost::take_quick_turn(DeadLetterLines::Dead dead, const Now& now, Rng& rng, const HostEffects& effects) {
+  broker::ResumableRoute route;
+  const DeadLetterAttempt attempt = try_publish(dead, route, now, rng, effects);
+  switch (attempt.outcome) {
+    case Outcome::done: return;
+    case Outcome::searching: return dead_letter_lines_.put_back(std::move(dead));
+    case Outcome::held: return dead_letter_lines_.hold(std::move(dead), attempt.busy_target);
+  }
 }
 
 void QueueHost::continue_slow_route(const Now& now, Rng& rng, const HostEffects& effects) {
   const std::optional<DeadLetterLines::SlowTurn> turn = dead_letter_lines_.begin_slow_turn();
   if (!turn) return;
-  if (try_publish(turn->dead, turn->route, now, rng, effects)) {
-    may_need_chunks_.push_back(turn->dead.queue());
-    return dead_letter_lines_.end_slow_route();
+  const DeadLetterAttempt attempt = try_publish(turn->dead, turn->route, now, rng, effects);
+  if (attempt.outcome != Outcome::searching) {
+    DeadLetterLines::Dead dead = dead_letter_lines_.end_slow_route();
+    may_need_chunks_.push_back(dead.queue());
+    if (attempt.outcome == Outcome::held) dead_letter_lines_.hold(std::move(dead), attempt.busy_target);
+    return;
   }
   for (const DeadLetterLines::Dead& dead : dead_letter_lines_.take_slow_surplus(waiting_dead_bytes_max(storage_))) {
     removals_.record(broker::RemovalReason::dead_letter_unconfirmed, dead.queue());
@@ -59,28 +88,29 @@ void QueueHost::continue_slow_route(const Now& now, Rng& rng, const HostEffects&
   }
 }
 
-bool QueueHost::try_publish(const DeadLetterLines::Dead& dead, broker::ResumableRoute& route, const Now& now, Rng& rng,
-                            const HostEffects& effects) {
+DeadLetterAttempt QueueHost::try_publish(const DeadLetterLines::Dead& dead, broker::ResumableRoute& route,
+                                         const Now& now, Rng& rng, const HostEffects& effects) {
   const ServedQueue served(catalog_, dead.queue());
   const std::size_t before = effects.queue_commands.size();
   WorkBudget work;
   work.refill();
   DeadLetterEffects out{effects.queue_commands, effects.history, route, work};
-  bool is_done = true;
+  out.is_busy = dead_letter_lines_.busy_targets_for(dead);
+  DeadLetterAttempt attempt;
   if (const auto* letter = std::get_if<broker::DeadLetter>(&dead.event)) {
     out.is_overflowing = dead_letter_lines_.is_overflowing(dead.vhost, waiting_dead_bytes_max(storage_));
-    is_done = dead_letter_publisher_.publish_at_most_once(*letter, *dead.source, now, rng, out);
+    attempt = dead_letter_publisher_.publish_at_most_once(*letter, *dead.source, now, rng, out);
   } else {
     // A queue that has a new owner or a new epoch sends the message again. A deleted one cannot.
     const auto& kept = std::get<broker::Delivery>(dead.event);
     if (const LocalQueue* hosted = find(kept.queue.id); hosted != nullptr && hosted->ref == kept.queue)
-      is_done = dead_letter_publisher_.publish_at_least_once(kept, hosted->dead_letters.get(), now, rng, out);
+      attempt = dead_letter_publisher_.publish_at_least_once(kept, hosted->dead_letters.get(), now, rng, out);
     else if (dead.source != nullptr && catalog_.queue(kept.queue.id) == nullptr)
-      is_done = dead_letter_publisher_.publish_at_least_once(kept, dead.source.get(), now, rng, out);
+      attempt = dead_letter_publisher_.publish_at_least_once(kept, dead.source.get(), now, rng, out);
   }
   dead_letter_lines_.pay(dead.message(), WorkBudget::kStepUnits - work.units_left(),
                          effects.queue_commands.size() - before);
-  return is_done;
+  return attempt;
 }
 
 }  // namespace warren::shard

@@ -5,6 +5,12 @@
 #include "shard/queues/queue_host.hpp"
 
 namespace warren::shard {
+namespace {
+
+// During an election a merge may replace the chunk, and the reply would then lack messages that the new one has.
+bool may_read(const LocalQueue* hosted) { return hosted != nullptr && hosted->candidate == nullptr; }
+
+}  // namespace
 
 void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   const QueueId id = recovered.meta.queue;
@@ -85,8 +91,6 @@ bool QueueHost::flush_range(QueueId id, const SegmentRange& span, std::size_t by
 }
 
 void QueueHost::on_job_committed(const StoreJob& job) {
-  may_need_chunks_.insert(may_need_chunks_.end(), recheck_chunks_.begin(), recheck_chunks_.end());
-  recheck_chunks_.clear();
   for (const broker::ChunkWrite& write : job.writes) {
     const QueueId id = write.key.queue;
     // Messages ignore a chunk that they do not have.
@@ -108,14 +112,26 @@ void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool pa
                                 : storage_.read_ahead_bytes;
   for (const QueueId id : may_need_chunks_) {
     LocalQueue* hosted = find(id);
-    // A merge may replace the chunk, and the reply would then lack messages that the new one has.
-    if (hosted != nullptr && hosted->candidate != nullptr) continue;
-    const bool may_read_dead = !paging_is_behind && !dead_letter_lines_.has_line(id);
-    if (hosted != nullptr && hosted->queue->take_chunk_requests(ahead, loads, may_read_dead) && paging_is_behind)
-      recheck_chunks_.push_back(id);
+    if (may_read(hosted) && hosted->queue->take_chunk_requests(ahead, loads, false)) dead_reads_.request_turn(id);
   }
   may_need_chunks_.clear();
+  if (!paging_is_behind) request_dead_chunks(ahead, loads);
   streams_.cache.trim(storage_.ready_bytes / 2);
+}
+
+void QueueHost::request_dead_chunks(std::size_t bytes_ahead, std::vector<broker::ChunkRequest>& loads) {
+  while (const std::optional<QueueId> id = dead_reads_.take_turn()) {
+    LocalQueue* hosted = find(*id);
+    // The end of its election, or of its line, makes a queue ask again.
+    if (!may_read(hosted) || dead_letter_lines_.has_line(*id)) continue;
+    if (hosted->dead_letters != nullptr && dead_letter_lines_.is_full(hosted->dead_letters->vhost)) {
+      blocked_dead_letters_[hosted->dead_letters->vhost].insert(*id);
+      continue;
+    }
+    const std::size_t before = loads.size();
+    hosted->queue->take_chunk_requests(bytes_ahead, loads, true);
+    if (loads.size() != before) dead_reads_.begin_read(*id);
+  }
 }
 
 std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects) {

@@ -76,13 +76,19 @@ bool PublishWindows::is_flooded(NodeId node) const {
   return found != remote_.end() && found->second.bytes > kFloodedWindowBytes;
 }
 
-bool PublishWindows::is_any_overwhelmed() const {
-  const auto is_overwhelmed = [](const Window& window) {
-    return !window.stalled && window.bytes > (window.unreachable ? kFloodedWindowBytes : kOverloadedWindowBytes);
-  };
-  return any_full() && (std::ranges::any_of(local_, is_overwhelmed) ||
-                        std::ranges::any_of(remote_, is_overwhelmed,
-                                            [](const auto& entry) -> const Window& { return entry.second; }));
+bool PublishWindows::is_any_shard_overwhelmed() const {
+  return any_full() && std::ranges::any_of(local_, &Window::is_overwhelmed);
+}
+
+bool PublishWindows::is_any_node_overwhelmed() const {
+  return any_full() && std::ranges::any_of(remote_, [](const auto& entry) { return entry.second.is_overwhelmed(); });
+}
+
+bool PublishWindows::needs_overwhelmed_node(const broker::QueueDefinition& queue,
+                                            const broker::Catalog& catalog) const {
+  const auto is_overwhelmed = [this](ShardAddress to) { return full(to) && find(to)->is_overwhelmed(); };
+  if (queue.owner != self_) return is_overwhelmed({queue.owner});
+  return std::ranges::any_of(full_mirror_windows(queue, catalog), is_overwhelmed);
 }
 
 bool PublishWindows::take_freed() { return std::exchange(freed_, false); }

@@ -68,9 +68,12 @@ class PublishWindows {
   bool full(ShardAddress to) const;
   // Whether the bytes that wait for the node are at their limit. Publishers which cannot be paused must add no more.
   bool is_flooded(NodeId node) const;
-  // Whether a destination that is not stalled is overloaded, or flooded if it is unreachable. Work that multiplies
-  // messages should wait then. A node that is only paused must not hold up the work for the other ones so early.
-  bool is_any_overwhelmed() const;
+  // A destination is *overwhelmed* while it has more than kOverloadedWindowBytes and is not stalled. Work that
+  // multiplies messages should wait for it. These are for the other shards of this node, and for the other nodes.
+  bool is_any_shard_overwhelmed() const;
+  bool is_any_node_overwhelmed() const;
+  // Whether the publishers of this queue wait for an overwhelmed node.
+  bool needs_overwhelmed_node(const broker::QueueDefinition& queue, const broker::Catalog& catalog) const;
   bool any_full() const { return full_count_ > 0; }
   // Whether a window that was full has got room since the last call.
   bool take_freed();
@@ -121,6 +124,7 @@ class PublishWindows {
 
     bool is_busy() const { return bytes > 0 || bulk_bytes > 0 || unreachable; }
     bool full() const { return bytes > limits::kPublishWindowBytes && !stalled; }
+    bool is_overwhelmed() const { return bytes > kOverloadedWindowBytes && !stalled; }
   };
 
   const Window* find(ShardAddress to) const;

@@ -143,6 +143,14 @@ TEST_CASE_FIXTURE(Chain, "an overdue backend lets a local user in, and still dec
   CHECK(result().user->has_remote_permissions());
 }
 
+TEST_CASE_FIXTURE(Chain, "a password that one remote backend refuses is a guess, also while another one fails") {
+  rules.chain = {only(Backend::ldap), only(Backend::http)};
+  start("ann", "wrong");
+  reply(0, BackendReply::failure("silent"));
+  reply(1, BackendReply::refusal("denied"));
+  CHECK(result().is_guess);
+}
+
 TEST_CASE_FIXTURE(Chain, "an outage is no guess, unless a local password is wrong too") {
   rules.chain = {only(Backend::ldap), ChainEntry()};
   for (const char* user : {"ann", "guest"}) {

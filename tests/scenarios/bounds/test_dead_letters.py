@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from tests.support.tenant.products import MB, PATIENCE_S, call, confirming, count_of
+from tests.support.tenant.products import MB, PATIENCE_S, call, confirming, count_of, publish
 from tests.support.waiting import wait_for
 
 COUNT, BODY = 500, bytes(100_000)  # many times what one step publishes
@@ -46,6 +46,45 @@ def test_letters_with_large_headers_wait_for_their_target(cluster):
     wait_for(lambda: b"19" in observer.drain("dead"), PATIENCE_S, "the letters of the last message arrive")
     status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
     assert int(re.search(r"VmHWM:\s*(\d+) kB", status)[1]) * 1024 < 125 * MB, "the peak of the memory"
+
+
+def declare_dying(channel, queue, target):
+    """Declares a durable queue that passes each message on as a dead letter."""
+    arguments = {"x-message-ttl": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": target}
+    call(channel, "queue.declare", queue=queue, durable=True, arguments=arguments)
+
+
+def test_letters_wait_only_for_the_node_of_their_own_target(cluster):
+    a, b, _ = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
+    b.declare(queue="far", durable=True)
+    a.declare(queue="near", durable=True)
+    channel = confirming(a, {})
+    for target in ("far", "near"):
+        declare_dying(channel, f"to-{target}", target)
+    b.freeze()
+    for _ in range(50):
+        publish(channel, bytes(MB), "to-far", delivery_mode=1)
+    wait_for(lambda: a.running() == "ac", what="the frozen node is marked down")
+    publish(channel, BODY, "to-near", delivery_mode=1)
+    wait_for(lambda: count_of(channel, "near") == 1, what="the letter for this node arrives")
+    b.thaw()
+    wait_for(lambda: count_of(channel, "far") == 50, PATIENCE_S, "the other letters arrive")
+
+
+def test_refused_letters_hold_up_no_other_vhost(cluster):
+    node = cluster.node("a", "--shards", "1").start()
+    node.ctl("add_vhost", "other")
+    node.ctl("set_permissions", "-p", "other", "guest", ".*", ".*", ".*")
+    tenant, bystander = confirming(node, {}), confirming(node, {"vhost": "other"})
+    call(tenant, "queue.declare", queue="full", durable=True, arguments={"x-max-length": 0, "x-overflow": "reject-publish"})
+    for number in range(20):
+        declare_dying(tenant, f"q{number}", "full")
+        call(tenant, "queue.bind", queue=f"q{number}", exchange="amq.fanout")
+    publish(tenant, bytes(4 * MB), exchange="amq.fanout")
+    call(bystander, "queue.declare", queue="dead", durable=True)
+    declare_dying(bystander, "source", "dead")
+    publish(bystander, b"m", "source")
+    wait_for(lambda: count_of(bystander, "dead") == 1, what="the bystander's letter arrives")
 
 
 @pytest.mark.parametrize("way", ["transient", "durable", "delayed", "history"])

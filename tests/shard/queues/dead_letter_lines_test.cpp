@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "shard/queues/dead_reads.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 
 namespace warren::dead_letter_lines_test {
@@ -117,6 +118,37 @@ TEST_CASE_FIXTURE(Lines, "slow lines give up their newest letters beyond a limit
   lines.end_slow_route();
   CHECK(lines.take_next()->message()->routing_key() == "kept");
   CHECK(step({}).empty());
+}
+
+TEST_CASE_FIXTURE(Lines, "a line is held while its own target is busy, and the other lines continue") {
+  const DeadLetterLines::Conditions busy{.is_busy = [](QueueId target) { return target == QueueId(9); }};
+  for (const std::uint64_t queue : {1, 1, 2}) add(queue, message("heavy", 100'000));
+  lines.begin_step(busy);
+  const DeadLetterLines::Dead first = *lines.take_next();
+  CHECK(lines.busy_targets_for(first) != nullptr);
+  CHECK(lines.busy_targets_for(dead_of(3, message("light", 100))) == nullptr);
+  lines.hold(first, QueueId(9));
+  add(1, message("later", 100));
+  CHECK(step(busy) == Sources{2});
+  CHECK_FALSE(lines.has_turns());
+  CHECK(step({}) == Sources{1, 1, 1});
+}
+
+TEST_CASE_FIXTURE(Lines, "the lines are full only for the vhost that has filled them") {
+  const broker::MessageRef large = message("large", 4 << 20);
+  for (std::uint64_t queue = 1; queue <= 16; ++queue) add(queue, large);
+  add(17, large, VhostId(2));
+  CHECK(lines.is_full(VhostId(1)));
+  CHECK_FALSE(lines.is_full(VhostId(2)));
+}
+
+TEST_CASE("only a few queues read for their dead messages at a time, and none overtakes those that wait") {
+  DeadReads reads;
+  for (std::uint64_t queue = 1; queue <= 100; ++queue) reads.request_turn(QueueId(queue));
+  while (const std::optional<QueueId> queue = reads.take_turn()) reads.begin_read(*queue);
+  reads.end_read(QueueId(1));
+  reads.request_turn(QueueId(1));
+  CHECK(reads.take_turn() == QueueId(DeadReads::kReadingQueuesMax + 1));
 }
 
 }  // namespace warren::dead_letter_lines_test

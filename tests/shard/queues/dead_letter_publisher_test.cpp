@@ -283,10 +283,12 @@ TEST_CASE("a route that is longer than its budget continues in the next attempts
   const DeadLetterSource to{VhostId(1), "source", {"amq.topic", "a.b.c.d"}};
   const broker::Delivery dead{message("m"), world.source, 1, {}, {}, false};
   world.route_work.refill(0);
-  for (int word = 1; word < 4; ++word)
-    CHECK_FALSE(world.publisher.publish_at_least_once(dead, &to, world.now, world.rng, world.effects()));
+  const auto attempt = [&] {
+    return world.publisher.publish_at_least_once(dead, &to, world.now, world.rng, world.effects()).outcome;
+  };
+  for (int word = 1; word < 4; ++word) CHECK(attempt() == DeadLetterAttempt::Outcome::searching);
   CHECK(world.sent() == "");
-  CHECK(world.publisher.publish_at_least_once(dead, &to, world.now, world.rng, world.effects()));
+  CHECK(attempt() == DeadLetterAttempt::Outcome::done);
   CHECK(world.sent() == "101");
 }
 

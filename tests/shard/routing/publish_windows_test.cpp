@@ -73,19 +73,16 @@ TEST_CASE("a node that makes progress is not stalled, however much is in flight"
   }
 }
 
-TEST_CASE("an overloaded node holds up multiplying work, an unreachable one only when it is flooded") {
+TEST_CASE("an overloaded node holds up multiplying work until it is stalled") {
   PublishWindows windows(kSelf, 1, kTimeout_ms);
   windows.charge(kRemoteShard, kOverloadedWindowBytes);
-  CHECK_FALSE(windows.is_any_overwhelmed());
+  CHECK_FALSE(windows.is_any_node_overwhelmed());
   windows.charge(kRemoteShard, 1);
-  CHECK(windows.is_any_overwhelmed());
-  windows.set_unreachable({kOther});
-  CHECK_FALSE(windows.is_any_overwhelmed());
-  windows.charge(kRemoteShard, kFloodedWindowBytes);
-  CHECK(windows.is_any_overwhelmed());
+  CHECK(windows.is_any_node_overwhelmed());
+  CHECK_FALSE(windows.is_any_shard_overwhelmed());
   windows.update(0);
   REQUIRE(windows.update(kTimeout_ms).stalled == Nodes{kOther});
-  CHECK_FALSE(windows.is_any_overwhelmed());
+  CHECK_FALSE(windows.is_any_node_overwhelmed());
 }
 
 TEST_CASE("the bytes that pile up during a pause do not stall a node") {
