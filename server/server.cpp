@@ -190,8 +190,8 @@ void Server::open_peers(PeerSettings link) {
   peer_driver_ = std::make_unique<PeerDriver>(identity_, std::move(link), threads_, disk_->monitor());
   admin_ = std::make_unique<NodeAdmin>(settings_, run_dir_, identity_, threads_, *peer_driver_, logins_->passwords(),
                                        process_control());
-  backups_ =
-      std::make_unique<BackupRunner>(settings_.data_dir, identity_, *disk_, threads_, *admin_, peer_driver_->peers());
+  backups_ = std::make_unique<BackupRunner>(settings_.data_dir, identity_, *disk_, threads_, *admin_,
+                                            peer_driver_->peers(), *resources_);
   peer_driver_->set_admin(*admin_,
                           [this](bool serving) { asio::post(context_, [this, serving] { set_serving(serving); }); });
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->connect(*peer_driver_, *logins_);

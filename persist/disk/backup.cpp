@@ -33,7 +33,7 @@ constexpr std::uint64_t kContentsBytesMax = 1 << 30;
 constexpr std::size_t kCopyBytes = 1 << 20;
 // Unsynced copies would delay the syncs of the WAL.
 constexpr std::uint64_t kSyncEveryBytes = 8 * kCopyBytes;
-// A copy leaves this much of its source's disk to the running node.
+// A copy leaves this much of its source's disk to the running node, beyond its disk_free_limit.
 constexpr std::uint64_t kSparedBytes = 256 << 20;
 constexpr const char* kDataParts[] = {"store", "journal", "node.spare", "node"};
 
@@ -66,16 +66,18 @@ bool write_at(int file, std::string_view bytes, std::uint64_t offset) {
   return true;
 }
 
-bool fills_disk_of(const struct stat& source, int target) {
+IoResult check_room(const struct stat& source, int target, const fs::path& path, std::uint64_t free_limit_bytes) {
   struct stat about {};
   struct statvfs disk {};
-  return ::fstat(target, &about) == 0 && about.st_dev == source.st_dev && ::fstatvfs(target, &disk) == 0 &&
-         disk.f_bavail * disk.f_frsize < kSparedBytes;
+  const bool is_same_disk = ::fstat(target, &about) == 0 && about.st_dev == source.st_dev;
+  const std::uint64_t spared_bytes = free_limit_bytes + kSparedBytes;
+  if (!is_same_disk || ::fstatvfs(target, &disk) != 0 || disk.f_bavail * disk.f_frsize >= spared_bytes) return Done{};
+  return path_error(fmt::format("keep {} MiB free beside", spared_bytes >> 20), path, ENOSPC);
 }
 
 // Reads a file, and copies it unless `to` is empty.
 Result<FileSum, IoError> copy_summed(const fs::path& from, const fs::path& to, std::uint64_t valid_bytes,
-                                     const std::atomic<bool>& is_cancelled) {
+                                     const std::atomic<bool>& is_cancelled, std::uint64_t free_limit_bytes = 0) {
   const FileDescriptor source(::open(from.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
   struct stat about {};
   if (!source.is_open() || ::fstat(source.number(), &about) != 0) return path_error("open", from);
@@ -91,7 +93,7 @@ Result<FileSum, IoError> copy_summed(const fs::path& from, const fs::path& to, s
     if (read != static_cast<ssize_t>(valid)) return path_error("read", from, read < 0 ? errno : EIO);
     sum.crc = crc32c(sum.crc, block);
     if (to.empty() || valid == 0) continue;
-    if (fills_disk_of(about, target.number())) return path_error("keep 256 MiB free beside", to, ENOSPC);
+    if (IoResult room = check_room(about, target.number(), to, free_limit_bytes); !room) return room.error();
     const bool must_sync = (sum.bytes + block.size()) % kSyncEveryBytes == 0;
     if (!write_at(target.number(), block, sum.bytes) || (must_sync && ::fdatasync(target.number()) != 0))
       return path_error("write", to);
@@ -246,7 +248,8 @@ Result<BackupWriter, IoError> BackupWriter::create(std::string data_dir, std::st
 }
 
 IoResult BackupWriter::add(const std::string& name, std::uint64_t valid_bytes) {
-  const auto sum = copy_summed(fs::path(data_dir_) / name, fs::path(folder_) / name, valid_bytes, *is_cancelled_);
+  const auto sum =
+      copy_summed(fs::path(data_dir_) / name, fs::path(folder_) / name, valid_bytes, *is_cancelled_, free_limit_bytes_);
   if (!sum) return sum.error();
   manifest_lines_ += manifest_line(name, *sum);
   bytes_ += std::min(sum->bytes, valid_bytes);
@@ -263,9 +266,8 @@ IoResult BackupWriter::check_progress() const {
   if (*is_cancelled_) return IoError{IoErrorKind::failed, "the node stops"};
   const FileDescriptor target(::open(folder_.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat source {};
-  if (::stat(data_dir_.c_str(), &source) == 0 && fills_disk_of(source, target.number()))
-    return path_error("keep 256 MiB free beside", folder_, ENOSPC);
-  return Done{};
+  if (::stat(data_dir_.c_str(), &source) != 0) return Done{};
+  return check_room(source, target.number(), folder_, free_limit_bytes_);
 }
 
 IoResult BackupWriter::add_store() {

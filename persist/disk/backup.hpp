@@ -36,6 +36,9 @@ class BackupWriter {
   static Result<BackupWriter, IoError> create(std::string data_dir, std::string folder,
                                               const std::atomic<bool>& is_cancelled);
 
+  // Sets the node's disk_free_limit. A backup on the same disk fails before it would raise the disk alarm.
+  void set_free_limit(std::uint64_t bytes) { free_limit_bytes_ = bytes; }
+
   // Copies a file, named relative to the data directory. The copy has zeros behind `valid_bytes`.
   IoResult add(const std::string& name, std::uint64_t valid_bytes = UINT64_MAX);
   // Instead of copying a store, the caller may write one. Returns the path of its empty folder.
@@ -64,6 +67,7 @@ class BackupWriter {
   std::string folder_;
   bool is_new_folder_;
   const std::atomic<bool>* is_cancelled_;
+  std::uint64_t free_limit_bytes_ = 0;
   std::string manifest_lines_;
   std::uint64_t bytes_ = 0;
 };

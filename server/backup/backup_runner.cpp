@@ -10,6 +10,7 @@
 #include "server/backup/node_backup.hpp"
 #include "server/disk/folder_checks.hpp"
 #include "server/disk/node_disk.hpp"
+#include "server/resources/resource_monitor.hpp"
 
 namespace warren::server {
 namespace {
@@ -37,7 +38,7 @@ Result<BackupTexts, persist::IoError> add_files(BackupNode& node, const ClusterA
 
 BackupRunner::BackupRunner(std::string data_dir, const cluster::NodeIdentity& identity, NodeDisk& disk,
                            const std::vector<std::unique_ptr<ShardThread>>& shards, NodeAdmin& admin,
-                           PeerNetwork& peers)
+                           PeerNetwork& peers, const ResourceMonitor& resources)
     : node_{.data_dir = std::move(data_dir),
             .self = identity.self,
             .name = identity.name,
@@ -45,7 +46,8 @@ BackupRunner::BackupRunner(std::string data_dir, const cluster::NodeIdentity& id
             .store = disk.store(),
             .store_thread = disk.writer(),
             .shards = shards},
-      cluster_(node_, own_part_, admin, peers) {}
+      cluster_(node_, own_part_, admin, peers),
+      resources_(resources) {}
 
 BackupRunner::~BackupRunner() {
   stop();
@@ -86,6 +88,7 @@ Result<JsonMap, persist::IoError> BackupRunner::write(const manage::WriteBackup&
                                         folder)};
   auto backup = persist::BackupWriter::create(node_.data_dir, folder, node_.is_cancelled);
   if (!backup) return backup.error();
+  backup->set_free_limit(resources_.limits().disk_free_limit_bytes);
   const std::string began =
       fmt::format("It began at {:%Y-%m-%d %H:%M:%S} UTC on node {}.", fmt::gmtime(std::time(nullptr)), node_.name);
   const persist::BackupKind kind = request.is_node_only ? persist::BackupKind::node : persist::BackupKind::cluster;

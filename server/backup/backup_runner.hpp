@@ -16,13 +16,15 @@
 namespace warren::server {
 
 class NodeDisk;
+class ResourceMonitor;
 
 // Requires: the constructor's references outlive this. Except for stop() and back_up(), it is used on the thread of the
 // first shard.
 class BackupRunner {
  public:
   BackupRunner(std::string data_dir, const cluster::NodeIdentity& identity, NodeDisk& disk,
-               const std::vector<std::unique_ptr<ShardThread>>& shards, NodeAdmin& admin, PeerNetwork& peers);
+               const std::vector<std::unique_ptr<ShardThread>>& shards, NodeAdmin& admin, PeerNetwork& peers,
+               const ResourceMonitor& resources);
   ~BackupRunner();
 
   // Calls `answer` once, on any thread. Only one backup runs at a time.
@@ -41,6 +43,7 @@ class BackupRunner {
   BackupNode node_;
   PartServer own_part_{node_};
   const ClusterAccess cluster_;
+  const ResourceMonitor& resources_;
   std::atomic<bool> is_running_ = false;
   std::thread thread_;
 };

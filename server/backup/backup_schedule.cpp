@@ -43,23 +43,22 @@ std::string BackupSchedule::name_at(WallSeconds now_s) const {
   return fmt::format("{:%Y%m%d-%H%M%S}{}", fmt::gmtime(static_cast<std::time_t>(now_s)), suffix_);
 }
 
-std::optional<WallSeconds> BackupSchedule::newest_s() const {
-  const auto newest = std::ranges::find_if(own_, [](const Own& one) { return one.backup.is_complete; });
+std::optional<WallSeconds> BackupSchedule::newest_s(WallSeconds now_s) const {
+  const auto newest =
+      std::ranges::find_if(own_, [&](const Own& one) { return one.backup.is_complete && one.time_s <= now_s; });
   return newest == own_.end() ? std::nullopt : std::optional(newest->time_s);
 }
 
-// A backup from a time when the clock was ahead must not stop the schedule.
 WallSeconds BackupSchedule::due_s(WallSeconds now_s) const {
-  const auto last =
-      std::ranges::find_if(own_, [&](const Own& one) { return one.backup.is_complete && one.time_s <= now_s; });
-  return last == own_.end() ? std::min(started_s_, now_s) + std::min(interval_s_, kFirstDelay_s)
-                            : last->time_s + interval_s_;
+  const std::optional<WallSeconds> last_s = newest_s(now_s);
+  return last_s ? *last_s + interval_s_ : std::min(started_s_, now_s) + std::min(interval_s_, kFirstDelay_s);
 }
 
-std::vector<std::string> BackupSchedule::outdated() const {
+std::vector<std::string> BackupSchedule::outdated(WallSeconds now_s) const {
   std::vector<std::string> names;
   std::size_t newer_complete = 0;
   for (const Own& one : own_) {
+    if (one.time_s > now_s) continue;
     // An incomplete one without a successor may still be in progress on another node.
     if (newer_complete >= (one.backup.is_complete ? keep_ : 1)) names.push_back(one.backup.name);
     newer_complete += one.backup.is_complete ? 1 : 0;

@@ -28,12 +28,15 @@ class BackupSchedule {
 
   // For example "20270131-235959_1a2b3c4d", in UTC. The names sort by time.
   std::string name_at(WallSeconds now_s) const;
+
+  // These three ignore the backups from a time when the clock was ahead.
+
   // The time of the newest complete backup of this cluster.
-  std::optional<WallSeconds> newest_s() const;
+  std::optional<WallSeconds> newest_s(WallSeconds now_s) const;
   WallSeconds due_s(WallSeconds now_s) const;
   // The backups of this cluster beyond those to keep, and the remains of interrupted ones. Those of another cluster are
   // never among them: this one may have been founded by mistake, with empty disks.
-  std::vector<std::string> outdated() const;
+  std::vector<std::string> outdated(WallSeconds now_s) const;
   // The newest complete backup of another cluster; empty: there is none.
   const std::string& of_other_cluster() const { return of_other_cluster_; }
 

@@ -73,7 +73,7 @@ BackupSchedule BackupScheduler::read_schedule() {
       found.push_back({at->path().filename().string(), persist::is_backup(at->path().string())});
   BackupSchedule schedule(settings_, cluster_, started_s_, found);
   const std::lock_guard lock(mutex_);
-  status_.newest_s = schedule.newest_s();
+  status_.newest_s = schedule.newest_s(read_clocks().wall_s);
   status_.of_other_cluster = schedule.of_other_cluster();
   return schedule;
 }
@@ -97,7 +97,7 @@ bool BackupScheduler::back_up(const std::string& name) {
     return false;
   }
   log(fmt::format("backup: {} is complete", folder));
-  for (const std::string& outdated : read_schedule().outdated())
+  for (const std::string& outdated : read_schedule().outdated(read_clocks().wall_s))
     if (outdated != name) remove(outdated);
   return true;
 }

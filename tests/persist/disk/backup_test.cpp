@@ -114,6 +114,14 @@ TEST_CASE_FIXTURE(ClusterBackupFixture, "the error for a damaged backup names th
   CHECK_FALSE(std::filesystem::exists(target + "/store"));
 }
 
+TEST_CASE_FIXTURE(BackupFixture, "a backup on the disk of the node fails before it raises the disk alarm") {
+  auto writer = BackupWriter::create(data, target, is_cancelled);
+  REQUIRE((writer && writer->check_progress()));
+  writer->set_free_limit(std::filesystem::space(data).capacity);
+  CHECK_FALSE(writer->check_progress().ok());
+  CHECK_FALSE(writer->add("node").ok());
+}
+
 TEST_CASE_FIXTURE(BackupFixture, "a discarded backup leaves no folder of its own") {
   auto writer = BackupWriter::create(data, target, is_cancelled);
   REQUIRE((writer && writer->create_store_folder()));
