@@ -74,9 +74,14 @@ bool MembershipOperations::rejects_queue_loss(std::uint64_t request, bool accept
                                               MembershipEffects& effects) const {
   if (accept_loss) return false;
   std::vector<QueueName> queues = view.durable_queues_of(self_.self);
-  if (queues.empty()) return false;
-  effects.replies.push_back({request, queues_would_be_lost(self_.name, std::move(queues))});
-  return true;
+  if (!queues.empty()) {
+    effects.replies.push_back({request, queues_would_be_lost(self_.name, std::move(queues))});
+    return true;
+  }
+  const broker::NodeDefinition* self = view.catalog().node(self_.self);
+  const auto loss = self == nullptr ? std::nullopt : loss_of_last_copies(view.catalog(), *self);
+  if (loss) effects.replies.push_back({request, *loss});
+  return loss.has_value();
 }
 
 void MembershipOperations::run(std::uint64_t request, const JoinCluster& command, const MembershipView& view,

@@ -109,6 +109,13 @@ const broker::NodeDefinition* MembershipView::most_current_node() const {
 // The running nodes would follow the new generation, and drop whatever they know beyond it. An operator who wants that,
 // for example to return to a backup, stops them first.
 std::string MembershipView::force_boot_refusal() const {
+  // The logs that are compared below are those of the last heartbeats, and a cluster that works is further on.
+  const broker::NodeDefinition* serving = find_running_peer();
+  if (serving != nullptr && kind() == broker::NodeKind::disc && controller_.status().leader &&
+      controller_.is_majority_reachable() && !controller_.status().has_diverged)
+    return fmt::format(
+        "node {} serves clients with a majority of the cluster: run start_app, or stop the other nodes first",
+        serving->name);
   const broker::NodeDefinition* best = most_current_node();
   if (best != nullptr && best->id == self_.self) return {};
   if (best != nullptr && kind() == broker::NodeKind::disc)

@@ -72,9 +72,17 @@ Divergence compare_generations(const broker::CatalogCounters& former, Epoch last
   return found;
 }
 
+// Whether the queue has moved, in the discarded log, away from all nodes on which the other log expects it. Those that
+// were running have erased their copies.
+bool has_left_its_nodes(const broker::Catalog& former, const broker::QueueDefinition& queue,
+                        const broker::QueueDefinition& there) {
+  const auto has_erased = [&](NodeId node) { return former.node_running(node) && !queue.is_stored_on(node); };
+  return has_erased(there.owner) && std::ranges::all_of(there.in_sync, has_erased);
+}
+
 // Returns the epochs of the queue of which the other log may lack messages. `there`: the queue in that log, or null.
-std::vector<EpochSpan> divergent_epochs(const Divergence& found, const broker::QueueDefinition& queue,
-                                        const broker::QueueDefinition* there) {
+std::vector<EpochSpan> divergent_epochs(const Divergence& found, const broker::Catalog& former,
+                                        const broker::QueueDefinition& queue, const broker::QueueDefinition* there) {
   std::vector<EpochSpan> epochs = found.epochs;
   if (found.other.empty()) return epochs;
   // `force_boot` may have run on a node that had missed entries, so the other log has the common generation only up to
@@ -85,6 +93,10 @@ std::vector<EpochSpan> divergent_epochs(const Divergence& found, const broker::Q
   Epoch fork = is_recorded ? broker::kFirstEpoch : start.epoch;
   if (was_mirrored) fork = there->history->fork_epochs[there->history->fork_epochs.size() - found.other.size()];
   if (fork < found.common.last) epochs.push_back({fork, found.common.last, found.common.offset});
+  if (is_recorded && has_left_its_nodes(former, queue, *there)) {
+    epochs.push_back({Epoch(), fork, broker::offset_of(fork)});
+    return epochs;
+  }
   // The epoch `fork` itself is in both logs. But if a mirror has left the in-sync set here since, the other log's queue
   // may descend from that mirror, and lack the end of the epoch. Its messages are republished, even if some then arrive
   // twice.
@@ -143,7 +155,7 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
     former.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& definition) {
       if (!definition.is_stored_on(self)) return;
       DivergentQueue queue{vhost.name, definition, last,
-                           divergent_epochs(found, definition, winner.queue(definition.ref.id)),
+                           divergent_epochs(found, former, definition, winner.queue(definition.ref.id)),
                            definition.ref.id > found.last_shared_queue};
       const Epoch highest = std::max(definition.ref.epoch, definition.mirrors_version == 0 ? Epoch() : stored_epoch);
       std::erase_if(queue.epochs, [&](const EpochSpan& span) { return span.after >= highest; });

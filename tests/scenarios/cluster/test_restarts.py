@@ -76,6 +76,29 @@ def test_force_boot_is_refused_while_running(cluster):
     a.ctl("force_boot", exit_code=64, output="app to be stopped")
 
 
+def test_force_boot_keeps_the_messages_of_a_queue_whose_move_it_has_missed(cluster):
+    """The former owner has erased its copy, so the new one gives all messages back."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    a.declare(queue="q", durable=True)
+    confirming(a.channel()).publish_confirmed("q", b"kept", delivery_mode=2)
+    b.stop()
+    a.ctl("transfer_queue", "q", c.name)
+    wait_for(lambda: not a.rows("list_queues", "slave_pids")[0]["slave_pids"], what="the move is complete")
+    for node in a, c:
+        node.kill()
+    b.launch().await_operators().ctl("force_boot")
+    cluster.await_running(b.await_serving(), a.start(), c.start())
+    wait_for(lambda: b"kept" in a.channel().drain("q"), what="the message is back")
+
+
+def test_force_boot_is_refused_while_the_cluster_serves(cluster):
+    """A node cannot know all that the majority has just committed, so it must not overrule it."""
+    _, b, _ = cluster.form("disc", "disc", "disc")
+    b.ctl("stop_app")
+    b.ctl("force_boot", exit_code=69, output="serves clients with a majority")
+    b.ctl("start_app")
+
+
 @pytest.mark.checklist("cluster", 19)
 def test_first_to_stop_needs_force_boot(cluster):
     """The node that stopped first starts alone only after force_boot; later both nodes have the same definitions."""
