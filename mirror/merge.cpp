@@ -106,7 +106,8 @@ void Merge::find_missing(const MergeTarget& target) {
 
 void Merge::begin_batch() {
   batch_ = {};
-  for (std::size_t count = 0; count < kBatchMessages && !missing_.empty(); ++count) {
+  const std::size_t size = std::clamp<std::size_t>(merged_count_, kBatchMessages, kRangesPerPart);
+  for (std::size_t count = 0; count < size && !missing_.empty(); ++count) {
     broker::PositionRange& next = missing_.back();
     batch_.append(next.first, next.first);
     if (next.first++ == next.last) missing_.pop_back();

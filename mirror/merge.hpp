@@ -64,7 +64,7 @@ class MergeTurns {
 // interruption the next election begins another merge, for what is still missing.
 class Merge {
  public:
-  // The missing messages in one batch.
+  // The missing messages in the first batch. Each batch rebuilds the queue, so they double, up to kRangesPerPart.
   static constexpr std::size_t kBatchMessages = 64;
   // The wait for an answer.
   static constexpr Instant kTimeout_ms = 30'000;

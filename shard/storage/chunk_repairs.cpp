@@ -19,6 +19,9 @@ constexpr Instant kAskAgain_ms = 500;
 constexpr Instant kTurn_ms = 10'000;
 // Further such repairs are postponed, because each keeps the messages of a chunk in memory.
 constexpr std::size_t kUnawaitedRepairsMax = 64;
+// These limit one answer. The short messages of one chunk are far less, so only a merge has to ask again.
+constexpr std::size_t kSupplyBytes = 8 << 20;
+constexpr std::size_t kSupplyReadsMax = 4;
 
 // Whether messages would be given up if this read lacked them: it is for a delivery or for the catch-up of a mirror.
 // Only such a read waits for a repair.
@@ -271,7 +274,13 @@ bool ChunkRepairs::take_messages(const broker::ChunkKey& key, Repair& repair, co
 void ChunkRepairs::Supply::offer(Position position, const broker::MessageRef& message, Instant deadline,
                                  const Now& now) {
   if (!wanted.contains(position)) return;
-  if (message->footprint_bytes() > mirror::kRepairMessageBytes && std::exchange(has_long_message, true)) return;
+  const bool is_long = message->footprint_bytes() > mirror::kRepairMessageBytes;
+  if (bytes >= kSupplyBytes || (is_long && has_long_message)) {
+    is_full = true;
+    return;
+  }
+  has_long_message |= is_long;
+  bytes += message->footprint_bytes();
   records.enqueue(queue.id, position, message, to_wall(deadline, broker::time_left_at(now)));
 }
 
@@ -289,12 +298,10 @@ void ChunkRepairs::on(NodeId from, QueueRef queue, const mirror::RepairRequest& 
   });
   if (const broker::ChunkIndex* chunks = messages->chunks())
     chunks->for_each([&](broker::Level level, Position first, const broker::ChunkIndex::Chunk& chunk) {
-      if (!chunk.stored || !supply.wanted.intersects(first, chunk.last)) return;
-      ++supply.reads;
-      effects.loads.push_back(
-          {.queue = queue, .level = level, .first = first, .for_mirror = from, .for_repair = request.repair_id});
+      if (chunk.stored && supply.wanted.intersects(first, chunk.last)) supply.unread.emplace_back(level, first);
     });
-  if (supply.reads == 0) return send_supply(key, supply, effects);
+  std::ranges::reverse(supply.unread);
+  if (!read_more(key, supply, effects)) return send_supply(key, supply, effects);
   supplies_.emplace(key, std::move(supply));
 }
 
@@ -306,9 +313,20 @@ void ChunkRepairs::on_chunk_loaded(const ChunkReply& reply, const Now& now, Repa
   if (const broker::QueueMessages* messages = host_.messages_of(supply.queue.id))
     for (const broker::StoredMessage& one : reply.messages)
       supply.offer(one.position, one.message, to_instant(one.deadline, messages->stored_time(now)), now);
-  if (--supply.reads != 0) return;
+  --supply.reads;
+  if (read_more(at->first, supply, effects)) return;
   send_supply(at->first, supply, effects);
   supplies_.erase(at);
+}
+
+bool ChunkRepairs::read_more(const SupplyKey& key, Supply& supply, RepairEffects& effects) {
+  for (; !supply.is_full && !supply.unread.empty() && supply.reads < kSupplyReadsMax; ++supply.reads) {
+    const auto [level, first] = supply.unread.back();
+    supply.unread.pop_back();
+    effects.loads.push_back(
+        {.queue = supply.queue, .level = level, .first = first, .for_mirror = key.first, .for_repair = key.second});
+  }
+  return supply.reads != 0;
 }
 
 void ChunkRepairs::send_supply(const SupplyKey& key, Supply& supply, RepairEffects& effects) {

@@ -105,13 +105,18 @@ class ChunkRepairs {
     broker::PositionSet wanted;
     std::size_t reads = 0;  // open ones; not 0
     broker::WalRecordWriter records{};
-    bool has_long_message = false;  // see RepairResponse
+    std::vector<std::pair<broker::Level, Position>> unread = {};  // chunks; the last one is read next
+    std::size_t bytes = 0;                                        // the footprints of the messages in `records`
+    bool has_long_message = false;                                // see RepairResponse
+    bool is_full = false;                                         // it has had no room for a wanted message
 
     // Adds the message if it is wanted, and the answer has room for it.
     void offer(Position position, const broker::MessageRef& message, Instant deadline, const Now& now);
   };
   using SupplyKey = std::pair<NodeId, std::uint64_t>;  // the node and the id of its repair
 
+  // Requests further chunks. Returns false if no read is open, so the answer is complete.
+  static bool read_more(const SupplyKey& key, Supply& supply, RepairEffects& effects);
   void resume_postponed();
   // Returns whether the repair is over or postponed.
   bool step(const broker::ChunkKey& key, Repair& repair, const Now& now, RepairEffects& effects);
