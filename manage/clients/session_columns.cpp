@@ -261,6 +261,14 @@ const broker::Shares* shares_of(const ConsumerListing& listing) {
 
 bool is_standby(const ConsumerListing& listing) { return listing.consumer.first && shares_of(listing)->is_standby(); }
 
+// Each request holds the rows of all its consumers, so a client must not decide how long a row is.
+JsonMap consumer_arguments(const ConsumerListing& listing) {
+  constexpr std::size_t kShownBytesMax = 1024;
+  const std::size_t bytes = amqp::encoded_size(listing.consumer.arguments);
+  if (bytes <= kShownBytesMax) return value_of(listing.consumer.arguments);
+  return JsonMap{{"omitted_bytes", bytes}};
+}
+
 // Null unless the consumer reads a stream, and the stream has named its start.
 std::optional<std::uint64_t> consumer_next_offset(const ConsumerListing& listing) {
   const auto& cursor = listing.consumer.stream;
@@ -291,7 +299,7 @@ constexpr Column<ConsumerListing> kConsumerColumns[] = {
      [](const ConsumerListing& listing) {
        return broker::session::ack_limit_ms(listing.consumer.queue.id, listing.catalog, listing.consumer_timeout_ms);
      }},
-    {"arguments", [](const ConsumerListing& listing) { return value_of(listing.consumer.arguments); }},
+    {"arguments", consumer_arguments},
     {unless_null("next_offset"), consumer_next_offset},
     {{"vhost", "queue.vhost"}, vhost<ConsumerListing>},
     {{"channel_name", "channel_details.name"}, channel_name<ConsumerListing>},

@@ -209,8 +209,19 @@ void RegistryServer::submit(registry::Input input) {
 
 void RegistryServer::deliver(std::vector<registry::Output> outputs) {
   asio::post(context_, [this, outputs = std::move(outputs)]() mutable {
-    for (registry::Output& output : outputs) std::visit([this](auto& any) { on(any); }, output);
+    const bool is_delivering = !undelivered_.empty();
+    for (registry::Output& output : outputs) undelivered_.push_back(std::move(output));
+    if (!is_delivering) deliver_some();
   });
+}
+
+// An output shares the registry's values, but its text is a copy. So the rest waits until on_output_held() has made
+// room.
+void RegistryServer::deliver_some() {
+  for (; !undelivered_.empty(); undelivered_.pop_front()) {
+    if (held_output_bytes_ > kHeldOutputBytesMax) return asio::post(context_, [this] { deliver_some(); });
+    std::visit([this](auto& any) { on(any); }, undelivered_.front());
+  }
 }
 
 void RegistryServer::on(registry::Response& response) {

@@ -5,6 +5,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <deque>
 #include <functional>
 #include <list>
 #include <memory>
@@ -67,6 +68,7 @@ class RegistryServer {
   void submit(registry::Input input);
   void on_closed(registry::ClientGone gone);
   void on_output_held(std::ptrdiff_t bytes);
+  void deliver_some();
   void tick();
   // Null: it has gone.
   RegistryClient* find(registry::ClientId id) const;
@@ -87,8 +89,9 @@ class RegistryServer {
   std::set<registry::ClientId> strangers_;  // clients that had not logged in when they were last looked at
   std::atomic<std::size_t> connection_count_ = 0;
   registry::ClientId last_client_ = 0;
-  std::vector<registry::Input> inputs_;  // of this turn of the thread
-  std::size_t held_output_bytes_ = 0;    // of all clients
+  std::vector<registry::Input> inputs_;       // of this turn of the thread
+  std::size_t held_output_bytes_ = 0;         // of all clients
+  std::deque<registry::Output> undelivered_;  // if not empty, deliver_some() is posted
   Instant ticked_at_ = 0;
   std::thread thread_;
 };

@@ -108,6 +108,16 @@ JsonMap catalog_cells(const ShardQuery& query, const broker::QueueDefinition& qu
   return queue_row(query, {catalog, queue, nullptr, {}, catalog.node_running(queue.owner)}).cells;
 }
 
+// A list keeps the sort key of each queue, and one policy can give a long value to all of them. So only the beginning
+// of such a value decides the order.
+JsonValue shortened(const JsonValue& key) {
+  if (!key.is_string() && !key.is_structured()) return key;
+  const std::string text = key.is_string() ? std::string(key.get_string()) : to_json(key);
+  return text.size() <= warren::limits::kShortStringBytesMax
+             ? key
+             : JsonValue(text.substr(0, warren::limits::kShortStringBytesMax));
+}
+
 }  // namespace
 
 bool QueueList::Order::operator()(const Entry& a, const Entry& b) const {
@@ -244,7 +254,7 @@ void QueueList::add_keys(const Rows& rows, const AdminContext& context) {
     JsonMap object = api_object(queue_column_specs(),
                                 row == found.end() ? catalog_cells(query, *queue, context.catalog) : *row->second);
     details.add(object);
-    if (const JsonValue* key = find_at(object, sort_)) unsorted_[i].key = *key;
+    if (const JsonValue* key = find_at(object, sort_)) unsorted_[i].key = shortened(*key);
   }
   entries_.add(std::exchange(unsorted_, {}), page_ ? page_->end() : SIZE_MAX);
   phase_ = Phase::collecting;
