@@ -44,6 +44,10 @@ inline constexpr Feature kArrivalTimes = {
 inline constexpr Feature kPropertyWindows = {
     "property_windows", 2, "long properties count towards the deliveries that may be on their way to a consumer"};
 
+// Without it, partitions that a policy adds to existing queues can exceed vhost_definitions_max.
+inline constexpr Feature kLimitedPartitions = {
+    "limited_partitions", 2, "a policy adds no partitions while the definitions of its vhost are at their limit"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "everything that the first release of Warren has"},
@@ -52,6 +56,7 @@ inline constexpr Feature kFeatures[] = {
     kRetainedCopies,
     kArrivalTimes,
     kPropertyWindows,
+    kLimitedPartitions,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

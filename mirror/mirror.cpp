@@ -77,6 +77,11 @@ broker::QueueContents Mirror::take_contents() {
   return contents;
 }
 
+void Mirror::postpone_deadlines(std::int64_t ms) {
+  for (auto& [position, queued] : messages_)
+    if (queued.deadline != kNever) queued.deadline += ms;
+}
+
 void Mirror::set_epoch(QueueRef ref) {
   ref_ = ref;
   replication_id_ = 0;

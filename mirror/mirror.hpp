@@ -75,6 +75,8 @@ class Mirror final : public broker::QueueMessages {
   // Adds messages from other copies, and drops each chunk that spans one of them. Requires: they are from
   // Merge::take_batch(), and so include the messages of those chunks; no catch-up is in progress.
   void merge(std::vector<broker::QueuedMessage> messages, const Now& now, MirrorEffects& effects);
+  // Makes the messages in memory expire later by this time.
+  void postpone_deadlines(std::int64_t ms);
   // Acknowledges received and durable batches. To be called after each batch of input and after each WAL sync.
   void ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& replies);
   // Whether an ack waits for a WAL sync.

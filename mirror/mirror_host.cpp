@@ -27,6 +27,21 @@ void MirrorHost::drop(QueueId id, MirrorHostEffects effects, const broker::Posit
   erase(*hosted);
 }
 
+void MirrorHost::follow_wall_clock(const Now& now) {
+  // The two clocks are not read at the same moment.
+  constexpr std::int64_t kNoise_ms = 1000;
+  const std::int64_t lead_ms = now.wall_ms() - now.instant_ms;
+  if (!lowest_lead_ms_) lowest_lead_ms_ = lead_ms;
+  const std::int64_t set_back_ms = *lowest_lead_ms_ - lead_ms;
+  if (set_back_ms <= kNoise_ms) return;
+  lowest_lead_ms_ = lead_ms;
+  for_each_id([&](QueueId id) {
+    // A delayed queue has a clock of its own.
+    if (const broker::QueueDefinition* queue = catalog_.queue(id); queue != nullptr && !queue->is_delayed())
+      find(id)->postpone_deadlines(set_back_ms);
+  });
+}
+
 broker::QueueContents MirrorHost::take(QueueId id) {
   LocalMirror& hosted = *find_local(id);
   broker::QueueContents contents = hosted.mirror.take_contents();

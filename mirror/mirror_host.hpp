@@ -47,6 +47,10 @@ class MirrorHost {
   void drop(QueueId id, MirrorHostEffects effects, const broker::PositionSet& reserved = {});
   // Moves the contents out and erases the mirror. Requires: it is here.
   broker::QueueContents take(QueueId id);
+  // Call in each step. Deadlines from the disk were converted by the wall clock of the node's start, which is often
+  // corrected soon afterwards. So when the clock is set back, deadlines in memory keep their time of day, as those in
+  // chunks do. Otherwise a mirror that takes over would expire its messages early, on all copies.
+  void follow_wall_clock(const Now& now);
   // See StampResponse.
   void set_stopped_in_order(bool on) { has_stopped_in_order_ = on; }
   bool has_stopped_in_order() const { return has_stopped_in_order_; }
@@ -123,6 +127,8 @@ class MirrorHost {
   std::vector<QueueId> ack_due_;    // mirrors with input or a sync since the last send_acks()
   std::vector<QueueId> pending_;    // mirrors with acks that wait for the WAL or for paging
   std::size_t deferred_bytes_ = 0;  // the sum over mirrors_
+  // The lead is that of the wall clock over the monotonic one. A step forward and back again changes no deadline.
+  std::optional<std::int64_t> lowest_lead_ms_;
   bool is_paging_behind_ = false;
   bool has_stopped_in_order_ = false;
   std::uint64_t repaired_copies_ = 0;

@@ -118,7 +118,7 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   publishers_.publisher().begin_step();
   const bool shares_bodies = catalog().feature_level() >= kSharedBodies.level;
   shard_sender_.begin_step(now.instant_ms, shares_bodies);
-  queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()), now.instant_ms);
+  queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()), now);
   wal_tracker_.ensure_buffer();
   wal_tracker_.records().allow_arrivals(catalog().feature_level() >= kArrivalTimes.level);
   wal_tracker_.share_bodies(shares_bodies);
@@ -191,6 +191,7 @@ void Shard::on(Tick&) {
     else
       sessions_.tick(SessionId(timer.number));
   }
+  sessions_.repeat_flushes();
   sessions_.run_turns();
   if (may_publish_waiting()) publishers_.publisher().publish_waiting();
   const SessionRef inspector = address_of(broker::Service::message_jobs);
@@ -212,7 +213,7 @@ void Shard::on(ResourceUsage& input) {
   queries_.record_usage(input, sessions_.counts().interval());
   control_->report_space(queues_.measure_sizes(), room_for_copies(input.disk_free_bytes, settings_));
   flow_.update_alarms();
-  sessions_.limit_transactions(flow_.alarms().causes.memory);
+  sessions_.close_alarm_holders(flow_.alarms().causes.memory);
 }
 
 void Shard::on(Shutdown&) {

@@ -71,6 +71,7 @@ class Shard final : private CatalogFollower {
   const ScrubCounts& scrub_counts() const { return scrubber_.counts(); }
   // Null except on the controller shard, after its first step.
   const cluster::Controller* controller() const { return control_->controller(); }
+  const ShardSettings& settings() const { return settings_; }
   // Null except on the controller shard.
   const RegistryHost* registry() const { return control_->registry(); }
   bool serving() const { return control_->is_serving() && !replica_.is_rejoining(); }

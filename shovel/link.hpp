@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/rng.hpp"
+#include "base/vhost_shares.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "shovel/effects.hpp"
 #include "shovel/relay.hpp"
@@ -24,6 +25,8 @@ struct Environment {
   std::uint64_t cluster_id = 0;  // the same on all nodes of this cluster, and in no other one
   Rng rng;
   std::uint64_t max_message_size = limits::kBodyBytesMaxDefault;  // of bodies from other brokers
+  std::size_t binding_bytes_max = SIZE_MAX;                       // beyond it, links of the vhosts with the most fail
+  VhostShares binding_bytes = {};                                 // of the copies that links keep of bindings
   Now now = {};
   std::size_t held_bytes_max = 0;  // a link that holds more does not read its source
   Effects effects = {};

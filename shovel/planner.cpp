@@ -128,7 +128,7 @@ void Planner::enter_vhost(VhostId id) {
   if (catalog_.vhost(id) == nullptr) return;
   vhost_ = id;
   vhost_name_ = catalog_.vhost(id)->name;
-  links_ = 0;
+  links_ = upstream_bytes_ = 0;
   shovels_ = names_of(kShovelComponent);
   for (std::string& name : names_of(kMigrationComponent)) {
     const auto migration = read_migration(value_of(*parameter(kMigrationComponent, name)), vhost_name_);
@@ -261,12 +261,19 @@ void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefi
   plan.key.upstream = text_of(entry, "upstream");
   const ParameterDefinition* found = parameter(kUpstreamComponent, plan.key.upstream);
   if (found == nullptr) return;
+  if (upstream_bytes_ > kUpstreamBytesPerVhostMax) {
+    plan.definition =
+        fmt::format("the upstreams of all links of a vhost have at most {} MiB", kUpstreamBytesPerVhostMax >> 20);
+    return place(std::move(plan));
+  }
   JsonValue value = value_of(*found);
   // Each user who has a part in the definition must be allowed to read the source.
   const bool is_set_restricted = entry.size() > 1 && has_restricted_author(*set, catalog_);
   const ParameterDefinition& decisive = is_set_restricted || (entry.size() > 1 && set->id == 0) ? *set : *found;
   if (value.is_object()) value = with_overrides(std::move(value.get_object()), entry);
-  plan.version = broker::hash_text(to_json(value), plan.version);
+  const std::string text = to_json(value);
+  upstream_bytes_ += text.size();
+  plan.version = broker::hash_text(text, plan.version);
   define(plan, decisive, read_upstream(value, vhost_name_, decisive.author), catalog_);
   if (found->id == 0) plan.definition = unchecked_reason(*found);
   if (is_set_restricted && has_restricted_author(*found, catalog_) && set->author != found->author)

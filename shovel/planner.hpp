@@ -16,6 +16,8 @@ namespace warren::shovel {
 class Planner {
  public:
   static constexpr std::size_t kLinksPerVhostMax = 20'000;
+  // Each link has a copy of its upstream. This limits the sum of their JSON texts.
+  static constexpr std::size_t kUpstreamBytesPerVhostMax = 16 << 20;
   static constexpr std::size_t kUpstreamsPerObjectMax = 100;
 
   // `nodes` can run links. `cluster_id`: see Environment. Requires: the catalog outlives the planner.
@@ -61,6 +63,7 @@ class Planner {
   VhostId vhost_;
   std::string vhost_name_;
   std::size_t links_ = 0;
+  std::size_t upstream_bytes_ = 0;
   std::vector<std::string> shovels_;
   std::vector<ExchangeId> exchanges_;
   std::vector<QueueId> queues_;  // descending

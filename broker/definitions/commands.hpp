@@ -331,6 +331,7 @@ struct ReassignMirrors {
   VhostId vhost;
   QueueId from;
   QueueId through;
+  bool is_vhost_full = false;  // by the proposer's vhost_definitions_max: no partition is added (kLimitedPartitions)
 };
 
 // Changes the number of partitions of a queue, or partitions an ordinary one.

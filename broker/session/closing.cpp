@@ -23,6 +23,17 @@ Instant close_deadline(const SessionState& core, const Now& now) {
 
 void Session::renew_close_deadline(const Now& now) { timers_.set_deadline(close_deadline(session_, now)); }
 
+// A script may publish and exit at once. Its messages must not be lost only because the broker has made them wait.
+bool Session::outlast_socket(SessionContext& context) {
+  if (wants_close_ || (state_ != State::running && state_ != State::finishing_methods) || channels_.idle())
+    return false;
+  bool has_waiting = session_.remote_access != nullptr;
+  for_each_channel([&](const Channel& channel) { has_waiting |= channel.awaiting == ChannelWait::queue_end; });
+  if (!has_waiting) return false;
+  if (state_ == State::running) close_when_idle(context);
+  return is_finishing_methods();
+}
+
 void Session::on_disconnect(SessionContext& context) {
   lifecycle(context).abandon_all();
   count_channels(session_, 0, context);

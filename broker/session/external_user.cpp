@@ -98,12 +98,4 @@ void Session::on_token_ended(SessionContext& context) {
                   context);
 }
 
-// A script may publish and exit at once. The messages of a local user would be in their queues by now.
-bool Session::outlast_socket(SessionContext& context) {
-  if (session_.remote_access == nullptr || wants_close_) return false;
-  if ((state_ != State::running && state_ != State::finishing_methods) || channels_.idle()) return false;
-  if (state_ == State::running) close_when_idle(context);
-  return is_finishing_methods();
-}
-
 }  // namespace warren::broker::session

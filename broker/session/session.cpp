@@ -335,7 +335,7 @@ void Session::tick(SessionContext& context) {
   // Heartbeats of the client do not count as reading: output that it does not read takes memory here.
   if (expired != Expired::none) {
     log_timeout(session_, state_, expired, context);
-    wants_close_ = wants_abort_ = true;
+    abort();
   }
   if (timers_.take_login_due(now) && state_ == State::handshake && !wants_close_)
     continue_handshake(handshake_.on_delay_over(session_, context), context);

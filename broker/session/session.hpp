@@ -35,8 +35,8 @@ class Session {
   void on_sent(std::size_t bytes, SessionContext& context);
   // The socket was full and has taken a part of the output.
   void on_partial_send(const SessionContext& context);
-  // The socket is closed. True: methods that the client has sent still wait for a backend, so on_disconnect() must wait
-  // while is_finishing_methods().
+  // The socket is closed. True: methods that the client has sent still wait for a backend or for the end of a queue,
+  // so on_disconnect() must wait while is_finishing_methods().
   bool outlast_socket(SessionContext& context);
   // The socket is closed: the session requeues unacked deliveries and deletes its exclusive queues. It may be destroyed
   // afterwards.
@@ -69,6 +69,8 @@ class Session {
   // Closes the connection with the reason.
   void force_close(std::string_view reason, SessionContext& context,
                    amqp::ReplyCode code = amqp::ReplyCode::connection_forced);
+  // Ends the connection at once, and drops its output.
+  void abort() { wants_close_ = wants_abort_ = true; }
   // The session is on this shard from now on. It continues its input at the end of the step.
   void on_moved(ShardIndex shard, SessionContext& context) { enter_shard(shard, session_, context); }
   // Sends confirms and window updates. Call after each batch of inputs.

@@ -1,6 +1,7 @@
 // The state that all parts of a session share: the client's identity, the negotiated parameters and the output.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -114,6 +115,7 @@ struct SessionState {
   std::uint16_t heartbeat_s = 0;
 
   Output output;
+  std::size_t reply_bytes = 0;   // unread_reply_bytes() as of the last direct reply
   std::size_t unsent_bytes = 0;  // taken by the driver and not yet by the socket
 
   WallMs connected_at_ms = 0;
@@ -160,6 +162,8 @@ struct SessionState {
   }
 
   std::size_t pending_output_bytes() const { return output.size() + unsent_bytes; }
+  // An upper bound for the direct replies among them, which no window limits.
+  std::size_t unread_reply_bytes() const { return std::min(reply_bytes, pending_output_bytes()); }
 
   // Maximum body bytes per frame.
   std::uint32_t body_frame_bytes() const {

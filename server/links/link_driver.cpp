@@ -25,8 +25,10 @@ LinkDriver::LinkDriver(ShardThread& thread, const cluster::NodeIdentity& identit
       node_(identity.name),
       sockets_max_(raise_descriptor_limit() / 4),
       tls_defaults_(std::move(tls_defaults)),
-      supervisor_(identity.self, {thread.shard().catalog(), node_, std::move(default_cluster_name), identity.generation,
-                                  Rng(static_cast<std::uint64_t>(read_clocks().wall_ms())), max_message_size}),
+      supervisor_(identity.self,
+                  {thread.shard().catalog(), node_, std::move(default_cluster_name), identity.generation,
+                   Rng(static_cast<std::uint64_t>(read_clocks().wall_ms())), max_message_size,
+                   thread.shard().settings().controller.definition_limits.vhost_bytes.value_or(SIZE_MAX)}),
       timer_(thread.context()) {}
 
 LinkDriver::~LinkDriver() {

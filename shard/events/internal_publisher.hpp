@@ -11,9 +11,9 @@
 
 #include "base/ring.hpp"
 #include "base/rng.hpp"
+#include "base/vhost_shares.hpp"
 #include "broker/exchange/resumable_route.hpp"
 #include "broker/session/session_messages.hpp"
-#include "shard/flow/vhost_shares.hpp"
 
 namespace warren::shard {
 

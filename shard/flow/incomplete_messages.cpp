@@ -1,14 +1,17 @@
 #include "shard/flow/incomplete_messages.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace warren::shard {
 
-bool IncompleteMessages::set_bytes(SessionId session, std::uint64_t bytes) {
+bool IncompleteMessages::set_bytes(SessionId session, VhostId vhost, std::uint64_t bytes) {
   Holder& holder = holders_[session];
   const std::uint64_t before = std::exchange(holder.bytes, bytes);
-  total_bytes_ = total_bytes_ - before + bytes;
+  if (before == 0) holder.vhost = vhost;
+  shares_.add(holder.vhost, bytes);
+  shares_.remove(holder.vhost, before);
   has_changed_ = true;
   if (turn_ && turn_->session == session) {
     if (bytes > before) turn_->taken_bytes += bytes - before;
@@ -27,7 +30,8 @@ std::vector<IncompleteMessages::Decision> IncompleteMessages::decide(const Condi
   if (!is_over_limit()) {
     turn_.reset();
   } else if (!turn_) {
-    const SessionId next = largest();
+    const SessionId next = next_for_turn();
+    last_turn_ = holders_[next].vhost;
     turn_ = Turn{.session = next, .taken_bytes = holders_[next].bytes};
   }
   if (turn_ || conditions.has_alarm || held_count_ != 0) update_holds(decisions);
@@ -41,10 +45,13 @@ std::vector<IncompleteMessages::Decision> IncompleteMessages::decide(const Condi
   return decisions;
 }
 
-SessionId IncompleteMessages::largest() const {
-  std::pair<std::uint64_t, SessionId> most;
-  holders_.for_each([&](SessionId session, const Holder& holder) { most = std::max(most, {holder.bytes, session}); });
-  return most.second;
+// The vhosts follow each other in descending order of their ids.
+SessionId IncompleteMessages::next_for_turn() const {
+  std::tuple<bool, VhostId, std::uint64_t, SessionId> best;
+  holders_.for_each([&](SessionId session, const Holder& holder) {
+    if (is_over_share(holder)) best = std::max(best, {holder.vhost < last_turn_, holder.vhost, holder.bytes, session});
+  });
+  return std::get<SessionId>(best);
 }
 
 void IncompleteMessages::check_turn(Instant now, std::vector<Decision>& decisions) {
@@ -66,13 +73,13 @@ void IncompleteMessages::check_turn(Instant now, std::vector<Decision>& decision
 
 void IncompleteMessages::close(SessionId session, Decision::Kind kind, std::vector<Decision>& decisions) {
   decisions.push_back({session, kind});
-  set_bytes(session, 0);
+  set_bytes(session, {}, 0);
 }
 
 void IncompleteMessages::update_holds(std::vector<Decision>& decisions) {
-  const bool is_short = turn_ || conditions_.has_alarm;
   held_count_ = 0;
   holders_.for_each([&](SessionId session, Holder& holder) {
+    const bool is_short = conditions_.has_alarm || (turn_ && is_over_share(holder));
     const bool must_wait = is_short && holder.bytes > kSmallBytes && !(turn_ && turn_->session == session);
     held_count_ += must_wait ? 1 : 0;
     if (std::exchange(holder.is_held, must_wait) != must_wait)

@@ -9,12 +9,14 @@
 #include "base/flat_map.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "base/vhost_shares.hpp"
 
 namespace warren::shard {
 
-// Sessions with large incomplete messages are not read during an alarm, and while all incomplete messages of the shard
-// exceed their limit. Above the limit, the session with the most bytes has the *turn* and is read, so that it completes
-// its messages. It is closed if it takes too much, or is too slow while others wait.
+// Sessions with large incomplete messages are not read during an alarm. Nor are they while all incomplete messages of
+// the shard exceed their limit, if their vhost has more than an equal share of that. These vhosts then take *turns*,
+// each with its largest session, which is read so that it completes its messages. It is closed if it takes too much, or
+// is too slow while others wait.
 class IncompleteMessages {
  public:
   // A session with no more is always read. A step that completes a large message leaves less.
@@ -36,13 +38,15 @@ class IncompleteMessages {
   };
 
   // The incomplete messages of the session have this size now. 0 forgets the session, and returns whether it was held.
-  bool set_bytes(SessionId session, std::uint64_t bytes);
+  // The vhost matters only when the session had no bytes.
+  bool set_bytes(SessionId session, VhostId vhost, std::uint64_t bytes);
   // Call after changes, and at deadline(). Sessions that must be closed are forgotten.
   std::vector<Decision> decide(const Conditions& conditions, Instant now);
   Instant deadline() const { return turn_ ? turn_->deadline : kNever; }
 
  private:
   struct Holder {
+    VhostId vhost;
     std::uint64_t bytes = 0;
     bool is_held = false;
   };
@@ -53,19 +57,23 @@ class IncompleteMessages {
     Instant deadline = kNever;        // never: no session waits
   };
 
-  bool is_over_limit() const { return total_bytes_ > conditions_.limit_bytes; }
-  // Requires: a session has bytes.
-  SessionId largest() const;
+  bool is_over_limit() const { return shares_.total_bytes() > conditions_.limit_bytes; }
+  bool is_over_share(const Holder& holder) const {
+    return shares_.exceeds_equal_share(holder.vhost, conditions_.limit_bytes);
+  }
+  // Requires: is_over_limit().
+  SessionId next_for_turn() const;
   void check_turn(Instant now, std::vector<Decision>& decisions);
   void close(SessionId session, Decision::Kind kind, std::vector<Decision>& decisions);
   void update_holds(std::vector<Decision>& decisions);
 
   FlatMap<SessionId, Holder> holders_;
-  std::uint64_t total_bytes_ = 0;  // of holders_
-  std::size_t held_count_ = 0;     // of holders_
-  std::optional<Turn> turn_;       // its session is in holders_
-  Conditions conditions_;          // of the last decision
-  bool has_changed_ = false;       // since the last decision
+  VhostShares shares_;  // of holders_
+  VhostId last_turn_;
+  std::size_t held_count_ = 0;  // of holders_
+  std::optional<Turn> turn_;    // its session is in holders_
+  Conditions conditions_;       // of the last decision
+  bool has_changed_ = false;    // since the last decision
 };
 
 }  // namespace warren::shard

@@ -29,11 +29,11 @@
 
 #include "base/ids.hpp"
 #include "base/ring.hpp"
+#include "base/vhost_shares.hpp"
 #include "base/work_budget.hpp"
 #include "broker/exchange/resumable_route.hpp"
 #include "broker/queue/effects.hpp"
 #include "shard/flow/busy_targets.hpp"
-#include "shard/flow/vhost_shares.hpp"
 #include "shard/queues/dead_letter_source.hpp"
 
 namespace warren::shard {

@@ -11,6 +11,7 @@
 #include "base/ids.hpp"
 #include "base/rng.hpp"
 #include "base/time.hpp"
+#include "base/vhost_shares.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/exchange/resumable_route.hpp"
 #include "broker/message.hpp"
@@ -20,7 +21,6 @@
 #include "broker/queue/settings.hpp"
 #include "broker/session/session_messages.hpp"
 #include "shard/flow/busy_targets.hpp"
-#include "shard/flow/vhost_shares.hpp"
 #include "shard/queues/confirmed_publisher.hpp"
 #include "shard/queues/dead_letter_source.hpp"
 

@@ -360,6 +360,8 @@ void QueueHost::mark_dirty(LocalQueue& hosted) {
 }
 
 void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
+  if (dirty_.empty() && streams_.can_continue())
+    if (LocalQueue* hosted = find(streams_.interrupted.take())) mark_dirty(*hosted);
   for (const QueueId id : catch_up_budget_.take_turns())
     if (LocalQueue* hosted = find(id)) mark_dirty(*hosted);
   for (const QueueId id : dirty_) {

@@ -118,9 +118,11 @@ class QueueHost {
         statistics_(catalog) {}
 
   // Must be called at the start of a step of the shard. `interval`: 0 if no history is kept.
-  void begin_step(broker::StatsInterval interval, Instant now) {
-    statistics_.begin_step(interval, queues_.size(), now);
+  void begin_step(broker::StatsInterval interval, const Now& now) {
+    statistics_.begin_step(interval, queues_.size(), now.instant_ms);
     sweep_.work().refill();
+    streams_.work.refill(WorkBudget::kStepUnits / 2);
+    mirrors_.follow_wall_clock(now);
     window_reserve_.allow_property_windows(catalog_.feature_level() >= kPropertyWindows.level);
   }
 
@@ -129,6 +131,7 @@ class QueueHost {
   void start(bool has_stopped_in_order, std::map<QueueId, mirror::StoredInSync> last_in_sync, const Now& now) {
     last_in_sync_ = std::move(last_in_sync);
     mirrors_.set_stopped_in_order(has_stopped_in_order);
+    mirrors_.follow_wall_clock(now);
     absences_.start(now.instant_ms);
   }
   // These queues rest, and their mirrors here take nothing. Must precede start().
@@ -241,11 +244,14 @@ class QueueHost {
 
   // Whether end_batch has work.
   bool has_work() const {
-    return !dirty_.empty() || mirrors_.has_work() || catch_up_budget_.has_turns() || dead_letter_lines_.has_work();
+    return !dirty_.empty() || mirrors_.has_work() || catch_up_budget_.has_turns() || dead_letter_lines_.has_work() ||
+           streams_.can_continue();
   }
 
   // Whether end_batch will have work in the next step, even without input.
-  bool has_later_work() const { return dead_letter_lines_.has_turns() || mirrors_.has_work(); }
+  bool has_later_work() const {
+    return dead_letter_lines_.has_turns() || mirrors_.has_work() || !streams_.interrupted.empty();
+  }
 
   // Whether messages of purged or deleted queues still have to be freed, or policies and changes of peers applied.
   bool has_background_work() const { return !dropped_.empty() || !sweep_.idle(); }

@@ -18,6 +18,8 @@ inline constexpr const char* kIncompleteTooSlowReason =
     "an incomplete message of this connection holds memory for which other publishers wait";
 inline constexpr const char* kOpenTransactionsReason =
     "the open transactions of this connection hold the memory alarm; commit smaller transactions";
+inline constexpr const char* kUnreadRepliesReason =
+    "the direct replies that this connection has not read hold the memory alarm";
 
 // Returns why this catalog does not let the connection stay open; none: it may. The rule reads only the present state.
 // So it gives the same answer after a command, after a snapshot that contains it, and after a move between shards.

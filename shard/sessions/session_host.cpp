@@ -17,8 +17,8 @@ namespace {
 // Output buffers kept for new sessions, and their largest capacity.
 constexpr std::size_t kSpareOutputsMax = 64;
 constexpr std::size_t kSpareOutputBytesMax = 512 << 10;
-// During a memory alarm, transactions have this time to be committed.
-constexpr Instant kTransactionGrace_ms = 5000;
+// During a memory alarm, clients have this time to commit their transactions and read their direct replies.
+constexpr Instant kAlarmGrace_ms = 5000;
 // A shorter wait for credit is ordinary flow control, of which a client is not notified.
 constexpr Instant kReportWaitAfter_ms = 1000;
 
@@ -66,7 +66,7 @@ SessionHost::Session& SessionHost::add(Session&& session) {
 std::unique_ptr<SessionHost::SessionEntry> SessionHost::take(SessionId id) {
   cached_id_ = {};
   std::unique_ptr<SessionEntry> entry = sessions_.take(id);
-  if (entry->incomplete_bytes != 0) incomplete_.set_bytes(id, 0);
+  if (entry->incomplete_bytes != 0) incomplete_.set_bytes(id, {}, 0);
   entry->session.hold_bodies(false);
   const SessionState& state = entry->session.session_state();
   if (state.counted_channels != 0) connections_.change_channels(state.account(), state.counted_channels, 0);
@@ -199,15 +199,27 @@ void SessionHost::execute(const ReviewSessions&) {
 
 void SessionHost::execute(const UpdatePartitions& action) {
   notify(broker::PartitionsUpdated{});
+  for (const QueueId id : action.queues) send_flushes(id);
+}
+
+void SessionHost::repeat_flushes() {
+  if (now_.instant_ms < repeat_flushes_at_) return;
+  repeat_flushes_at_ = kNever;
+  for (const QueueId id : std::exchange(handing_over_, {})) send_flushes(id);
+}
+
+void SessionHost::send_flushes(QueueId partitioned) {
+  constexpr Instant kRepeatAfter_ms = 2000;
   set_sender({});
   const broker::Catalog& catalog = context_.catalog;
-  for (const QueueId id : action.queues) {
-    const broker::QueueDefinition* first = catalog.queue(id);
-    if (first == nullptr) continue;
-    const broker::SlotMap& slots = *first->partitioning->slots;
-    const broker::RoutesFlushed flushed{settings_.identity.self, settings_.shard, settings_.shards, slots.version};
-    for (const broker::PartitionNumber source : slots.sources())
-      turns_.send_last({broker::partition_at(catalog, *first, source).ref, flushed}, commands_);
+  const broker::QueueDefinition* first = catalog.queue(partitioned);
+  if (first == nullptr || first->partitioning->slots == nullptr) return;
+  const broker::SlotMap& slots = *first->partitioning->slots;
+  const broker::RoutesFlushed flushed{settings_.identity.self, settings_.shard, settings_.shards, slots.version};
+  for (const broker::PartitionNumber source : slots.sources()) {
+    turns_.send_last({broker::partition_at(catalog, *first, source).ref, flushed}, commands_);
+    handing_over_.insert(partitioned);
+    repeat_flushes_at_ = std::min(repeat_flushes_at_, now_.instant_ms + kRepeatAfter_ms);
   }
 }
 
@@ -272,7 +284,8 @@ bool SessionHost::end_steps() {
         continue;
       }
       const std::size_t bytes = at->session.incomplete_bytes();
-      if (std::exchange(at->incomplete_bytes, bytes) == bytes || !incomplete_.set_bytes(busy_[i], bytes)) continue;
+      if (std::exchange(at->incomplete_bytes, bytes) == bytes) continue;
+      if (!incomplete_.set_bytes(busy_[i], at->session.session_state().vhost, bytes)) continue;
       at->session.hold_bodies(false);
       touch(busy_[i], *at);
     }
@@ -356,17 +369,17 @@ void SessionHost::limit_incomplete_messages() {
   }
 }
 
-void SessionHost::limit_transactions(bool has_alarm) {
-  const bool is_due = has_alarm && now_.instant_ms >= check_transactions_at_;
+void SessionHost::close_alarm_holders(bool has_alarm) {
+  const bool is_due = has_alarm && now_.instant_ms >= check_holders_at_;
   if (!has_alarm)
-    check_transactions_at_ = kNever;
-  else if (is_due || check_transactions_at_ == kNever)
-    check_transactions_at_ = now_.instant_ms + kTransactionGrace_ms;
+    check_holders_at_ = kNever;
+  else if (is_due || check_holders_at_ == kNever)
+    check_holders_at_ = now_.instant_ms + kAlarmGrace_ms;
   if (!is_due) return;
   std::vector<std::pair<std::uint64_t, SessionId>> by_size;
   std::uint64_t total_bytes = 0;
   inspect([&](const Session& session) {
-    const std::uint64_t bytes = session.transaction_bytes();
+    const std::uint64_t bytes = session.transaction_bytes() + session.session_state().unread_reply_bytes();
     if (bytes != 0) by_size.emplace_back(bytes, session.session_state().self.id);
     total_bytes += bytes;
   });
@@ -375,7 +388,10 @@ void SessionHost::limit_transactions(bool has_alarm) {
     total_bytes -= bytes;
     SessionEntry& entry = *find(id);
     touch(id, entry);
-    entry.session.force_close(kOpenTransactionsReason, context_, amqp::ReplyCode::resource_error);
+    const bool is_for_replies = 2 * entry.session.transaction_bytes() < bytes;
+    entry.session.force_close(is_for_replies ? kUnreadRepliesReason : kOpenTransactionsReason, context_,
+                              amqp::ReplyCode::resource_error);
+    if (is_for_replies) entry.session.abort();
   }
 }
 

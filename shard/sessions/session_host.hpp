@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -87,6 +88,9 @@ class SessionHost {
   void execute(const CloseSessions& action);
   void execute(const ReviewSessions& action);
   void execute(const UpdatePartitions& action);
+  // Sends RoutesFlushed again for the open hand-overs: it has no reply, and a partition whose node is starting can miss
+  // it. Call at the deadline.
+  void repeat_flushes();
   // Lets the sessions use the new owners, and then sends ReclaimsSent to the quorum queues among them.
   // `forwarded`: see broker::OwnersMoved.
   void follow_owners(const std::vector<broker::OwnerChanged>& moves,
@@ -146,11 +150,11 @@ class SessionHost {
     const SessionEntry* at = find(id);
     return at != nullptr && at->session.session_state().pending_output_bytes() > kBacklogBytes;
   }
-  // Closes the connections with the largest open transactions if these hold the memory alarm, during which they cannot
-  // be completed. Call after each measurement of the memory. `has_alarm`: of this node.
-  void limit_transactions(bool has_alarm);
+  // Closes the connections with the most bytes of open transactions and unread direct replies if these hold the memory
+  // alarm: neither can be paged out. Call after each measurement of the memory. `has_alarm`: of this node.
+  void close_alarm_holders(bool has_alarm);
   // The time at which the shard must make a step, whatever its input.
-  Instant deadline() const { return std::min(incomplete_.deadline(), next_report_at_); }
+  Instant deadline() const { return std::min({incomplete_.deadline(), next_report_at_, repeat_flushes_at_}); }
 
   std::size_t size() const { return sessions_.size(); }
   broker::session::ConnectionCounts& connections() { return connections_; }
@@ -204,6 +208,7 @@ class SessionHost {
   void continue_commits();
   void limit_incomplete_messages();
   void collect_effects(SessionId id, SessionEntry& entry, ShardEffects& effects);
+  void send_flushes(QueueId partitioned);
   void recycle_output(broker::session::Output output);
 
   const ShardSettings& settings_;
@@ -223,8 +228,10 @@ class SessionHost {
   std::vector<broker::session::Output> spare_outputs_;
   std::vector<MoveSession> moves_;  // of this step
   IncompleteMessages incomplete_;
-  Instant check_transactions_at_ = kNever;  // never: the node has no memory alarm
-  Instant next_report_at_ = kNever;         // no wait has to be reported earlier
+  std::set<QueueId> handing_over_;      // partitioned queues that had a hand-over at their last send_flushes()
+  Instant repeat_flushes_at_ = kNever;  // never: there is none
+  Instant check_holders_at_ = kNever;   // never: the node has no memory alarm
+  Instant next_report_at_ = kNever;     // no wait has to be reported earlier
   Turns turns_{settings_.step_units};
   SessionId sender_;  // that sent commands_ from sender_commands_from_ on
   std::size_t sender_commands_from_ = 0;

@@ -114,7 +114,8 @@ class ExchangeLink final : public Link {
                              {"vhost", std::string_view(key.vhost)},
                              {"exchange", std::string_view(name)}}};
       bindings_.emplace(UpstreamBindings::Path{own, std::string(source().server_property("cluster_name")),
-                                               source().uri().vhost, upstream_.max_hops});
+                                               source().uri().vhost, upstream_.max_hops},
+                        vhost(), environment().binding_bytes);
       is_filling_ = is_outdated_ = true;
     });
   }
@@ -123,9 +124,17 @@ class ExchangeLink final : public Link {
 
   void on_planned(const Plan&) override { is_outdated_ = true; }
 
+  void update_bindings() {
+    is_outdated_ = !bindings_->update(*exchange());
+    if (!environment().binding_bytes.must_give_way(vhost(), environment().binding_bytes_max)) return;
+    bindings_.reset();
+    fail("the copies that federation links keep of bindings exceed vhost_definitions_max");
+  }
+
   Instant poll() override {
     if (!bindings_ || exchange() == nullptr) return kNever;
-    if (is_outdated_) is_outdated_ = !bindings_->update(*exchange());
+    if (is_outdated_) update_bindings();
+    if (!bindings_) return kNever;
     if (is_outdated_) return now() + 1;
     while (unanswered_ < kUnansweredBindsMax) {
       std::optional<UpstreamBindings::Change> change = bindings_->take_change();

@@ -3,13 +3,21 @@
 #include <algorithm>
 
 #include "base/work_budget.hpp"
+#include "broker/catalog/footprints.hpp"
 #include "shovel/links/headers.hpp"
 
 namespace warren::shovel {
 namespace {
 
 constexpr std::string_view kBoundFrom = "x-bound-from";
-constexpr std::size_t kBindingsPerUpdateMax = 512;
+constexpr std::int64_t kUpdateUnits = WorkBudget::kStepUnits / 3;
+constexpr std::uint64_t kBindingUnits = 200;
+
+// With its second copy, which waits in to_bind_ and then in the socket's output.
+std::size_t bytes_of(const std::pair<std::string, std::string>& distinct) {
+  constexpr std::size_t kNodeBytes = 128;
+  return 2 * (kNodeBytes + distinct.first.size() + distinct.second.size());
+}
 
 }  // namespace
 
@@ -26,9 +34,19 @@ bool UpstreamBindings::update(const broker::Exchange& exchange) {
       remove(known.wanted);
     }
   known_.resize(kept);
-  for (; next != exchange.outgoing.end() && known_.size() < kept + kBindingsPerUpdateMax; ++next)
+  WorkBudget work;
+  for (work.refill(kUpdateUnits); next != exchange.outgoing.end() && !work.spent(); ++next) {
+    WorkBudget::spend_from_all(kBindingUnits + broker::footprint_bytes(next->definition.arguments) / 4);
     known_.push_back({next->number, add(next->definition)});
+  }
+  update_share();
   return next == exchange.outgoing.end();
+}
+
+void UpstreamBindings::update_share() {
+  shares_.remove(vhost_, shared_bytes_);
+  shared_bytes_ = distinct_bytes_ + known_.size() * sizeof(Known);
+  shares_.add(vhost_, shared_bytes_);
 }
 
 UpstreamBindings::Counts::iterator UpstreamBindings::add(const broker::BindingDefinition& binding) {
@@ -45,13 +63,19 @@ UpstreamBindings::Counts::iterator UpstreamBindings::add(const broker::BindingDe
   amqp::encode_table(arguments, encoded);
   const auto wanted =
       counts_.try_emplace({binding.routing_key, std::string(encoded.view().substr(sizeof(std::uint32_t)))}).first;
-  if (wanted->second++ == 0 && to_unbind_.erase(wanted->first) == 0) to_bind_.insert(wanted->first);
+  if (wanted->second++ == 0 && to_unbind_.erase(wanted->first) == 0) {
+    to_bind_.insert(wanted->first);
+    distinct_bytes_ += bytes_of(wanted->first);
+  }
   return wanted;
 }
 
 void UpstreamBindings::remove(Counts::iterator wanted) {
   if (wanted == counts_.end() || --wanted->second != 0) return;
-  if (to_bind_.erase(wanted->first) == 0) to_unbind_.insert(wanted->first);
+  if (to_bind_.erase(wanted->first) == 0)
+    to_unbind_.insert(wanted->first);
+  else
+    distinct_bytes_ -= bytes_of(wanted->first);
   counts_.erase(wanted);
 }
 
@@ -61,6 +85,8 @@ std::optional<UpstreamBindings::Change> UpstreamBindings::take_change() {
   std::set<Distinct>& changes = binds ? to_bind_ : to_unbind_;
   if (changes.empty()) return std::nullopt;
   auto taken = changes.extract(changes.begin());
+  if (!binds) distinct_bytes_ -= bytes_of(taken.value());
+  update_share();
   return Change{binds, std::move(taken.value().first), *amqp::decode_table(taken.value().second)};
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/vhost_shares.hpp"
 #include "broker/catalog/catalog.hpp"
 
 namespace warren::shovel {
@@ -26,9 +27,14 @@ class UpstreamBindings {
     amqp::Table arguments;
   };
 
-  explicit UpstreamBindings(Path path) : path_(std::move(path)) {}
+  // Counts its memory in `shares`, which must outlive it.
+  UpstreamBindings(Path path, VhostId vhost, VhostShares& shares)
+      : path_(std::move(path)), vhost_(vhost), shares_(shares) {}
+  UpstreamBindings(const UpstreamBindings&) = delete;
+  UpstreamBindings& operator=(const UpstreamBindings&) = delete;
+  ~UpstreamBindings() { shares_.remove(vhost_, shared_bytes_); }
 
-  // Reads a limited number of new bindings. Returns false if there are more.
+  // Reads new bindings within a budget of work. Returns false if there are more.
   bool update(const broker::Exchange& exchange);
   // None: the upstream has been given all that was read.
   std::optional<Change> take_change();
@@ -43,10 +49,15 @@ class UpstreamBindings {
 
   Counts::iterator add(const broker::BindingDefinition& binding);
   void remove(Counts::iterator wanted);
+  void update_share();
 
   Path path_;
-  std::vector<Known> known_;  // ascending
-  Counts counts_;             // of the known bindings; none is zero
+  VhostId vhost_;
+  VhostShares& shares_;
+  std::size_t distinct_bytes_ = 0;  // of the entries of counts_ and to_unbind_
+  std::size_t shared_bytes_ = 0;    // as shares_ knows them
+  std::vector<Known> known_;        // ascending
+  Counts counts_;                   // of the known bindings; none is zero
   std::set<Distinct> to_bind_;
   std::set<Distinct> to_unbind_;
 };

@@ -146,4 +146,14 @@ TEST_CASE("a mirror answers a request for digests when it has read their chunk")
   CHECK(std::get<DigestResponse>(f.outbound_replication.front().message.content).digests.size() == 1);
 }
 
+TEST_CASE("a deadline keeps its time of day when the clock with which the node has started is set back") {
+  MirrorHostFixture f;
+  broker::QueueContents contents;
+  contents.next_position = 2;
+  contents.messages.push_back({broker::testing::message("a", 100), 1, 0, 500});
+  f.mirrors.add(f.definition, {}, std::move(contents));
+  for (const WallSeconds wall_s : {10'000, 90'000, 10'000, 9'000}) f.mirrors.follow_wall_clock({0, wall_s});
+  CHECK(f.mirrors.take(f.queue).messages.front().deadline == 500 + 1'000'000);
+}
+
 }  // namespace warren::mirror_host_test

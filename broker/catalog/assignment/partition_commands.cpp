@@ -63,10 +63,11 @@ PartitionNumber Catalog::PartitionCommands::count_of_policy(const QueueRecord& q
   return check_partitionable(definition, {}) ? 0 : partition_count(policy->settings.find(kPartitionsKey));
 }
 
-void Catalog::PartitionCommands::apply_policy(QueueRecord& queue) {
+void Catalog::PartitionCommands::apply_policy(QueueRecord& queue, bool is_vhost_full) {
   if (queue.definition.is_hidden()) return;
   const PartitionNumber count = count_of_policy(queue);
   if (count == queue.definition.partitioning->policy_count) return;
+  if (is_vhost_full && count > existing_partitions(queue.definition)) return;
   if (count != 0) resize(queue, count, false);
   queue.definition.partitioning.edit().policy_count = count;
   changes_.push_back(PartitionsChanged{queue.definition.ref.id});

@@ -26,8 +26,9 @@ class Catalog::PartitionCommands {
   // Gives a new queue `count` partitions; if that is zero, those of its argument or policy, if any.
   void on_declared(QueueRecord& queue, std::size_t count);
   // Applies the policy key if its value has changed, unless the queue has the argument or cannot be partitioned. An
-  // unchanged value does nothing, so it does not undo a count that an operator has set since.
-  void apply_policy(QueueRecord& queue);
+  // unchanged value does nothing, so it does not undo a count that an operator has set since. In a full vhost, a higher
+  // value stays without effect until the next change of a policy.
+  void apply_policy(QueueRecord& queue, bool is_vhost_full);
   // The node has left the cluster with the only copy of some partitions. They continue empty on other nodes.
   void replace_lost(NodeId node);
 

@@ -254,6 +254,7 @@ void fields(IsCommand<ReassignMirrors> auto& command, auto& visit) {
   visit.number(1, command.vhost.value);
   visit.number(2, command.from.value);
   visit.number(3, command.through.value);
+  visit.flag(4, command.is_vhost_full);
 }
 
 void fields(IsCommand<TransferOwner> auto& command, auto& visit) {

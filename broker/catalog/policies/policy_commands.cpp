@@ -80,7 +80,7 @@ CheckError Catalog::PolicyCommands::execute(const ReassignMirrors& command) {
     }
     if (!queue->definition.mirrors.empty() || catalog_.has_mirror_policy(*queue))
       Assigner(catalog_, changes_).reassign(*queue);
-    PartitionCommands(catalog_, changes_).apply_policy(*queue);
+    PartitionCommands(catalog_, changes_).apply_policy(*queue, command.is_vhost_full);
   }
   changes_.push_back(ReassignmentChanged{vhost.id});
   return {};

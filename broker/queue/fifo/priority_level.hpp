@@ -181,9 +181,13 @@ void PriorityLevel::read_ahead(std::size_t returned_bytes, std::size_t bytes, Ch
   // Cold ranges wait until the requeued messages are loaded.
   if (requeued_ != nullptr && requeued_->has_paged())
     return requeued_->read_ahead(requeued_->front_end(returned_bytes), chunk_of, load);
+  // The size of paged-out headers is unknown, but a chunk is bounded with them. So the number of chunks is limited too.
+  constexpr std::size_t kBytesPerChunk = 32 << 10;
+  std::size_t chunks_left = 3 + bytes / kBytesPerChunk;
   std::size_t ahead = front_bytes_;
   for (std::size_t i = 0; i < cold_.size() && ahead < bytes; ++i) {
     ColdRange& run = cold_[i];
+    if ((i == 0 || run.chunk != cold_[i - 1].chunk) && chunks_left-- == 0) return;
     ahead += run.body_bytes + run.count * (sizeof(Message) + sizeof(QueuedMessage));
     if (run.state != ColdRange::State::paged_out) continue;
     const bool is_requested = is_chunk_loading(i);

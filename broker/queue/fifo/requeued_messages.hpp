@@ -105,10 +105,12 @@ class RequeuedMessages {
 
 template <class ChunkOf, class Load>
 void RequeuedMessages::read_ahead(Position front_end, ChunkOf&& chunk_of, Load&& load) {
+  // front_end() learns the size of headers only when they are read.
+  constexpr std::size_t kRequestedChunksMax = 16;
   for (const Page* page = next_page(0); page != nullptr; page = next_page(page->number + 1)) {
     for (std::uint32_t paged = page->occupied & ~page->in_memory; paged != 0; paged &= paged - 1) {
       const Position position = page->entries[lowest_bit(paged)].queued.position;
-      if (position > front_end) return;
+      if (position > front_end || requested_chunks_.size() >= kRequestedChunksMax) return;
       const Position chunk = chunk_of(position);
       if (std::ranges::find(requested_chunks_, chunk) != requested_chunks_.end()) continue;
       requested_chunks_.push_back(chunk);

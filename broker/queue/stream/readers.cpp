@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "broker/queue/stream/stream_context.hpp"
 
 namespace warren::broker {
 namespace {
@@ -161,11 +162,14 @@ void StreamReaders::serve(bool knows_end, const Now& now, QueueEffects& effects)
     loads_.clear();
     wake(loading);
   }
+  WorkBudget& of_all_streams = effects.streams->work;
+  if (of_all_streams.spent()) return;
   WorkBudget work;
   for (work.refill(kServeUnits); has_work() && !work.spent(); work.spend(kReaderTurnUnits)) {
     Turn turn{lines_[ready].front(), now, work, effects};
     move(turn.reader, take_turn(turn));
   }
+  of_all_streams.spend(static_cast<std::uint64_t>(kServeUnits - work.units_left()));
 }
 
 StreamReaders::Line StreamReaders::take_turn(Turn& turn) {

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "base/round_robin.hpp"
+#include "base/work_budget.hpp"
 #include "broker/queue/stream/chunk_cache.hpp"
 
 namespace warren::broker {
@@ -10,7 +12,11 @@ namespace warren::broker {
 struct StreamContext {
   SessionRef commit_session;  // Service::stream_commits on this shard
   ChunkCache cache = {};
-  ByteBuffer encoded_offsets = {};  // keeps its memory from batch to batch
+  ByteBuffer encoded_offsets = {};       // keeps its memory from batch to batch
+  WorkBudget work = {};                  // for the readers of all streams; the host refills it in each step
+  RoundRobin<QueueId> interrupted = {};  // have found it spent; the host ends another batch for each
+
+  bool can_continue() const { return !interrupted.empty() && !work.spent(); }
 };
 
 }  // namespace warren::broker

@@ -86,7 +86,11 @@ void StreamQueue::end_batch(const Now& now, QueueEffects& effects) {
   confirms_.flush(effects);
   log_.flush(effects);
   deadline_ = std::min(commits_.deadline(), serves && commits_.has_removed(log_) ? retention_.deadline() : kNever);
-  if (serves && readers_ != nullptr && readers_->has_work()) deadline_ = now.instant_ms;
+  if (!serves || readers_ == nullptr || !readers_->has_work()) return;
+  if (effects.streams->work.spent())
+    effects.streams->interrupted.add(log_.ref().id);
+  else
+    deadline_ = now.instant_ms;
 }
 
 void StreamQueue::apply_settings(const QueueSettings& settings, const Now&, QueueEffects&) {

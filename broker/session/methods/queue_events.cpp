@@ -90,6 +90,7 @@ void on_direct_reply(MethodContext& ctx, DirectReply& reply) {
   Channel& channel = ctx.channel;
   if (!channel.has_reply_secret(reply.secret)) return;
   const Message& message = *reply.message;
+  ctx.session.reply_bytes = ctx.session.unread_reply_bytes() + message.footprint_bytes();
   amqp::append_deliver(ctx.session.output.bytes(), channel.ref.number, channel.reply_consumer->tag,
                        ++channel.delivery_tag, false, message.encoded_names(), message.properties(),
                        message.body_bytes());

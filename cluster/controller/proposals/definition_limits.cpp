@@ -7,7 +7,9 @@
 #include <utility>
 #include <variant>
 
+#include "base/features.hpp"
 #include "base/regex.hpp"
+#include "base/work_budget.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/footprints.hpp"
 #include "broker/queue/settings.hpp"
@@ -45,17 +47,28 @@ std::size_t added_partition_bytes(const broker::QueueDefinition& queue, std::siz
   return (count - std::min(count, present)) * footprint_bytes(queue);
 }
 
-// An upper bound, because another policy may have a higher priority for some of the queues.
+// An estimate: another policy may have a higher priority for some of the queues, and the search has one step only.
+// with_limits() stops what this overlooks.
 std::size_t added_partition_bytes(const broker::Catalog& catalog, VhostId vhost,
                                   const broker::PolicyDefinition& policy) {
   const std::size_t count = broker::partition_count(policy.definition.find(broker::kPartitionsKey));
   if (count <= 1) return 0;
   const Result<Regex, std::string> pattern = Regex::compile(policy.pattern);
   std::size_t bytes = 0;
+  WorkBudget work;
+  work.refill();
   catalog.for_each_queue(vhost, [&](const broker::QueueDefinition& queue) {
-    if (pattern && pattern->matches(queue.name)) bytes += added_partition_bytes(queue, count);
+    if (pattern && !work.spent() && pattern->matches(queue.name)) bytes += added_partition_bytes(queue, count);
   });
   return bytes;
+}
+
+std::size_t partitions_of_new(const broker::QueueDefinition& queue, const broker::Catalog& catalog) {
+  std::size_t count = queue.partitioning->count;
+  if (count == 0) count = broker::partition_count(queue.arguments.find(broker::kPartitionsArgument));
+  if (const auto policy = count == 0 ? catalog.policy_for_queue(queue) : nullptr)
+    count = broker::partition_count(policy->settings.find(broker::kPartitionsKey));
+  return std::max<std::size_t>(count, 1);
 }
 
 // A declaration of what exists adds nothing, so clients of a full vhost can still start.
@@ -63,10 +76,7 @@ Growth growth_of(const broker::Command& command, const broker::Catalog& catalog)
   if (const auto* declare = std::get_if<broker::DeclareQueue>(&command)) {
     const broker::QueueDefinition& queue = declare->queue;
     if (catalog.find_queue(queue.vhost, queue.name) != nullptr) return {};
-    const std::size_t partitions =
-        std::max({std::size_t{1}, std::size_t{queue.partitioning->count},
-                  std::size_t{broker::partition_count(queue.arguments.find(broker::kPartitionsArgument))}});
-    return {catalog.vhost(queue.vhost), partitions * footprint_bytes(queue)};
+    return {catalog.vhost(queue.vhost), partitions_of_new(queue, catalog) * footprint_bytes(queue)};
   }
   if (const auto* set = std::get_if<broker::SetPartitions>(&command)) {
     const broker::QueueDefinition* queue = catalog.queue(set->queue);
@@ -106,6 +116,19 @@ std::optional<broker::ClientError> check_vhost_bytes(std::uint64_t limit, const 
                   growth.vhost->name, limit));
 }
 
+// Any policymaker may set global parameters, which belong to no vhost.
+std::optional<broker::ClientError> check_global_bytes(std::uint64_t limit, const broker::Command& command,
+                                                      const broker::Catalog& catalog) {
+  const auto* set = std::get_if<broker::SetParameter>(&command);
+  if (set == nullptr || !set->vhost.empty()) return std::nullopt;
+  const auto* former = broker::find_parameter(catalog.parameters({}), set->component, set->name);
+  const std::size_t former_bytes = former == nullptr ? 0 : broker::parameter_footprint_bytes(former->value);
+  const std::size_t bytes = broker::parameter_footprint_bytes(set->value);
+  if (bytes <= former_bytes || rule_bytes(catalog, {}) - former_bytes + bytes <= limit) return std::nullopt;
+  return limit_error(fmt::format(
+      "the global parameters would exceed their limit of {} bytes, a quarter of vhost_definitions_max", limit));
+}
+
 }  // namespace
 
 std::uint64_t default_vhost_bytes(std::uint64_t watermark_bytes, std::size_t shards) {
@@ -114,10 +137,20 @@ std::uint64_t default_vhost_bytes(std::uint64_t watermark_bytes, std::size_t sha
   return std::max(watermark_bytes / 2 / (shards + 1), kBytesMin);
 }
 
+broker::Command with_limits(const DefinitionLimits& limits, broker::Command part, const broker::Catalog& catalog) {
+  auto* reassign = std::get_if<broker::ReassignMirrors>(&part);
+  if (reassign != nullptr && limits.vhost_bytes && catalog.feature_level() >= kLimitedPartitions.level)
+    reassign->is_vhost_full = catalog.topology_bytes(reassign->vhost) >= *limits.vhost_bytes;
+  return part;
+}
+
 std::optional<broker::ClientError> check_limits(const DefinitionLimits& limits, const broker::Command& command,
                                                 const broker::Catalog& catalog) {
-  if (limits.vhost_bytes)
+  if (limits.vhost_bytes) {
     if (auto error = check_vhost_bytes(*limits.vhost_bytes, command, catalog)) return error;
+    // A tenant can fill its vhost too, and both must leave room for messages.
+    if (auto error = check_global_bytes(*limits.vhost_bytes / 4, command, catalog)) return error;
+  }
   if (const auto* add = std::get_if<broker::AddVhost>(&command); add != nullptr && limits.vhosts) {
     if (catalog.find_vhost(add->name) != nullptr || catalog.vhost_count() < *limits.vhosts) return std::nullopt;
     return limit_error(

@@ -425,13 +425,15 @@ void Proposals::continue_reassignment(const ClusterView& view, Instant now) {
     return own.part && std::holds_alternative<broker::ReassignMirrors>(*own.part);
   };
   if (unfinished != nullptr && std::ranges::none_of(pending_.all(), reassigns))
-    add(kTopology, {}, *view.catalog.next_reassignment(unfinished), view, now);
+    add(kTopology, {}, with_limits(view.definition_limits, *view.catalog.next_reassignment(unfinished), view.catalog),
+        view, now);
 }
 
 // The next part is sent with the next update, because Raft is applying entries now.
 void Proposals::propose_next_part(ProposalSeq seq, const ClusterView& view, Instant now, StepEffects& effects) {
   const LocalProposal former = pending_.take(seq);
-  LocalProposal& own = add(former.type, former.user(), *former.part, view, now);
+  LocalProposal& own =
+      add(former.type, former.user(), with_limits(view.definition_limits, *former.part, view.catalog), view, now);
   own.marks_down = former.marks_down;
   own.session = former.session;
   own.channel = former.channel;

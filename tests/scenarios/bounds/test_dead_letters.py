@@ -31,6 +31,23 @@ def test_letters_outlive_their_exclusive_queue(cluster):
     wait_for(lambda: count_of(observer, "dead") == COUNT, what="all dead letters have arrived")
 
 
+def test_an_auto_delete_queue_outlasts_the_messages_that_its_consumer_has_rejected(cluster):
+    node = cluster.node("a", *cluster.configured("vm_memory_high_watermark.absolute = 100MB")).start()
+    node.declare(queue="dead", durable=True)
+    channel = confirming(node, {})
+    to_dead = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}
+    call(channel, "queue.declare", queue="source", durable=True, auto_delete=True, arguments=to_dead)
+    for _ in range(COUNT):
+        publish(channel, BODY, "source")
+    call(channel, "basic.consume", queue="source", consumer_tag="last")
+    for _ in range(COUNT):
+        channel.expect("basic.deliver")
+    channel.send("basic.nack", delivery_tag=COUNT, multiple=True, requeue=False)
+    call(channel, "basic.cancel", consumer_tag="last")
+    wait_for(lambda: count_of(channel, "dead") == COUNT, what="all dead letters have arrived")
+    wait_for(lambda: node.queues() == ["dead"], what="the queue is deleted")
+
+
 def test_letters_with_large_headers_wait_for_their_target(cluster):
     """Each letter has its own headers, so these take 480 MB if they are made faster than their target takes them."""
     node = cluster.node("a", "--shards", "1", *cluster.configured("vm_memory_high_watermark.absolute = 100MB")).start()

@@ -33,6 +33,20 @@ def test_killed_node_is_marked_down(cluster):
         check_speed(f"marking {node.name} down", took, DOWN_WITHIN)
 
 
+def test_a_publish_that_waits_for_the_end_of_a_queue_outlasts_its_socket(cluster):
+    """A script publishes to a transient queue of a killed node and to another one, and exits."""
+    a, _, c = cluster.form("disc", "disc", "disc")
+    for node in a, c:
+        node.declare(queue=node.short)
+        node.channel().bind(node.short, "amq.fanout")
+    observer, publisher = a.channel(), confirming(a.channel())
+    c.kill()
+    wait_for(lambda: a.running() == "ab", what="the killed node is marked down")
+    publisher.publish("", b"last words", exchange="amq.fanout")
+    publisher.connection.close_socket()
+    wait_for(lambda: observer.ready("a") == 1, what="the queue of the running node has the message")
+
+
 def test_clients_of_a_killed_node_continue_at_once(cluster):
     """A declaration of a transient queue of a killed node, and a confirmed publish to one, wait until that queue is deleted."""
     a, b, c = cluster.form("disc", "disc", "disc")

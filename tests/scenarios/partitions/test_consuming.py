@@ -2,6 +2,7 @@
 
 import collections
 
+from tests.support.clients import confirming
 from tests.support.partitioned import (
     ack,
     alone,
@@ -113,6 +114,26 @@ def test_hand_over_waits_for_acks(cluster):
     messages = take(new, 7)
     check_order(messages, moved[1:], 3)
     assert sum(message.redelivered for message in messages) == 6
+
+
+def test_hand_over_continues_after_a_restart_of_its_source(cluster):
+    """The moved keys do not wait for cluster_publish_timeout."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    b.declare(queue="p", durable=True)
+    publisher = confirming(b.channel())
+    publisher.bind("p", "amq.fanout")
+    for number in range(60):
+        if number == 30:
+            a.ctl("set_partitions", "p", "3")
+        publisher.publish(str(number), b"m", exchange="amq.fanout", delivery_mode=2)
+        publisher.expect("basic.ack")
+    b.stop()
+    cluster.await_running(a, c)
+    cluster.await_running(a, b.start(), c)
+    channel = a.channel()
+    channel.call("basic.consume", queue="p", no_ack=True)
+    for _ in range(60):
+        channel.expect("basic.deliver", 15)
 
 
 def test_a_full_consumer_holds_only_its_own_keys(cluster):

@@ -30,8 +30,8 @@ struct Holders {
               std::to_string(session.value);
     return text;
   }
-  std::string set(std::uint64_t session, std::uint64_t bytes) {
-    messages.set_bytes(SessionId(session), bytes);
+  std::string set(std::uint64_t session, std::uint64_t bytes, VhostId vhost = VhostId(1)) {
+    messages.set_bytes(SessionId(session), vhost, bytes);
     return decide();
   }
   std::string pass(Instant ms) {
@@ -161,6 +161,13 @@ TEST_CASE("a connection that ends frees its part of the limit at once") {
   CHECK_FALSE(node.is_reading(second));
   node.step(0, ClientDisconnected{first});
   CHECK(node.is_reading(second));
+}
+
+TEST_CASE_FIXTURE(Holders, "idle sessions of one vhost leave another one its share, and every second turn") {
+  for (std::uint64_t session = 1; session <= 5; ++session) set(session, 8 * kMiB - session);
+  CHECK(set(9, 5 * kMiB, VhostId(2)) == "");
+  CHECK(set(9, 6 * kMiB, VhostId(2)) == "hold 9");
+  CHECK(pass(kProgressTime_ms) == "slow 1, resume 9");
 }
 
 }  // namespace warren::incomplete_messages_test

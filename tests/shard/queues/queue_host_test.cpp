@@ -40,7 +40,7 @@ TEST_CASE("a policy reaches many queues in steps, and each queue before its next
     broker::PolicyDefinition policy{
         .vhost = {}, .name = name, .pattern = pattern, .priority = priority, .definition = {}};
     policy.definition.set("max-length", std::int64_t{1});
-    world.host.begin_step(0, 0);
+    world.host.begin_step(0, {});
     world.apply_and_reconcile(broker::SetPolicy{"/", policy});
   };
   const auto is_limited = [&](QueueRef queue) { return world.host.queue(queue.id).stats().ready == 1; };
@@ -59,7 +59,7 @@ TEST_CASE("a queue that is created when the step has no work left gets its polic
   broker::PolicyDefinition policy{.vhost = {}, .name = "p", .pattern = "", .definition = {}};
   policy.definition.set("max-length", std::int64_t{1});
   world.apply_and_reconcile(broker::SetPolicy{"/", policy});
-  world.host.begin_step(0, 0);
+  world.host.begin_step(0, {});
   WorkBudget::spend_from_all(WorkBudget::kStepUnits);
   const QueueRef queue = world.create_queue("q");
   CHECK(world.host.has_background_work());
@@ -198,7 +198,7 @@ TEST_CASE("the loss of a node reaches many queues in steps, and each queue befor
     world.run(queues.back(), broker::Get{kFar, kChannel, false});
   }
   const auto is_requeued = [&](QueueRef queue) { return world.host.queue(queue.id).stats().ready == 1; };
-  world.host.begin_step(0, 0);
+  world.host.begin_step(0, {});
   world.host.on_peer_reset(NodeId(2), world.now, world.effects);
   const auto waiting = std::ranges::find_if_not(queues, is_requeued);
   REQUIRE(waiting != queues.end());

@@ -219,4 +219,18 @@ TEST_CASE("offsets continue after retention by age has removed everything") {
   CHECK(stream.read() == Offsets{2});
 }
 
+TEST_CASE_FIXTURE(Stream, "readers wait for a turn when other streams have spent the budget of the step") {
+  publish(1);
+  commit();
+  context.work.refill(0);
+  consume("first");
+  CHECK(read().empty());
+  context.work.refill(1);
+  REQUIRE(context.can_continue());
+  CHECK(context.interrupted.take() == QueueId(7));
+  end_batch();
+  CHECK(read() == Offsets{0});
+  CHECK(context.work.spent());
+}
+
 }  // namespace warren::stream_queue_test

@@ -95,4 +95,13 @@ TEST_CASE("a queue counts with each of its priorities and partitions, however it
   }
 }
 
+TEST_CASE("global parameters have a limit together, at which they can still be replaced") {
+  OneVhost world;
+  const DefinitionLimits limits{.vhost_bytes = 40'000};
+  const std::string value = '"' + std::string(6000, 'x') + '"';
+  REQUIRE(world.catalog.apply(SetParameter{"", "", "first", value}).ok());
+  CHECK(world.error(limits, SetParameter{"", "", "first", value}).empty());
+  CHECK_FALSE(world.error(limits, SetParameter{"", "", "second", value}).empty());
+}
+
 }  // namespace warren::definition_limits_test
