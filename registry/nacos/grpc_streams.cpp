@@ -133,6 +133,7 @@ std::vector<GrpcStreams::Message> GrpcStreams::receive(std::string_view bytes, I
   // Each refused stream leaves a frame here, which a client that does not read would let grow.
   constexpr std::size_t kQueuedFramesMax = 16 * kStreamsMax;
   now_ = now;
+  if (is_closing_) return {};
   has_failed_ =
       has_failed_ || nghttp2_session_get_outbound_queue_size(session_.get()) > kQueuedFramesMax ||
       nghttp2_session_mem_recv(session_.get(), reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()) < 0;
@@ -149,7 +150,7 @@ void GrpcStreams::on_headers(StreamId id, Stream& stream) {
 }
 
 void GrpcStreams::on_data(StreamId id, Stream& stream, std::string_view bytes) {
-  if (stream.kind == Kind::answered) return;
+  if (stream.kind == Kind::answered || is_closing_) return;
   if (!share_.resize(share_.size() + bytes.size()))
     return fail(id, stream, kUnavailable, "too many long requests are in progress; try again");
   if (stream.input.empty() && stream.kind == Kind::push) stream.waits_since = now_;
@@ -241,6 +242,8 @@ void GrpcStreams::write(std::string& out, std::size_t bytes, Instant now) {
   now_ = now;
   output_moved_at_ = std::min(output_moved_at_, now);
   while (out.size() < bytes && !has_failed_) {
+    // A repeated call has no effect.
+    if (is_closing_) nghttp2_session_terminate_session(session_.get(), NGHTTP2_NO_ERROR);
     const std::uint8_t* frame = nullptr;
     const ssize_t size = nghttp2_session_mem_send(session_.get(), &frame);
     has_failed_ = size < 0;
@@ -261,8 +264,6 @@ Instant GrpcStreams::stalled_since() const {
   for (const auto& [id, stream] : streams_) since = std::min(since, stream.waits_since);
   return since;
 }
-
-void GrpcStreams::close() { nghttp2_session_terminate_session(session_.get(), NGHTTP2_NO_ERROR); }
 
 bool GrpcStreams::has_ended() const {
   return has_failed_ ||

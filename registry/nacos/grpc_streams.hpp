@@ -55,8 +55,9 @@ class GrpcStreams {
   // Since when a request has been incomplete, or output has not moved; kNever: there is none.
   Instant stalled_since() const;
 
-  // Sends GOAWAY.
-  void close();
+  // Ignores further input, and lets write() send GOAWAY. A session of nghttp2 that is terminated in one of its
+  // callbacks continues to parse, and aborts at the next invalid frame.
+  void close() { is_closing_ = true; }
   // The connection must be closed when its output is written.
   bool has_ended() const;
 
@@ -86,6 +87,7 @@ class GrpcStreams {
   std::vector<Message> received_;
   std::size_t unsent_bytes_ = 0;
   int continuations_ = 0;  // frames in a row
+  bool is_closing_ = false;
   bool has_failed_ = false;
   Instant now_ = 0;
   Instant output_moved_at_ = 0;

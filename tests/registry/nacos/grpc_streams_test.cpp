@@ -65,4 +65,10 @@ TEST_CASE("endless CONTINUATION frames and the end of the push stream end the co
   CHECK(open.streams.has_ended());
 }
 
+TEST_CASE("an invalid frame behind the end of the push stream only ends the connection") {
+  OpenStreams open;
+  open.receive(open_push_stream(1) + frame(kData, kEndStream, 1, "") + frame(kReset, 0, 1, "x"));
+  CHECK(open.streams.has_ended());
+}
+
 }  // namespace warren::registry::nacos
