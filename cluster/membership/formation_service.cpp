@@ -67,8 +67,14 @@ MemberState FormationService::membership(const FormationRequest& request, const 
   // The id of a node that joined under an abandoned generation may have been assigned again.
   const broker::NodeDefinition* known = view.catalog().node(node);
   if (known != nullptr && known->name == request.name) return MemberState::member;
+  if (!view.is_up_to_date()) return MemberState::unknown;
   // Node ids only grow: a missing id that was assigned before belongs to a removed node.
-  return view.is_up_to_date() && view.catalog().counters().node >= node ? MemberState::removed : MemberState::unknown;
+  const broker::CatalogCounters& counters = view.catalog().counters();
+  if (counters.node >= node) return MemberState::removed;
+  // An id that not even the leader's whole log has was assigned in a generation that a forced recovery has replaced.
+  const raft::Status& raft = view.controller().status();
+  const bool knows_all = raft.role == raft::Role::leader && raft.applied == raft.last.index;
+  return knows_all && !counters.generations.starts.empty() ? MemberState::removed : MemberState::unknown;
 }
 
 // Replaces a member that has lost its data by a new one of the same name. That cannot be undone, and the data may only

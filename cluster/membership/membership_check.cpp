@@ -13,6 +13,7 @@ namespace {
 
 constexpr unsigned kStepsPerMemberQuery = 3;
 constexpr unsigned kStepsPerSeedQuery = 25;
+constexpr unsigned kElectionStepsMax = 15;
 constexpr int kTimeout_ms = 1000;
 
 std::string names_of(const std::vector<broker::NodeDefinition>& members, const std::string& self) {
@@ -53,7 +54,11 @@ void MembershipCheck::step(const MembershipView& view, Instant now, MembershipCh
   // A decommissioned node has lost its peers on purpose.
   if (!view.controller().is_decommissioning()) report_majority(no_majority, now, effects);
   ++steps_;
-  if (steps_ % kStepsPerMemberQuery == 0 && (!no_majority.empty() || !view.is_app_running()))
+  steps_without_leader_ = view.controller().status().leader ? 0 : steps_without_leader_ + 1;
+  // The peers of a node that has joined the losing side of a split stay reachable, but no leader contacts it any more.
+  const bool may_be_outside =
+      !no_majority.empty() || !view.is_app_running() || steps_without_leader_ > kElectionStepsMax;
+  if (steps_ % kStepsPerMemberQuery == 0 && may_be_outside)
     for (const broker::NodeDefinition& member : view.controller().peers())
       query({member.name, false}, address_of(member), effects);
   if (steps_ % kStepsPerSeedQuery != kStepsPerMemberQuery) return;

@@ -62,6 +62,7 @@ class MembershipCheck {
   std::map<std::uint64_t, PendingCall> pending_calls_;
   std::uint64_t last_call_ = 0;
   unsigned steps_ = 0;
+  unsigned steps_without_leader_ = 0;  // in a row
   MajorityWatch majority_;
 };
 

@@ -81,6 +81,8 @@ std::optional<AdminRequest> MembershipService::on(std::uint64_t rpc_id, const Le
   const bool was_added_again = named != nullptr && named->id > leaving && named->incarnation == 0;
   const NodeId removed = was_added_again ? named->id : leaving;
   const broker::NodeDefinition* node = catalog_.node(removed);
+  // The id of a node that joined under an abandoned generation may have been assigned again.
+  if (node != nullptr && node->name != request.name) return reply(rpc_id, LeaveResponse{});
   // A catalog that is older than the sender does not show whether it was removed. A committed removal does.
   if (node == nullptr && catalog_.counters().node >= removed) {
     pending_leaves_.push_back({rpc_id, leaving});

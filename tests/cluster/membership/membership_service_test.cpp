@@ -168,4 +168,11 @@ TEST_CASE("a node below the committed feature level cannot join") {
   CHECK(fixture.send_request<JoinResponse>(request).error == "");
 }
 
+TEST_CASE("a request to leave does not remove another node that has got the same id") {
+  ServiceFixture fixture;
+  REQUIRE(fixture.send_request<JoinResponse>(JoinRequest{"n2", broker::NodeKind::disc, "h", 5}).node_id == 2);
+  CHECK(fixture.send_request<LeaveResponse>(LeaveRequest{"outside", ControllerCluster::kGeneration, 2}).error == "");
+  CHECK(fixture.cluster.node(1).catalog->find_node("n2") != nullptr);
+}
+
 }  // namespace warren::membership_service_test

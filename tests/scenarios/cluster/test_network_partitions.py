@@ -8,7 +8,7 @@ import pytest
 from tests.support.amqp.expectations import Timeout
 from tests.support.clients import DOWN, PERSISTENT, Traffic, accepted, confirming, expect_406_at_once
 from tests.support.cluster import NO_MAJORITY, SHORT_WAIT
-from tests.support.network import cut, three_nodes
+from tests.support.network import NamespacedNode, Network, cut, three_nodes
 from tests.support.speed import check_speed
 from tests.support.waiting import wait_for
 
@@ -116,3 +116,18 @@ def test_quick_restart_is_no_partition(cluster):
     traffic.end()
     for node in (a, b, c):
         assert not any(node.status()["partitions"].values()), node.status()["partitions"]
+
+
+def test_a_node_that_has_joined_the_losing_half_stops(cluster):
+    """It is no member of the winning half, and must not serve clients with definitions that no longer change."""
+    network = Network(cluster, 3)
+    options = list(cluster.configured("cluster_publish_timeout = 3000"))
+    a, b, c = (NamespacedNode(cluster, name, options, network, i + 1) for i, name in enumerate("abc"))
+    cluster.nodes += [a, b, c]
+    cluster.await_running(a.start(), b.start("--join", f"{a.host}:{a.cluster_port}"))
+    with cut((a, b), (a, c)):
+        for half in a, b:
+            wait_for(lambda half=half: half.ctl_code("add_vhost", half.short) == 0, what="each half continues alone")
+        cluster.await_running(b, c.start("--join", f"{b.host}:{b.cluster_port}"))
+    assert c.process.wait(30) == 69
+    cluster.await_running(a, b)
