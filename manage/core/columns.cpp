@@ -5,6 +5,9 @@
 #include <cmath>
 #include <type_traits>
 
+#include "base/limits.hpp"
+#include "base/text/utf8.hpp"
+
 namespace warren::manage {
 namespace {
 
@@ -33,11 +36,18 @@ JsonValue value_of(const amqp::Value& value) {
   return std::visit(ToJson{}, value.data);
 }
 
+// JSON has a replacement character for each byte that is not UTF-8. The result must still fit a short string, or one
+// declaration would keep the exported definitions of all vhosts from being imported.
+std::string_view importable_name(std::string_view name) {
+  constexpr std::size_t kBytesMax = warren::limits::kShortStringBytesMax / kUtf8Replacement.size();
+  return name.size() <= kBytesMax || is_utf8(name) ? name : name.substr(0, kBytesMax);
+}
+
 }  // namespace
 
 JsonMap value_of(const amqp::Table& table) {
   JsonMap map;
-  for (const auto& [name, value] : table.entries) map[name] = value_of(value);
+  for (const auto& [name, value] : table.entries) map[importable_name(name)] = value_of(value);
   return map;
 }
 

@@ -132,7 +132,14 @@ RequestStep list_parameters(const JsonMap& arguments, const AdminContext& contex
   });
 }
 
+// The federation links of all vhosts depend on the identity of the cluster.
+bool may_change_global_parameter(const JsonMap& arguments, const AdminContext& context) {
+  const std::string_view name = text_of(arguments, "name");
+  return (name != names::kClusterName && name != names::kClusterId) || has_tag(context, RequiredTag::administrator);
+}
+
 RequestStep set_global_parameter(const JsonMap& arguments, const AdminContext& context) {
+  if (!may_change_global_parameter(arguments, context)) return not_administrator();
   if (text_of(arguments, "name") == names::kClusterName)
     return import_parameter("global_parameters", arguments, context);
   return propose_parameter({{}, {}, text_in(arguments, "name"), {}}, arguments.at("value"));
@@ -144,6 +151,7 @@ bool global_parameter_exists(const JsonMap& path, const broker::Catalog& catalog
 }
 
 RequestStep clear_global_parameter(const JsonMap& arguments, const AdminContext& context) {
+  if (!may_change_global_parameter(arguments, context)) return not_administrator();
   return propose_clear(context.catalog.parameters(VhostId()), {{}, {}, text_in(arguments, "name")});
 }
 

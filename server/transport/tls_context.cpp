@@ -190,10 +190,16 @@ TlsContext::ReadResult TlsContext::read(const TlsSettings& settings, const std::
 
 TlsContext::ReadResult TlsContext::read(const shovel::TlsOptions& options, const std::string& section) {
   constexpr std::uintmax_t kFileBytesMax = 1 << 20;
-  // Policymakers name these files, and a pipe or device would block the thread.
-  for (const std::string* path : {&options.ca_file, &options.certificate_file, &options.key_file})
-    if (std::error_code error; !path->empty() && std::filesystem::file_size(*path, error) > kFileBytesMax)
-      return fmt::format("cannot use the file {}: {}", *path, error ? error.message() : "it is too large");
+  // Policymakers name these files, and a pipe or device would block the thread. So would some files of /proc, which
+  // seem to be empty.
+  for (const std::string* path : {&options.ca_file, &options.certificate_file, &options.key_file}) {
+    if (path->empty()) continue;
+    std::error_code error;
+    const std::uintmax_t bytes = std::filesystem::file_size(*path, error);
+    if (error) return fmt::format("cannot use the file {}: {}", *path, error.message());
+    if (bytes == 0 || bytes > kFileBytesMax)
+      return fmt::format("cannot use the file {}: it is {}", *path, bytes == 0 ? "empty" : "too large");
+  }
   std::shared_ptr<SSL_CTX> context = make_context();
   SSL_CTX* const raw = context.get();
   SSL_CTX_set_verify(raw, options.verifies_peer.value_or(true) ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);

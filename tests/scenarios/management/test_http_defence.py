@@ -135,3 +135,13 @@ def test_slow_password_hashes_work_everywhere(cluster):
     api.node.ctl("change_password", "guest", "new")
     api.get("whoami", 401)
     assert Api(api.node, "guest:new").get("users/guest")["hashing_algorithm"] == PBKDF2
+
+
+def test_a_policymaker_cannot_rename_the_cluster(cluster):
+    """The federation links of other vhosts depend on that name."""
+    admin = single(cluster)
+    admin.put("users/tenant", {"password": "secret", "tags": "policymaker"})
+    tenant = Api(admin.node, "tenant:secret")
+    tenant.send("PUT", "global-parameters/own", {"value": "x"}, 201)
+    tenant.send("PUT", "global-parameters/cluster_name", {"value": "x"}, 401)
+    tenant.send("DELETE", "global-parameters/internal_cluster_id", None, 401)
