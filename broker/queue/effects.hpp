@@ -88,6 +88,9 @@ struct QueueEffects {
   WalRecordWriter* replication = nullptr;
   // The shard has too many unconfirmed dead letters, so the queue must not send more.
   bool dead_letters_full = false;
+  // Too many dead messages wait in memory, and those of this queue for a node that is far behind. So it must keep even
+  // those that need no confirm, because it can page them out.
+  bool dead_letters_held = false;
   Majority majority = Majority::not_needed;
   QueuePhase phase = QueuePhase::serving;
   // How long the queue waits for a node that is silent.

@@ -154,6 +154,12 @@ void DeadLetterLines::hold(Dead dead, QueueId target) {
   return_first(std::move(dead), Line::State::held);
 }
 
+bool DeadLetterLines::has_room(QueueId source) const {
+  const auto at = held_.empty() ? lines_.end() : lines_.find(source);
+  if (at == lines_.end() || at->second.state != Line::State::held) return true;
+  return at->second.bytes <= kHeldLineBytesMax && !is_full(at->second.dead.front().vhost);
+}
+
 // ---- slow lines ----
 
 void DeadLetterLines::put_back(Dead dead) {

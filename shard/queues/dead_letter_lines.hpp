@@ -86,6 +86,8 @@ class DeadLetterLines {
   const BusyTargets* busy_targets_for(const Dead& dead) const;
   // Puts a message that has had its turn to the front of its line, which is held while the target is busy.
   void hold(Dead dead, QueueId target);
+  // False while the line of this queue is held, and it or its vhost has too much.
+  bool has_room(QueueId source) const;
 
   // ---- slow lines ----
 
@@ -110,6 +112,7 @@ class DeadLetterLines {
  private:
   // A line with at most this many bytes is light.
   static constexpr std::size_t kLightBytesMax = 64 << 10;
+  static constexpr std::size_t kHeldLineBytesMax = 8 << 20;
   static constexpr std::size_t kWaitingBytesMax = 64 << 20;
   // Decoding and encoding the properties of a letter takes about 10 microseconds, and more for many headers.
   static constexpr std::int64_t kLetterUnits = 1000;

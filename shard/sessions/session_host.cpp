@@ -142,8 +142,7 @@ void SessionHost::on(const ClientDisconnected& input) {
   SessionEntry* at = find(input.session);
   if (at == nullptr) return;
   set_sender(input.session);
-  at->has_lost_socket = at->session.outlast_socket(context_);
-  if (at->has_lost_socket)
+  if (at->session.outlast_socket(context_))
     touch(input.session, *at);
   else
     end_session(input.session, *at);
@@ -279,7 +278,7 @@ bool SessionHost::end_steps() {
     if (SessionEntry* at = find(busy_[i]); at != nullptr && std::exchange(at->dirty, false)) {
       set_sender(busy_[i]);
       at->session.end_step(context_);
-      if (at->has_lost_socket && !at->session.is_finishing_methods()) {
+      if (at->session.session_state().has_lost_socket && !at->session.is_finishing_methods()) {
         end_session(busy_[i], *at);
         continue;
       }

@@ -182,7 +182,6 @@ class SessionHost {
     bool reading = true;                         // as last reported to the driver
     bool dirty = false;                          // has had input since its last end_step()
     bool closing = false;                        // CloseSocket was emitted
-    bool has_lost_socket = false;                // it stays until its methods are finished
     bool aborting = false;                       // with at_once
     std::vector<Destination> full_destinations;  // to which it has published; it is not read until they have room
     std::int64_t own_credit_bytes = 0;           // see use_own_credit()

@@ -14,11 +14,16 @@ constexpr std::uint64_t kDeadOverLimitBytesMax = 64 << 20;
 
 void DeadLettering::discard(FifoMessages& messages, QueuedMessage queued, DeathReason reason,
                             QueueEffects& effects) const {
-  const bool awaits_confirm = must_keep(messages, queued, reason);
+  const bool is_held = has_target_ && effects.dead_letters_held;
+  const bool awaits_confirm = is_held || must_keep(messages, queued, reason);
   effects.count_dead(reason, awaits_confirm ? DeadLetterStrategy::at_least_once
                              : has_target_  ? DeadLetterStrategy::at_most_once
                                             : DeadLetterStrategy::disabled);
-  if (awaits_confirm) return messages.add_dead(std::move(queued), reason);
+  if (awaits_confirm) {
+    messages.add_dead(std::move(queued), reason);
+    if (is_held) messages.dead()->keep_all();
+    return;
+  }
   messages.remove(queued);
   if (has_target_)
     effects.dead_letters.push_back({std::move(queued.message), messages.ref().id, reason});
@@ -32,8 +37,10 @@ void DeadLettering::reject(FifoMessages& messages, QueuedMessage queued, QueueEf
 }
 
 bool DeadLettering::must_keep(const FifoMessages& messages, const QueuedMessage& queued, DeathReason reason) const {
-  if (!has_target_ || !is_confirmed_ || !messages.needs_wal(*queued.message)) return false;
   const DeadMessages* dead = messages.dead();
+  const bool needs_confirm = is_confirmed_ && messages.needs_wal(*queued.message);
+  const bool would_overtake = dead != nullptr && dead->keeps_all();
+  if (!has_target_ || !(needs_confirm || would_overtake)) return false;
   // A backlog from before the limit cannot grow, so all of it is kept.
   return reason != DeathReason::maxlen || dead == nullptr || messages.precedes_limits(queued.position) ||
          (dead->waiting() < kDeadOverLimitMax && dead->waiting_bytes() < kDeadOverLimitBytesMax);

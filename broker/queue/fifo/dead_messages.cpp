@@ -3,6 +3,7 @@
 namespace warren::broker {
 
 void DeadMessages::add(DeadMessage dead) {
+  keeps_all_ = keeps_all();
   dead.footprint_bytes = static_cast<std::uint32_t>(dead.queued.message->footprint_bytes());
   waiting_bytes_ += dead.footprint_bytes;
   hot_bytes_ += dead.footprint_bytes;

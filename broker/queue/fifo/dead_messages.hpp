@@ -49,6 +49,11 @@ class DeadMessages {
   std::size_t sent_bytes() const { return sent_bytes_; }
   std::size_t hot_bytes() const { return hot_bytes_; }
 
+  // The last message waits only because of QueueEffects::dead_letters_held. Later ones must not overtake it.
+  void keep_all() { keeps_all_ = true; }
+  // Whether keep_all() was called since no message waited.
+  bool keeps_all() const { return keeps_all_ && !waiting_.empty(); }
+
   // Requires: the message is in memory.
   void add(DeadMessage dead);
   // Adds a border at a dead message between ready ones. Chunks must not overlap, so no chunk of ready messages may span
@@ -113,6 +118,7 @@ class DeadMessages {
   std::uint64_t waiting_bytes_ = 0;
   std::size_t hot_bytes_ = 0;
   std::set<Position> boundaries_;
+  bool keeps_all_ = false;
   std::size_t paged_out_ = 0;  // messages at the front of waiting_ that were paged out; some may be loaded again
 };
 

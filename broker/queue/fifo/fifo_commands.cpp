@@ -250,6 +250,7 @@ void FifoQueue::on(const Pause& pause, const Now& now, QueueEffects& effects) {
 
 void FifoQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effects) {
   if (inspect.declared) touch(now.instant_ms);
+  if (inspect.declared && auto_delete_) use_->on_declared();
   discard_expired(now.instant_ms, effects);
   const std::size_t counted =
       inspect.counts_demand && consumers_ != nullptr ? consumers_->count_waiting() : consumers();

@@ -179,8 +179,9 @@ void FifoQueue::end_use_batch(const Now& now, QueueEffects& effects) {
   // Without a majority the gate answers a basic.get, so the queue does not see that it is used.
   if (effects.majority == Majority::lost) touch(now.instant_ms);
   if (deletion_due() > now.instant_ms) return;
+  if (effects.majority == Majority::lost || dead_lettering_.is_behind(messages_))
+    return use_->on_deletion_put_off(now.instant_ms);
   use_->on_deletion_requested(now.instant_ms);
-  if (effects.majority == Majority::lost || dead_lettering_.is_behind(messages_)) return;
   effects.deletions.push_back({messages_.ref(), is_abandoned() ? DeletionCause::auto_delete : DeletionCause::expiry});
 }
 

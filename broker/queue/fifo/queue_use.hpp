@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -40,7 +41,13 @@ class QueueUse {
   // When the queue must ask for its deletion, if it counts as unused from `unused_from` on. kNever: it is in use.
   Instant deletion_due(Instant unused_from) const;
   // The queue has asked. It does so again later, because the controller may refuse.
-  void on_deletion_requested(Instant now) { not_before_ = now + timeouts::kAwaitConsumers_ms; }
+  void on_deletion_requested(Instant now) { ask_later(now, false); }
+  // The queue would have asked, but must wait.
+  void on_deletion_put_off(Instant now) { ask_later(now, true); }
+  // Without that wait, a declaration would have made a new queue, which stays until it has had a consumer.
+  void on_declared() {
+    if (std::exchange(is_put_off_, false) && nodes_.empty()) has_had_consumers_ = false;
+  }
 
  private:
   struct Presence {
@@ -49,6 +56,10 @@ class QueueUse {
     bool was_away = false;      // at the last check, or the link has broken since
   };
 
+  void ask_later(Instant now, bool is_put_off) {
+    not_before_ = now + timeouts::kAwaitConsumers_ms;
+    is_put_off_ = is_put_off;
+  }
   // Null: the node has no consumers and is not awaited.
   Presence* find(NodeId node);
   Presence& find_or_add(NodeId node);
@@ -58,6 +69,7 @@ class QueueUse {
   std::vector<Presence> presence_;  // one for each of nodes_, in the same order
   Instant not_before_ = 0;
   bool has_had_consumers_ = false;
+  bool is_put_off_ = false;  // the last deletion that was due
 };
 
 }  // namespace warren::broker

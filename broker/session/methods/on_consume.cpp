@@ -125,6 +125,7 @@ MethodError check_consumer_memory(const MethodContext& ctx, const amqp::BasicCon
 }  // namespace
 
 MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
+  if (method.no_ack && ctx.session.has_lost_socket) return {};
   Result<std::string, ClientError> name = queue_name_or_last(ctx, method.queue);
   if (!name) return name.error();
   const std::string tag =
@@ -215,6 +216,7 @@ void send_consumer_cancels(MethodContext& ctx) {
 }
 
 MethodError on(MethodContext& ctx, const amqp::BasicGet& method) {
+  if (method.no_ack && ctx.session.has_lost_socket) return {};
   Result<std::string, ClientError> name = queue_name_or_last(ctx, method.queue);
   if (!name) return name.error();
   Result<const QueueDefinition*, ClientError> queue = readable_queue(ctx, *name);

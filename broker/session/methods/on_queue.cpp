@@ -36,10 +36,18 @@ bool lacks_owner(const MethodContext& ctx, const QueueDefinition* queue) {
   return queue != nullptr && queue->has_members() && check_owner_up(ctx, *queue).has_value();
 }
 
+// A passive declaration postpones expiry, but must not keep an auto-delete queue for good (QueueUse::on_declared()).
+bool counts_as_use(const amqp::QueueDeclare& method, const QueueDefinition& queue, const Catalog& catalog) {
+  if (!method.passive || !queue.auto_delete || queue.arguments.find("x-expires") != nullptr) return true;
+  const auto policy = catalog.policy_of(queue.ref.id);
+  return policy != nullptr && policy->settings.find("expires") != nullptr;
+}
+
 // Asks for the counts of queue.declare-ok.
 void inspect(MethodContext& ctx, const amqp::QueueDeclare& method, const QueueDefinition& queue) {
   const bool for_link = ctx.session.client.link == LinkRole::federation;
-  if (!queue.is_partition()) return ctx.request(queue, Inspect{ctx.session.self, ctx.channel.ref, !for_link, for_link});
+  const bool is_use = !for_link && counts_as_use(method, queue, ctx.step.catalog);
+  if (!queue.is_partition()) return ctx.request(queue, Inspect{ctx.session.self, ctx.channel.ref, is_use, for_link});
   if (const std::optional<PartitionTotals> totals = count_partitions(ctx, queue))
     reply_declared(ctx, method, queue.name, totals->ready, totals->consumers);
 }

@@ -31,7 +31,8 @@ def test_letters_outlive_their_exclusive_queue(cluster):
     wait_for(lambda: count_of(observer, "dead") == COUNT, what="all dead letters have arrived")
 
 
-def test_an_auto_delete_queue_outlasts_the_messages_that_its_consumer_has_rejected(cluster):
+@pytest.mark.parametrize("is_declared_again", [False, True])
+def test_an_auto_delete_queue_outlasts_the_messages_that_its_consumer_has_rejected(cluster, is_declared_again):
     node = cluster.node("a", *cluster.configured("vm_memory_high_watermark.absolute = 100MB")).start()
     node.declare(queue="dead", durable=True)
     channel = confirming(node, {})
@@ -44,8 +45,11 @@ def test_an_auto_delete_queue_outlasts_the_messages_that_its_consumer_has_reject
         channel.expect("basic.deliver")
     channel.send("basic.nack", delivery_tag=COUNT, multiple=True, requeue=False)
     call(channel, "basic.cancel", consumer_tag="last")
+    if is_declared_again:
+        call(channel, "queue.declare", queue="source", durable=True, auto_delete=True, arguments=to_dead)
+        call(channel, "queue.declare", queue="timer", arguments={"x-expires": 4000})  # beyond the next check for a deletion
     wait_for(lambda: count_of(channel, "dead") == COUNT, what="all dead letters have arrived")
-    wait_for(lambda: node.queues() == ["dead"], what="the queue is deleted")
+    wait_for(lambda: sorted(node.queues()) == ["dead"] + ["source"] * is_declared_again, what="the unused queue is deleted")
 
 
 def test_letters_with_large_headers_wait_for_their_target(cluster):
@@ -72,20 +76,22 @@ def declare_dying(channel, queue, target):
 
 
 def test_letters_wait_only_for_the_node_of_their_own_target(cluster):
-    a, b, _ = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
+    """The letters for the frozen node are more than the memory may hold, and raise no alarm."""
+    options = ("--shards", "1", *cluster.configured("vm_memory_high_watermark.absolute = 200MB"))
+    a, b, _ = cluster.form("disc", "disc", "disc", options=options)
     b.declare(queue="far", durable=True)
     a.declare(queue="near", durable=True)
     channel = confirming(a, {})
     for target in ("far", "near"):
         declare_dying(channel, f"to-{target}", target)
     b.freeze()
-    for _ in range(50):
+    for _ in range(250):
         publish(channel, bytes(MB), "to-far", delivery_mode=1)
     wait_for(lambda: a.running() == "ac", what="the frozen node is marked down")
     publish(channel, BODY, "to-near", delivery_mode=1)
     wait_for(lambda: count_of(channel, "near") == 1, what="the letter for this node arrives")
     b.thaw()
-    wait_for(lambda: count_of(channel, "far") == 50, PATIENCE_S, "the other letters arrive")
+    wait_for(lambda: count_of(channel, "far") == 250, PATIENCE_S, "the other letters arrive")
 
 
 def test_refused_letters_hold_up_no_other_vhost(cluster):

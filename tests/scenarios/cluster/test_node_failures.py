@@ -47,6 +47,22 @@ def test_a_publish_that_waits_for_the_end_of_a_queue_outlasts_its_socket(cluster
     wait_for(lambda: observer.ready("a") == 1, what="the queue of the running node has the message")
 
 
+def test_a_no_ack_consumer_ends_with_its_socket_although_a_publish_waits(cluster):
+    """Otherwise it would take messages that nobody receives."""
+    a, _, c = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
+    a.declare(queue="work")
+    c.declare(queue="ending")
+    worker, publisher = confirming(a.channel()), confirming(a.channel())
+    worker.call("basic.consume", queue="work", no_ack=True)
+    c.kill()
+    wait_for(lambda: a.running() == "ab", what="the killed node is marked down")
+    worker.publish("ending", b"waits")
+    worker.connection.close_socket()
+    a.channel()  # the node has seen the end of that socket when it has answered on a new one
+    publisher.publish_confirmed("work", b"kept")
+    assert publisher.drain("work") == [b"kept"]
+
+
 def test_clients_of_a_killed_node_continue_at_once(cluster):
     """A declaration of a transient queue of a killed node, and a confirmed publish to one, wait until that queue is deleted."""
     a, b, c = cluster.form("disc", "disc", "disc")

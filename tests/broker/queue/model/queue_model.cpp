@@ -117,7 +117,7 @@ void QueueModel::on(const Consume& consume) {
 void QueueModel::on(const Cancel& cancel) {
   const bool has_left = consumers_.erase(cancel.consumer.value) != 0;
   // The reply to the last consumer of an auto-delete queue is part of the request for its deletion.
-  if (has_left && consumers_.empty() && settings_.auto_delete)
+  if (has_left && consumers_.empty() && settings_.auto_delete && !has_waiting_dead())
     request_deletion_if_due();
   else
     take_event<CancelOk>("end of a consumer");
@@ -215,6 +215,7 @@ void QueueModel::on(const Pause& pause) {
 
 void QueueModel::on(const Inspect& inspect) {
   if (inspect.declared) last_used_at_ = now_;
+  if (inspect.declared && std::exchange(is_deletion_put_off_, false) && consumers_.empty()) has_had_consumers_ = false;
   expire();
   const InspectReply& counted = take_event<InspectReply>("count");
   if (counted.ready != ready_.size() || counted.consumers != consumers_.size() || counted.gone)
@@ -381,13 +382,16 @@ void QueueModel::enforce_length_limit() {
 
 // Messages that still wait for their dead letters put the deletion off.
 void QueueModel::end_use_batch() {
-  if (rejected_.empty() && awaiting_dead_letter_.empty()) return request_deletion_if_due();
-  if (deletion_due() <= now_) asks_again_at_ = now_ + broker::timeouts::kAwaitConsumers_ms;
+  if (!has_waiting_dead()) return request_deletion_if_due();
+  if (deletion_due() > now_) return;
+  is_deletion_put_off_ = true;
+  asks_again_at_ = now_ + broker::timeouts::kAwaitConsumers_ms;
 }
 
 void QueueModel::request_deletion_if_due() {
   if (deletion_due() > now_) return;
   ++deletion_requests_;
+  is_deletion_put_off_ = false;
   asks_again_at_ = now_ + broker::timeouts::kAwaitConsumers_ms;
 }
 

@@ -151,6 +151,7 @@ class QueueModel {
     return late;
   }
   Instant deletion_due() const;
+  bool has_waiting_dead() const { return !rejected_.empty() || !awaiting_dead_letter_.empty(); }
   void end_use_batch();
   void request_deletion_if_due();
 
@@ -172,6 +173,7 @@ class QueueModel {
   bool allows_delays_ = false;
   std::size_t deletion_requests_ = 0;
   Instant asks_again_at_ = 0;
+  bool is_deletion_put_off_ = false;
 
   Instant now_ = 0;
   const std::vector<AddressedEvent>* events_ = nullptr;
