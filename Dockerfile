@@ -1,6 +1,6 @@
 # Warren with the user, paths, variables and commands of the image rabbitmq:3-management.
 #
-#   docker build -t warren:0.4.0 .
+#   docker build -t warren:0.5.0 .
 ARG BASE=debian:13-slim
 
 FROM $BASE AS build
