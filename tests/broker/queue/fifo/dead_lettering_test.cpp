@@ -151,7 +151,7 @@ TEST_CASE("dead letters that wait when their queue is deleted are published once
   const ConsumerHandle handle = f.consume(1);
   f.step(Ack{kConsumerSession, kChannel, 1, 1, AckOutcome::rejected});
   f.step(Cancel{kConsumerSession, kChannel, ConsumerId(1), handle});
-  CHECK(f.deletions.size() == 1);
+  CHECK(f.deletions.empty());  // it does not delete itself yet, but a client may
   f.queue.on_deleted(f.effects);
   CHECK(f.take_dead_letters() == "a:rejected");
 }
