@@ -2,7 +2,7 @@
 # Builds the Dockerfile of the last commit into build/image/warren.tar. A minimal Debian stands in for the base image, so that needs
 # no image registry. build/image/pause.tar is the image that holds the namespaces of a pod.
 source "$(dirname "$0")/lib.sh"
-ensure_packages buildah
+ensure_packages buildah netavark
 OUT=$ROOT/build/image
 
 build_images() {
