@@ -19,13 +19,13 @@ struct LoginsFixture {
   HttpAuth log_in(const char* name, const char* password, bool loopback = false, bool was_delayed = false) {
     const auto waiting = std::make_shared<const bool>(true);
     std::optional<HttpAuth> result;
+    const Instant now = read_clocks().instant_ms;  // not before the last failure, which has read the clock itself
     logins.check({{name, password}, {"10.0.0.1", loopback}, was_delayed, waiting}, HttpLogins::Scope::chain, now,
                  [&](const HttpLogin& found) { result = found.result; });
     while (!result) context.run_one();
     return *result;
   }
 
-  const Instant now = read_clocks().instant_ms;  // the check of a slow hash reads the clock
   broker::Catalog catalog;
   Settings settings;
   boost::asio::io_context context;
