@@ -9,7 +9,7 @@ std::size_t footprint_bytes(const access::BackendReply& reply) {
   constexpr std::size_t kIndexBytes = 160;
   std::size_t bytes =
       kIndexBytes + sizeof reply + reply.reason.size() + reply.identity.name.size() + reply.identity.dn.size();
-  for (const std::string& tag : reply.identity.tags) bytes += sizeof tag + tag.size();
+  for (const std::string& tag : reply.identity.tags) bytes += sizeof(std::string) + tag.size();
   return bytes;
 }
 

@@ -75,6 +75,20 @@ std::vector<NodeId> mergeable_nodes(const broker::Catalog& catalog, const broker
   return nodes;
 }
 
+// Rule 2. An undamaged copy normally beats every damaged one. But if a whole majority is damaged or gone, no intact
+// copy need have the last messages, and the most recent copy is the best guess.
+template <class Copy>
+NodeId node_of_best_copy(const broker::QueueDefinition& queue, const std::vector<Copy>& copies) {
+  const auto damaged = std::ranges::count_if(copies, [](const Copy& one) { return is_damaged(one.state); });
+  const bool is_beyond_repair =
+      static_cast<std::size_t>(damaged) + queue.group->vacant_seats >= broker::majority_of(queue);
+  const auto rank = [&](const Copy& one) {
+    return std::tuple(is_beyond_repair || !is_damaged(one.state), one.state.copy.stamp, !is_damaged(one.state));
+  };
+  // The first of equal ones, so that the candidate wins a tie.
+  return std::ranges::max_element(copies, {}, rank)->node;
+}
+
 }  // namespace
 
 bool Election::is_needed(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Trust trust) {
@@ -280,16 +294,7 @@ NodeId Election::choose_member(const Candidacy& candidacy, const std::vector<Cop
   for (const Copy& copy : copies)
     if (!is_damaged(candidacy.own) && copy.state.copy.stamp > copies.front().state.copy.stamp)
       unheard_.push_back(copy.node);
-  // Rule 2. An undamaged copy normally beats every damaged one. But if a whole majority is damaged or gone, no intact
-  // copy need have the last messages, and the most recent copy is the best guess.
-  const auto damaged = std::ranges::count_if(copies, [](const Copy& one) { return is_damaged(one.state); });
-  const bool is_beyond_repair =
-      static_cast<std::size_t>(damaged) + candidacy.queue.group->vacant_seats >= broker::majority_of(candidacy.queue);
-  const auto rank = [&](const Copy& one) {
-    return std::tuple(is_beyond_repair || !is_damaged(one.state), one.state.copy.stamp, !is_damaged(one.state));
-  };
-  // The first of equal ones, so that the candidate wins a tie.
-  return std::ranges::max_element(copies, {}, rank)->node;
+  return node_of_best_copy(candidacy.queue, copies);
 }
 
 NodeId Election::choose_mirror(const Candidacy& candidacy, const std::vector<Copy>& copies,

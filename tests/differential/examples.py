@@ -146,6 +146,8 @@ PLAIN_EXAMPLES = [
     Case("POST nodes/absent/drain"),
     Case(f"POST nodes/{NODE}/revive"),
     Case("GET auth"),
+    Case("POST auth/explain", {"username": "guest", "password": "guest"}),
+    Case("GET health/checks/caught-up"),
     Case("POST login", b"username=guest&password=guest", headers={"content-type": "application/x-www-form-urlencoded"}),
     Case("GET config/effective"),
 ]
