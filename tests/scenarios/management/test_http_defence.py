@@ -145,3 +145,12 @@ def test_a_policymaker_cannot_rename_the_cluster(cluster):
     tenant.send("PUT", "global-parameters/own", {"value": "x"}, 201)
     tenant.send("PUT", "global-parameters/cluster_name", {"value": "x"}, 401)
     tenant.send("DELETE", "global-parameters/internal_cluster_id", None, 401)
+
+
+def test_a_client_does_not_decide_the_length_of_a_listed_consumer(cluster):
+    """Long arguments are left out, because each request holds the rows of all consumers."""
+    admin = single(cluster)
+    channel = admin.node.channel()
+    for value in "short", "x" * 2000:
+        channel.call("basic.consume", queue=channel.queue(), arguments={"note": value})
+    assert sorted(list(consumer["arguments"]) for consumer in admin.get("consumers")) == [["note"], ["omitted_bytes"]]
