@@ -96,8 +96,8 @@ def test_a_cluster_grows_loses_a_node_and_shrinks(cluster, kills):
     c.kill()
     cluster.await_running(a, b, d, e, f)
     b.ctl("forget_cluster_node", c.name, "--accept-loss")
-    # The lost partitions without mirrors stay in the report.
-    wait_for(lambda: warnings(b) <= {"copies_lost", "unsynced_promotion"}, 60, "the copies are back")
+    # The lost partitions without mirrors stay in the report. The backlogs that the load builds enter it after 30 s.
+    wait_for(lambda: warnings(b) <= {"copies_lost", "queue_growing"}, 60, "the copies are back")
     load.await_progress()
 
     nacks = len(load.nacked)
