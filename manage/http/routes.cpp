@@ -13,6 +13,7 @@
 #include "manage/core/count_cells.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/access.hpp"
+#include "manage/http/http_format.hpp"
 #include "manage/http/lists/page.hpp"
 #include "manage/http/rates.hpp"
 #include "manage/http/responses.hpp"
