@@ -2,6 +2,7 @@
 
 import collections
 import random
+import re
 
 from tests.scenarios.upgrade.versions import BASELINE, NEXT, needs_versions
 from tests.support.backlogs import PAGED, backlog
@@ -109,7 +110,8 @@ def test_features_wait_for_all_members(cluster):
     c.version = BASELINE
     c.launch()
     wait_for(lambda: not c.alive(), what="the older version ends")
-    assert "a downgrade is no longer possible" in c.log()
+    # It reads its WAL before it knows the level, so a record of a new feature can stop it first.
+    assert re.search("a downgrade is no longer possible|a newer version of Warren wrote it", c.log())
     c.version = NEXT
     assert drained(c.start(), "kept") == KEPT
 
