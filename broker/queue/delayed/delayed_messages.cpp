@@ -210,7 +210,7 @@ void DelayedMessages::on_chunk_written(Level, Position chunk) {
     const QueuedMessage& queued = here->second;
     const bool waits = !sent_.contains(key_of(queued));
     if (waits && (queued.deadline > now_.instant_ms + kDueSoon_ms || read_bytes_ >= kDueSoonBytesMax)) {
-      evict(queued);
+      leave_to_chunk(queued);
       continue;
     }
     unstored_bytes_ -= queued.message->footprint_bytes();
@@ -219,7 +219,7 @@ void DelayedMessages::on_chunk_written(Level, Position chunk) {
   }
 }
 
-void DelayedMessages::evict(const QueuedMessage& queued) {
+void DelayedMessages::leave_to_chunk(const QueuedMessage& queued) {
   const Position chunk = *chunks()->find_holding(0, queued.position);
   if (queued.deadline < cold_due(chunk)) set_cold_due(chunk, queued.deadline);
   erase_from_memory(queued);
@@ -237,7 +237,7 @@ std::size_t DelayedMessages::page_out_unacked(std::size_t bytes_max, std::size_t
     if (kept < kept_max)
       kept += found->second.message->footprint_bytes();
     else
-      evict(found->second);
+      leave_to_chunk(found->second);
   }
   was_evicted_ |= read_bytes_ < before;
   return before - read_bytes_;

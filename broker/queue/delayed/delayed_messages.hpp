@@ -85,7 +85,7 @@ class DelayedMessages final : public QueueMessages {
   const QueuedMessage& insert(ByPosition& into, QueuedMessage queued);
   void erase_from_memory(const QueuedMessage& queued);
   // Leaves a waiting message to its stored chunk.
-  void evict(const QueuedMessage& queued);
+  void leave_to_chunk(const QueuedMessage& queued);
   // kNever: no message of the chunk is paged out.
   Instant cold_due(Position chunk) const;
   void set_cold_due(Position chunk, Instant due);
