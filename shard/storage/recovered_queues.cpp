@@ -143,20 +143,19 @@ void RecoveredQueues::enqueue(Queue& queue, const broker::WalRecord& record) {
   // message is in a chunk or was removed (WalTracker::on_segment_started()). Otherwise the reader has reported damage.
   if (cold || !record.has_message()) return;
   StoredMessage one{record.message.build(), position, record.deadline, false};
-  queue.ascending &= queue.messages.empty() || queue.messages.back().position < position;
-  queue.messages.push_back(std::move(one));
+  if (queue.messages.empty() || queue.messages.back().position < position)
+    queue.messages.push_back(std::move(one));
+  else
+    queue.out_of_order.try_emplace(position, std::move(one));
 }
 
 void RecoveredQueues::remove_range(Queue& queue, Position first, Position last) {
   queue.counts.erase(first, last);
-  const auto drop = [](StoredMessage& one) { one.message = {}; };
-  if (queue.ascending) {
-    auto at = std::ranges::lower_bound(queue.messages, first, {}, &StoredMessage::position);
-    for (; at != queue.messages.end() && at->position <= last; ++at) drop(*at);
-  } else {
-    for (StoredMessage& one : queue.messages)
-      if (one.position >= first && one.position <= last) drop(one);
-  }
+  for (auto at = std::ranges::lower_bound(queue.messages, first, {}, &StoredMessage::position);
+       at != queue.messages.end() && at->position <= last; ++at)
+    at->message = {};
+  for (auto at = queue.out_of_order.lower_bound(first); at != queue.out_of_order.end() && at->first <= last;)
+    at = queue.out_of_order.erase(at);
   for_each_overlapping(queue.chunks, first, last, [&](ChunkMeta& chunk) {
     if (!std::exchange(chunk.changed, true)) chunk.removed_in_store = chunk.removed;
     chunk.removed.resize((chunk.last - chunk.key.first) / 64 + 1);
@@ -167,7 +166,8 @@ void RecoveredQueues::remove_range(Queue& queue, Position first, Position last) 
 
 broker::RecoveredQueue RecoveredQueues::finish(QueueId id, Queue& queue) {
   std::erase_if(queue.messages, [](const StoredMessage& one) { return !one.message; });
-  if (!queue.ascending) {
+  if (!queue.out_of_order.empty()) {
+    for (auto& [position, one] : std::exchange(queue.out_of_order, {})) queue.messages.push_back(std::move(one));
     std::ranges::stable_sort(queue.messages, {}, &StoredMessage::position);
     const auto [first, last] = std::ranges::unique(queue.messages, {}, &StoredMessage::position);
     queue.messages.erase(first, last);

@@ -50,10 +50,12 @@ class RecoveredQueues {
   struct Queue {
     broker::QueueMeta meta;
     std::vector<broker::ChunkMeta> chunks;        // by level and first position
-    std::vector<broker::StoredMessage> messages;  // without a message: removed
+    std::vector<broker::StoredMessage> messages;  // strictly ascending by position; without a message: removed
+    // The messages that would break that order, because the catch-up of a mirror enqueues older positions after newer
+    // ones. So no removal has to visit all messages. None of these is removed.
+    std::map<Position, broker::StoredMessage> out_of_order;
     broker::DeliveryCounts counts;
     broker::CopyState copy;
-    bool ascending = true;  // `messages` is sorted; the catch-up of a mirror enqueues older positions after newer ones
     bool has_hole = false;  // see has_holes(); no later batch was acknowledged, and its stamp is void
   };
 

@@ -3,8 +3,10 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <ctime>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "shard/storage/store_codec.hpp"
@@ -314,6 +316,69 @@ TEST_CASE("a stamp is void if it covers messages that bypassed the WAL and never
     queues.take([&](const broker::RecoveredQueue& queue) { batch = queue.copy.stamp.batch; });
     CHECK(batch == (is_stored ? 2 : 1));
   }
+}
+
+namespace {
+
+// Applies single records of one queue.
+struct Replay {
+  void enqueue(Position position, std::string_view key = "key") {
+    MessageTraits traits;
+    traits.persistent = true;
+    WalRecordWriter writer;
+    writer.begin({});
+    writer.enqueue(kQueue.id, position, message(key, 3, traits), kNever);
+    WalRecordReader reader(writer.view());
+    while (const WalRecord* record = reader.next()) queues.apply(*record);
+  }
+
+  void remove(Position first, Position last) {
+    WalRecord record;
+    record.tag = RecordTag::removed;
+    record.queue = kQueue.id;
+    record.first = first;
+    record.last = last;
+    queues.apply(record);
+  }
+
+  std::vector<ExpectedMessage> take_messages() {
+    std::vector<ExpectedMessage> all;
+    queues.take([&](const RecoveredQueue& queue) {
+      for (const StoredMessage& one : queue.messages)
+        all.push_back({one.position, std::string(one.message->routing_key())});
+    });
+    return all;
+  }
+
+  RecoveredQueues queues;
+};
+
+// The processor time for two messages at these positions, and then many that are each removed at once.
+std::clock_t replay_time(Position first, Position second) {
+  const std::clock_t start = std::clock();
+  Replay replay;
+  replay.enqueue(first);
+  replay.enqueue(second);
+  for (Position position = 10; position < 100'000; ++position) {
+    replay.enqueue(position);
+    replay.remove(position, position);
+  }
+  CHECK(replay.take_messages().size() == 2);
+  return std::clock() - start;
+}
+
+}  // namespace
+
+TEST_CASE_FIXTURE(Replay, "the messages of a catch-up are recovered in order and once, unless they were removed") {
+  for (const Position position : {5U, 7U, 8U, 2U, 4U, 1U}) enqueue(position, "first");
+  remove(4, 7);
+  for (const Position position : {8U, 7U, 2U}) enqueue(position, "again");
+  CHECK(take_messages() == std::vector<ExpectedMessage>{{1, "first"}, {2, "first"}, {7, "again"}, {8, "first"}});
+}
+
+TEST_CASE("a catch-up does not slow down the replay of later removals") {
+  const std::clock_t in_order = replay_time(1, 2);
+  CHECK(replay_time(2, 1) < 10 * in_order);
 }
 
 }  // namespace warren::recovered_queues_test
