@@ -105,6 +105,7 @@ struct MessageHistory {
   std::size_t queue = 0;                     // with the default exchange
   Revision revision = {};                    // every shard of the publisher's node had at least this catalog
   std::vector<QueueId> known_queues = {};    // in the catalog of any of these shards
+  bool is_transactional = false;
   bool is_persistent = true;
   bool has_ttl = false;
   std::size_t body_bytes = 0;
