@@ -266,6 +266,7 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
     if (queues_run_) {
       // This node was marked down. Queues that were kept meanwhile become owners or mirrors again, or are dropped.
       actions.push_back(ReconcileQueues{.hosted = true});
+      if (is_registered()) actions.push_back(DeleteAbandonedQueues{});
     } else if (is_registered()) {
       queues_run_ = true;
       actions.push_back(StartQueues{});
@@ -360,6 +361,7 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
     actions.push_back(ApplyPolicies{.to_all = true});
     if (was_marked_down(former)) actions.push_back(ReconcileQueues{.hosted = true});
     if (has_begun_draining(former)) actions.push_back(TransferQueues{});
+    if (is_registered()) actions.push_back(DeleteAbandonedQueues{});
   } else if (is_registered()) {
     queues_run_ = true;
     actions.push_back(StartQueues{});

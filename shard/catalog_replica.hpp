@@ -100,14 +100,19 @@ struct CloseSessions {
 };
 // Closes the connections for which the catalog has a close_reason().
 struct ReviewSessions {};
+// Deletes the exclusive queues of this shard's sessions that have ended. A session deletes them itself, but if only a
+// discarded generation has committed that, they are back in the catalog, and nobody could use or delete them.
+// Requires: the catalog lists this process, so the queues are not those of a former one.
+struct DeleteAbandonedQueues {};
 struct WriteLog {
   LogLine line;
 };
 
-using CatalogAction = std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, KeepQueues, ApplyPolicies,
-                                   TransferQueues, CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration,
-                                   AwaitPeer, DropPeer, ResolvePeer, RestartPeer, ChangeOwners, UpdatePartitions,
-                                   CloseSessions, ReviewSessions, WriteLog, ReportUnsyncedPromotion>;
+using CatalogAction =
+    std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, KeepQueues, ApplyPolicies, TransferQueues,
+                 CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, AwaitPeer, DropPeer, ResolvePeer,
+                 RestartPeer, ChangeOwners, UpdatePartitions, CloseSessions, ReviewSessions, DeleteAbandonedQueues,
+                 WriteLog, ReportUnsyncedPromotion>;
 // In the order in which the shard must take them, before it applies anything else.
 using CatalogActions = std::vector<CatalogAction>;
 

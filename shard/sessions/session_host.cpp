@@ -196,6 +196,21 @@ void SessionHost::execute(const ReviewSessions&) {
   });
 }
 
+void SessionHost::execute(const DeleteAbandonedQueues&) {
+  const broker::Catalog& catalog = context_.catalog;
+  std::set<SessionRef> ended;
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    catalog.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
+      const SessionRef& owner = queue.exclusive_owner;
+      if (!queue.exclusive() || owner.node != settings_.identity.self || owner.shard != settings_.shard) return;
+      // A session gives up its queues when it begins to close, and never moves to another shard before that.
+      const Session* found = session(owner.id);
+      if (found == nullptr || !found->session_state().owns_exclusive_queues) ended.insert(owner);
+    });
+  });
+  for (const SessionRef& owner : ended) context_.proposals.push_back({{}, {}, broker::DeleteExclusiveQueues{owner}});
+}
+
 void SessionHost::execute(const UpdatePartitions& action) {
   notify(broker::PartitionsUpdated{});
   for (const QueueId id : action.queues) send_flushes(id);

@@ -30,6 +30,7 @@
 namespace warren::shard {
 
 struct CloseSessions;
+struct DeleteAbandonedQueues;
 struct ReviewSessions;
 struct UpdatePartitions;
 
@@ -87,6 +88,7 @@ class SessionHost {
   }
   void execute(const CloseSessions& action);
   void execute(const ReviewSessions& action);
+  void execute(const DeleteAbandonedQueues& action);
   void execute(const UpdatePartitions& action);
   // Sends RoutesFlushed again for the open hand-overs: it has no reply, and a partition whose node is starting can miss
   // it. Call at the deadline.

@@ -106,6 +106,16 @@ TEST_CASE_FIXTURE(ReplicaFixture, "a snapshot has the same effect as the command
   CHECK(find<DropPeer>(lost)->reset_connection);
 }
 
+TEST_CASE_FIXTURE(ReplicaFixture,
+                  "a process that is back in its cluster looks for queues of sessions that have ended") {
+  CHECK(find<DeleteAbandonedQueues>(go_up()) == nullptr);
+  replica.apply(broker::NodeDown{.node = kSelf, .incarnation = kProcess, .may_return = true});
+  CatalogActions actions;
+  SUBCASE("by a command") { actions = go_up(); }
+  SUBCASE("by a snapshot") { actions = replace_after({broker::NodeUp{kSelf, kProcess, "h", 1}}); }
+  CHECK(find<DeleteAbandonedQueues>(actions) != nullptr);
+}
+
 TEST_CASE_FIXTURE(ReplicaFixture, "a queue that a snapshot lacks is reviewed, because a later entry may declare it") {
   go_up();
   const std::shared_ptr<const broker::CatalogImage> before = replica.image();

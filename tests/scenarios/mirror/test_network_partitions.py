@@ -207,6 +207,21 @@ def test_queue_of_the_losing_side_is_declared_again(cluster):
     assert drained(a, "new") == AT_B, "the messages"
 
 
+def test_exclusive_queue_that_ended_on_the_losing_side_stays_deleted(cluster):
+    """An exclusive queue whose connection has closed on the losing side of a partition does not come back, and that of
+    an open connection stays."""
+    a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT))
+    leaving, staying = b.channel(), b.channel()
+    leaving.call("queue.declare", queue="left", exclusive=True)
+    staying.call("queue.declare", queue="kept", exclusive=True)
+    with cut((a, b)):
+        publish_on_each_side(([a], [b]), ([], []))
+        leaving.connection.close()
+    cluster.await_running(a, b)
+    wait_for(lambda: "left" not in a.ctl("list_queues", "name"), what="the queue of the closed connection is deleted")
+    staying.call("queue.declare", queue="kept", passive=True)
+
+
 @pytest.mark.checklist("mirroring", 8)
 def test_owner_confirms_without_its_partitioned_mirror(cluster):
     """An owner confirms again within seconds after a partition from its only mirror; that mirror does not become
