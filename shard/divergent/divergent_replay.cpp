@@ -86,6 +86,15 @@ void DivergentReplay::on_generation_changed() {
   for (auto& [channel, replay] : replays_) replay.target = {};
 }
 
+void DivergentReplay::on_queue_changed(const broker::QueueDefinition& queue) {
+  for (auto& [channel, replay] : replays_) {
+    const HeldMessages& held = replay.held;
+    if (held.obstacle != ReplayObstacle::no_queue || held.queue.definition.name != queue.name) continue;
+    const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
+    if (vhost != nullptr && vhost->id == queue.vhost) schedule(channel, replay, 0);
+  }
+}
+
 void DivergentReplay::schedule(std::uint32_t channel, QueueReplay& replay, Instant at) {
   due_.erase({std::exchange(replay.due_at, at), channel});
   if (at != kNever) due_.emplace(at, channel);

@@ -50,6 +50,9 @@ class DivergentReplay {
   void add(HeldMessages& held, const Now& now, const HostEffects& effects);
   // Another generation has replaced the catalog: a queue that is missing now was not necessarily deleted.
   void on_generation_changed();
+  // The catalog has a new or changed queue. A replay that waits for its name continues at once, because a queue with a
+  // short x-expires would be gone again before the next attempt.
+  void on_queue_changed(const broker::QueueDefinition& queue);
   bool idle() const { return replays_.empty(); }
   // When step() has work, or kNever.
   Instant deadline() const { return due_.empty() ? kNever : due_.begin()->first; }

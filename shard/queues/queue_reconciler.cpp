@@ -114,7 +114,9 @@ void QueueReconciler::execute(const ReconcileQueues& action, const Now& now, Hos
 
 void QueueReconciler::reconcile(QueueId id, const Now& now, HostEffects effects) {
   const broker::QueueDefinition* queue = catalog_.queue(id);
-  if (queue == nullptr || !is_on_this_shard(*queue)) return;
+  if (queue == nullptr) return;
+  replay_.on_queue_changed(*queue);
+  if (!is_on_this_shard(*queue)) return;
   const NodeId self = settings_.identity.self;
   queues_.set_registered(is_registered(catalog_, settings_.identity));
   if (queues_.has_any(id)) wal_tracker_.mark_changed(id);

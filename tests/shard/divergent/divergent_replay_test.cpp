@@ -156,6 +156,17 @@ TEST_CASE_FIXTURE(ReplayFixture, "a durable queue that only the discarded genera
   CHECK(catalog.queue(sent.front().to.id)->durable);
 }
 
+TEST_CASE_FIXTURE(ReplayFixture, "a replay continues as soon as its queue is declared, before that can expire") {
+  hold("new", 1, true);
+  proposals.clear();
+  CHECK(publish().empty());
+  replay.on_queue_changed(*catalog.queue(target));
+  CHECK(replay.deadline() > now.instant_ms);
+  apply(proposals.front().command);
+  replay.on_queue_changed(*catalog.find_queue(catalog.queue(target)->vhost, "new"));
+  CHECK(publish() == Keys{"1"});
+}
+
 TEST_CASE_FIXTURE(ReplayFixture, "a queue whose arguments a ram node has not stored is left to its application") {
   hold("new", 1, true);
   held->queue.definition.lacks_arguments = true;
