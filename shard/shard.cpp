@@ -166,7 +166,9 @@ std::uint64_t Shard::waiting_publishes() const {
 }
 
 void Shard::check_invariants() {
-  if (std::exchange(checked_catalog_, catalog().version()) != catalog().version()) broker::check_assignments(catalog());
+  // Until the queues run, the catalog may be what damage has left of it, which only names the peers.
+  if (replica_.queues_run() && std::exchange(checked_catalog_, catalog().version()) != catalog().version())
+    broker::check_assignments(catalog());
   queues_.check_invariants();
 }
 

@@ -116,24 +116,31 @@ void DiskWork::damage(Member& member, bool prefers_snapshot) {
 
 // ---- repairs ----
 
+namespace {
+
+// The nodes that have the messages of the queue. Mirrors that are synchronised by hand never catch up.
+std::vector<NodeId> holders_of(const broker::QueueDefinition& queue) {
+  if (queue.has_members()) return broker::members_of(queue);
+  std::vector<NodeId> holders = queue.in_sync;
+  holders.push_back(queue.owner);
+  return holders;
+}
+
+}  // namespace
+
 std::string DiskWork::find_unrepaired() const {
   std::string why;
   if (world_.sim_.failed() || !world_.has_converged(&why)) return why;
   for (const broker::QueueDefinition* queue : queues_of(world_.leader()->shard->catalog())) {
     if (!queue->retained->unmerged.empty()) return fmt::format("{} has an unmerged copy", queue->name);
-    // Mirrors that are synchronised by hand never catch up.
-    const std::vector<NodeId> nodes = queue->has_members() ? broker::members_of(*queue) : [&] {
-      std::vector<NodeId> holders = queue->in_sync;
-      holders.push_back(queue->owner);
-      return holders;
-    }();
+    const std::vector<NodeId> nodes = holders_of(*queue);
     for (const NodeId node : nodes) {
       const Member* member = world_.running(node);
       if (member == nullptr || nodes.size() < 2) continue;
       const std::optional<broker::CopyState> copy = member->host_of(*queue).copy_state(queue->ref.id);
       if (!copy || copy->trust != broker::Trust::verified)
         return fmt::format("the copy of {} at {} is not verified", queue->name, member->identity.name);
-      if (is_only_fault_ && has_corrupt_chunk(*member, *queue))
+      if (repairable_.contains(queue->ref.id) && has_corrupt_chunk(*member, *queue))
         return fmt::format("{} has a corrupt chunk of {}", member->identity.name, queue->name);
     }
   }
@@ -154,10 +161,12 @@ void DiskWork::check_repairs() {
     if (has_victim() && std::ranges::any_of(victim_->storage->disk().values(), is_damaged)) return;
     victim_ = nullptr;
     world_.losses_.on_repaired();
-    is_only_fault_ = true;
+    repairable_.clear();
     Member& member = world_.any();
     if (!world_.wait_for(kQuietLogWithin, [&] { return can_damage(member); })) continue;
     ++world_.checks_.counts["damage as the only fault"];
+    for (const broker::QueueDefinition* queue : queues_of(member.shard->catalog()))
+      if (holders_of(*queue).size() > 1) repairable_.insert(queue->ref.id);
     damage(member, false);
     world_.run_until(world_.sim_.now + kSecond);
     if (!await_repair()) return;

@@ -54,7 +54,9 @@ class DiskWork {
   Rng rng_;
   std::map<MemberIndex, Snapshot> snapshots_;
   Member* victim_ = nullptr;
-  bool is_only_fault_ = false;  // the damage of the victim
+  // The queues that had a second copy when the victim was damaged, if that was the only fault. A copy that is made
+  // later cannot repair a chunk.
+  std::set<QueueId> repairable_;
 };
 
 }  // namespace warren::sim::multi_node
