@@ -74,7 +74,10 @@ MemberState FormationService::membership(const FormationRequest& request, const 
   // An id that not even the leader's whole log has was assigned in a generation that a forced recovery has replaced.
   const raft::Status& raft = view.controller().status();
   const bool knows_all = raft.role == raft::Role::leader && raft.applied == raft.last.index;
-  return knows_all && !counters.generations.starts.empty() ? MemberState::removed : MemberState::unknown;
+  // But a member that is away may continue in a generation of its own, which has this node and may still win.
+  bool is_undisputed = !counters.generations.starts.empty();
+  view.catalog().for_each_node([&](const broker::NodeDefinition& member) { is_undisputed &= member.running; });
+  return knows_all && is_undisputed ? MemberState::removed : MemberState::unknown;
 }
 
 // Replaces a member that has lost its data by a new one of the same name. That cannot be undone, and the data may only

@@ -84,6 +84,16 @@ TEST_CASE("a node without a majority does not say that another one was removed")
         MemberState::unknown);
 }
 
+TEST_CASE("a leader disowns a node of another generation only when all its members follow its own") {
+  ServiceFixture fixture({NodeKind::disc, NodeKind::disc});
+  broker::Catalog& catalog = *fixture.cluster.node(1).catalog;
+  (void)catalog.start_generation({.founder = NodeId(1), .id = 77});
+  const cluster::FormationRequest joined{.name = "n3", .generation = ControllerCluster::kGeneration, .node_id = 3};
+  CHECK(fixture.membership(joined) == MemberState::unknown);
+  REQUIRE(catalog.apply(broker::NodeUp{NodeId(2), fixture.cluster.node(2).identity.incarnation, "h", 2}).ok());
+  CHECK(fixture.membership(joined) == MemberState::removed);
+}
+
 TEST_CASE("a member that lost its data is replaced once its former process is down") {
   ServiceFixture fixture({NodeKind::disc, NodeKind::disc});
   const cluster::RejoinRequest request{"n2", fixture.cluster.node(2).identity.incarnation};
