@@ -47,7 +47,12 @@ std::string_view importable_name(std::string_view name) {
 
 JsonMap value_of(const amqp::Table& table) {
   JsonMap map;
-  for (const auto& [name, value] : table.entries) map[importable_name(name)] = value_of(value);
+  for (const auto& [name, value] : table.entries) {
+    const bool is_name = name == "x-dead-letter-exchange" || name == "x-dead-letter-routing-key";
+    // Of two entries with one name, the broker checks and uses the first.
+    map.emplace(importable_name(name),
+                is_name && value.text() != nullptr ? JsonValue(importable_name(*value.text())) : value_of(value));
+  }
   return map;
 }
 

@@ -154,3 +154,12 @@ def test_a_client_does_not_decide_the_length_of_a_listed_consumer(cluster):
     for value in "short", "x" * 2000:
         channel.call("basic.consume", queue=channel.queue(), arguments={"note": value})
     assert sorted(list(consumer["arguments"]) for consumer in admin.get("consumers")) == [["note"], ["omitted_bytes"]]
+
+
+def test_no_dead_letter_key_keeps_the_definitions_from_being_imported(cluster):
+    """JSON needs three bytes for each one that is not UTF-8, and a routing key has at most 255."""
+    admin = single(cluster)
+    admin.node.declare(queue="q", durable=True, arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": b"\xff" * 200})
+    exported = admin.get("definitions")
+    admin.send("DELETE", "queues/%2F/q", None, 204)
+    admin.send("POST", "definitions", exported, 204)
