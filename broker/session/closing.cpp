@@ -28,15 +28,10 @@ bool Session::outlast_socket(SessionContext& context) {
   if (wants_close_ || (state_ != State::running && state_ != State::finishing_methods) || channels_.idle())
     return false;
   bool has_waiting = session_.remote_access != nullptr;
-  // The deliveries to other consumers return to their queues when the session ends.
-  bool has_no_ack_consumer = false;
-  for_each_channel([&](const Channel& channel) {
-    has_waiting |= channel.awaiting == ChannelWait::queue_end;
-    channel.consumers.for_each([&](ConsumerId, const ChannelConsumer& one) { has_no_ack_consumer |= one.no_ack; });
-  });
-  if (!has_waiting || has_no_ack_consumer) return false;
+  for_each_channel([&](const Channel& channel) { has_waiting |= channel.awaiting == ChannelWait::queue_end; });
+  if (!has_waiting) return false;
   session_.has_lost_socket = true;
-  if (state_ == State::running) close_when_idle(context);
+  close_when_idle(context);
   return is_finishing_methods();
 }
 
@@ -84,6 +79,7 @@ void Session::discard_input(SessionContext& context, std::int64_t delay_ms) {
 void Session::close_when_idle(SessionContext& context) {
   state_ = State::finishing_methods;
   renew_close_deadline(context.now);
+  if (!channels_.idle()) return lifecycle(context).end_no_ack_deliveries();
   if (lifecycle(context).close_consuming()) begin_close(context);
 }
 

@@ -7,6 +7,7 @@
 
 #include "amqp/wire/erlang_text.hpp"
 #include "amqp/wire/frame_rules.hpp"
+#include "broker/session/channel/consumers.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
 #include "broker/session/methods/waiting_method.hpp"
@@ -146,10 +147,12 @@ void Session::on_method(Channel& channel, std::string_view payload, SessionConte
     return;
   }
   if (channel.closing) return on_closing_method(channel, id, context);
-  if (channel.awaiting == ChannelWait::none && channel.deferred.empty())
-    run_method(channel, payload, context);
-  else
-    defer_method(channel, std::string(payload), payload.size(), context);
+  if (channel.awaiting == ChannelWait::none && channel.deferred.empty()) return run_method(channel, payload, context);
+  if (id == amqp::ChannelClose::id) {
+    MethodContext ctx{session_, channel, context};
+    end_no_ack_consumers(ctx);
+  }
+  defer_method(channel, std::string(payload), payload.size(), context);
 }
 
 void Session::on_closing_method(Channel& channel, amqp::MethodId id, SessionContext& context) {

@@ -95,6 +95,13 @@ bool ChannelLifecycle::close_consuming() {
   return channels_.idle();
 }
 
+void ChannelLifecycle::end_no_ack_deliveries() {
+  channels_.for_each([&](Channel& channel) {
+    MethodContext ctx{session_, channel, context_};
+    end_no_ack_consumers(ctx);
+  });
+}
+
 void ChannelLifecycle::fail(Channel& channel, const ClientError& error) {
   MethodContext ctx{session_, channel, context_};
   abandon_channel(ctx);

@@ -117,6 +117,25 @@ void cancel_consumer(MethodContext& ctx, ConsumerId id) {
   ctx.mark_unflushed();
 }
 
+void end_no_ack_consumers(MethodContext& ctx) {
+  Channel& channel = ctx.channel;
+  if (channel.closing || channel.method_id == amqp::ChannelClose::id) return;
+  // A consumer of a partitioned queue ends with its first subscription.
+  const auto first_of = [](const ChannelConsumer& each) { return each.first ? each.first : each.id; };
+  const ChannelConsumer* pending =
+      channel.pending_consumer() ? channel.consumers.find(channel.pending_consumer()) : nullptr;
+  const ConsumerId staying = pending == nullptr ? ConsumerId() : first_of(*pending);
+  const auto ends = [&](const ChannelConsumer& each) {
+    return each.no_ack && each.id == first_of(each) && each.id != staying;
+  };
+  for (const ConsumerId id : consumers_where(channel, ends)) {
+    const ChannelConsumer& consumer = *channel.consumers.find(id);
+    if (!consumer.first && consumer.handle)
+      ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.handle});
+    remove_consumer(ctx, id);
+  }
+}
+
 bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too) {
   Channel& channel = ctx.channel;
   if (channel.pending_close == nullptr) {

@@ -3,6 +3,8 @@
 import re
 import time
 
+import pytest
+
 from tests.support.clients import Traffic, accepted, confirming
 from tests.support.speed import check_speed
 from tests.support.waiting import PATIENCE, wait_for
@@ -59,6 +61,23 @@ def test_a_no_ack_consumer_ends_with_its_socket_although_a_publish_waits(cluster
     worker.publish("ending", b"waits")
     worker.connection.close_socket()
     a.channel()  # the node has seen the end of that socket when it has answered on a new one
+    publisher.publish_confirmed("work", b"kept")
+    assert publisher.drain("work") == [b"kept"]
+
+
+@pytest.mark.parametrize("closed", ["channel", "connection"])
+def test_a_no_ack_consumer_ends_with_a_close_that_has_to_wait(cluster, closed):
+    """The client discards whatever it gets after its close."""
+    a, _, c = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
+    a.declare(queue="work")
+    c.declare(queue="ending")
+    worker, publisher = confirming(a.channel()), confirming(a.channel())
+    worker.call("basic.consume", queue="work", no_ack=True)
+    c.kill()
+    wait_for(lambda: a.running() == "ab", what="the killed node is marked down")
+    worker.publish("ending", b"waits")
+    worker.connection.send_method(worker.number if closed == "channel" else 0, f"{closed}.close", reply_code=200)
+    a.channel()  # the node has read the close when it has answered on a new socket
     publisher.publish_confirmed("work", b"kept")
     assert publisher.drain("work") == [b"kept"]
 
