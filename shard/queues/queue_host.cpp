@@ -281,7 +281,8 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffe
           .erased_chunks = effects.erased_chunks,
           .replication = commit.mirror_records,
           .dead_letters_full = hosted.dead_letters != nullptr && has_too_many_dead(hosted.dead_letters->vhost),
-          .dead_letters_held = !dead_letter_lines_.has_room(hosted.ref.id),
+          // An exclusive queue cannot put its end off until they have left, but a line outlives its queue.
+          .dead_letters_held = !hosted.is_exclusive && !dead_letter_lines_.has_room(hosted.ref.id),
           .majority = hosted.candidate != nullptr ? broker::Majority::lost : majority,
           .phase = phase_of(hosted, majority),
           .wait_limit_ms = gate_.wait_limit_ms(),

@@ -395,6 +395,7 @@ class QueueHost {
   // Whether the queues of this vhost must keep their dead messages for now.
   bool has_too_many_dead(VhostId vhost) const;
   void unblock_dead_letters();
+  void continue_after_line(QueueId source);
   void request_dead_chunks(std::size_t bytes_ahead, std::vector<broker::ChunkRequest>& loads);
   // Publishes those of this batch and those that have waited, as far as the step allows.
   void publish_dead_letters(const Now& now, Rng& rng, const HostEffects& effects);

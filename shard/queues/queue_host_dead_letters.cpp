@@ -49,10 +49,17 @@ void QueueHost::publish_dead_letters(const Now& now, Rng& rng, const HostEffects
   while (std::optional<DeadLetterLines::Dead> dead = dead_letter_lines_.take_next()) {
     const QueueId source = dead->queue();
     take_quick_turn(*std::move(dead), now, rng, effects);
-    if (!dead_letter_lines_.has_line(source)) may_need_chunks_.push_back(source);
+    continue_after_line(source);
   }
   continue_slow_route(now, rng, effects);
   unblock_dead_letters();
+}
+
+// While a queue has a line, it reads no dead messages, and may keep those that need no confirm.
+void QueueHost::continue_after_line(QueueId source) {
+  if (dead_letter_lines_.has_line(source)) return;
+  may_need_chunks_.push_back(source);
+  if (LocalQueue* hosted = find(source)) mark_dirty(*hosted);
 }
 
 void QueueHost::admit_dead(DeadLetterLines::Dead dead, const Now& now, Rng& rng, const HostEffects& effects) {
@@ -78,13 +85,14 @@ void QueueHost::continue_slow_route(const Now& now, Rng& rng, const HostEffects&
   const DeadLetterAttempt attempt = try_publish(turn->dead, turn->route, now, rng, effects);
   if (attempt.outcome != Outcome::searching) {
     DeadLetterLines::Dead dead = dead_letter_lines_.end_slow_route();
-    may_need_chunks_.push_back(dead.queue());
+    const QueueId source = dead.queue();
     if (attempt.outcome == Outcome::held) dead_letter_lines_.hold(std::move(dead), attempt.busy_target);
+    continue_after_line(source);
     return;
   }
   for (const DeadLetterLines::Dead& dead : dead_letter_lines_.take_slow_surplus(waiting_dead_bytes_max(storage_))) {
     removals_.record(broker::RemovalReason::dead_letter_unconfirmed, dead.queue());
-    if (!dead_letter_lines_.has_line(dead.queue())) may_need_chunks_.push_back(dead.queue());
+    continue_after_line(dead.queue());
   }
 }
 

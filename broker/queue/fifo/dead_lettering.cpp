@@ -1,6 +1,7 @@
 #include "broker/queue/fifo/dead_lettering.hpp"
 
 #include <utility>
+#include <vector>
 
 namespace warren::broker {
 namespace {
@@ -14,16 +15,12 @@ constexpr std::uint64_t kDeadOverLimitBytesMax = 64 << 20;
 
 void DeadLettering::discard(FifoMessages& messages, QueuedMessage queued, DeathReason reason,
                             QueueEffects& effects) const {
-  const bool is_held = has_target_ && effects.dead_letters_held;
-  const bool awaits_confirm = is_held || must_keep(messages, queued, reason);
-  effects.count_dead(reason, awaits_confirm ? DeadLetterStrategy::at_least_once
-                             : has_target_  ? DeadLetterStrategy::at_most_once
-                                            : DeadLetterStrategy::disabled);
-  if (awaits_confirm) {
-    messages.add_dead(std::move(queued), reason);
-    if (is_held) messages.dead()->keep_all();
-    return;
-  }
+  const bool needs_confirm = is_confirmed_ && messages.needs_wal(*queued.message);
+  const bool is_kept = must_keep(messages, queued, reason, needs_confirm, effects);
+  effects.count_dead(reason, is_kept && needs_confirm ? DeadLetterStrategy::at_least_once
+                             : has_target_            ? DeadLetterStrategy::at_most_once
+                                                      : DeadLetterStrategy::disabled);
+  if (is_kept) return messages.add_dead(std::move(queued), reason, needs_confirm);
   messages.remove(queued);
   if (has_target_)
     effects.dead_letters.push_back({std::move(queued.message), messages.ref().id, reason});
@@ -36,11 +33,13 @@ void DeadLettering::reject(FifoMessages& messages, QueuedMessage queued, QueueEf
   discard(messages, std::move(queued), DeathReason::rejected, effects);
 }
 
-bool DeadLettering::must_keep(const FifoMessages& messages, const QueuedMessage& queued, DeathReason reason) const {
+bool DeadLettering::must_keep(const FifoMessages& messages, const QueuedMessage& queued, DeathReason reason,
+                              bool needs_confirm, const QueueEffects& effects) const {
+  if (!has_target_) return false;
+  if (effects.dead_letters_held) return true;
   const DeadMessages* dead = messages.dead();
-  const bool needs_confirm = is_confirmed_ && messages.needs_wal(*queued.message);
-  const bool would_overtake = dead != nullptr && dead->keeps_all();
-  if (!has_target_ || !(needs_confirm || would_overtake)) return false;
+  const bool would_overtake = dead != nullptr && dead->has_held();
+  if (!needs_confirm && !would_overtake) return false;
   // A backlog from before the limit cannot grow, so all of it is kept.
   return reason != DeathReason::maxlen || dead == nullptr || messages.precedes_limits(queued.position) ||
          (dead->waiting() < kDeadOverLimitMax && dead->waiting_bytes() < kDeadOverLimitBytesMax);
@@ -51,12 +50,21 @@ void DeadLettering::send(FifoMessages& messages, Instant now, QueueEffects& effe
   if (all == nullptr) return;
   effects.has_blocked_dead_letters = effects.dead_letters_full && all->waiting() != 0;
   if (effects.dead_letters_full) return all->postpone_retry(now);
+  // The end of the shard's line makes the queue continue.
+  if (effects.dead_letters_held && all->has_held()) return all->postpone_retry(now);
   const auto next = [&] {
     const DeadMessage* again = all->send_again(now);
     return again == nullptr ? all->send() : again;
   };
+  std::vector<Position> released;
+  // Until they are removed below, the released messages count as sent, which limits their number.
   while (const DeadMessage* dead = next()) {
     const QueuedMessage& queued = dead->queued;
+    if (!dead->needs_confirm) {
+      effects.dead_letters.push_back({queued.message, messages.ref().id, dead->reason});
+      released.push_back(queued.position);
+      continue;
+    }
     const bool repeated = messages.may_be_repeated(queued);
     messages.record_delivered(queued);
     effects.events.emplace_back(SessionRef{kDeadLetterSession, {}, 0},
@@ -67,6 +75,9 @@ void DeadLettering::send(FifoMessages& messages, Instant now, QueueEffects& effe
                                          {},
                                          repeated});
   }
+  // No confirm will come for them, so the queue must ask for its next turn.
+  effects.has_blocked_dead_letters = !released.empty() && all->waiting() != 0;
+  for (const Position position : released) messages.confirm_dead(position, position);
 }
 
 void DeadLettering::on_ack(FifoMessages& messages, const Ack& ack, Instant now, QueueEffects& effects) const {

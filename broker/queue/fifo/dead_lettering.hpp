@@ -21,7 +21,7 @@ class DeadLettering {
   // Requires: the message is in memory, and neither ready nor unacked any more. This holds for reject() too.
   void discard(FifoMessages& messages, QueuedMessage queued, DeathReason reason, QueueEffects& effects) const;
   void reject(FifoMessages& messages, QueuedMessage queued, QueueEffects& effects) const;
-  // Delivers kept messages to kDeadLetterSession.
+  // Delivers kept messages to kDeadLetterSession, or gives them to the caller if they need no confirm.
   void send(FifoMessages& messages, Instant now, QueueEffects& effects) const;
   // The dead-letter session has published dead letters, or found no queue for them.
   void on_ack(FifoMessages& messages, const Ack& ack, Instant now, QueueEffects& effects) const;
@@ -32,8 +32,9 @@ class DeadLettering {
   void release(FifoMessages& messages, QueueEffects& effects) const;
 
  private:
-  // Returns whether the message stays in the queue until its dead letter is confirmed.
-  bool must_keep(const FifoMessages& messages, const QueuedMessage& queued, DeathReason reason) const;
+  // Returns whether the message stays in the queue: until its dead letter is confirmed, or else until it is sent.
+  bool must_keep(const FifoMessages& messages, const QueuedMessage& queued, DeathReason reason, bool needs_confirm,
+                 const QueueEffects& effects) const;
 
   bool has_target_ : 1;
   bool is_confirmed_ : 1;  // dead messages stay until their dead letters are confirmed

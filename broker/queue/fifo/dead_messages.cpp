@@ -3,7 +3,7 @@
 namespace warren::broker {
 
 void DeadMessages::add(DeadMessage dead) {
-  keeps_all_ = keeps_all();
+  if (!dead.needs_confirm) ++held_;
   dead.footprint_bytes = static_cast<std::uint32_t>(dead.queued.message->footprint_bytes());
   waiting_bytes_ += dead.footprint_bytes;
   hot_bytes_ += dead.footprint_bytes;
@@ -15,6 +15,7 @@ DeadMessage DeadMessages::pop() {
   waiting_bytes_ -= dead.footprint_bytes;
   if (dead.queued.message) hot_bytes_ -= dead.footprint_bytes;
   if (paged_out_ != 0) --paged_out_;
+  if (!dead.needs_confirm) --held_;
   return dead;
 }
 

@@ -29,6 +29,8 @@ struct DeadMessage {
   Level level = 0;
   DeathReason reason = DeathReason::rejected;
   State state = State::in_memory;
+  // False: it waits only because of QueueEffects::dead_letters_held, and leaves the queue as soon as it is sent.
+  bool needs_confirm = true;
 };
 
 // Dead messages wait in the order of death, and are then sent. The number of sent, unconfirmed messages is limited;
@@ -49,10 +51,8 @@ class DeadMessages {
   std::size_t sent_bytes() const { return sent_bytes_; }
   std::size_t hot_bytes() const { return hot_bytes_; }
 
-  // The last message waits only because of QueueEffects::dead_letters_held. Later ones must not overtake it.
-  void keep_all() { keeps_all_ = true; }
-  // Whether keep_all() was called since no message waited.
-  bool keeps_all() const { return keeps_all_ && !waiting_.empty(); }
+  // Whether a message waits that needs no confirm. Later ones of that kind must not overtake it.
+  bool has_held() const { return held_ != 0; }
 
   // Requires: the message is in memory.
   void add(DeadMessage dead);
@@ -118,7 +118,7 @@ class DeadMessages {
   std::uint64_t waiting_bytes_ = 0;
   std::size_t hot_bytes_ = 0;
   std::set<Position> boundaries_;
-  bool keeps_all_ = false;
+  std::size_t held_ = 0;       // messages in waiting_ that need no confirm
   std::size_t paged_out_ = 0;  // messages at the front of waiting_ that were paged out; some may be loaded again
 };
 

@@ -121,6 +121,7 @@ void FifoQueue::on(const Cancel& cancel, const Now& now, QueueEffects& effects) 
     use_->on_deletion_requested(now.instant_ms);
     effects.deletions.push_back({messages_.ref(), DeletionCause::auto_delete, std::move(reply)});
   } else {
+    if (left && is_abandoned()) use_->on_deletion_put_off(now.instant_ms);
     effects.events.push_back(std::move(reply));
   }
   if (left) on_consumers_removed(now, effects);
@@ -254,8 +255,11 @@ void FifoQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effects
   discard_expired(now.instant_ms, effects);
   const std::size_t counted =
       inspect.counts_demand && consumers_ != nullptr ? consumers_->count_waiting() : consumers();
-  effects.events.push_back(
-      {inspect.session, InspectReply{messages_.ref(), inspect.channel, as_count(ready_count()), as_count(counted)}});
+  // A client that finds this queue would rely on it, but it stays only for its dead letters. A link waits for
+  // consumers.
+  const bool is_gone = is_abandoned() && use_->is_put_off() && !inspect.counts_demand;
+  effects.events.push_back({inspect.session, InspectReply{messages_.ref(), inspect.channel, as_count(ready_count()),
+                                                          as_count(counted), is_gone}});
 }
 
 void FifoQueue::on(const Purge& purge, const Now& now, QueueEffects& effects) {

@@ -97,11 +97,11 @@ void FifoMessages::fit_arrivals(const Now& now, QueueEffects& effects) {
 
 // ---- messages on their way to the dead-letter exchange ----
 
-void FifoMessages::add_dead(QueuedMessage queued, DeathReason reason) {
+void FifoMessages::add_dead(QueuedMessage queued, DeathReason reason, bool needs_confirm) {
   if (dead_ == nullptr) dead_ = std::make_unique<DeadMessages>();
   const Level level = level_of(queued);
   if (queued.position + 1 == next_position_ && !ready_.empty()) dead_->add_boundary(queued.position);
-  dead_->add({std::move(queued), 0, level, reason});
+  dead_->add({.queued = std::move(queued), .level = level, .reason = reason, .needs_confirm = needs_confirm});
 }
 
 void FifoMessages::confirm_dead(Position first, Position last) {

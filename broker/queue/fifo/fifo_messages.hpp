@@ -117,7 +117,7 @@ class FifoMessages final : public QueueMessages {
     return position < first_position(ref_.epoch) || (storage_ != nullptr && position < storage_->limits_from());
   }
   // Keeps a dead message until its dead letter is confirmed.
-  void add_dead(QueuedMessage queued, DeathReason reason);
+  void add_dead(QueuedMessage queued, DeathReason reason, bool needs_confirm);
   void confirm_dead(Position first, Position last);
   // Rejected messages that wait to be dead-lettered, and those of dead().
   std::size_t unconfirmed_dead() const {

@@ -178,9 +178,10 @@ void FifoQueue::end_use_batch(const Now& now, QueueEffects& effects) {
   if (!is_abandoned()) messages_.record_consumer_nodes(use_->nodes());
   // Without a majority the gate answers a basic.get, so the queue does not see that it is used.
   if (effects.majority == Majority::lost) touch(now.instant_ms);
+  const auto must_wait = [&] { return effects.majority == Majority::lost || dead_lettering_.is_behind(messages_); };
+  if (use_->is_put_off() && !must_wait()) use_->on_wait_ended();
   if (deletion_due() > now.instant_ms) return;
-  if (effects.majority == Majority::lost || dead_lettering_.is_behind(messages_))
-    return use_->on_deletion_put_off(now.instant_ms);
+  if (must_wait()) return use_->on_deletion_put_off(now.instant_ms);
   use_->on_deletion_requested(now.instant_ms);
   effects.deletions.push_back({messages_.ref(), is_abandoned() ? DeletionCause::auto_delete : DeletionCause::expiry});
 }

@@ -44,6 +44,11 @@ class QueueUse {
   void on_deletion_requested(Instant now) { ask_later(now, false); }
   // The queue would have asked, but must wait.
   void on_deletion_put_off(Instant now) { ask_later(now, true); }
+  bool is_put_off() const { return is_put_off_; }
+  // The reason to wait is gone.
+  void on_wait_ended() {
+    if (is_put_off_) not_before_ = 0;
+  }
   // Without that wait, a declaration would have made a new queue, which stays until it has had a consumer.
   void on_declared() {
     if (std::exchange(is_put_off_, false) && nodes_.empty()) has_had_consumers_ = false;

@@ -94,6 +94,54 @@ def test_letters_wait_only_for_the_node_of_their_own_target(cluster):
     wait_for(lambda: count_of(channel, "far") == 250, PATIENCE_S, "the other letters arrive")
 
 
+def test_letters_for_a_frozen_node_outlive_their_exclusive_queue(cluster):
+    a, b, _ = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
+    b.declare(queue="far", durable=True)
+    channel = confirming(a, {})
+    arguments = {"x-message-ttl": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "far"}
+    call(channel, "queue.declare", queue="source", exclusive=True, arguments=arguments)
+    b.freeze()
+    for _ in range(60):
+        publish(channel, bytes(MB), "source", delivery_mode=1)
+    channel.connection.close()
+    b.thaw()
+    observer = confirming(a, {})
+    wait_for(lambda: count_of(observer, "far") == 60, PATIENCE_S, "all dead letters have arrived")
+
+
+def test_letters_that_were_held_do_not_wait_for_a_full_target(cluster):
+    """A transient message is dead-lettered at most once, also after a pause. Otherwise its queue would grow for ever."""
+    a, b, _ = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
+    b.declare(queue="far", durable=True, arguments={"x-max-length": 10, "x-overflow": "reject-publish"})
+    channel = confirming(a, {})
+    declare_dying(channel, "source", "far")
+    b.freeze()
+    for _ in range(70):
+        publish(channel, bytes(MB), "source", delivery_mode=1)
+    b.thaw()
+    is_empty = {"name": "source", "messages": 0}
+    wait_for(lambda: is_empty in a.rows("list_queues", "name", "messages"), PATIENCE_S, "the source is empty")
+
+
+def test_an_auto_delete_queue_that_waits_for_its_dead_letters_is_not_found(cluster):
+    """A client that found it would publish to a queue that is about to be deleted."""
+    node = cluster.node("a").start()
+    node.declare(queue="dead", durable=True, arguments={"x-max-length": 0, "x-overflow": "reject-publish"})
+    channel = confirming(node, {})
+    to_dead = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}
+    call(channel, "queue.declare", queue="source", durable=True, auto_delete=True, arguments=to_dead)
+    for _ in range(60):
+        publish(channel, BODY, "source", delivery_mode=2)
+    call(channel, "basic.consume", queue="source", consumer_tag="last")
+    for _ in range(60):
+        channel.expect("basic.deliver")
+    channel.send("basic.nack", delivery_tag=60, multiple=True, requeue=False)
+    call(channel, "basic.cancel", consumer_tag="last")
+    channel.send("queue.declare", queue="source", passive=True)
+    assert channel.expect("channel.close").reply_code == 404
+    assert "source" in node.queues()
+
+
 def test_refused_letters_hold_up_no_other_vhost(cluster):
     node = cluster.node("a", "--shards", "1").start()
     node.ctl("add_vhost", "other")

@@ -121,6 +121,34 @@ TEST_CASE("a queue sends no dead letters while its shard has too many, and sends
   CHECK_FALSE(f.effects.has_blocked_dead_letters);
 }
 
+TEST_CASE("held dead letters leave in order when their line has room, and need no confirm") {
+  QueueFixture f(dead_lettering_settings());
+  f.effects.dead_letters_held = true;
+  f.publish(message("a", 0, {.expiration_ms = 0}));
+  CHECK(f.dead_letters.empty());
+  CHECK_FALSE(f.effects.has_blocked_dead_letters);
+  f.effects.dead_letters_held = false;
+  f.publish(message("b", 0, {.expiration_ms = 0}));
+  REQUIRE(f.dead_letters.size() == 2);
+  CHECK(f.dead_letters.front().message->routing_key() == "a");
+  CHECK(sent(f) == "");
+  CHECK(f.queue.stats().unacked == 0);
+}
+
+TEST_CASE("a queue releases many held dead letters in several turns") {
+  QueueFixture f(dead_lettering_settings());
+  constexpr std::size_t kMessages = 1500;
+  f.effects.dead_letters_held = true;
+  for (std::size_t i = 0; i < kMessages; ++i) f.publish(message("a", 0, {.expiration_ms = 0}));
+  f.effects.dead_letters_held = false;
+  f.end_batch();
+  CHECK(f.dead_letters.size() < kMessages);
+  CHECK(f.effects.has_blocked_dead_letters);
+  f.end_batch();
+  CHECK(f.dead_letters.size() == kMessages);
+  CHECK_FALSE(f.effects.has_blocked_dead_letters);
+}
+
 TEST_CASE("a length limit holds while no dead letter is confirmed: beyond a number, they are published once") {
   QueueSettings settings = dead_lettering_settings();
   settings.max_length = 1;

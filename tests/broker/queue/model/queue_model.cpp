@@ -117,10 +117,13 @@ void QueueModel::on(const Consume& consume) {
 void QueueModel::on(const Cancel& cancel) {
   const bool has_left = consumers_.erase(cancel.consumer.value) != 0;
   // The reply to the last consumer of an auto-delete queue is part of the request for its deletion.
-  if (has_left && consumers_.empty() && settings_.auto_delete && !has_waiting_dead())
+  const bool is_last = has_left && consumers_.empty() && settings_.auto_delete;
+  if (is_last && !has_waiting_dead()) {
     request_deletion_if_due();
-  else
+  } else {
+    if (is_last) put_deletion_off();
     take_event<CancelOk>("end of a consumer");
+  }
   if (!has_left) return;
   if (active_consumer_ == cancel.consumer.value) elect_active();
   if (!consumers_.empty()) return deliver_ready();
@@ -218,7 +221,8 @@ void QueueModel::on(const Inspect& inspect) {
   if (inspect.declared && std::exchange(is_deletion_put_off_, false) && consumers_.empty()) has_had_consumers_ = false;
   expire();
   const InspectReply& counted = take_event<InspectReply>("count");
-  if (counted.ready != ready_.size() || counted.consumers != consumers_.size() || counted.gone)
+  const bool is_gone = is_deletion_put_off_ && settings_.auto_delete && has_had_consumers_ && consumers_.empty();
+  if (counted.ready != ready_.size() || counted.consumers != consumers_.size() || counted.gone != is_gone)
     set_error("inspect counted something else");
 }
 
@@ -382,8 +386,15 @@ void QueueModel::enforce_length_limit() {
 
 // Messages that still wait for their dead letters put the deletion off.
 void QueueModel::end_use_batch() {
-  if (!has_waiting_dead()) return request_deletion_if_due();
-  if (deletion_due() > now_) return;
+  if (!has_waiting_dead()) {
+    if (is_deletion_put_off_) asks_again_at_ = 0;
+    request_deletion_if_due();
+  } else if (deletion_due() <= now_) {
+    put_deletion_off();
+  }
+}
+
+void QueueModel::put_deletion_off() {
   is_deletion_put_off_ = true;
   asks_again_at_ = now_ + broker::timeouts::kAwaitConsumers_ms;
 }

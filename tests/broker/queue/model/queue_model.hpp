@@ -153,6 +153,7 @@ class QueueModel {
   Instant deletion_due() const;
   bool has_waiting_dead() const { return !rejected_.empty() || !awaiting_dead_letter_.empty(); }
   void end_use_batch();
+  void put_deletion_off();
   void request_deletion_if_due();
 
   QueueSettings settings_;
