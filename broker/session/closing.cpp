@@ -79,7 +79,7 @@ void Session::discard_input(SessionContext& context, std::int64_t delay_ms) {
 void Session::close_when_idle(SessionContext& context) {
   state_ = State::finishing_methods;
   renew_close_deadline(context.now);
-  if (!channels_.idle()) return lifecycle(context).end_no_ack_deliveries();
+  if (!channels_.idle()) return lifecycle(context).on_close_waiting();
   if (lifecycle(context).close_consuming()) begin_close(context);
 }
 

@@ -164,7 +164,8 @@ struct Channel {
   explicit Channel(ChannelRef channel_ref) : ref(channel_ref) {}
 
   ChannelRef ref;
-  bool closing = false;  // channel.close was sent; only close and close-ok are processed
+  bool closing = false;           // channel.close was sent; only close and close-ok are processed
+  bool is_close_waiting = false;  // see withhold_no_ack_deliveries()
   ChannelMode mode = ChannelMode::plain;
   bool unflushed = false;      // is in SessionState::unflushed
   std::uint16_t prefetch = 0;  // for later consumers
@@ -215,6 +216,8 @@ struct Channel {
   }
   bool has_reply_tag(std::string_view tag) const { return reply_consumer && reply_consumer->tag == tag; }
   bool has_reply_secret(std::uint64_t secret) const { return reply_consumer && reply_consumer->secret == secret; }
+  // Whether the consumer must stay paused until the channel ends.
+  bool withholds_from(const ChannelConsumer& consumer) const { return is_close_waiting && consumer.no_ack; }
   // The consumer that the method in progress adds or cancels, and whose failure it handles.
   ConsumerId pending_consumer() const {
     return awaiting == ChannelWait::queue_reply ? pending_request.consumer : ConsumerId{};

@@ -95,10 +95,10 @@ bool ChannelLifecycle::close_consuming() {
   return channels_.idle();
 }
 
-void ChannelLifecycle::end_no_ack_deliveries() {
+void ChannelLifecycle::on_close_waiting() {
   channels_.for_each([&](Channel& channel) {
     MethodContext ctx{session_, channel, context_};
-    end_no_ack_consumers(ctx);
+    withhold_no_ack_deliveries(ctx);
   });
 }
 

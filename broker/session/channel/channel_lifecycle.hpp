@@ -28,8 +28,8 @@ class ChannelLifecycle {
   std::optional<amqp::ProtocolError> close(Channel& channel, bool connection_ends);
   // The connection ends: once all channels are idle, closes those with consumers. Returns whether all are idle.
   bool close_consuming();
-  // The connection ends, but a channel is not idle yet. See end_no_ack_consumers().
-  void end_no_ack_deliveries();
+  // The connection ends, but a channel is not idle yet. See withhold_no_ack_deliveries().
+  void on_close_waiting();
   // Sends channel.close with the error. The channel keeps its number until the client answers.
   void fail(Channel& channel, const ClientError& error);
   // Fails the channels whose consumers have not acked a delivery in time.

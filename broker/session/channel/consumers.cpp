@@ -44,7 +44,7 @@ Consume consume_request(const MethodContext& ctx, const ChannelConsumer& consume
   request.prefetch = consumer.prefetch;
   request.no_ack = consumer.no_ack;
   request.exclusive = consumer.exclusive;
-  request.paused = consumer.paused;
+  request.paused = consumer.paused || ctx.channel.withholds_from(consumer);
   return request;
 }
 
@@ -117,23 +117,11 @@ void cancel_consumer(MethodContext& ctx, ConsumerId id) {
   ctx.mark_unflushed();
 }
 
-void end_no_ack_consumers(MethodContext& ctx) {
-  Channel& channel = ctx.channel;
-  if (channel.closing || channel.method_id == amqp::ChannelClose::id) return;
-  // A consumer of a partitioned queue ends with its first subscription.
-  const auto first_of = [](const ChannelConsumer& each) { return each.first ? each.first : each.id; };
-  const ChannelConsumer* pending =
-      channel.pending_consumer() ? channel.consumers.find(channel.pending_consumer()) : nullptr;
-  const ConsumerId staying = pending == nullptr ? ConsumerId() : first_of(*pending);
-  const auto ends = [&](const ChannelConsumer& each) {
-    return each.no_ack && each.id == first_of(each) && each.id != staying;
-  };
-  for (const ConsumerId id : consumers_where(channel, ends)) {
-    const ChannelConsumer& consumer = *channel.consumers.find(id);
-    if (!consumer.first && consumer.handle)
-      ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.handle});
-    remove_consumer(ctx, id);
-  }
+void withhold_no_ack_deliveries(MethodContext& ctx) {
+  if (std::exchange(ctx.channel.is_close_waiting, true)) return;
+  ctx.channel.consumers.for_each([&](ConsumerId, const ChannelConsumer& consumer) {
+    if (consumer.no_ack && consumer.handle) ctx.send(consumer.queue, Pause{consumer.handle, true});
+  });
 }
 
 bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too) {
@@ -178,6 +166,7 @@ bool on_consume_ok(MethodContext& ctx, const ConsumeOk& accepted) {
   if (consumer == nullptr) return false;
   if (consumer->stream && !accept_stream_start(*consumer->stream, accepted)) return false;
   consumer->handle = accepted.handle;
+  if (ctx.channel.withholds_from(*consumer)) ctx.send(consumer->queue, Pause{consumer->handle, true});
   if (!consumer->first) follow_partitions(ctx, accepted.consumer);
   // The shared limit may have room by now.
   update_pauses(ctx);

@@ -97,7 +97,7 @@ void convert_consumer(MethodContext& ctx, ChannelConsumer& consumer) {
   consumer.refused.clear();
   if (std::exchange(consumer.paused, false)) {
     ctx.send(consumer.queue, WindowUpdate{consumer.handle, std::exchange(consumer.refused_bytes, 0)});
-    ctx.send(consumer.queue, Pause{consumer.handle, false});
+    if (!ctx.channel.withholds_from(consumer)) ctx.send(consumer.queue, Pause{consumer.handle, false});
   }
   ctx.channel.unacked.for_each_unacked([&](const UnackedDelivery& entry) {
     consumer.unacked += entry.consumer == consumer.id && !entry.queue_gone ? 1 : 0;

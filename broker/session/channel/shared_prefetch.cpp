@@ -21,7 +21,7 @@ void pause_consumer(MethodContext& ctx, ChannelConsumer& consumer) {
 
 void resume(MethodContext& ctx, ChannelConsumer& consumer) {
   consumer.paused = false;
-  ctx.send(consumer.queue, Pause{consumer.handle, false});
+  if (!ctx.channel.withholds_from(consumer)) ctx.send(consumer.queue, Pause{consumer.handle, false});
 }
 
 void begin_turn(MethodContext& ctx, ChannelConsumer& consumer) {

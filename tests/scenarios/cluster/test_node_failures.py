@@ -82,6 +82,25 @@ def test_a_no_ack_consumer_ends_with_a_close_that_has_to_wait(cluster, closed):
     assert publisher.drain("work") == [b"kept"]
 
 
+def test_methods_before_a_waiting_close_still_find_their_auto_delete_exchange(cluster):
+    """Its last queue ends with a consumer without acks, so that consumer must last until the close has its turn."""
+    a, _, c = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
+    a.declare(queue="work")
+    c.declare(queue="ending")
+    client, observer = confirming(a.channel()), a.channel()
+    client.call("exchange.declare", exchange="events", type="fanout", auto_delete=True)
+    client.call("queue.declare", queue="listener", auto_delete=True)
+    client.call("queue.bind", queue="listener", exchange="events")
+    client.call("basic.consume", queue="listener", no_ack=True)
+    c.kill()
+    wait_for(lambda: a.running() == "ab", what="the killed node is marked down")
+    client.publish("ending", b"waits")
+    client.publish("", b"event", exchange="events")
+    client.publish("work", b"kept")
+    client.connection.send_method(0, "connection.close", reply_code=200)
+    wait_for(lambda: observer.ready("work") == 1, what="the last publish has arrived")
+
+
 def test_clients_of_a_killed_node_continue_at_once(cluster):
     """A declaration of a transient queue of a killed node, and a confirmed publish to one, wait until that queue is deleted."""
     a, b, c = cluster.form("disc", "disc", "disc")
