@@ -101,7 +101,7 @@ struct CloseSessions {
 // Closes the connections for which the catalog has a close_reason().
 struct ReviewSessions {};
 // Deletes the exclusive queues of this shard's sessions that have ended. A session deletes them itself, but if only a
-// discarded generation has committed that, they are back in the catalog, and nobody could use or delete them.
+// discarded generation has committed that, they are back in the catalog, and no client could use or delete them.
 // Requires: the catalog lists this process, so the queues are not those of a former one.
 struct DeleteAbandonedQueues {};
 struct WriteLog {

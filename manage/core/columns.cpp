@@ -49,7 +49,7 @@ JsonMap value_of(const amqp::Table& table) {
   JsonMap map;
   for (const auto& [name, value] : table.entries) {
     const bool is_name = name == "x-dead-letter-exchange" || name == "x-dead-letter-routing-key";
-    // Of two entries with one name, the broker checks and uses the first.
+    // The broker checks and uses the first entry of each name.
     map.emplace(importable_name(name),
                 is_name && value.text() != nullptr ? JsonValue(importable_name(*value.text())) : value_of(value));
   }

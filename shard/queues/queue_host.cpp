@@ -382,7 +382,9 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     if (!deletion_requests_.empty()) start_deletions(effects);
     update_gate(*hosted, now, effects);
     statistics_.end_call(hosted->traffic, *hosted->queue);
-    if (out.has_blocked_dead_letters) blocked_dead_letters_[hosted->dead_letters->vhost].insert(id);
+    // A queue may still have dead messages when a policy has taken its dead-letter exchange away.
+    if (out.has_blocked_dead_letters)
+      blocked_dead_letters_[hosted->dead_letters == nullptr ? VhostId() : hosted->dead_letters->vhost].insert(id);
     finish_replication(*hosted, out.majority, now, effects);
     if (transfers_.contains(id)) {
       transfers_.step(hosted->ref, hosted->replicator.get(), now, proposals);

@@ -123,6 +123,21 @@ def test_letters_that_were_held_do_not_wait_for_a_full_target(cluster):
     wait_for(lambda: is_empty in a.rows("list_queues", "name", "messages"), PATIENCE_S, "the source is empty")
 
 
+def test_held_letters_are_dropped_when_their_policy_is_cleared(cluster):
+    a, b, _ = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
+    b.declare(queue="far", durable=True)
+    a.ctl("set_policy", "dead", "^source$", '{"dead-letter-exchange": "", "dead-letter-routing-key": "far"}')
+    channel = confirming(a, {})
+    call(channel, "queue.declare", queue="source", durable=True, arguments={"x-message-ttl": 0})
+    b.freeze()
+    for _ in range(70):
+        publish(channel, bytes(MB), "source", delivery_mode=1)
+    a.ctl("clear_policy", "dead")
+    b.thaw()
+    is_empty = {"name": "source", "messages": 0}
+    wait_for(lambda: is_empty in a.rows("list_queues", "name", "messages"), PATIENCE_S, "the source is empty")
+
+
 def test_an_auto_delete_queue_that_waits_for_its_dead_letters_is_not_found(cluster):
     """A client that found it would publish to a queue that is about to be deleted."""
     node = cluster.node("a").start()
