@@ -87,7 +87,7 @@ TEST_CASE("a node without a majority does not say that another one was removed")
 TEST_CASE("a leader disowns a node of another generation only when all its members follow its own") {
   ServiceFixture fixture({NodeKind::disc, NodeKind::disc});
   broker::Catalog& catalog = *fixture.cluster.node(1).catalog;
-  (void)catalog.start_generation({.founder = NodeId(1), .id = 77});
+  (void)catalog.start_generation({.founder = NodeId(1), .id = 77, .excluded_nodes = {NodeId(2)}});
   const cluster::FormationRequest joined{.name = "n3", .generation = ControllerCluster::kGeneration, .node_id = 3};
   CHECK(fixture.membership(joined) == MemberState::unknown);
   REQUIRE(catalog.apply(broker::NodeUp{NodeId(2), fixture.cluster.node(2).identity.incarnation, "h", 2}).ok());
