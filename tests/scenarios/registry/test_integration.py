@@ -31,7 +31,10 @@ def test_the_registry_is_off_without_a_port(cluster):
     settings = a.config.read_text()
     a.config.write_text(settings.replace("registry.tcp.port", "# registry.tcp.port"))
     start_all(cluster, members)
-    sockets = {path.readlink().name for path in pathlib.Path(f"/proc/{a.process.pid}/fd").iterdir()}
+    sockets = set()
+    for descriptor in pathlib.Path(f"/proc/{a.process.pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):  # it was closed just now, so it is no listener
+            sockets.add(descriptor.readlink().name)
     rows = [
         row.split() for table in ("tcp", "tcp6") for row in pathlib.Path(f"/proc/net/{table}").read_text().splitlines()
     ]
