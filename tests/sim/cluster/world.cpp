@@ -131,6 +131,9 @@ void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
   member.threads[index].shard->step(std::move(input), clock(member), effects_);
   member.threads[index].shard->check_invariants();
   const bool has_controller = index == shard::kControllerShard;
+  // Even a majority for a moment, between two checks of the timeouts, gives a request its whole time again.
+  if (has_controller && member.rejects_since >= 0 && !member.controller()->rejection_reason())
+    member.rejects_since = -1;
   if (has_controller && trigger_each_ != 0) on_member_changed(member);
   // Most steps are heartbeats, which change no queue.
   const bool is_quiet =
