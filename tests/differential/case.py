@@ -35,5 +35,10 @@ class Case:
     def may_change(self):
         return self.method not in ("GET", "HEAD", "OPTIONS") or "aliveness-test" in self.request
 
+    @property
+    def wakes_channels(self):
+        """RabbitMQ's old health check asks each channel, which then has no `idle_since` for some seconds."""
+        return "healthchecks/node" in self.request
+
     def but(self, note, **changes):
         return dataclasses.replace(self, note=note, **changes)

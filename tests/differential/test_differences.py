@@ -47,10 +47,10 @@ def route_of(case, routes):
 
 
 def all_cases(routes):
-    """Those that only read come first, because RabbitMQ's statistics follow changes with a delay."""
+    """Those that disturb no statistics come first, because RabbitMQ's statistics follow changes with a delay."""
     derived = [variant for case in EXAMPLES for variant in variants(case, (route_of(case, routes) or ("", ""))[1])]
     unique = {case.name: case for case in (*derived, *PLAIN_EXAMPLES, *SPECIAL_CASES)}
-    return sorted(unique.values(), key=lambda case: case.may_change)
+    return sorted(unique.values(), key=lambda case: (case.may_change, case.wakes_channels))
 
 
 def forgotten_routes(routes, paths_of_rabbitmq):
