@@ -385,7 +385,7 @@ broker::PositionSet Mirror::positions() const {
   std::vector<PositionRange> ranges;
   const auto wanted = [this](Level level, Position first) { return !stale_chunks_.contains({level, first}); };
   if (storage_ != nullptr) broker::append_live_positions(storage_->chunks(), wanted, ranges);
-  for (const auto& [position, queued] : messages_) ranges.push_back({position, position});
+  for (const auto& [position, queued] : messages_) broker::append_position(position, ranges);
   return broker::PositionSet::from_ranges(std::move(ranges));
 }
 

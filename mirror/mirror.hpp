@@ -123,7 +123,9 @@ class Mirror final : public broker::QueueMessages {
   void record_clock(const Now& now, broker::WalRecordWriter& wal) override {
     storage().record_clock(ref_.id, now, wal);
   }
-  broker::MemoryUse memory() const override { return {in_memory_.bytes, 0, in_memory_.large_body_bytes}; }
+  broker::MemoryUse memory() const override {
+    return {in_memory_.bytes, 0, in_memory_.large_body_bytes, in_memory_.messages};
+  }
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<broker::ChunkWrite>& writes) override;
   std::size_t page_out_unacked(std::size_t, std::size_t, const Now&, std::vector<broker::ChunkWrite>&) override {

@@ -3,9 +3,6 @@
 namespace warren::shard {
 namespace {
 
-// A queue with less in memory is not worth a chunk.
-constexpr std::size_t kPagingBytesMin = 4 << 10;
-
 // Recovery leaves chunks without live messages in the index. New chunks may overlap them, so the same job erases them.
 void erase_empty_chunks(broker::QueueMessages& messages, StoreJob& job) {
   if (const broker::ChunkIndex* chunks = messages.chunks(); chunks != nullptr && chunks->has_erased())
@@ -14,12 +11,11 @@ void erase_empty_chunks(broker::QueueMessages& messages, StoreJob& job) {
 
 }  // namespace
 
-void QueuePaging::page_out_largest(broker::PagingList& list, PageOut page_out, std::size_t bytes, const Now& now,
-                                   StoreJob& job) {
-  const std::size_t worth = std::min(kPagingBytesMin, settings_.chunk_bytes / 2);
+void QueuePaging::page_out_largest(broker::PagingList& list, std::size_t kept, PageOut page_out, std::size_t bytes,
+                                   const Now& now, StoreJob& job) {
   for (std::size_t taken = 0; taken < bytes;) {
     broker::PagingList::Entry* entry = list.largest();
-    if (entry == nullptr || entry->bytes <= worth) return;
+    if (entry == nullptr || entry->size <= kept) return;
     broker::QueueMessages& messages = entry->owner->messages;
     const std::size_t first_write = job.writes.size();
     const std::size_t first_meta = job.chunk_metas.size();
@@ -32,7 +28,7 @@ void QueuePaging::page_out_largest(broker::PagingList& list, PageOut page_out, s
     if (more == 0) list.skip(*entry);
     // A shared body leaves memory only with its last queue, and the other ones do not write it.
     const std::size_t repeated = job.repeated_bytes - repeated_before;
-    taken += repeated == 0 ? more : std::max(more - std::min(more, repeated), worth + 1);
+    taken += repeated == 0 ? more : std::max(more - std::min(more, repeated), kept_bytes() + 1);
   }
 }
 

@@ -31,14 +31,14 @@ class QueuePaging {
   // queue at a time, and write far more to the index of the store than to its bodies.
   std::size_t ready_bytes() const {
     const std::size_t counted = lists_.ready_large_body_bytes;
-    return lists_.ready.total_bytes() - counted + std::min(counted, large_body_bytes_);
+    return lists_.ready.total() - counted + std::min(counted, large_body_bytes_);
   }
   // Footprints of all messages in memory.
-  std::size_t memory_bytes() const { return lists_.ready.total_bytes() + lists_.unacked.total_bytes(); }
+  std::size_t memory_bytes() const { return lists_.ready.total() + lists_.unacked.total(); }
   // By how much unacked messages exceed their memory limit.
-  std::size_t unacked_excess_bytes() const {
-    return lists_.unacked.total_bytes() - std::min(lists_.unacked.total_bytes(), settings_.unacked_bytes);
-  }
+  std::size_t unacked_excess_bytes() const { return lists_.unacked.excess_over(settings_.unacked_bytes); }
+  // By how many messages the replicated queues and the mirrors exceed their limit.
+  std::size_t replicated_excess() const { return lists_.replicated.excess_over(settings_.replicated_messages); }
   // Whether messages arrive faster than paging moves them out of memory.
   bool is_overfull() const {
     return ready_bytes() > 2 * settings_.ready_bytes || unacked_excess_bytes() > settings_.unacked_bytes;
@@ -46,11 +46,15 @@ class QueuePaging {
 
   // Pages out the last ready messages of the largest queues, about this many bytes.
   void page_out(std::size_t bytes, const Now& now, StoreJob& job) {
-    page_out_largest(lists_.ready, &broker::QueueMessages::page_out, bytes, now, job);
+    page_out_largest(lists_.ready, kept_bytes(), &broker::QueueMessages::page_out, bytes, now, job);
+  }
+  // Does the same with the replicated queues and mirrors that have the most messages.
+  void page_out_replicated(std::size_t bytes, const Now& now, StoreJob& job) {
+    page_out_largest(lists_.replicated, kKeptMessages, &broker::QueueMessages::page_out, bytes, now, job);
   }
   // Does the same with unacked messages. Those that the store has already leave memory at once.
   void page_out_unacked(std::size_t bytes, const Now& now, StoreJob& job) {
-    page_out_largest(lists_.unacked, &broker::QueueMessages::page_out_unacked, bytes, now, job);
+    page_out_largest(lists_.unacked, kept_bytes(), &broker::QueueMessages::page_out_unacked, bytes, now, job);
   }
   // Adds to the job what the store lacks of the records in a segment, with about `bytes_max` of messages. False: there
   // are more messages.
@@ -65,11 +69,18 @@ class QueuePaging {
  private:
   using PageOut = decltype(&broker::QueueMessages::page_out);
 
+  // A queue with no more than this in memory is not worth a chunk.
+  static constexpr std::size_t kKeptBytes = 4 << 10;
+  static constexpr std::size_t kKeptMessages = 1000;
+
+  std::size_t kept_bytes() const { return std::min(kKeptBytes, settings_.chunk_bytes / 2); }
   // Whether queues must give up their first messages too. Consumers then wait for reads, so this limit is far above
   // that of paging.
   bool must_evict() const { return ready_bytes() > settings_.ready_bytes + settings_.unacked_bytes; }
-  // Calls page_out for the largest entries of a list until they have freed about this many bytes.
-  void page_out_largest(broker::PagingList& list, PageOut page_out, std::size_t bytes, const Now& now, StoreJob& job);
+  // Calls page_out for the largest entries of a list until they have freed about this many bytes. Spares the entries
+  // whose size is at most `kept`, in the unit of the list.
+  void page_out_largest(broker::PagingList& list, std::size_t kept, PageOut page_out, std::size_t bytes, const Now& now,
+                        StoreJob& job);
   // Completes the job for the chunks from `first_write` on and the metadata from `first_meta` on.
   void add_chunk_metas(const broker::QueueMessages& messages, std::size_t first_write, std::size_t first_meta,
                        StoreJob& job);

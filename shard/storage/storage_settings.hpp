@@ -26,6 +26,9 @@ struct StorageSettings {
   std::uint32_t segments_kept = 2;             // full WAL segments before the oldest is flushed to the store
   Instant scrub_interval_ms = 0;               // between the beginnings of two passes of the Scrubber; 0: it is off
   std::uint64_t scrub_bytes_per_s = 2 << 20;   // not 0
+  // Ready messages in memory of all replicated queues and mirrors; beyond it they are paged out. A change of the owner
+  // hands them over in one step, whose time depends on their number and not on their bytes.
+  std::size_t replicated_messages = 100'000;
   // How long an election waits for a missing member before it trusts the disks of the other ones after a crash.
   Instant member_wait_ms = broker::timeouts::kDefaultMemberWait_ms;
 };

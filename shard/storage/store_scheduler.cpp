@@ -87,7 +87,10 @@ void StoreScheduler::page_out(const Now& now, StoreJob& job) {
     paging.page_out(std::min(settings.job_bytes, excess + settings.chunk_bytes), now, job);
   if (const std::size_t excess = paging.unacked_excess_bytes(); excess != 0)
     paging.page_out_unacked(std::min(settings.job_bytes, excess + settings.chunk_bytes), now, job);
-  const bool is_left = ready_excess() != 0 || paging.unacked_excess_bytes() != 0;
+  // Only small messages reach this limit before that of the bytes, so an empty one is the measure.
+  if (const std::size_t excess = paging.replicated_excess() * sizeof(broker::Message); excess != 0)
+    paging.page_out_replicated(std::min(settings.job_bytes, excess + settings.chunk_bytes), now, job);
+  const bool is_left = ready_excess() != 0 || paging.unacked_excess_bytes() != 0 || paging.replicated_excess() != 0;
   page_out_ms_ = is_left && job.writes.empty() && paging.memory_bytes() < before ? now.instant_ms : kNever;
 }
 

@@ -62,10 +62,10 @@ TEST_CASE("the contents of a mirror can be taken, and count as memory until then
   contents.next_position = 5;
   contents.messages.push_back({broker::testing::message("a", 100), 4});
   f.mirrors.add(f.definition, {}, std::move(contents));
-  CHECK(f.paging.ready.total_bytes() > 100);
+  CHECK(f.paging.ready.total() > 100);
   CHECK(f.mirrors.find(f.queue)->message_count() == 1);
   CHECK(f.mirrors.take(f.queue).messages.size() == 1);
-  CHECK(f.paging.ready.total_bytes() == 0);
+  CHECK(f.paging.ready.total() == 0);
   CHECK(f.mirrors.find(f.queue) == nullptr);
 }
 

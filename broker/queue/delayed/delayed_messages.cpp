@@ -279,7 +279,7 @@ PositionSet DelayedMessages::positions() const {
   std::vector<PositionRange> ranges;
   const auto is_any = [](Level, Position) { return true; };
   append_live_positions(*chunks(), is_any, ranges);
-  for (const auto& [position, queued] : unstored_) ranges.push_back({position, position});
+  for (const auto& [position, queued] : unstored_) append_position(position, ranges);
   return PositionSet::from_ranges(std::move(ranges));
 }
 

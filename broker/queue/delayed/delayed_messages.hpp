@@ -65,7 +65,11 @@ class DelayedMessages final : public QueueMessages {
   Now stored_time(const Now& now) const override { return storage_->stored_time(now); }
   void record_clock(const Now& now, WalRecordWriter& wal) override { storage_->record_clock(ref_.id, now, wal); }
   // Messages that were read because they are due soon count as unacked, so that a backlog does not push them out.
-  MemoryUse memory() const override { return {unstored_bytes_, read_bytes_}; }
+  MemoryUse memory() const override {
+    return {.ready_bytes = unstored_bytes_,
+            .unacked_bytes = read_bytes_,
+            .replicated_messages = storage_->is_mirrored() ? unstored_.size() : 0};
+  }
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<ChunkWrite>& writes) override;
   std::size_t page_out_unacked(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,

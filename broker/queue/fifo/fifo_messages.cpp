@@ -176,7 +176,7 @@ PositionSet FifoMessages::positions() const {
   if (storage_ != nullptr)
     append_live_positions(
         storage_->chunks(), [](Level, Position) { return true; }, ranges);
-  const auto add = [&](const QueuedMessage& queued) { ranges.push_back({queued.position, queued.position}); };
+  const auto add = [&](const QueuedMessage& queued) { append_position(queued.position, ranges); };
   for_each_ready(add);
   for_each_unacked(add);
   return PositionSet::from_ranges(std::move(ranges));
@@ -191,7 +191,7 @@ QueueMeta FifoMessages::meta() const {
 MemoryUse FifoMessages::memory() const {
   const MessageTotals in_memory = ready_.in_memory();
   const std::size_t ready = in_memory.bytes + (dead_ == nullptr ? 0 : dead_->hot_bytes());
-  return {ready, memory_bytes_ - ready, in_memory.large_body_bytes};
+  return {ready, memory_bytes_ - ready, in_memory.large_body_bytes, mirrored_ ? in_memory.messages : 0};
 }
 
 std::size_t FifoMessages::heap_bytes() const {

@@ -4,11 +4,20 @@
 #include <utility>
 
 namespace warren::broker {
+namespace {
 
-void PagingList::set(Entry& entry, std::size_t bytes) {
-  total_bytes_ += bytes - entry.bytes;
-  entry.bytes = bytes;
-  const auto size_class = static_cast<unsigned>(std::bit_width(bytes));
+// Most queues never need such an entry, so it is made on demand.
+void set_optional(PagingList& list, PagedMessages& paged, std::unique_ptr<PagingList::Entry>& entry, std::size_t size) {
+  if (size != 0 && entry == nullptr) entry = std::make_unique<PagingList::Entry>(PagingList::Entry{.owner = &paged});
+  if (entry != nullptr) list.set(*entry, size);
+}
+
+}  // namespace
+
+void PagingList::set(Entry& entry, std::size_t size) {
+  total_ += size - entry.size;
+  entry.size = size;
+  const auto size_class = static_cast<unsigned>(std::bit_width(size));
   if (size_class != entry.size_class) move(entry, size_class);
 }
 
@@ -32,15 +41,15 @@ void PagingLists::update(PagedMessages& paged) {
   ready.set(paged.ready, memory.ready_bytes);
   ready_large_body_bytes -= std::exchange(paged.ready_large_body_bytes, memory.ready_large_body_bytes);
   ready_large_body_bytes += memory.ready_large_body_bytes;
-  if (memory.unacked_bytes != 0 && paged.unacked == nullptr)
-    paged.unacked = std::make_unique<PagingList::Entry>(PagingList::Entry{.owner = &paged});
-  if (paged.unacked != nullptr) unacked.set(*paged.unacked, memory.unacked_bytes);
+  set_optional(unacked, paged, paged.unacked, memory.unacked_bytes);
+  set_optional(replicated, paged, paged.replicated, memory.replicated_messages);
 }
 
 void PagingLists::remove(PagedMessages& paged) {
   ready.set(paged.ready, 0);
   ready_large_body_bytes -= std::exchange(paged.ready_large_body_bytes, 0);
-  if (paged.unacked != nullptr) unacked.set(*paged.unacked, 0);
+  set_optional(unacked, paged, paged.unacked, 0);
+  set_optional(replicated, paged, paged.replicated, 0);
 }
 
 }  // namespace warren::broker

@@ -16,6 +16,15 @@ struct PositionRange {
   friend constexpr bool operator==(const PositionRange&, const PositionRange&) = default;
 };
 
+// Adds a position to ranges that are collected for PositionSet::from_ranges(). A position that follows the last range
+// extends it, so a backlog leaves few ranges to sort.
+inline void append_position(Position position, std::vector<PositionRange>& ranges) {
+  if (!ranges.empty() && ranges.back().last + 1 == position)
+    ranges.back().last = position;
+  else
+    ranges.push_back({position, position});
+}
+
 // The ranges are ascending and do not touch.
 class PositionSet {
  public:

@@ -16,12 +16,14 @@
 
 namespace warren::broker {
 
-// Footprints of messages in memory.
+// The messages in memory. Bytes are their footprints.
 struct MemoryUse {
   std::size_t ready_bytes = 0;    // page_out() can take them
   std::size_t unacked_bytes = 0;  // page_out_unacked() can take most of them
   // The part of ready_bytes that is in large bodies, which other queues may share. A queue may report less.
   std::size_t ready_large_body_bytes = 0;
+  // The number of ready messages if this is a mirror or has one, else 0. A change of the owner hands them over.
+  std::size_t replicated_messages = 0;
 };
 
 // Every message has a position, which no other message of the queue ever gets. Any message can be paged out to a chunk.

@@ -91,7 +91,9 @@ class StreamLog final : public QueueMessages {
   const ChunkIndex* chunks() const override { return &storage_->chunks(); }
   QueueMeta meta() const override { return storage_->meta(ref_.id, next_position_); }
   const SenderTable* senders() const override { return storage_->senders(); }
-  MemoryUse memory() const override { return {memory_bytes_, 0}; }
+  MemoryUse memory() const override {
+    return {.ready_bytes = memory_bytes_, .replicated_messages = is_mirrored_ ? in_memory_.size() : 0};
+  }
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<ChunkWrite>& writes) override;
   std::size_t page_out_unacked(std::size_t, std::size_t, const Now&, std::vector<ChunkWrite>&) override { return 0; }

@@ -3,10 +3,12 @@
 import signal
 import time
 
-from tests.bench.worst_case.client import Client, method
+from tests.bench.worst_case.client import Client, method, publish
 from tests.bench.worst_case.measuring import Observed
 from tests.bench.worst_case.requests_table import VHOST
 from tests.support.waiting import wait_for
+
+BACKLOG = 1_000_000  # messages; more than the default of queue_hot_memory holds
 
 
 def add_vhost(a):
@@ -158,3 +160,32 @@ def mirrored_queues(table, cluster, count):
         lambda: a.ctl("forget_cluster_node", "--accept-loss", c.node.name),
     )
     table.measure("two nodes: `delete_vhost`", [a, b], lambda: b.ctl("delete_vhost", VHOST))
+
+
+def mirrored_backlog(table, cluster, _count):
+    """A change of the owner hands over all messages that are in memory, so empty messages make it most expensive."""
+    a = Observed(cluster, "a").start()
+    b, c = (joining(cluster, name, a).start() for name in "bc")
+    add_vhost(a)
+    a.node.ctl("set_policy", "-p", VHOST, "ha", "", '{"ha-mode":"all","ha-sync-mode":"automatic"}')
+
+    def await_in_sync(owner, mirrors):
+        def is_in_sync():
+            queue = b.get(f"/api/queues/{VHOST}/backlog")
+            return (queue["node"], len(queue.get("synchronised_slave_nodes", []))) == (owner.node.name, mirrors)
+
+        wait_long(is_in_sync, "the mirrors are in sync")
+
+    def transfer(to):
+        error = b.ctl("transfer_queue", "-p", VHOST, "backlog", to.node.name)
+        await_in_sync(to, 2)
+        return error
+
+    client = Client(a.node.port, VHOST)
+    client.run(method("queue.declare", queue="backlog", durable=True, nowait=True))
+    await_in_sync(a, 2)
+    for _ in range(BACKLOG // 10_000):
+        client.run(publish("", "backlog") * 10_000)
+    for to in (b, c, a):
+        what = f"three nodes: moving a mirrored queue with {BACKLOG:,} empty messages to node {to.node.short}"
+        table.measure(what, [a, b, c], lambda to=to: transfer(to))

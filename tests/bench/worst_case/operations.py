@@ -7,7 +7,13 @@ import sys
 from urllib.parse import quote
 
 from tests.bench.worst_case.client import Client, method, publish
-from tests.bench.worst_case.cluster_events import add_vhost, exclusive_queues, first_join, mirrored_queues
+from tests.bench.worst_case.cluster_events import (
+    add_vhost,
+    exclusive_queues,
+    first_join,
+    mirrored_backlog,
+    mirrored_queues,
+)
 from tests.bench.worst_case.measuring import LIMIT_MS, Observed, Table
 from tests.bench.worst_case.requests_table import NOT_RUN, VHOST, all_requests
 from tests.support.cluster import Cluster
@@ -166,7 +172,13 @@ def one_node(table, cluster, count):
     table.optional("`warrenctl delete_vhost`", [a], lambda: a.ctl("delete_vhost", VHOST))
 
 
-PARTS = {"node": one_node, "exclusive": exclusive_queues, "join": first_join, "mirrors": mirrored_queues}
+PARTS = {
+    "node": one_node,
+    "exclusive": exclusive_queues,
+    "join": first_join,
+    "mirrors": mirrored_queues,
+    "backlog": mirrored_backlog,
+}
 
 
 def main():

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.support.amqp.fast import drain
+from tests.support.amqp.fast import Client, drain
 from tests.support.load import Consumer, History, Publisher
 from tests.support.mirrored import (
     NEW,
@@ -112,6 +112,27 @@ def test_transfer_queue_keeps_the_order(cluster):
     assert len(order) == publisher.next, "the messages"
     late = [number for number, before in zip(order[1:], order, strict=False) if number < before]
     assert late == [], f"the messages out of order, of {len(order)}"
+
+
+def test_backlog_of_small_messages_is_paged_out_before_it_moves(cluster):
+    """A change of the owner handles all messages in memory in one step. These need a fifth of queue_hot_memory."""
+    a, b, c = mirrored(cluster)
+    count, limit = 130_000, 100_000
+    client = Client(c)
+    client.channel(1)
+    client.send(b"".join(client.content(1, "", "m", b"%d" % number, {}) for number in range(count)))
+
+    def is_paged_out():
+        (row,) = c.rows("list_queues", "messages", "messages_ram")
+        return row["messages"] == count and row["messages_ram"] <= limit
+
+    wait_for(is_paged_out, what="the first owner has paged messages out")
+    c.ctl("transfer_queue", "m", b.name)
+    await_owner(c, b)
+    wait_for(is_paged_out, what="the second owner has paged messages out")
+    order = []
+    drain(a, "m", lambda delivery: order.append(int(delivery.body)))
+    assert order == list(range(count))
 
 
 def test_verify_queue_finds_equal_mirrors_under_load(cluster):

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "mirror/mirror.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/shard/queues/host_fixture.hpp"
 
@@ -102,6 +103,36 @@ TEST_CASE("above the limit the last messages of the largest queue are paged out,
   }
   CHECK(jobs >= 2);
   CHECK(world.host.paging().ready_bytes() <= world.storage.ready_bytes);
+}
+
+TEST_CASE("above their limit in messages, only replicated backlogs are paged out") {
+  SchedulerFixture world;
+  world.storage.ready_bytes = 1 << 30;
+  world.storage.replicated_messages = 3'000;
+  const QueueRef plain = world.create_queue("plain");
+  world.publish(plain, 3'001);
+  CHECK_FALSE(world.scheduler.next(world.now));
+
+  const QueueRef replicated{QueueId(99), Epoch(1)};
+  Position count = 0;
+  SUBCASE("at the limit") { count = 3'000; }
+  SUBCASE("above it") { count = 3'001; }
+  SUBCASE("above it, but too few for a chunk") {
+    world.storage.replicated_messages = 10;
+    count = 1'000;
+  }
+  broker::QueueContents contents{.storage = nullptr, .next_position = count + 1};
+  for (Position position = 1; position <= count; ++position) contents.messages.push_back({message("k"), position});
+  mirror::Mirror mirror(replicated, 1, false);
+  mirror.load(std::move(contents));
+  broker::PagedMessages paged(mirror);
+  world.host.paging().lists().update(paged);
+
+  const StoreJob job = world.scheduler.next(world.now).value_or(StoreJob{});
+  CHECK(SchedulerFixture::positions(job, plain).empty());
+  CHECK(SchedulerFixture::positions(job, replicated).empty() == (count != 3'001));
+  world.host.paging().lists().remove(paged);
+  CHECK(world.host.paging().replicated_excess() == 0);
 }
 
 TEST_CASE("a failed job is retried after a delay, and no other job runs meanwhile") {

@@ -19,13 +19,13 @@ TEST_CASE("the list returns one of the largest queues, and the sum of all") {
     list.set(entries[rng.below(entries.size())], rng.one_in(3) ? 0 : rng.below(1 << rng.below(30)));
     std::size_t sum = 0, most = 0;
     for (const PagingList::Entry& entry : entries) {
-      sum += entry.bytes;
-      most = std::max(most, entry.bytes);
+      sum += entry.size;
+      most = std::max(most, entry.size);
     }
-    REQUIRE(list.total_bytes() == sum);
+    REQUIRE(list.total() == sum);
     const PagingList::Entry* largest = list.largest();
     REQUIRE((largest == nullptr) == (most == 0));
-    if (largest != nullptr) REQUIRE(largest->bytes * 2 > most);
+    if (largest != nullptr) REQUIRE(largest->size * 2 > most);
   }
 }
 
@@ -36,7 +36,7 @@ TEST_CASE("a skipped queue is left out until its memory is set again") {
   list.set(other, 10);
   list.skip(*list.largest());
   CHECK(list.largest() == &other);
-  CHECK(list.total_bytes() == 1010);
+  CHECK(list.total() == 1010);
   list.set(one, 1000);
   CHECK(list.largest() == &one);
 }

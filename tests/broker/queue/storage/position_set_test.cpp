@@ -43,6 +43,12 @@ TEST_CASE("appending a neighbour extends the last range") {
   CHECK(ranges.ranges() == RangeList{{1, 5}, {9, 9}});
 }
 
+TEST_CASE("consecutive positions are collected as one range") {
+  RangeList ranges;
+  for (const Position position : std::initializer_list<Position>{4, 5, 6, 1, 2, 9}) append_position(position, ranges);
+  CHECK(ranges == RangeList{{4, 6}, {1, 2}, {9, 9}});
+}
+
 TEST_CASE("without() returns the positions that only the first set has") {
   Rng rng(1);
   for (int round = 0; round < 500; ++round) {
