@@ -109,8 +109,9 @@ TEST_CASE("above their limit in messages, only replicated backlogs are paged out
   SchedulerFixture world;
   world.storage.ready_bytes = 1 << 30;
   world.storage.replicated_messages = 3'000;
+  world.wal_tracker.change_settings(world.storage);
   const QueueRef plain = world.create_queue("plain");
-  world.publish(plain, 3'001);
+  world.publish(plain, 3'001, false);
   CHECK_FALSE(world.scheduler.next(world.now));
 
   const QueueRef replicated{QueueId(99), Epoch(1)};
