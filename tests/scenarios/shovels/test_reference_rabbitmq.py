@@ -60,7 +60,12 @@ def test_a_pilot_leaves_the_applications_of_rabbitmq_alone(cluster, release):
     first = ClusterMember(cluster, release, 1).await_serving()
     for member in [ClusterMember(cluster, release, number, first) for number in (2, 3)]:
         member.await_serving()
-    wait_for(lambda: [node["running"] for node in request(first.http_port, "nodes")[1]] == [True] * 3, what="a cluster")
+    # RabbitMQ lists a node as running, and lets it accept clients, shortly before its start has ended. A vhost that is added
+    # in between never starts there. The state of a vhost names only nodes whose start has ended.
+    wait_for(
+        lambda: list(request(first.http_port, "vhosts")[1][0]["cluster_state"].values()) == ["running"] * 3,
+        what="all nodes have started",
+    )
     run_pilot(cluster, first)
 
 
