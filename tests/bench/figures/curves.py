@@ -148,7 +148,8 @@ def main():
     sweeps = [sweep for sweep in SWEEPS if sweep.name in options.only]
     draws = sweeps == SWEEPS and not options.no_peer
     if draws:
-        subprocess.run([ROOT / "tools/install", "python3-matplotlib"], check=True)
+        # Without python3-munkres, Debian 12 chooses SciPy for the fonts, whose version of Boost conflicts with that of the build.
+        subprocess.run([ROOT / "tools/install", "python3-matplotlib", "python3-munkres"], check=True)
     brokers = {name: functools.partial(Warren, shards=shards) for name, shards in WARRENS.items()}
     for version in () if options.no_peer else PEER_VERSIONS:
         subprocess.run([ROOT / "tests/differential/install.sh", version], check=True)
