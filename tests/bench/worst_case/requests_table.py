@@ -63,6 +63,7 @@ OWN_VALUES = {
     "declare_queue": {"queue": "other"},
     "move_messages": {"destination": "other"},
     "run_command": {"operation": "list_bindings"},
+    "change_own_password": {"password": "guest"},  # the later requests log in with it
 }
 OPTIONS = {
     "declare_binding": ["--queue", "full"],
