@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/catalog/assignment/members.hpp"
 #include "tests/sim/cluster/swarm/balance.hpp"
 #include "tests/sim/cluster/world.hpp"
 
@@ -18,6 +19,16 @@ constexpr Micros kSwarmSettleMax = 320 * kSecond;
 bool may_stay_full(const broker::QueueDefinition& queue, const broker::QueueStats& stats, const swarm::Rules& rules) {
   const std::int64_t share_bytes = rules.least_limit_bytes / std::max<std::int64_t>(queue.partitioning->count, 1);
   return (stats.unconfirmed_dead != 0 && rules.has_length_limit) || std::cmp_less(share_bytes, swarm::kBodyBytesMax);
+}
+
+// Returns whether every queue with members has a majority of them that have caught up.
+bool are_majorities_in_sync(const broker::Catalog& catalog) {
+  bool is_any_behind = false;
+  catalog.for_each_queue_and_partition(catalog.find_vhost("/")->id, [&](const broker::QueueDefinition& queue) {
+    const std::size_t current_copies = 1 + queue.in_sync.size();
+    is_any_behind |= queue.has_members() && current_copies < broker::majority_of(queue);
+  });
+  return !is_any_behind;
 }
 
 }  // namespace
@@ -101,6 +112,12 @@ bool SwarmWork::probe_through_every_node() {
   // The ends of the connections must have reached the owners, which may have had exclusive consumers.
   world_.run_until(world_.sim_.now + kSecond);
   if (!world_.converge_or_recover()) return false;
+  // While most members of a queue are behind, it can confirm nothing, and rightly refuses a publish after the wait
+  // limit. With the simulator's small chunks and windows, a catch-up can take longer than its shortest limits. One that
+  // does not end is left to the probes, which then fail.
+  world_.wait_for(kSwarmAnswerMax, [this] {
+    return world_.leader() != nullptr && are_majorities_in_sync(world_.leader()->shard->catalog());
+  });
   const auto id_of = [this](std::size_t queue) {
     const Member* leader = world_.leader();
     const auto* found = leader ? swarm::find_queue(leader->shard->catalog(), swarm::queue_name(queue)) : nullptr;
