@@ -49,6 +49,7 @@ def check_messages(node):
     assert drained(node, "due") == [b"delayed"]
 
 
+@pytest.mark.xdist_group("baseline_ports")  # the nodes of all archives have the same ports
 def test_data_directories_of_a_release_open(cluster, archive):
     """Three nodes start with the directories of a released version, and have its definitions and messages."""
     nodes = nodes_of(cluster)
