@@ -6,7 +6,7 @@ manage_http_dep = declare_dependency(link_with: manage_http_lib, dependencies: m
 
 manage_socket_dep = declare_dependency(link_with: manage_socket_lib, dependencies: base_dep)
 
-manage_secret_lib = static_library('manage-secret', files('secret/cookie.cpp', 'secret/handshake.cpp', 'secret/secret.cpp'),
+manage_secret_lib = static_library('manage-secret', files('secret/cookie.cpp', 'secret/handshake.cpp', 'secret/random.cpp', 'secret/secret.cpp'),
   override_options: small_code, dependencies: [cluster_dep, ssl])
 manage_secret_dep = declare_dependency(link_with: manage_secret_lib, dependencies: [cluster_dep, ssl])
 

@@ -7,13 +7,13 @@
 #include <fstream>
 #include <iterator>
 #include <memory>
-#include <random>
 #include <system_error>
 #include <utility>
 
 #include "base/base64.hpp"
 #include "base/password.hpp"
 #include "manage/protocol/limits.hpp"
+#include "manage/secret/random.hpp"
 #include "server/admin/admin_gateway.hpp"
 #include "server/log.hpp"
 
@@ -25,12 +25,7 @@ namespace {
 
 // Monitoring tools distinguish clusters by this parameter.
 broker::Command cluster_id_parameter() {
-  std::random_device random;
-  std::string bytes;
-  while (bytes.size() < 16) bytes += static_cast<char>(random());
-  std::string id = encode_base64(bytes).substr(0, 22);
-  std::ranges::replace(id, '+', '-');
-  std::ranges::replace(id, '/', '_');
+  const std::string id = encode_base64url(manage::random_bytes(16));
   return broker::SetParameter{{}, {}, "internal_cluster_id", fmt::format("\"rabbitmq-cluster-id-{}\"", id)};
 }
 
@@ -83,7 +78,7 @@ Result<std::vector<manage::DefinitionsFile>, std::string> read_definitions_files
 }
 
 Result<std::vector<broker::Command>, std::string> first_definitions(const Settings& settings, ShardIndex shards) {
-  const std::uint32_t salt = std::random_device()();
+  const std::uint32_t salt = manage::random_value<std::uint32_t>();
   std::vector<broker::Command> first{cluster_id_parameter()};
   if (settings.definitions_file.empty()) {
     std::ranges::move(

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "manage/local/run_directory.hpp"
+#include "manage/secret/random.hpp"
 #include "server/abort_report.hpp"
 #include "server/descriptor_limit.hpp"
 #include "server/log/log_outputs.hpp"

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "manage/local/run_directory.hpp"
+#include "manage/secret/random.hpp"
 #include "server/admin/open_listeners.hpp"
 #include "server/backup/backup_runner.hpp"
 #include "server/backup/backup_scheduler.hpp"

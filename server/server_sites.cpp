@@ -1,9 +1,9 @@
 // Opens what a node serves beside AMQP: the HTTP API, the metrics and the registry.
 #include <boost/asio/post.hpp>
 #include <functional>
-#include <random>
 #include <utility>
 
+#include "manage/secret/random.hpp"
 #include "server/log.hpp"
 #include "server/registry/admin_tasks.hpp"
 #include "server/server.hpp"
@@ -67,9 +67,8 @@ void Server::run_admin_task(registry::nacos::AdminTask task, std::string user, s
              [this, task = std::move(task), user = std::move(user), address = std::move(address), done] {
                if (user == settings_.registry.anonymous_user && !is_open_to_anonymous(task, user, admin_->catalog()))
                  return done({403, {"the anonymous user needs all permissions in the vhost for this"}});
-               std::random_device device;
                const auto request = operation_for(task, user, admin_->catalog(), admin_->node_registry().store(),
-                                                  std::uint64_t{device()} << 32 | device());
+                                                  manage::random_value<std::uint64_t>());
                if (!request) return done(request.error());
                gateway_->on_request(*request, author_of(user, address),
                                     [done, operation = request->operation](const manage::AdminResult& result) {

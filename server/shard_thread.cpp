@@ -7,11 +7,11 @@
 
 #include <boost/asio/post.hpp>
 #include <limits>
-#include <random>
 #include <utility>
 #include <variant>
 
 #include "base/shared_bytes.hpp"
+#include "manage/secret/random.hpp"
 #include "server/clocks.hpp"
 #include "server/event_loop.hpp"
 #include "server/log.hpp"
@@ -43,8 +43,7 @@ constexpr int kShardShift = 48;
 
 // Random, so that a late message to a session of a former process reaches no session of this one.
 std::uint64_t random_first_session() {
-  std::random_device device;
-  return (std::uint64_t{device()} << 15 | (device() & 0x7fff)) & ((std::uint64_t{1} << (kShardShift - 1)) - 1);
+  return manage::random_value<std::uint64_t>() & ((std::uint64_t{1} << (kShardShift - 1)) - 1);
 }
 
 }  // namespace

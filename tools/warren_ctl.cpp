@@ -19,6 +19,7 @@
 
 #include "amqp/emulated_release.hpp"
 #include "manage/local/run_directory.hpp"
+#include "manage/secret/random.hpp"
 #include "tools/ctl/node/find_node.hpp"
 #include "tools/ctl/node/http_client.hpp"
 #include "tools/ctl/node/socket_client.hpp"

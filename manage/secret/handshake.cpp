@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "manage/secret/random.hpp"
+
 namespace warren::manage {
 
 using cluster::ConnectionPurpose;

@@ -5,7 +5,6 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
-#include <openssl/rand.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -18,6 +17,7 @@
 
 #include "base/bytes.hpp"
 #include "base/check.hpp"
+#include "manage/secret/random.hpp"
 
 namespace warren::manage {
 namespace {
@@ -87,8 +87,7 @@ std::string hmac_sha256(std::string_view key, std::string_view text) {
 // Creates the file, unless another process has done so meanwhile. The link makes it visible only when complete.
 Result<Done, ErrorText> create_secret(const std::string& path) {
   // Processes in different containers may have the same pid.
-  const std::string draft =
-      fmt::format("{}.{:016x}", path, load_big<std::uint64_t>(random_bytes(sizeof(std::uint64_t)).data()));
+  const std::string draft = fmt::format("{}.{:016x}", path, random_value<std::uint64_t>());
   const std::string line = random_secret() + "\n";
   {
     const File file(::open(draft.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, kOwnerOnly));
@@ -166,13 +165,6 @@ std::string sign_transcript(std::string_view secret, const cluster::HandshakeTra
 
 bool equal_proofs(std::string_view one, std::string_view other) {
   return one.size() == other.size() && CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
-}
-
-std::string random_bytes(std::size_t bytes) {
-  std::string random(bytes, '\0');
-  const bool done = RAND_bytes(reinterpret_cast<unsigned char*>(random.data()), static_cast<int>(random.size())) == 1;
-  WARREN_CHECK(done, "the system provides random bytes");
-  return random;
 }
 
 }  // namespace warren::manage

@@ -55,7 +55,4 @@ std::string sign_transcript(std::string_view secret, const cluster::HandshakeTra
 // Compares in constant time.
 bool equal_proofs(std::string_view one, std::string_view other);
 
-// Returns cryptographically secure random bytes.
-std::string random_bytes(std::size_t bytes);
-
 }  // namespace warren::manage

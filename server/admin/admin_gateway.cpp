@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
-#include <random>
 #include <utility>
 #include <variant>
 
@@ -12,6 +11,7 @@
 #include "manage/http/access.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/limits.hpp"
+#include "manage/secret/random.hpp"
 #include "server/admin/offload.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
@@ -195,12 +195,11 @@ void AdminGateway::run(manage::RequestStep step, manage::RequestUserPtr user, Ch
 }
 
 manage::AdminContext AdminGateway::context(manage::RequestUserPtr user) const {
-  std::random_device device;
   return {admin_.catalog(),
           std::move(user),
           node_,
           admin_.app_running(),
-          device(),
+          manage::random_value<std::uint32_t>(),
           admin_.condition(),
           read_clocks().wall_s,
           [this] { return admin_.cluster_status(); },

@@ -6,7 +6,6 @@
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
-#include <random>
 #include <utility>
 #include <variant>
 
@@ -14,6 +13,7 @@
 #include "manage/core/rules.hpp"
 #include "manage/local/run_directory.hpp"
 #include "manage/protocol/exit_codes.hpp"
+#include "manage/secret/random.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
 #include "server/membership/local_discovery.hpp"
@@ -85,7 +85,7 @@ void StartupSocket::end_process() {
 
 void StartupSocket::on_request(const manage::OperationRequest& request, const ResultHandler& answer) {
   manage::AdminContext context{catalog_, std::make_shared<manage::RequestUser>(access::Principal::of_operator()), name_,
-                               false, std::random_device()()};
+                               false, manage::random_value<std::uint32_t>()};
   {
     const std::lock_guard lock(status_mutex_);
     context.condition.waits_for = waits_for_;

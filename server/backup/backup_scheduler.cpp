@@ -5,9 +5,10 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <random>
 #include <utility>
 
+#include "base/rng.hpp"
+#include "manage/secret/random.hpp"
 #include "persist/disk/backup.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
@@ -51,15 +52,17 @@ bool BackupScheduler::pause_ms(std::int64_t time_ms) {
 }
 
 void BackupScheduler::run() {
-  std::random_device random;
+  Rng rng(manage::random_value<std::uint64_t>());
   const std::int64_t retry_max_ms = std::min(kRetryMax_ms, settings_.interval_s * 500);
+  const std::int64_t retry_min_ms = retry_max_ms / 10;
   std::int64_t wait_ms = 0;
   while (pause_ms(wait_ms)) {
     const BackupSchedule schedule = read_schedule();
     const WallSeconds now_s = read_clocks().wall_s;
     wait_ms = 1000 * std::clamp<std::int64_t>(schedule.due_s(now_s) - now_s, 0, kRereadMax_s);
     if (wait_ms == 0 && !back_up(schedule.name_at(now_s)))
-      wait_ms = std::uniform_int_distribution(retry_max_ms / 10, retry_max_ms)(random);
+      wait_ms = retry_min_ms +
+                static_cast<std::int64_t>(rng.below(static_cast<std::uint64_t>(retry_max_ms - retry_min_ms) + 1));
   }
 }
 

@@ -8,11 +8,11 @@
 #include <chrono>
 #include <cstring>
 #include <filesystem>
-#include <random>
 #include <stdexcept>
 #include <system_error>
 
 #include "cluster/raft/persistent_state.hpp"
+#include "manage/secret/random.hpp"
 #include "persist/disk/backup.hpp"
 #include "persist/disk/rabbitmq_data.hpp"
 #include "server/clocks.hpp"
@@ -70,11 +70,6 @@ void refuse_foreign_data(const Settings& settings) {
   const bool is_in_base = settings.data_dir == fmt::format("{}/{}", settings.data_base_dir, settings.name);
   if (is_in_base) refuse_misplaced_restore(settings);
   or_throw(persist::refuse_rabbitmq_data(is_in_base ? settings.data_base_dir : settings.data_dir));
-}
-
-std::uint64_t random_seed() {
-  std::random_device device;
-  return (std::uint64_t{device()} << 32) | device();
 }
 
 std::uint64_t segment_bytes(const std::string& folder) {
@@ -199,7 +194,7 @@ persist::WalWriter NodeDisk::open_wal(ShardIndex shard, persist::WalTail tail) {
   settings.shard = shard;
   settings.segment_bytes = segment_bytes(settings_.data_dir);
   settings.first_segment_bytes = std::min<std::uint64_t>(settings.segment_bytes, 2 << 20);
-  settings.salt_seed = random_seed();
+  settings.salt_seed = manage::random_value<std::uint64_t>();
   return or_throw(persist::WalWriter::open(*wal_folder_, settings, std::move(tail)));
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/fair_share.hpp"
+#include "manage/secret/random.hpp"
 #include "manage/shovels/link_rows.hpp"
 #include "server/clocks.hpp"
 #include "server/descriptor_limit.hpp"
@@ -27,7 +28,7 @@ LinkDriver::LinkDriver(ShardThread& thread, const cluster::NodeIdentity& identit
       tls_defaults_(std::move(tls_defaults)),
       supervisor_(identity.self,
                   {thread.shard().catalog(), node_, std::move(default_cluster_name), identity.generation,
-                   Rng(static_cast<std::uint64_t>(read_clocks().wall_ms())), max_message_size,
+                   Rng(manage::random_value<std::uint64_t>()), max_message_size,
                    thread.shard().settings().controller.definition_limits.vhost_bytes.value_or(SIZE_MAX)}),
       timer_(thread.context()) {}
 

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <utility>
 
+#include "manage/secret/random.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
 #include "server/logins/ldap_driver.hpp"
@@ -28,7 +29,7 @@ constexpr std::size_t kProviderDocumentBytesMax = 1 << 20;
 }  // namespace
 
 ExternalBackends::ExternalBackends(LoginSettings settings, const access::LoginRules& rules)
-    : settings_(std::move(settings)), request_key_(random_bytes(kRequestKeyBytes)), cache_(settings_.cache) {
+    : settings_(std::move(settings)), request_key_(manage::random_bytes(kRequestKeyBytes)), cache_(settings_.cache) {
   if (rules.uses(Backend::oauth2)) {
     provider_client_.emplace(context_, HttpClient::Limits{.body_bytes = kProviderDocumentBytesMax}, settings_.oauth.tls,
                              "auth_oauth2.https");

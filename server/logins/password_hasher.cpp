@@ -1,10 +1,10 @@
 #include "server/logins/password_hasher.hpp"
 
-#include <random>
 #include <utility>
 #include <variant>
 
 #include "base/password.hpp"
+#include "manage/secret/random.hpp"
 
 namespace warren::server {
 
@@ -16,8 +16,7 @@ std::string* fast_hash_in(broker::Command& command) {
 }
 
 std::string new_slow_hash(const std::string& fast_hash) {
-  std::random_device random;
-  return slow_hash_of(fast_hash, {random(), random(), random(), random()});
+  return slow_hash_of(fast_hash, manage::random_value<SlowHashSalt>());
 }
 
 PasswordHasher::~PasswordHasher() {
@@ -60,7 +59,7 @@ std::optional<bool> PasswordHasher::compute(const Check& check) {
   // Clients that connect together wait for the first one only.
   if (const std::optional<bool> matches = recall(check)) return matches;
   if (!password_matches(check.hash, check.password.reveal())) return false;
-  std::string fast_hash = hash_password(check.password.reveal(), std::random_device()());
+  std::string fast_hash = hash_password(check.password.reveal(), manage::random_value<std::uint32_t>());
   const std::lock_guard lock(mutex_);
   if (remembered_.size() >= kRememberedMax) remembered_.erase(remembered_.begin());
   remembered_[check.hash] = std::move(fast_hash);

@@ -3,13 +3,13 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
-#include <openssl/rand.h>
 
 #include <array>
 #include <memory>
 #include <utility>
 
 #include "base/check.hpp"
+#include "manage/secret/random.hpp"
 
 namespace warren::server {
 namespace {
@@ -48,14 +48,8 @@ bool end_cipher(const Cipher& cipher) {
 
 }  // namespace
 
-std::string random_bytes(std::size_t count) {
-  std::string bytes(count, '\0');
-  WARREN_CHECK(RAND_bytes(as_output(bytes), static_cast<int>(count)) == 1, "the system has random numbers");
-  return bytes;
-}
-
 std::string seal(const Secret& text, const Secret& key, std::string_view purpose) {
-  const std::string nonce = random_bytes(kNonceBytes);
+  const std::string nonce = manage::random_bytes(kNonceBytes);
   std::string bytes(text.reveal());
   std::string tag(kSealTagBytes, '\0');
   const Cipher cipher = run_cipher(bytes, key, purpose, nonce, true);

@@ -1,7 +1,6 @@
-// Random bytes, and texts that only holders of a key can read or forge. OpenSSL does the cryptography.
+// Strings that only holders of a key can read or forge. OpenSSL does the cryptography.
 #pragma once
 
-#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,9 +8,6 @@
 #include "base/secret.hpp"
 
 namespace warren::server {
-
-// Fit for secrets.
-std::string random_bytes(std::size_t count);
 
 // Encrypts with AES-256-GCM, a random nonce, and a key that is derived from `key` for this purpose alone.
 std::string seal(const Secret& text, const Secret& key, std::string_view purpose);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/base64.hpp"
+#include "manage/secret/random.hpp"
 #include "server/log.hpp"
 #include "server/logins/sealing.hpp"
 
@@ -17,7 +18,7 @@ manage::HttpResponse provider_failure(const std::string& reason) {
 
 std::string unguessable_text() {
   constexpr std::size_t kBytes = 32;  // RFC 7636, 7.1
-  return encode_base64url(random_bytes(kBytes));
+  return encode_base64url(manage::random_bytes(kBytes));
 }
 
 }  // namespace

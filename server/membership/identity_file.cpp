@@ -9,10 +9,10 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
-#include <random>
 #include <sstream>
 #include <stdexcept>
 
+#include "manage/secret/random.hpp"
 #include "persist/crc32c.hpp"
 #include "server/settings/cluster_settings.hpp"
 
@@ -210,9 +210,6 @@ void erase_identity(const std::string& data_dir) {
   sync_folder(data_dir);
 }
 
-std::uint64_t random_identity() {
-  std::random_device device;
-  return (std::uint64_t{device()} << 32 | device()) | 1;
-}
+std::uint64_t random_identity() { return manage::random_value<std::uint64_t>() | 1; }
 
 }  // namespace warren::server

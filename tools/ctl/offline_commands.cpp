@@ -6,11 +6,11 @@
 
 #include <array>
 #include <memory>
-#include <random>
 #include <string>
 #include <string_view>
 
 #include "base/password.hpp"
+#include "manage/secret/random.hpp"
 #include "persist/disk/backup.hpp"
 #include "tools/ctl/banner.hpp"
 #include "tools/ctl/completion.hpp"
@@ -32,9 +32,8 @@ TextOrError hashed_password(const Invocation& invocation) {
     return bad_argument(fmt::format("unknown hashing algorithm '{}': use sha256 or pbkdf2_sha256", algorithm));
   const std::string_view password = text_of(invocation.arguments, "password");
   if (password.empty()) return bad_argument("the password must not be empty");
-  std::random_device random;
-  const std::string hash = hash_password(password, random());
-  return is_slow ? slow_hash_of(hash, {random(), random(), random(), random()}) : hash;
+  const std::string hash = hash_password(password, manage::random_value<std::uint32_t>());
+  return is_slow ? slow_hash_of(hash, manage::random_value<SlowHashSalt>()) : hash;
 }
 
 TextOrError addresses(const Invocation& invocation) {
