@@ -1,4 +1,5 @@
 // A hash map in one array for numeric keys: no allocation per element, and a lookup touches one or two cache lines.
+// Its hash is not keyed, so the keys must be assigned by the broker, not chosen by a client.
 #pragma once
 
 #include <algorithm>

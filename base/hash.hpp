@@ -1,4 +1,5 @@
-// Hash functions with the same result on every node. Some of them decide routing.
+// Hash functions with the same result on every node and in every version. Some of them decide routing, so they must
+// never change. Anyone can compute their collisions: a table whose keys come from clients uses base/table_hash.hpp.
 #pragma once
 
 #include <cstddef>

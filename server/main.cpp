@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "base/table_hash.hpp"
 #include "manage/local/run_directory.hpp"
 #include "manage/secret/random.hpp"
 #include "server/abort_report.hpp"
@@ -79,6 +80,7 @@ int report_valid(const warren::server::Settings& settings) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  warren::set_table_hash_key(warren::manage::random_value<warren::RandomKey>());
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   for (const std::string& argument : arguments) {
     if (argument == "--help") {

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "amqp/emulated_release.hpp"
+#include "base/table_hash.hpp"
 #include "manage/local/run_directory.hpp"
 #include "manage/secret/random.hpp"
 #include "tools/ctl/node/find_node.hpp"
@@ -109,6 +110,7 @@ std::string version_of(const std::string& program) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  warren::set_table_hash_key(warren::manage::random_value<warren::RandomKey>());
   const std::string program = argc > 0 ? base_name(argv[0]) : "warrenctl";
   warren::ctl::ProgressLine progress([](std::string_view text) { print(stderr, text); }, kProgressAfter);
   std::function<void(std::string_view)> show_progress;

@@ -1,17 +1,15 @@
 #include "broker/access/login_throttle.hpp"
 
 #include <algorithm>
-#include <functional>
+
+#include "base/table_hash.hpp"
 
 namespace warren::access {
 namespace {
 
-std::uint64_t key_of(std::string_view address) { return std::hash<std::string_view>{}(address); }
+std::uint64_t key_of(std::string_view address) { return table_hash(address); }
 
-std::uint64_t key_of(std::string_view address, std::string_view user) {
-  constexpr std::uint64_t kOddConstant = 0x9e3779b97f4a7c15;
-  return (key_of(address) + 1) * kOddConstant ^ std::hash<std::string_view>{}(user);
-}
+std::uint64_t key_of(std::string_view address, std::string_view user) { return table_hash(user, key_of(address)); }
 
 std::uint64_t block_key_of(std::string_view address, std::string_view user) { return ~key_of(address, user); }
 

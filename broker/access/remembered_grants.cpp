@@ -1,6 +1,6 @@
 #include "broker/access/remembered_grants.hpp"
 
-#include "base/hash.hpp"
+#include "base/table_hash.hpp"
 
 namespace warren::access {
 namespace {
@@ -8,7 +8,7 @@ namespace {
 // A publish to a topic exchange looks its key up, so the hash has only the text in which most questions differ.
 // kBytesMax bounds the collisions that a client can cause.
 std::uint64_t hash_of_question(const auto& one) {
-  return broker::hash_text(one.resource == Resource::topic ? one.routing_key : one.name);
+  return table_hash(one.resource == Resource::topic ? one.routing_key : one.name);
 }
 
 }  // namespace

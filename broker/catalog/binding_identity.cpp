@@ -1,38 +1,43 @@
 #include "broker/catalog/binding_identity.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "base/hash.hpp"
+#include "base/table_hash.hpp"
 
 namespace warren::broker {
 namespace {
 
-std::uint64_t hash_arguments(const amqp::Table& arguments);
+// Each of these functions adds something to `hash`, the hash of everything before it, and returns the new hash.
 
-// Equal values have equal hashes. Different values hardly ever collide, so a client cannot easily create many bindings
-// with one hash.
-std::uint64_t hash_value(const amqp::Value& value) {
-  if (const std::string* text = value.text()) return hash_text(*text);
-  if (const auto number = amqp::as_integer(value)) return hash_number(static_cast<std::uint64_t>(*number));
-  if (const auto* table = value.get<amqp::Table>()) return hash_arguments(*table);
-  if (const auto* array = value.get<amqp::Array>()) {
-    std::uint64_t hash = array->size();
-    for (const amqp::Value& element : *array) hash = hash_number(hash ^ hash_value(element));
-    return hash;
-  }
-  if (const auto* number = value.get<double>()) return hash_text(amqp::print(*number + 0.0));  // -0.0 equals 0.0
-  if (const auto* number = value.get<float>()) return hash_text(amqp::print(*number + 0.0F));
-  return hash_text(amqp::print(value));
+std::uint64_t add_number(std::uint64_t number, std::uint64_t hash) {
+  return table_hash({reinterpret_cast<const char*>(&number), sizeof number}, hash);
 }
 
-// Adds the hashes, so that the order of the arguments does not matter.
-std::uint64_t hash_arguments(const amqp::Table& arguments) {
-  std::uint64_t sum = 0;
-  for (const auto& [name, value] : arguments.entries) sum += hash_text(name, hash_value(value));
-  return sum;
+// Covers everything that operator== compares, including the type and the order inside nested tables. Otherwise a client
+// could create many different bindings with one hash, even without knowing the key.
+std::uint64_t add_value(const amqp::Value& value, std::uint64_t hash) {
+  hash = add_number(value.data.index(), hash);
+  if (const std::string* text = value.text()) return table_hash(*text, hash);
+  if (const auto* array = value.get<amqp::ByteArray>()) return table_hash(array->bytes, hash);
+  if (const auto number = amqp::as_integer(value)) return add_number(static_cast<std::uint64_t>(*number), hash);
+  if (const auto* table = value.get<amqp::Table>()) {
+    for (const auto& [name, entry] : table->entries) hash = add_value(entry, table_hash(name, hash));
+    return add_number(table->size(), hash);
+  }
+  if (const auto* array = value.get<amqp::Array>()) {
+    for (const amqp::Value& element : *array) hash = add_value(element, hash);
+    return add_number(array->size(), hash);
+  }
+  if (const auto* number = value.get<amqp::Decimal>())
+    return add_number(number->value, add_number(number->scale, hash));
+  // Adding zero turns -0.0 into 0.0, which it equals.
+  if (const auto* number = value.get<double>()) return add_number(std::bit_cast<std::uint64_t>(*number + 0.0), hash);
+  if (const auto* number = value.get<float>()) return add_number(std::bit_cast<std::uint32_t>(*number + 0.0F), hash);
+  return table_hash(amqp::print(value), hash);
 }
 
 std::vector<const std::pair<std::string, amqp::Value>*> sorted_entries(const amqp::Table& table) {
@@ -58,10 +63,12 @@ bool is_same_binding(const BindingDefinition& a, const BindingDefinition& b) {
 }
 
 std::uint64_t hash_binding(const BindingDefinition& binding) {
-  std::uint64_t ends = hash_number(binding.source.value);
+  std::uint64_t hash = table_hash(binding.routing_key, binding.source.value);
   // Queue and exchange ids overlap: the lowest bit distinguishes them.
-  ends = hash_number(ends ^ (binding.destination * 2 + (binding.kind == DestinationKind::exchange ? 1 : 0)));
-  return hash_text(binding.routing_key, ends) ^ hash_number(hash_arguments(binding.arguments));
+  hash = add_number(binding.destination * 2 + (binding.kind == DestinationKind::exchange ? 1 : 0), hash);
+  for (const auto* argument : sorted_entries(binding.arguments))
+    hash = add_value(argument->second, table_hash(argument->first, hash));
+  return hash;
 }
 
 }  // namespace warren::broker

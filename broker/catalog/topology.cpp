@@ -5,6 +5,7 @@
 
 #include "base/hash.hpp"
 #include "base/limits.hpp"
+#include "base/table_hash.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/binding_identity.hpp"
 #include "broker/catalog/checks.hpp"
@@ -68,7 +69,7 @@ Exchange* Topology::exchange(ExchangeId id) const {
 Exchange* Topology::exchange(VhostId vhost, std::string_view name) const {
   const Names* names = names_of(vhost);
   if (names == nullptr) return nullptr;
-  return names->exchanges.find(hash_text(name), [&](const Exchange& held) { return held.definition.name == name; });
+  return names->exchanges.find(table_hash(name), [&](const Exchange& held) { return held.definition.name == name; });
 }
 
 QueueRecord* Topology::queue(QueueId id) const {
@@ -78,7 +79,7 @@ QueueRecord* Topology::queue(QueueId id) const {
 QueueRecord* Topology::queue(VhostId vhost, std::string_view name) const {
   const Names* names = names_of(vhost);
   if (names == nullptr) return nullptr;
-  return names->queues.find(hash_text(name), [&](const QueueRecord& held) { return held.definition.name == name; });
+  return names->queues.find(table_hash(name), [&](const QueueRecord& held) { return held.definition.name == name; });
 }
 
 Topology::Endpoints Topology::endpoints_of(const Bind& bind) const {
@@ -161,7 +162,7 @@ void Topology::insert(ExchangeDefinition definition) {
   exchange->type = declared.make(valid ? arguments : amqp::Table{});
   Names& names = add_names(exchange->definition.vhost);
   names.footprint_bytes += broker::footprint_bytes(exchange->definition);
-  names.exchanges.insert(hash_text(exchange->definition.name), exchange.get());
+  names.exchanges.insert(table_hash(exchange->definition.name), exchange.get());
   const std::uint64_t hash = hash_number(exchange->definition.id.value);
   exchanges_.insert(hash, std::move(exchange));
 }
@@ -180,7 +181,7 @@ void Topology::remove(Exchange& exchange, Changes& changes) {
   if (exchange.delayed_queue != nullptr) remove(*exchange.delayed_queue, changes);
   Names& names = *names_of(exchange.definition.vhost);
   names.footprint_bytes -= broker::footprint_bytes(exchange.definition);
-  names.exchanges.erase(hash_text(exchange.definition.name), exchange);
+  names.exchanges.erase(table_hash(exchange.definition.name), exchange);
   const auto last_hold = exchanges_.erase(hash_number(exchange.definition.id.value), exchange);
   changes.push_back(ExchangeDeleted{std::move(exchange.definition)});
 }
@@ -303,7 +304,7 @@ void Topology::insert(QueueDefinition definition, PolicyList::Match policy) {
     Exchange* holder = queue->definition.is_delayed() ? exchange(names.vhost, queue->definition.name) : nullptr;
     if (holder != nullptr && is_delayed(holder->definition)) holder->delayed_queue = queue.get();
   } else {
-    names.queues.insert(hash_text(queue->definition.name), queue.get());
+    names.queues.insert(table_hash(queue->definition.name), queue.get());
     if (queue->definition.is_partition()) mark_partitioned(queue->definition.ref.id);
   }
   queues_.insert(hash, std::move(queue));
@@ -364,7 +365,7 @@ void Topology::remove(QueueRecord& queue, Changes& changes) {
     names.hidden.erase(hash, queue);
     --hidden_count_;
   } else {
-    names.queues.erase(hash_text(queue.definition.name), queue);
+    names.queues.erase(table_hash(queue.definition.name), queue);
     partitioned_.erase(queue.definition.ref.id);
   }
   const auto last_hold = queues_.erase(hash, queue);

@@ -11,6 +11,7 @@
 
 #include "base/hash.hpp"
 #include "base/ids.hpp"
+#include "base/table_hash.hpp"
 #include "broker/definitions/definitions.hpp"
 
 namespace warren::broker {
@@ -31,7 +32,7 @@ class RouteCache {
 
   // The route of this key, or of every key. Valid until the next change of the cache.
   std::optional<Queues> find(ExchangeId exchange, std::string_view key) const {
-    return find(hash_text(key, exchange.value), exchange, key, false);
+    return find(table_hash(key, exchange.value), exchange, key, false);
   }
   std::optional<Queues> find_any_key(ExchangeId exchange) const {
     return find(hash_number(exchange.value), exchange, {}, true);
@@ -39,7 +40,7 @@ class RouteCache {
 
   // Requires: not cached yet. Routes to very many queues, and those of keys above 255 bytes, are not cached.
   void put(ExchangeId exchange, std::string_view key, Queues queues) {
-    put(hash_text(key, exchange.value), exchange, key, false, queues);
+    put(table_hash(key, exchange.value), exchange, key, false, queues);
   }
   void put_any_key(ExchangeId exchange, Queues queues) { put(hash_number(exchange.value), exchange, {}, true, queues); }
 

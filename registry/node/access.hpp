@@ -4,7 +4,6 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -53,7 +52,7 @@ class Access {
   const Settings& settings_;
   std::vector<Secret> keys_;
   // Both are caches of a limited size.
-  std::unordered_map<std::string, Verified> tokens_;
+  std::map<std::string, Verified> tokens_;
   std::map<std::pair<VhostId, std::string>, access::UserPermissions> permissions_;
 };
 

@@ -4,6 +4,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 #include <functional>
+#include <map>
 #include <memory>
 #include <unordered_map>
 
@@ -54,7 +55,7 @@ class LinkDriver final : private LinkSocket::Owner {
   std::unordered_map<shovel::SocketId, std::shared_ptr<LinkSocket>> sockets_;
   // Only the sockets that were allowed. Others are about to report that they have failed.
   std::unordered_map<shovel::SocketId, std::string> vhost_by_socket_;
-  std::unordered_map<std::string, std::size_t> sockets_by_vhost_;  // counts those; no entry is zero
+  std::map<std::string, std::size_t> sockets_by_vhost_;  // counts those; no entry is zero
   boost::asio::steady_timer timer_;
   Instant wakeup_at_ms_ = kNever;
 };

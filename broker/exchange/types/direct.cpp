@@ -1,10 +1,10 @@
 // direct: a binding matches when its key is one of the message's keys, byte for byte
 // (docs/reference/conformance.md, 8.2).
+#include "base/table_hash.hpp"
 #include "broker/exchange/types.hpp"
 
 #include <string>
 
-#include "base/hash.hpp"
 #include "base/hash_index.hpp"
 
 namespace warren::broker {
@@ -21,7 +21,7 @@ class DirectExchange final : public ExchangeType {
       auto added = std::make_unique<Group>();
       group = added.get();
       group->key = key;
-      groups_.insert(hash_text(key), std::move(added));
+      groups_.insert(table_hash(key), std::move(added));
     }
     group->bindings.push_back(binding);
   }
@@ -30,7 +30,7 @@ class DirectExchange final : public ExchangeType {
     const std::string& key = binding.definition.routing_key;
     Group* group = find(key);
     group->bindings.erase(group->bindings.iterator_to(binding));
-    if (group->bindings.empty()) groups_.erase(hash_text(key), *group);
+    if (group->bindings.empty()) groups_.erase(table_hash(key), *group);
   }
 
   void route(const RoutingInput& input, RouteSink& sink) const override {
@@ -52,7 +52,7 @@ class DirectExchange final : public ExchangeType {
   };
 
   Group* find(std::string_view key) const {
-    return groups_.find(hash_text(key), [&](const Group& group) { return group.key == key; });
+    return groups_.find(table_hash(key), [&](const Group& group) { return group.key == key; });
   }
 
   HashIndex<std::unique_ptr<Group>> groups_;

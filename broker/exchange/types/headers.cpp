@@ -1,4 +1,6 @@
 // headers: compares the arguments of a binding with the headers of the message (docs/reference/conformance.md, 8.2).
+#include "base/hash.hpp"
+#include "base/table_hash.hpp"
 #include "broker/exchange/types.hpp"
 
 #include <fmt/format.h>
@@ -13,7 +15,6 @@
 #include <vector>
 
 #include "amqp/wire/erlang_text.hpp"
-#include "base/hash.hpp"
 
 namespace warren::broker {
 namespace {
@@ -69,7 +70,7 @@ class HeaderIndex {
   // The slot with the name, or the free one for it.
   std::size_t slot_of(std::string_view name) const {
     const std::size_t mask = slots_.size() - 1;
-    std::size_t at = hash_text(name) & mask;
+    std::size_t at = table_hash(name) & mask;
     while (slots_[at] != nullptr && slots_[at]->first != name) at = (at + 1) & mask;
     return at;
   }
@@ -112,12 +113,11 @@ bool matches(const BindingDefinition& binding, std::uint32_t flags, const Header
 }
 
 // The key in the index for a header with this value. Values that are equal for same_value() have the same one. Only
-// integers and strings have keys of their own; every other value has that of the name alone.
-std::uint64_t index_key(std::string_view name, const amqp::Value& value) {
-  const std::uint64_t of_name = hash_text(name);
+// integers and strings have keys of their own; every other value has `of_name`, the hash of the header's name.
+std::uint64_t index_key(std::uint64_t of_name, const amqp::Value& value) {
   if (const auto number = integer_of(value)) return hash_number(of_name + static_cast<std::uint64_t>(*number));
   const std::string* bytes = bytes_of(value);
-  return bytes == nullptr ? of_name : hash_text(*bytes, of_name);
+  return bytes == nullptr ? of_name : table_hash(*bytes, of_name);
 }
 
 // Finds the bindings that may match by the headers of the message, and compares only those. A binding with `any` is in
@@ -172,12 +172,14 @@ class HeadersExchange final : public ExchangeType {
   using Bindings = std::vector<const Binding*>;  // ascending by number
   // The key of the bindings that match every message.
   static constexpr std::uint64_t kUnconditional = 1;
+  // The work of hashing one header of a message and looking it up, in units of WorkBudget.
+  static constexpr std::uint64_t kUnitsPerHeader = 8;
 
   // Empty only for a binding that matches nothing.
   static std::vector<std::uint64_t> keys_of(const Binding& binding) {
     std::vector<std::uint64_t> keys;
     for (const auto& [name, wanted] : binding.definition.arguments.entries)
-      if (is_condition(name, binding.type_data)) keys.push_back(index_key(name, wanted));
+      if (is_condition(name, binding.type_data)) keys.push_back(index_key(table_hash(name), wanted));
     if (keys.empty() && (binding.type_data & kAny) == 0) keys.push_back(kUnconditional);
     return keys;
   }
@@ -192,21 +194,23 @@ class HeadersExchange final : public ExchangeType {
   // which can differ between nodes.
   void collect_candidates(const amqp::Table& headers, RouteSink& sink) const {
     keys_.assign(1, kUnconditional);
-    for (const auto& [name, value] : headers.entries)
-      for (const std::uint64_t key : {hash_text(name), index_key(name, value)})
+    for (const auto& [name, value] : headers.entries) {
+      const std::uint64_t of_name = table_hash(name);
+      for (const std::uint64_t key : {of_name, index_key(of_name, value)})
         if (index_.contains(key)) keys_.push_back(key);
+    }
     std::ranges::sort(keys_);
     keys_.erase(std::unique(keys_.begin(), keys_.end()), keys_.end());
 
     candidates_.clear();
     for (const std::uint64_t key : keys_) std::ranges::copy(bindings_at(key), std::back_inserter(candidates_));
-    sink.spend(headers.size() + candidates_.size());
+    sink.spend(headers.size() * kUnitsPerHeader + candidates_.size());
     if (!std::ranges::is_sorted(candidates_, {}, &Binding::number))
       std::ranges::sort(candidates_, {}, &Binding::number);
     candidates_.erase(std::unique(candidates_.begin(), candidates_.end()), candidates_.end());
   }
 
-  // By index_key(); no list is empty. A tree, because clients could choose keys that crowd a hash table.
+  // By index_key(); no list is empty.
   std::map<std::uint64_t, Bindings> index_;
   // Scratch data; a catalog and its exchanges belong to one shard.
   mutable HeaderIndex headers_;

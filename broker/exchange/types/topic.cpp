@@ -1,4 +1,5 @@
 // topic: binding keys are patterns over words (docs/reference/conformance.md, 8.2).
+#include "base/table_hash.hpp"
 #include "broker/exchange/types.hpp"
 
 #include <fmt/format.h>
@@ -163,7 +164,7 @@ class TopicExchange final : public ExchangeType {
   Node* find_child(const Node& from, std::string_view word) const {
     if (word == kOneWord) return from.one_word.get();
     if (word == kAnyWords) return from.any_words.get();
-    return find_literal(from, word, hash_text(word));
+    return find_literal(from, word, table_hash(word));
   }
 
   Node& get_or_add_child(Node& from, std::string_view word) {
@@ -171,7 +172,7 @@ class TopicExchange final : public ExchangeType {
     auto added = std::make_unique<Node>();
     Node& node = *added;
     node.word = word;
-    node.hash = hash_text(word);
+    node.hash = table_hash(word);
     node.parent = &from;
     node.is_any_words = word == kAnyWords;
     if (word == kOneWord) {
@@ -225,7 +226,7 @@ class TopicExchange final : public ExchangeType {
 
   // Advances the set of nodes by one word.
   void advance(std::string_view word, std::vector<const void*>& active) const {
-    const std::uint64_t hash = hash_text(word);
+    const std::uint64_t hash = table_hash(word);
     next_.clear();
     ++step_;
     for (const void* reached : active) {

@@ -3,13 +3,13 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <span>
 #include <utility>
 #include <vector>
 
 #include "amqp/frame_reader.hpp"
-#include "base/flat_map.hpp"
 #include "broker/session/channel/channel.hpp"
 
 namespace warren::broker::session {
@@ -21,12 +21,12 @@ class Channels {
   // Returns the channel, also if it is being closed, or null.
   Channel* find(ChannelNumber number) {
     if (last_found_ != nullptr && last_found_->ref.number == number) return last_found_;
-    const std::unique_ptr<Channel>* found = channels_.find(number);
-    return last_found_ = found == nullptr ? nullptr : found->get();
+    const auto found = channels_.find(number);
+    return last_found_ = found == channels_.end() ? nullptr : found->second.get();
   }
   const Channel* find(ChannelNumber number) const {
-    const std::unique_ptr<Channel>* found = channels_.find(number);
-    return found == nullptr ? nullptr : found->get();
+    const auto found = channels_.find(number);
+    return found == channels_.end() ? nullptr : found->second.get();
   }
   // Returns the channel if it is open, and not another one that reuses the number.
   Channel* find_open(ChannelRef ref) {
@@ -35,22 +35,22 @@ class Channels {
   }
   void insert(std::unique_ptr<Channel> channel) {
     const ChannelNumber number = channel->ref.number;
-    channels_.insert(number, std::move(channel));
+    channels_.emplace(number, std::move(channel));
   }
   void remove(Channel& channel) {
     channel.closing = true;
     end_incomplete(channel);
     last_found_ = nullptr;
-    removed_.push_back(channels_.take(channel.ref.number));
+    removed_.push_back(std::move(channels_.extract(channel.ref.number).mapped()));
   }
   // Calls abandon(channel) for each open channel, and removes all.
   template <class Abandon>
   void remove_all(const Abandon& abandon) {
-    channels_.for_each([&](ChannelNumber, std::unique_ptr<Channel>& channel) {
+    for (auto& [number, channel] : channels_) {
       if (!channel->closing) abandon(*channel);
       channel->closing = true;
       removed_.push_back(std::move(channel));
-    });
+    }
     channels_.clear();
     incomplete_bytes_ = 0;
     last_found_ = nullptr;
@@ -75,8 +75,8 @@ class Channels {
 
   // The memory of a message into which the reader's next bytes belong; empty: they are no body.
   std::span<char> body_space(const amqp::FrameReader& reader) const {
-    const auto* found = reader.missing_body_bytes() == 0 ? nullptr : channels_.find(reader.body_channel());
-    const std::span<char> space = found == nullptr ? std::span<char>() : (*found)->content.body_space();
+    const Channel* found = reader.missing_body_bytes() == 0 ? nullptr : find(reader.body_channel());
+    const std::span<char> space = found == nullptr ? std::span<char>() : found->content.body_space();
     return space.first(std::min(space.size(), reader.missing_body_bytes()));
   }
 
@@ -94,21 +94,21 @@ class Channels {
     for_each([&](const Channel& channel) {
       if (!channel.closing) numbers.push_back(channel.ref.number);
     });
-    std::ranges::sort(numbers);
     return numbers;
   }
-  // Calls visit(channel) for all, in no particular order.
+  // Calls visit(channel) for all, by number.
   template <class Visit>
   void for_each(Visit&& visit) const {
-    channels_.for_each([&](ChannelNumber, const std::unique_ptr<Channel>& channel) { visit(std::as_const(*channel)); });
+    for (const auto& [number, channel] : channels_) visit(std::as_const(*channel));
   }
   template <class Visit>
   void for_each(Visit&& visit) {
-    channels_.for_each([&](ChannelNumber, std::unique_ptr<Channel>& channel) { visit(*channel); });
+    for (const auto& [number, channel] : channels_) visit(*channel);
   }
 
  private:
-  FlatMap<ChannelNumber, std::unique_ptr<Channel>> channels_;
+  // A tree, because the client chooses the numbers and could make them collide in a FlatMap.
+  std::map<ChannelNumber, std::unique_ptr<Channel>> channels_;
   std::vector<std::unique_ptr<Channel>> removed_;
   Channel* last_found_ = nullptr;
   std::size_t incomplete_bytes_ = 0;  // the sum over channels_

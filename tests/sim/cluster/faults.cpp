@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/password.hpp"
+#include "base/table_hash.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {
@@ -58,6 +59,7 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
       mirrors_(sim_, checks_, losses_, members_),
       restarts_(sim_),
       keys_(sim_, checks_.counts) {
+  set_table_hash_key({seed, 0});
   sim_.now = kSecond;
   generation_ = rng_.next() | 1;
   network_.set_delays(1 + random(rng_.one_in(4) ? 150 * kMilli : 20 * kMilli),

@@ -3,12 +3,14 @@
 #include <utility>
 
 #include "base/pool.hpp"
+#include "base/table_hash.hpp"
 #include "tests/sim/abort_report.hpp"
 #include "tests/sim/workloads/simulation.hpp"
 
 namespace warren::sim {
 
 Outcome run(std::uint64_t seed, const Mix& mix, bool with_story) {
+  set_table_hash_key({seed, 0});
   SimContext sim(with_story);
   const AbortReport abort_report(seed, sim);
   Outcome outcome;
