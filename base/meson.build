@@ -4,6 +4,7 @@ base_sources = files(
   'password.cpp',
   'regex.cpp',
   'pool.cpp',
+  'secure_rng.cpp',
   'shared_bytes.cpp',
   'table_hash.cpp',
 )

@@ -162,6 +162,7 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.shards = shards;
   of_shard.has_shard_affinity = settings_.has_shard_affinity;
   of_shard.seed = random_identity();
+  of_shard.secrets_key = manage::random_value<RandomKey>();
   of_shard.session = settings_.session;
   of_shard.memory_high_watermark_bytes = limits.memory_high_watermark_bytes;
   of_shard.disk_free_limit_bytes = limits.disk_free_limit_bytes;

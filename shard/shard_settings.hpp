@@ -9,6 +9,7 @@
 
 #include "base/ids.hpp"
 #include "base/limits.hpp"
+#include "base/random_key.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/definitions/commands.hpp"
@@ -36,7 +37,8 @@ struct ShardSettings {
   ShardIndex shard = 0;
   ShardIndex shards = 1;            // of this node
   bool has_shard_affinity = false;  // sessions move to their queues; the driver must carry out MoveSession
-  std::uint64_t seed = 0;
+  std::uint64_t seed = 0;           // for choices that need no secrecy
+  RandomKey secrets_key = {};       // for generated names and reply addresses; must differ between shards and starts
   broker::session::SessionSettings session;
   std::uint64_t memory_high_watermark_bytes = 0;  // zero: publishing is always blocked
   std::uint64_t disk_free_limit_bytes = 0;

@@ -11,6 +11,7 @@
 #include "base/log_line.hpp"
 #include "base/ring.hpp"
 #include "base/rng.hpp"
+#include "base/secure_rng.hpp"
 #include "base/time.hpp"
 #include "base/work_budget.hpp"
 #include "broker/access/login.hpp"
@@ -92,6 +93,7 @@ struct SessionContext {
   const Catalog& catalog;
   Router& router;
   Rng& rng;
+  SecureRng secrets;  // for generated names and direct reply-to addresses
   const Now& now;
   std::uint8_t alarms = kNoAlarm;  // active alarms that block publishers, a set of Alarm
   bool publishers_paused = false;  // storage is behind: each connection is read only up to its next publish

@@ -34,6 +34,7 @@ SessionHost::SessionHost(const ShardSettings& settings, const broker::Catalog& c
                catalog,
                router,
                rng,
+               SecureRng(settings.secrets_key),
                now,
                broker::session::kNoAlarm,
                false,

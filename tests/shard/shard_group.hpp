@@ -29,6 +29,7 @@ class ShardGroup {
       settings.shards = shards;
       settings.has_shard_affinity = has_shard_affinity;
       settings.seed = shard;
+      settings.secrets_key = {settings.seed, 0};
       settings.memory_high_watermark_bytes = memory_high_watermark_bytes;
       settings.initial_commands = broker::default_definitions(hash_password("guest", 1));
       shards_.push_back(std::make_unique<Shard>(std::move(settings)));

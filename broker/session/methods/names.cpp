@@ -4,6 +4,9 @@
 
 #include <charconv>
 
+#include "base/base64.hpp"
+#include "base/features.hpp"
+
 namespace warren::broker::session {
 
 namespace {
@@ -33,11 +36,9 @@ ClientError queue_locked_error(std::string_view queue, std::string_view vhost) {
           "of the original declaration."};
 }
 
-std::string generate_name(std::string_view prefix, Rng& rng) {
-  constexpr int kRandomCharacters = 22;
-  std::string name(prefix);
-  for (int i = 0; i < kRandomCharacters; ++i) name.push_back(kBase64[rng.below(kBase64.size())]);
-  return name;
+std::string generate_name(std::string_view prefix, SecureRng& secrets) {
+  const RandomKey bits = secrets.next();
+  return std::string(prefix) + encode_base64url({reinterpret_cast<const char*>(bits.data()), sizeof bits});
 }
 
 namespace {

@@ -22,7 +22,7 @@ Result<std::string, ClientError> queue_name_or_last(const MethodContext& ctx, st
 ClientError queue_locked_error(std::string_view queue, std::string_view vhost);
 
 // Returns `prefix` and 22 random characters of the URL-safe base64 alphabet.
-std::string generate_name(std::string_view prefix, Rng& rng);
+std::string generate_name(std::string_view prefix, SecureRng& secrets);
 
 // The address of a channel's direct reply-to consumer. Clients cannot guess it because of the secret.
 struct ReplyAddress {

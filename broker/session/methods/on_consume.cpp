@@ -39,7 +39,7 @@ MethodError consume_direct_replies(MethodContext& ctx, const amqp::BasicConsume&
   Channel& channel = ctx.channel;
   if (channel.reply_consumer) return method_error(ReplyCode::precondition_failed, "reply consumer already set");
   if (!method.no_ack) return method_error(ReplyCode::precondition_failed, "reply consumer cannot acknowledge");
-  channel.reply_consumer = std::make_unique<ReplyConsumer>(ReplyConsumer{tag, ctx.step.rng.next()});
+  channel.reply_consumer = std::make_unique<ReplyConsumer>(ReplyConsumer{tag, ctx.step.secrets.next().front()});
   if (!method.nowait) ctx.reply(amqp::BasicConsumeOk{.consumer_tag = tag});
   return {};
 }
@@ -128,8 +128,8 @@ MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
   if (method.no_ack && ctx.session.has_lost_socket) return {};
   Result<std::string, ClientError> name = queue_name_or_last(ctx, method.queue);
   if (!name) return name.error();
-  const std::string tag =
-      method.consumer_tag.empty() ? generate_name(kGeneratedTagPrefix, ctx.step.rng) : std::string(method.consumer_tag);
+  const std::string tag = method.consumer_tag.empty() ? generate_name(kGeneratedTagPrefix, ctx.step.secrets)
+                                                      : std::string(method.consumer_tag);
   if (MethodError failure = check_new_consumer(ctx, tag)) return failure;
   if (*name == kReplyQueueName) return consume_direct_replies(ctx, method, tag);
   Result<const QueueDefinition*, ClientError> queue = readable_queue(ctx, *name);

@@ -150,7 +150,7 @@ Result<std::string, ClientError> name_to_declare(MethodContext& ctx, const amqp:
   if (!channel.generated_name.empty()) return channel.generated_name;
   const std::string name = clean_name(method.queue);
   if (name.empty()) {
-    channel.generated_name = generate_name(kGeneratedQueuePrefix, ctx.step.rng);
+    channel.generated_name = generate_name(kGeneratedQueuePrefix, ctx.step.secrets);
     return channel.generated_name;
   }
   if (name.starts_with(kReservedPrefix))

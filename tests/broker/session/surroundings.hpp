@@ -68,8 +68,9 @@ struct SessionFixture {
   std::vector<SessionMessage> session_messages;
   std::vector<HistoryMessage> history;
   LogLines log;
-  SessionContext context{settings,       catalog,   router,           rng,     now, kNoAlarm, false,
-                         queue_commands, proposals, session_messages, history, log};
+  SessionContext context{settings, catalog, router,         rng,       SecureRng({1, 2}), now,
+                         kNoAlarm, false,   queue_commands, proposals, session_messages,  history,
+                         log};
 };
 
 }  // namespace warren::broker::session::testing

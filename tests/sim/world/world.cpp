@@ -79,6 +79,7 @@ void World::start_node() {
     settings.shards = static_cast<ShardIndex>(shards_.size());
     settings.has_shard_affinity = seed_ % 2 == 0;
     settings.seed = (seed_ + crashes_) * 31 + shard.index;
+    settings.secrets_key = {settings.seed, 0};
     settings.memory_high_watermark_bytes = kWatermarkBytes;
     // With every third seed, clients take turns after a few frames.
     if (seed_ % 3 == 0) settings.step_units = 20 + static_cast<std::int64_t>(seed_ % 1000);

@@ -37,7 +37,7 @@ TEST_CASE("another connection's exclusive queue is locked") {
 }
 
 TEST_CASE("generated names are 22 characters that need no escaping in a URL, and differ") {
-  Rng rng(1);
+  SecureRng rng({1, 2});
   const std::string first = generate_name("amq.gen-", rng);
   CHECK(first.size() == 8 + 22);
   CHECK(first.starts_with("amq.gen-"));

@@ -1,0 +1,24 @@
+// Random values that a client must not be able to guess, for state machines. The driver supplies the key.
+#pragma once
+
+#include <cstdint>
+
+#include "base/random_key.hpp"
+
+namespace warren {
+
+// Returns SHA-256 of the key and a counter, so no number of results reveals another one, and the same key repeats the
+// same sequence. A call takes about a microsecond; use Rng for choices that need no secrecy.
+class SecureRng {
+ public:
+  explicit SecureRng(const RandomKey& key) : key_(key) {}
+
+  // Returns 128 new random bits.
+  RandomKey next();
+
+ private:
+  RandomKey key_;
+  std::uint64_t counter_ = 0;  // the number of results so far
+};
+
+}  // namespace warren
