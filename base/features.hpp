@@ -15,7 +15,7 @@ using FeatureLevel = std::uint16_t;
 // The level of the first version. It never changes.
 inline constexpr FeatureLevel kFirstFeatureLevel = 1;
 // The level of this version. Code takes it from NodeIdentity, so that tests can run nodes of different levels.
-inline constexpr FeatureLevel kFeatureLevel = 2;
+inline constexpr FeatureLevel kFeatureLevel = 3;
 
 struct Feature {
   std::string_view name;
@@ -48,6 +48,10 @@ inline constexpr Feature kPropertyWindows = {
 inline constexpr Feature kLimitedPartitions = {
     "limited_partitions", 2, "a policy adds no partitions while the definitions of its vhost are at their limit"};
 
+// Without it, a direct reply from another node is accepted from any vhost, provided that it has the secret address.
+inline constexpr Feature kReplyVhosts = {
+    "reply_vhosts", 3, "direct replies between nodes name their vhost, and are delivered only within it"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "everything that the first release of Warren has"},
@@ -57,6 +61,7 @@ inline constexpr Feature kFeatures[] = {
     kArrivalTimes,
     kPropertyWindows,
     kLimitedPartitions,
+    kReplyVhosts,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

@@ -13,6 +13,7 @@
 #include "broker/session/checks/client_limits.hpp"
 #include "broker/session/connection_log.hpp"
 #include "broker/session/methods/handlers.hpp"
+#include "broker/session/methods/names.hpp"
 #include "broker/session/methods/waiting_method.hpp"
 #include "broker/session/stale_events.hpp"
 
@@ -296,8 +297,9 @@ void Session::deliver(QueueEvent& event, SessionContext& context) {
 
 void Session::deliver(SessionMessage& message, SessionContext& context) {
   if (const auto* check = std::get_if<ReplyConsumerCheck>(&message.content)) {
-    const Channel* channel = channels_.find_open(check->channel);
-    const bool alive = channel != nullptr && channel->has_reply_secret(check->secret);
+    Channel* channel = channels_.find_open(check->channel);
+    const bool alive =
+        channel != nullptr && may_reach_reply_consumer({session_, *channel, context}, check->secret, check->vhost);
     context.session_messages.push_back({check->requester, ReplyConsumerStatus{check->requesting_channel, alive}});
     return;
   }

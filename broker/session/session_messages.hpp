@@ -46,6 +46,7 @@ struct DirectReply {
   std::uint64_t secret = 0;
   MessageRef message;
   SessionRef publisher = {};  // waits while the window to the consumer is full; not sent to other nodes
+  VhostId vhost = {};         // of the publisher; none only between nodes that lack the feature kReplyVhosts
 };
 
 // Asks whether a direct reply-to consumer still exists. Answered by ReplyConsumerStatus.
@@ -54,6 +55,7 @@ struct ReplyConsumerCheck {
   std::uint64_t secret = 0;
   SessionRef requester;
   ChannelRef requesting_channel;
+  VhostId vhost = {};  // of the requester; none only between nodes that lack the feature kReplyVhosts
 };
 
 struct ReplyConsumerStatus {

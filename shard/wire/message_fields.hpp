@@ -62,6 +62,8 @@ enum class WireTag : std::uint8_t {
   direct_reply = 64,
   reply_consumer_check = 65,
   reply_consumer_status = 66,
+  direct_reply_in_vhost = 67,          // only with kReplyVhosts
+  reply_consumer_check_in_vhost = 68,  // likewise
 };
 
 template <class Self, class Kind>
@@ -405,19 +407,26 @@ void message_fields(Of<mirror::DigestResponse> auto& item, auto& visit) {
 
 // ---- between sessions ----
 
-constexpr WireTag tag_of(const broker::DirectReply&) { return WireTag::direct_reply; }
+// The forms with a vhost end with its id, which the reader takes after these fields.
+constexpr WireTag tag_of(const broker::DirectReply& item) {
+  return item.vhost ? WireTag::direct_reply_in_vhost : WireTag::direct_reply;
+}
 void message_fields(Of<broker::DirectReply> auto& item, auto& visit) {
   visit.channel(item.channel);
   visit.number(item.secret);
   visit.message(item.message);
+  if (item.vhost) visit.number(item.vhost.value);
 }
 
-constexpr WireTag tag_of(const broker::ReplyConsumerCheck&) { return WireTag::reply_consumer_check; }
+constexpr WireTag tag_of(const broker::ReplyConsumerCheck& item) {
+  return item.vhost ? WireTag::reply_consumer_check_in_vhost : WireTag::reply_consumer_check;
+}
 void message_fields(Of<broker::ReplyConsumerCheck> auto& item, auto& visit) {
   visit.channel(item.channel);
   visit.number(item.secret);
   visit.session(item.requester);
   visit.channel(item.requesting_channel);
+  if (item.vhost) visit.number(item.vhost.value);
 }
 
 constexpr WireTag tag_of(const broker::ReplyConsumerStatus&) { return WireTag::reply_consumer_status; }

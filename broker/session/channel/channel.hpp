@@ -215,7 +215,6 @@ struct Channel {
     return *partitions;
   }
   bool has_reply_tag(std::string_view tag) const { return reply_consumer && reply_consumer->tag == tag; }
-  bool has_reply_secret(std::uint64_t secret) const { return reply_consumer && reply_consumer->secret == secret; }
   // Whether the consumer must stay paused until the channel ends.
   bool withholds_from(const ChannelConsumer& consumer) const { return is_close_waiting && consumer.no_ack; }
   // The consumer that the method in progress adds or cancels, and whose failure it handles.

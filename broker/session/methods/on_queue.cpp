@@ -97,7 +97,8 @@ MethodError declare_reply_queue(MethodContext& ctx, const amqp::QueueDeclare& me
   if (!address || !is_available(ctx.step.catalog, address->session.node, ctx.session.self.node))
     return queue_not_found(name, ctx.session.vhost_name);
   ctx.step.session_messages.push_back(
-      {address->session, ReplyConsumerCheck{address->channel, address->secret, ctx.session.self, ctx.channel.ref}});
+      {address->session, ReplyConsumerCheck{address->channel, address->secret, ctx.session.self, ctx.channel.ref,
+                                            vhost_to_state(ctx, *address)}});
   ctx.await_reply({{}, address->session.node});
   return {};
 }

@@ -88,7 +88,7 @@ void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Deliver
 
 void on_direct_reply(MethodContext& ctx, DirectReply& reply) {
   Channel& channel = ctx.channel;
-  if (!channel.has_reply_secret(reply.secret)) return;
+  if (!may_reach_reply_consumer(ctx, reply.secret, reply.vhost)) return;
   const Message& message = *reply.message;
   ctx.session.reply_bytes = ctx.session.unread_reply_bytes() + message.footprint_bytes();
   amqp::append_deliver(ctx.session.output.bytes(), channel.ref.number, channel.reply_consumer->tag,

@@ -38,12 +38,14 @@ void World::choose_settings() {
            timeouts_.ended_after_ms, timeouts_.publish_ms, static_cast<int>(scenario_));
 }
 
-// In a fifth of the seeds the founder has the first feature level, and keeps the cluster at it.
+// In a fifth of the seeds the founder has an older feature level, and keeps the cluster at it.
 void World::plan_upgrade() {
   if (!upgrade_rng_.one_in(5)) return;
-  members_.front()->identity.feature_level = kFirstFeatureLevel;
+  const auto level =
+      static_cast<FeatureLevel>(kFirstFeatureLevel + upgrade_rng_.below(kFeatureLevel - kFirstFeatureLevel));
+  members_.front()->identity.feature_level = level;
   ++checks_.counts["runs with two feature levels"];
-  sim_.log("the founder has the first feature level until it is upgraded");
+  sim_.log("the founder has feature level {} until it is upgraded", level);
 }
 
 // The level then rises among the elections that follow a restart. It may also have risen because the node was removed.
