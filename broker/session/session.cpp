@@ -39,6 +39,7 @@ constexpr std::string_view kTlsHandshakeRecord = "\x16\x03";
 MethodError resume_method(MethodContext& ctx) {
   ChannelWait& awaiting = ctx.channel.awaiting;
   switch (awaiting) {
+    case ChannelWait::key_checks: awaiting = ChannelWait::none; return {};
     case ChannelWait::route: awaiting = ChannelWait::none; return resume_publish(ctx);
     case ChannelWait::commit_rest: awaiting = ChannelWait::none; return resume_commit(ctx);
     case ChannelWait::ack_rest: awaiting = ChannelWait::none; return continue_ack(ctx);

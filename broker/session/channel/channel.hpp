@@ -118,6 +118,7 @@ enum class ChannelWait : std::uint8_t {
   commit,         // confirms of all publishes of a transaction
   queue_end,      // of a queue for which Catalog::is_ending() is true
   // The session's next turn, to continue
+  key_checks,   // the permission checks for the CC and BCC keys of the first deferred publish
   route,        // finding the route of a publish
   commit_rest,  // a tx.commit
   ack_rest,     // Channel::multiple_ack

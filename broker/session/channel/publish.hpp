@@ -26,8 +26,11 @@ namespace warren::broker::session {
 // Properties that affect routing or are invalid. Most messages have none.
 struct PublishExtras {
   std::vector<std::string> extra_keys;  // CC and BCC
+  std::size_t permitted_keys = 0;       // the first extra_keys, which have passed the check of topic permissions
   std::optional<ClientError> error;     // an invalid property, reported when the order of checks requires it
   bool is_undecodable = false;
+
+  bool has_unchecked_keys() const { return permitted_keys < extra_keys.size(); }
 };
 
 // The route of the last publish with the same arguments. It holds as long as the catalog is the same.

@@ -130,6 +130,23 @@ MethodError check_topic_permission(MethodContext& ctx, Permission right, const E
   return check_permission(ctx, access_to(ctx.session, Resource::topic, right, exchange.definition.name, key));
 }
 
+MethodError check_extra_keys(MethodContext& ctx, const Exchange& exchange, PublishExtras& extras) {
+  constexpr std::uint64_t kKeyUnits = 10;
+  if (exchange.type_info->name != kTopicType) extras.permitted_keys = extras.extra_keys.size();
+  while (extras.has_unchecked_keys()) {
+    const Access wanted = access_to(ctx.session, Resource::topic, Permission::write, exchange.definition.name,
+                                    extras.extra_keys[extras.permitted_keys]);
+    if (MethodError failure = check_permission(ctx, wanted)) return failure;
+    ++extras.permitted_keys;
+    // The channel keeps the backend's answers until its method ends, and must not collect one for each key.
+    if (BackendAnswers* answers = ctx.channel.backend_answers.get())
+      if (const auto answer = answers->find(wanted); answer != answers->end()) answers->erase(answer);
+    ctx.step.work.spend(kKeyUnits);
+    if (ctx.step.work.spent()) break;
+  }
+  return {};
+}
+
 MethodError cancel_forbidden_consumers(MethodContext& ctx) {
   Channel& channel = ctx.channel;
   // Partition 0 has the name of a partitioned queue, and the other subscriptions end with the one to it.

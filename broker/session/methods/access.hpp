@@ -39,6 +39,11 @@ MethodError check_any_queue_permission(MethodContext& ctx, std::string_view queu
 MethodError check_topic_permission(MethodContext& ctx, Permission right, const Exchange& exchange,
                                    std::string_view key);
 
+// Returns 403 if this is a topic exchange and the user may not write with one of the keys in CC or BCC. There can be
+// thousands, so the check may stop before the last one: if it waits for a backend, or if the step's work is spent. It
+// continues at `extras.permitted_keys` when it is called again.
+MethodError check_extra_keys(MethodContext& ctx, const Exchange& exchange, PublishExtras& extras);
+
 // Cancels the channel's consumers whose queue the user may no longer read. Returns 403 instead if the client cannot be
 // sent basic.cancel: it lacks the capability, or awaits the reply to a method for a consumer. Asks no backend.
 MethodError cancel_forbidden_consumers(MethodContext& ctx);

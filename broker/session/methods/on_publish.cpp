@@ -62,12 +62,20 @@ MethodError check_publish(MethodContext& ctx, IncomingPublish& publish, const Ex
                         "cannot publish to internal " + describe_exchange(name, session.vhost_name));
   if (MethodError failure = check_topic_permission(ctx, Permission::write, *exchange, publish.method.routing_key))
     return failure;
-  if (publish.extras && publish.extras->is_undecodable) {
+  if (!publish.extras) return {};
+  if (publish.extras->is_undecodable) {
     ctx.channel.method_id = {0, 0};
     return method_error(ReplyCode::internal_error, "");
   }
-  if (publish.extras) return publish.extras->error;
-  return {};
+  if (publish.extras->error) return publish.extras->error;
+  return check_extra_keys(ctx, *exchange, *publish.extras);
+}
+
+// Makes the publish the first of the channel's deferred methods, so that its checks run again.
+void repeat_later(MethodContext& ctx, std::unique_ptr<IncomingPublish> publish) {
+  const std::size_t bytes = publish->footprint_bytes();
+  ctx.channel.deferred.push_front({std::move(publish), bytes});
+  ctx.session.deferred_bytes += bytes;
 }
 
 // Sends the message to the direct reply-to consumer in the routing key. Returns false if there is none.
@@ -236,12 +244,15 @@ MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
   const Exchange* exchange = nullptr;
   MethodError failure = check_publish(ctx, publish, exchange);
   if (waits_for_backend(ctx.channel)) [[unlikely]] {
-    const std::size_t bytes = publish.footprint_bytes();
-    ctx.channel.deferred.push_front({std::move(incoming), bytes});
-    ctx.session.deferred_bytes += bytes;
+    repeat_later(ctx, std::move(incoming));
     return {};
   }
   if (failure) return failure;
+  if (publish.extras && publish.extras->has_unchecked_keys()) [[unlikely]] {
+    repeat_later(ctx, std::move(incoming));
+    ctx.await_turn(ChannelWait::key_checks);
+    return {};
+  }
   const MessageRef message = publish.builder.finish();
   amqp::PropertiesView properties;
   amqp::scan_properties(message->properties(), properties);
