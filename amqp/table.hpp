@@ -136,6 +136,9 @@ bool validate_table(std::string_view body, int depth = 0);
 // than 4 GiB.
 bool is_encodable(const Table& table);
 
+// The type tag and the length that precede the bytes of a long string.
+inline constexpr std::size_t kLongStrOverheadBytes = 5;
+
 // Returns the bytes that encode_table() would append.
 std::size_t encoded_size(const Table& table);
 

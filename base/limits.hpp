@@ -63,6 +63,11 @@ inline constexpr std::uint64_t kBodyBytesMaxDefault = 128ull << 20;
 // Field tables with deeper nesting are rejected as undecodable.
 inline constexpr int kTableDepthMax = 64;
 
+// Each list that the broker adds to the headers of a message: the history in x-death, and the keys and queue names in a
+// trace message. Half of the default frame size, so that an ordinary message still fits into a frame. Sum: that of the
+// messages, whose headers count like their bodies.
+inline constexpr std::size_t kAddedListBytesMax = 64 << 10;
+
 // Upper bound of TTLs and expiries: ten years.
 inline constexpr std::int64_t kExpiryMsMax = 315'360'000'000;
 

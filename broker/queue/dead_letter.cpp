@@ -18,6 +18,9 @@ using amqp::Table;
 using amqp::Value;
 
 constexpr std::string_view kDeaths = "x-death";
+constexpr std::string_view kRoutingKeys = "routing-keys";
+// The keys in one x-death entry. Every entry repeats those of CC, so all of them would multiply the header.
+constexpr std::size_t kRecordedKeysBytesMax = limits::kAddedListBytesMax / 8;
 
 std::string_view name_of(DeathReason reason) {
   switch (reason) {
@@ -58,28 +61,43 @@ void add_texts(const Value* value, std::vector<std::string>& keys) {
     if (element.text() != nullptr) keys.push_back(*element.text());
 }
 
-// Returns the keys by which the message was last routed. The routing key of a dead-letter target replaces CC for good,
-// although the header stays. So the keys in the newest x-death entry count if the first one is the current routing key.
+// Headers, and the arguments that version 0.4.0 has stored, may be longer than the names in a message can be.
+std::string_view as_short_string(std::string_view text) { return text.substr(0, limits::kShortStringBytesMax); }
+
+// Whether the message was last routed by its CC keys too. The routing key of a dead-letter target replaces them for
+// good, although the header stays. So they count if the newest x-death entry lists the current routing key and others.
+bool was_routed_by_copies(const Message& message, const Table& newest_death) {
+  std::vector<std::string> recorded;
+  add_texts(newest_death.find(kRoutingKeys), recorded);
+  return recorded.size() > 1 && recorded.front() == message.routing_key();
+}
+
+// Returns the keys by which the message was last routed.
 std::vector<std::string> keys_of(const Message& message, const Table& headers, bool with_bcc) {
-  const std::string own(message.routing_key());
-  std::vector<std::string> keys;
+  std::vector<std::string> keys{std::string(message.routing_key())};
   // Only a history written by this broker shows how the message was routed; a client may send any.
   const Array deaths = message.traits().dead_lettered ? deaths_of(headers) : Array{};
-  if (!deaths.empty() && deaths.front().get<Table>() != nullptr) {
-    add_texts(deaths.front().get<Table>()->find("routing-keys"), keys);
-    if (keys.empty() || keys.front() != own) keys = {own};
-    return keys;
-  }
-  keys.push_back(own);
-  add_texts(headers.find("CC"), keys);
-  if (with_bcc) add_texts(headers.find("BCC"), keys);
+  if (deaths.empty() || was_routed_by_copies(message, *deaths.front().get<Table>()))
+    add_texts(headers.find("CC"), keys);
+  if (deaths.empty() && with_bcc) add_texts(headers.find("BCC"), keys);
   return keys;
+}
+
+// Returns as many of the keys as one x-death entry may list.
+Array recorded_keys(std::span<const std::string> keys) {
+  Array recorded;
+  std::size_t bytes = 0;
+  for (const std::string& key : keys) {
+    const std::string_view text = as_short_string(key);
+    bytes += amqp::kLongStrOverheadBytes + text.size();
+    if (bytes > kRecordedKeysBytesMax) break;
+    recorded.emplace_back(text);
+  }
+  return recorded;
 }
 
 Table new_death(const Message& message, const Table& headers, std::string_view queue, DeathReason reason,
                 WallSeconds now_s) {
-  Array keys;
-  for (const std::string& key : keys_of(message, headers, false)) keys.emplace_back(std::string_view(key));
   Table death;
   if (message.traits().expiration_ms >= 0)
     death.set("original-expiration", std::string_view(std::to_string(message.traits().expiration_ms)));
@@ -88,7 +106,7 @@ Table new_death(const Message& message, const Table& headers, std::string_view q
   death.set("queue", queue);
   death.set("time", amqp::Timestamp{static_cast<std::uint64_t>(now_s)});
   death.set("exchange", message.exchange());
-  death.set("routing-keys", std::move(keys));
+  death.set(kRoutingKeys, recorded_keys(keys_of(message, headers, false)));
   return death;
 }
 
@@ -120,8 +138,47 @@ void record_death_summary(Table& headers, std::string_view which, const Message&
   headers.set(prefix + "reason", name_of(reason));
 }
 
-// Headers, and the arguments that version 0.4.0 has stored, may be longer than the names in a message can be.
-std::string_view as_short_string(std::string_view text) { return text.substr(0, limits::kShortStringBytesMax); }
+// Returns the entries that can make a cycle: the `recent` ones, up to the newest rejection.
+std::span<const Value> unattended_deaths(const Array& deaths, std::size_t recent) {
+  const std::size_t count = recent == MessageTraits::kAllDeaths ? deaths.size() : std::min(recent, deaths.size());
+  const std::span<const Value> newest = std::span(deaths).first(count);
+  const auto is_rejection = [](const Value& death) {
+    return has_text(*death.get<Table>(), "reason", name_of(DeathReason::rejected));
+  };
+  return {newest.begin(), std::ranges::find_if(newest, is_rejection)};
+}
+
+std::size_t history_bytes(const Array& deaths) {
+  std::size_t bytes = 0;
+  for (const Value& death : deaths) bytes += amqp::encoded_size(*death.get<Table>());
+  return bytes;
+}
+
+// Keeps the routing key and the first key of CC, which tells keys_of() that CC is still in effect.
+void drop_further_keys(Table& death) {
+  constexpr std::size_t kKeptKeys = 2;
+  std::vector<std::string> keys;
+  add_texts(death.find(kRoutingKeys), keys);
+  keys.resize(std::min(keys.size(), kKeptKeys));
+  death.set(kRoutingKeys, recorded_keys(keys));
+}
+
+// Shortens the history to limits::kAddedListBytesMax, from its oldest entry on: first by the keys of CC, then by whole
+// entries. The newest entry stays, and so do those that cycle detection needs; see has_overlong_history().
+void shorten_history(Array& deaths, std::size_t recent) {
+  std::size_t bytes = history_bytes(deaths);
+  for (auto death = deaths.rbegin(); death != deaths.rend() && bytes > limits::kAddedListBytesMax; ++death) {
+    Table& table = *death->get<Table>();
+    bytes -= amqp::encoded_size(table);
+    drop_further_keys(table);
+    bytes += amqp::encoded_size(table);
+  }
+  const std::size_t needed = std::max<std::size_t>(unattended_deaths(deaths, recent).size(), 1);
+  while (bytes > limits::kAddedListBytesMax && deaths.size() > needed) {
+    bytes -= amqp::encoded_size(*deaths.back().get<Table>());
+    deaths.pop_back();
+  }
+}
 
 }  // namespace
 
@@ -148,6 +205,7 @@ MessageRef make_dead_letter(const Message& message, std::string_view queue, Deat
   MessageTraits traits = message.traits();
   const bool was_recent = record_death(deaths, new_death(message, headers, queue, reason, now_s), traits.recent_deaths);
   if (!was_recent && traits.recent_deaths != MessageTraits::kAllDeaths) ++traits.recent_deaths;
+  shorten_history(deaths, traits.recent_deaths);
   if (headers.find("x-first-death-reason") == nullptr) record_death_summary(headers, "first", message, queue, reason);
   record_death_summary(headers, "last", message, queue, reason);
   headers.set(kDeaths, std::move(deaths));
@@ -165,15 +223,16 @@ MessageRef make_dead_letter(const Message& message, std::string_view queue, Deat
 
 std::set<std::string> cycle_queues(const Message& dead_letter) {
   const Array deaths = deaths_of(properties_of(dead_letter).headers);
-  const std::size_t recent = dead_letter.traits().recent_deaths;
-  const std::size_t count = recent == MessageTraits::kAllDeaths ? deaths.size() : std::min(recent, deaths.size());
   std::set<std::string> queues;
-  for (const Value& one : std::span(deaths).first(count)) {
-    const Table& death = *one.get<Table>();
-    if (has_text(death, "reason", name_of(DeathReason::rejected))) break;
-    queues.insert(*death.find("queue")->text());
-  }
+  for (const Value& death : unattended_deaths(deaths, dead_letter.traits().recent_deaths))
+    queues.insert(*death.get<Table>()->find("queue")->text());
   return queues;
+}
+
+bool has_overlong_history(const Message& dead_letter) {
+  if (dead_letter.properties().size() <= limits::kAddedListBytesMax) return false;
+  const Array deaths = deaths_of(properties_of(dead_letter).headers);
+  return deaths.size() > 1 && history_bytes(deaths) > limits::kAddedListBytesMax;
 }
 
 MessageRef without_recent_deaths(MessageRef message) {
@@ -189,7 +248,7 @@ std::optional<RedrivenMessage> make_redriven(const Message& dead_letter) {
   if (deaths.empty()) return std::nullopt;
   const Table& death = *deaths.front().get<Table>();
   std::vector<std::string> keys;
-  add_texts(death.find("routing-keys"), keys);
+  add_texts(death.find(kRoutingKeys), keys);
   const std::string_view key = keys.empty() ? dead_letter.routing_key() : keys.front();
   const std::string_view exchange =
       names_text(death, "exchange") ? *death.find("exchange")->text() : dead_letter.exchange();

@@ -25,8 +25,9 @@ std::vector<std::string> last_routing_keys(const Message& message);
 std::vector<std::string> dead_letter_keys(const Message& message, const DeadLetterTarget& target);
 
 // Returns the dead letter for a message of `queue`. It has the target's exchange and routing key, no expiration, and an
-// x-death history that continues the one in the message, even if a client sent that. Requires: the properties were
-// checked when the message was published.
+// x-death history that continues the one in the message, even if a client sent that. A history longer than
+// limits::kAddedListBytesMax loses its oldest parts. Requires: the properties were checked when the message was
+// published.
 MessageRef make_dead_letter(const Message& message, std::string_view queue, DeathReason reason,
                             const DeadLetterTarget& target, WallSeconds now_s);
 
@@ -34,6 +35,11 @@ MessageRef make_dead_letter(const Message& message, std::string_view queue, Deat
 // client has rejected or published it since. So a client that retries a task by publishing it with its old headers
 // makes no cycle, as in RabbitMQ 4.
 std::set<std::string> cycle_queues(const Message& dead_letter);
+
+// Whether the dead letter has passed through so many queues, without any client rejecting or publishing it, that its
+// history cannot be shortened to limits::kAddedListBytesMax. Forgetting those queues could hide a cycle, so the caller
+// must treat the letter as being in one.
+bool has_overlong_history(const Message& dead_letter);
 
 // Returns the message as if a client had published it again: its former deaths make no cycle.
 MessageRef without_recent_deaths(MessageRef message);

@@ -64,10 +64,11 @@ std::optional<DeadLetterPublisher::Route> DeadLetterPublisher::route(const broke
   if (!queues) return std::nullopt;
   std::set<std::string> cycle_queues;
   if (letter.reason != broker::DeathReason::rejected) cycle_queues = broker::cycle_queues(*found.message);
+  const bool is_overlong = broker::has_overlong_history(*found.message);
   for (const QueueRef& queue : *queues) {
     const QueueDefinition* to = catalog_.queue(queue.id);
     if (to == nullptr) continue;
-    if (!to->is_delayed() && cycle_queues.contains(to->name))
+    if (is_overlong || (!to->is_delayed() && cycle_queues.contains(to->name)))
       ++found.cycles;
     else
       found.queues.push_back(to);

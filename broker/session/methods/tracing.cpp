@@ -43,12 +43,25 @@ Table properties_table(const Properties& properties) {
   return table;
 }
 
+// Drops the strings that exceed limits::kAddedListBytesMax, and all other values, which are no keys or names.
+Array bounded_list(Array values) {
+  std::size_t bytes = 0;
+  Array kept;
+  for (Value& value : values) {
+    if (value.text() == nullptr) continue;
+    bytes += amqp::kLongStrOverheadBytes + value.text()->size();
+    if (bytes > limits::kAddedListBytesMax) break;
+    kept.push_back(std::move(value));
+  }
+  return kept;
+}
+
 // The headers that copies of publishes and deliveries have in common.
 Table common_headers(const MethodContext& ctx, const Message& message, const Properties& properties, Array keys) {
   keys.insert(keys.begin(), Value(message.routing_key()));
   Table table;
   table.entries.emplace_back("exchange_name", message.exchange());
-  table.entries.emplace_back("routing_keys", std::move(keys));
+  table.entries.emplace_back("routing_keys", bounded_list(std::move(keys)));
   table.entries.emplace_back("properties", properties_table(properties));
   table.entries.emplace_back("node", std::string_view(ctx.step.settings.node_name));
   table.entries.emplace_back("vhost", std::string_view(ctx.session.vhost_name));
@@ -105,7 +118,7 @@ void trace_publish(MethodContext& ctx, const Message& message, std::span<const s
   for (const QueueRef& ref : queues)
     if (const QueueDefinition* queue = ctx.step.catalog.queue(ref.id))
       names.emplace_back(std::string_view(queue->name));
-  headers.entries.emplace_back("routed_queues", std::move(names));
+  headers.entries.emplace_back("routed_queues", bounded_list(std::move(names)));
   publish_copy(ctx, *exchange, std::string("publish.").append(message.exchange()), message, std::move(headers));
 }
 
