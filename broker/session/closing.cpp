@@ -41,7 +41,7 @@ void Session::on_disconnect(SessionContext& context) {
   if (session_.owns_exclusive_queues) context.proposals.push_back({{}, {}, DeleteExclusiveQueues{session_.self}});
   session_.owns_exclusive_queues = false;
   emit_connection_closed(session_, context);
-  // tick() has logged why a connection is aborted.
+  // The reason for an abort has already been logged.
   if (!wants_abort_) log_disconnect(session_, wants_close_ ? State::close_sent : state_, context);
   wants_close_ = true;
 }
@@ -72,6 +72,14 @@ void Session::discard_input(SessionContext& context, std::int64_t delay_ms) {
   timers_.set_deadline(context.now.instant_ms + delay_ms);
   timers_.stop_heartbeats();
   unprocessed_.release();
+}
+
+// The output may end in the middle of a frame, so not even connection.close can follow it. on_disconnect() requeues the
+// unacked deliveries, as after any lost connection.
+void Session::abort_after_exception(std::string_view description, SessionContext& context) {
+  context.log.push_back(closed_after_exception("AMQP connection " + session_.client.name, description));
+  unprocessed_.release();
+  abort();
 }
 
 // The channels first process their deferred methods, which arrived before connection.close: publishes and acks among

@@ -188,7 +188,7 @@ void Session::defer_method(Channel& channel, DeferredMethod command, std::size_t
 
 void Session::run_deferred(ChannelNumber number, SessionContext& context) {
   // A method may close the channel or the connection, or replace the channel by a new one.
-  while (state_ == State::running || state_ == State::finishing_methods) {
+  while (!wants_abort_ && (state_ == State::running || state_ == State::finishing_methods)) {
     Channel* found = channels_.find(number);
     if (found == nullptr) return;
     Channel& channel = *found;
@@ -200,13 +200,13 @@ void Session::run_deferred(ChannelNumber number, SessionContext& context) {
     }
     DeferredItem waiting = channel.deferred.pop_front();
     session_.deferred_bytes -= waiting.bytes;
-    if (const auto* payload = std::get_if<std::string>(&waiting.command)) {
-      run_method(channel, *payload, context);
-      continue;
-    }
-    MethodContext ctx{session_, channel, context};
-    channel.method_id = kPublish;
-    finish_method(channel, on_publish(ctx, std::get<std::unique_ptr<IncomingPublish>>(waiting.command)), context);
+    run_guarded(context, [&] {
+      if (const auto* payload = std::get_if<std::string>(&waiting.command))
+        return run_method(channel, *payload, context);
+      MethodContext ctx{session_, channel, context};
+      channel.method_id = kPublish;
+      finish_method(channel, on_publish(ctx, std::get<std::unique_ptr<IncomingPublish>>(waiting.command)), context);
+    });
   }
 }
 

@@ -31,7 +31,10 @@ std::string fault_of_renewal(const access::LoginResult& result, const SessionSta
 }  // namespace
 
 void Session::on_backend_reply(access::RequestId id, const access::BackendReply& reply, SessionContext& context) {
-  if (wants_close_) return;
+  if (!wants_close_) run_guarded(context, [&] { take_backend_reply(id, reply, context); });
+}
+
+void Session::take_backend_reply(access::RequestId id, const access::BackendReply& reply, SessionContext& context) {
   if (state_ == State::handshake)
     return continue_handshake(handshake_.on_backend_reply(id, reply, session_, context), context);
   if (state_ != State::running && state_ != State::finishing_methods) return;

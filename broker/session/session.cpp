@@ -119,6 +119,10 @@ void Session::process_kept_input(SessionContext& context) {
 }
 
 void Session::process(std::string_view bytes, SessionContext& context) {
+  run_guarded(context, [&] { process_frames(bytes, context); });
+}
+
+void Session::process_frames(std::string_view bytes, SessionContext& context) {
   if (state_ == State::awaiting_header && !read_header(bytes, context)) return;
   reader_.feed(bytes);
   amqp::Frame frame;
@@ -190,7 +194,7 @@ void Session::take_turn(SessionContext& context) {
       continue;
     }
     MethodContext ctx{session_, *channel, context};
-    finish_method(*channel, resume_method(ctx), context);
+    run_guarded(context, [&] { finish_method(*channel, resume_method(ctx), context); });
     run_deferred(ref.number, context);
   }
   wants_turn_ |= !session_.unfinished_channels.empty();

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "amqp/frame_reader.hpp"
+#include "base/exception_guard.hpp"
 #include "broker/session/channel/channel_lifecycle.hpp"
 #include "broker/session/channel/channels.hpp"
 #include "broker/session/channel/method_context.hpp"
@@ -123,7 +124,14 @@ class Session {
 
   using State = ConnectionState;
 
+  // Runs work that the client has asked for. If a library throws, the connection is aborted and the node continues.
+  template <class Work>
+  void run_guarded(SessionContext& context, Work&& work) {
+    guard_exceptions(work, [&](std::string_view description) { abort_after_exception(description, context); });
+  }
+
   void process(std::string_view bytes, SessionContext& context);
+  void process_frames(std::string_view bytes, SessionContext& context);
   void process_kept_input(SessionContext& context);
   bool must_pause_reading(const SessionContext& context) const {
     return wants_turn_ || throttle_.must_pause(state_, session_, context);
@@ -136,6 +144,7 @@ class Session {
   void continue_handshake(const Handshake::Result& result, SessionContext& context);
 
   // tokens: external_user.cpp
+  void take_backend_reply(access::RequestId id, const access::BackendReply& reply, SessionContext& context);
   void renew_token(std::string_view token, SessionContext& context);
   void finish_renewal(SessionContext& context);
   // Ends the cached routes, and the channels with consumers that are no longer allowed.
@@ -150,6 +159,7 @@ class Session {
   void fail_connection(amqp::ReplyCode code, std::string_view text, amqp::MethodId method, SessionContext& context);
   void fail_framing(std::string_view text, SessionContext& context);
   void discard_input(SessionContext& context, std::int64_t delay_ms);
+  void abort_after_exception(std::string_view description, SessionContext& context);
   void close_when_idle(SessionContext& context);
   void renew_close_deadline(const Now& now);
   void begin_close(SessionContext& context);

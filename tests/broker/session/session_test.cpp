@@ -15,6 +15,7 @@
 
 namespace warren::session_test {
 
+using namespace warren::broker;
 using namespace warren::broker::session;
 using namespace warren::broker::session::testing;
 
