@@ -10,11 +10,13 @@ extern "C" {
 }
 
 #include <algorithm>
+#include <optional>
 #include <span>
 #include <utility>
 
 #include "base/base64.hpp"
 #include "base/check.hpp"
+#include "base/text/words.hpp"
 #include "logins/shared_library.hpp"
 
 namespace warren::logins {
@@ -55,6 +57,22 @@ const KeyType* key_type_named(std::string_view name) {
                                    {"oct", {"k"}, {"HS256", "HS384", "HS512"}}};
   const KeyType* found = std::ranges::find(kTypes, name, &KeyType::name);
   return found == std::end(kTypes) ? nullptr : found;
+}
+
+// Whether the name is that of a key management or content encryption algorithm (RFC 7518, 4.1 and 5.1).
+bool is_encryption_algorithm(std::string_view algorithm) {
+  constexpr std::string_view kPrefixes[] = {"rsa1_5", "rsa-oaep", "ecdh-", "a128", "a192", "a256", "pbes2-", "dir"};
+  const std::string name = in_lower_case(algorithm);
+  return std::ranges::any_of(kPrefixes, [&name](std::string_view prefix) { return name.starts_with(prefix); });
+}
+
+// Returns the member of the JWK that rules out verifying signatures with it (RFC 7517, 4.2 to 4.4), if any.
+std::optional<std::string_view> member_against_signatures(const JsonMap& jwk) {
+  const auto is_verify = [](const JsonValue& one) { return one.is_string() && one.get_string() == "verify"; };
+  if (jwk.contains("use") && text_of(jwk, "use") != "sig") return "use";
+  if (jwk.contains("key_ops") && std::ranges::none_of(list_of(jwk, "key_ops"), is_verify)) return "key_ops";
+  if (is_encryption_algorithm(text_of(jwk, "alg"))) return "alg";
+  return std::nullopt;
 }
 
 // Requires: Jansson has no other reference to the value, whose members it may share.
@@ -101,6 +119,8 @@ std::string load_signature_library() {
 Result<SigningKey, std::string> SigningKey::from_jwk(const JsonMap& jwk) {
   // RFC 7518, 3.2.
   constexpr std::size_t kSecretBytesMin = 32;
+  if (const std::optional<std::string_view> member = member_against_signatures(jwk))
+    return fmt::format("the key's '{}' does not allow verifying signatures", *member);
   const std::string_view type_name = text_of(jwk, "kty");
   const std::string_view value = text_of(jwk, "value");
   if (type_name == "MAC")
@@ -108,7 +128,6 @@ Result<SigningKey, std::string> SigningKey::from_jwk(const JsonMap& jwk) {
   if (type_name == "RSA" && !jwk.contains("n") && !value.empty()) return from_pem(value);
   const KeyType* type = key_type_named(type_name);
   if (type == nullptr) return fmt::format("the type of the key is '{:.20}', and not RSA, EC or oct", type_name);
-  if (jwk.contains("use") && text_of(jwk, "use") != "sig") return std::string("the key is not for signatures");
   if (type_name == "oct" && decode_base64url(text_of(jwk, "k")).value_or("").size() < kSecretBytesMin)
     return fmt::format("a shared secret needs at least {} bytes", kSecretBytesMin);
   std::shared_ptr<json_t> copy = owned_json(jose().json_object());

@@ -21,6 +21,7 @@ std::string load_signature_library();
 class SigningKey {
  public:
   // Reads a JWK (RFC 7517), or one in the form of Cloud Foundry's UAA, which has the key in the member "value".
+  // Refuses a key whose "use", "key_ops" or "alg" reserves it for another purpose, such as encryption.
   static Result<SigningKey, std::string> from_jwk(const JsonMap& jwk);
   // Reads a public key or a certificate in PEM, or a JWK.
   static Result<SigningKey, std::string> from_text(std::string_view text);

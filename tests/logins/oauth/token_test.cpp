@@ -73,6 +73,21 @@ TEST_CASE("a provider's key set gives no shared secret and no key for encryption
   CHECK_FALSE(SigningKey::from_text(R"({"kty":"MAC","value":"too short"})").ok());
 }
 
+TEST_CASE("a key that is marked for another purpose does not verify signatures") {
+  const std::string uaa_key = R"("kty":"MAC","value":"a shared secret of more than 32 bytes")";
+  for (const std::string& key : {std::string(R"("kty":"RSA","n":"AQ","e":"AQ")"), uaa_key}) {
+    const auto is_accepted = [&key](std::string_view mark) {
+      return SigningKey::from_text(fmt::format("{{{},{}}}", key, mark)).ok();
+    };
+    for (const char* mark : {R"("use":"enc")", R"("key_ops":["encrypt","wrapKey"])", R"("key_ops":[])",
+                             R"("key_ops":"encrypt")", R"("alg":"RSA-OAEP-256")", R"("alg":"RSA1_5")",
+                             R"("alg":"ECDH-ES+A128KW")", R"("alg":"A256GCM")", R"("use":"sig","alg":"RSA-OAEP")"})
+      CHECK_MESSAGE(!is_accepted(mark), std::string(mark));
+    for (const char* mark : {R"("use":"sig")", R"("key_ops":["sign","verify"])", R"("alg":"SHA256withRSA")"})
+      CHECK_MESSAGE(is_accepted(mark), std::string(mark));
+  }
+}
+
 TEST_CASE_FIXTURE(Claims, "a token counts from a minute before its begin until its end") {
   CHECK(read(R"("exp":1000.5)")->ends_at_ms == 1'000'500);
   CHECK(read(R"("nbf":1060)")->ends_at_ms == kNever);
