@@ -33,7 +33,10 @@ std::optional<Wildcard> Wildcard::parse(std::string_view text, const FindClaim& 
     if (variable == "vhost") {
       symbols += kVhost;
       text.remove_prefix(variable_end + 1);
-    } else if (const auto claim = variable.empty() ? std::nullopt : find_claim(variable)) {
+    } else if (!variable.empty()) {
+      // Without a value, "{team}*" would match every name.
+      const std::optional<std::string_view> claim = find_claim(variable);
+      if (!claim || claim->empty()) return std::nullopt;
       for (const char byte : claim->substr(0, kSymbolsMax + 1)) symbols += static_cast<unsigned char>(byte);
       text.remove_prefix(variable_end + 1);
     } else if (text.starts_with('%')) {

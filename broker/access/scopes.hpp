@@ -18,7 +18,7 @@ class Wildcard {
   using FindClaim = std::function<std::optional<std::string_view>(std::string_view name)>;
 
   // Decodes each %XX, and replaces each {CLAIM}. Neither gives a wildcard. {vhost} stands for the vhost of each match.
-  // Returns none if an escape is invalid, or if the result is too long to match any name.
+  // Returns none if an escape is invalid, a claim is missing or empty, or the result is too long to match any name.
   static std::optional<Wildcard> parse(std::string_view text, const FindClaim& find_claim);
 
   bool matches(std::string_view name, std::string_view vhost) const;
@@ -34,7 +34,8 @@ class Wildcard {
 // A token has its permissions in scopes such as "read:VHOST/NAME" and "write:VHOST/EXCHANGE/KEY". They add up.
 class Scopes {
  public:
-  // Adds a scope without its prefix. Returns false if it is not a permission, and then adds nothing.
+  // Adds a scope without its prefix. Returns false and adds nothing if it is not a permission, or if
+  // Wildcard::parse() refuses one of its parts.
   bool add(std::string_view scope, const Wildcard::FindClaim& find_claim);
 
   // Any scope for a vhost opens it. A topic needs a scope with a routing key. Its work counts against all budgets of

@@ -139,10 +139,11 @@ Result<Done, std::string> read_scopes(const JsonValue& claims, const TokenRules&
   ScopeFinder finder(rules, prefix);
   for (const std::string_view path : kStandardScopeClaims) finder.add_at(claims, path);
   for (const std::string& path : rules.scope_claims) finder.add_at(claims, path);
-  const access::Wildcard::FindClaim find_claim = [&claims](std::string_view name) -> std::optional<std::string_view> {
-    const JsonValue* value = claims.get_object().if_contains(name);
-    if (value == nullptr || !value->is_string()) return std::nullopt;
-    return value->get_string();
+  std::string unusable_claim;  // that the current scope refers to
+  const access::Wildcard::FindClaim find_claim = [&](std::string_view name) -> std::optional<std::string_view> {
+    if (const std::string_view value = text_of(claims.get_object(), name); !value.empty()) return value;
+    unusable_claim = name;
+    return std::nullopt;
   };
   auto scopes = std::make_shared<access::Scopes>();
   std::size_t permissions = 0;
@@ -156,6 +157,9 @@ Result<Done, std::string> read_scopes(const JsonValue& claims, const TokenRules&
     } else if (scopes->add(scope, find_claim)) {
       trace.add("scope '{}' gives a permission", whole);
       ++permissions;
+    } else if (!unusable_claim.empty()) {
+      trace.add("scope '{:.255}' is ignored: the claim '{}' is missing, empty or not a string", whole, unusable_claim);
+      unusable_claim.clear();
     } else {
       trace.add("scope '{:.255}' is ignored: it is neither tag:NAME nor PERMISSION:VHOST/NAME[/KEY]", whole);
     }

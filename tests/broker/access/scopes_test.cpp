@@ -7,6 +7,7 @@ namespace {
 
 std::optional<std::string_view> find_claim(std::string_view name) {
   if (name == "sub") return "a*%41";
+  if (name == "empty") return "";
   return std::nullopt;
 }
 
@@ -37,7 +38,14 @@ TEST_CASE("a claim or a vhost in a wildcard matches only itself") {
   CHECK_FALSE(matches("u.{sub}.*", "u.abA.1"));
   CHECK(matches("*-{vhost}", "x-v-v*"));
   CHECK_FALSE(matches("{vhost}", "vv"));
-  CHECK(matches("{absent}", "{absent}"));
+  CHECK(matches("%7Babsent}", "{absent}"));
+}
+
+TEST_CASE("a scope that refers to an empty or missing claim grants nothing") {
+  Scopes scopes;
+  for (const char* text : {"configure:*/{empty}*", "configure:{empty}*/*", "write:*/*/{empty}*", "read:*/{absent}*"})
+    CHECK_FALSE(scopes.add(text, find_claim));
+  CHECK_FALSE(scopes.allow({{}, "/"}));
 }
 
 TEST_CASE("a scope that is no permission adds nothing") {

@@ -88,6 +88,16 @@ TEST_CASE("a key that is marked for another purpose does not verify signatures")
   }
 }
 
+TEST_CASE_FIXTURE(Claims, "no value of a claim widens a scope") {
+  const auto may_configure = [this](std::string_view team, std::string_view queue) {
+    const auto user = read(fmt::format(R"("scope":"mq.configure:*/{{team}}*","team":{})", team));
+    return user->scopes->allow({{}, "/", access::Resource::queue, access::Permission::configure, queue});
+  };
+  CHECK(may_configure(R"("shop")", "shop-1"));
+  for (const char* team : {R"("")", R"("*")", R"("%2A")", R"("*/*")", "null", "[]", "7"})
+    for (const char* queue : {"shop-1", "{team}-1"}) CHECK_MESSAGE(!may_configure(team, queue), std::string(team));
+}
+
 TEST_CASE_FIXTURE(Claims, "a token counts from a minute before its begin until its end") {
   CHECK(read(R"("exp":1000.5)")->ends_at_ms == 1'000'500);
   CHECK(read(R"("nbf":1060)")->ends_at_ms == kNever);
