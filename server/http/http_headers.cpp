@@ -52,8 +52,10 @@ void add_cors(ResponseHeader& header, const RequestHeader& request, const HttpLi
   const auto& allowed = settings.allowed_origins;
   const auto is_allowed = [&](std::string_view wanted) { return std::ranges::find(allowed, wanted) != allowed.end(); };
   if (origin.empty() || !(is_allowed(origin) || is_allowed("*"))) return;
-  header.set(http::field::access_control_allow_origin, origin);
-  header.set(http::field::access_control_allow_credentials, "true");
+  // Only an origin that is listed by name may use the credentials that the browser has stored.
+  const bool is_listed = origin != "*" && is_allowed(origin);
+  header.set(http::field::access_control_allow_origin, is_listed ? origin : std::string_view("*"));
+  if (is_listed) header.set(http::field::access_control_allow_credentials, "true");
   if (request.method() != http::verb::options) return;
   header.set(http::field::access_control_max_age, std::to_string(settings.cors_max_age_s));
   header.set(http::field::access_control_allow_methods, header[http::field::allow]);

@@ -46,6 +46,16 @@ std::string_view forwarded_host(const RequestHeader& request) {
   return host.substr(0, host.find_first_of(",;\" "));
 }
 
+// Whether the credentials of a request that changes something may be ones that the browser has added by itself. An
+// origin that is not listed by name can cause that only with a POST that needs no CORS preflight, such as a form's.
+bool may_use_stored_login(const RequestHeader& request) {
+  if (!login_cookie(request).empty()) return true;
+  const bool needs_preflight = request.method() != http::verb::post ||
+                               request[http::field::content_type].starts_with("application/json") ||
+                               request[http::field::authorization].starts_with("Bearer ");
+  return !needs_preflight;
+}
+
 }  // namespace
 
 std::optional<std::string_view> find_ambiguity(const RequestHeader& request) {
@@ -75,7 +85,9 @@ bool is_forged_by_other_site(const RequestHeader& request, const HttpListenerSet
   if (method == http::verb::get || method == http::verb::head || method == http::verb::options) return false;
   std::string_view origin = request[http::field::origin];
   if (origin.empty()) origin = origin_of(request[http::field::referer]);
-  const auto allows = [origin](const std::string& one) { return one == "*" || one == origin; };
+  const auto allows = [&](const std::string& one) {
+    return one == "*" ? !may_use_stored_login(request) : one == origin;
+  };
   if (std::ranges::any_of(settings.allowed_origins, allows)) return false;
   // Browsers say it themselves, but only over HTTPS and to loopback addresses.
   const std::string_view site = request["sec-fetch-site"];

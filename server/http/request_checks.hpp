@@ -16,7 +16,7 @@ std::optional<std::string_view> find_ambiguity(const RequestHeader& request);
 bool names_own_host(const RequestHeader& request, const HttpListenerSettings& settings, std::string_view node_host);
 
 // Whether the request may change something, and a browser sends it for a page of another origin that the settings do
-// not allow. A browser adds its stored login to the forms of any page.
+// not allow. A browser adds its stored login to the forms of any page, so the allowed origin "*" does not cover those.
 bool is_forged_by_other_site(const RequestHeader& request, const HttpListenerSettings& settings);
 
 }  // namespace warren::server

@@ -169,7 +169,8 @@ constexpr SettingRow kHttpRows[] = {
      "name by which clients reach the HTTP API, without a port; other names of DNS are then refused (all)",
      [](V v, S s) { return add_allowed_host(v.text, s.management.allowed_hosts); }},
     {"management.cors.allow_origins", "none", {}, is_none},
-    {"management.cors.allow_origins.N", "origin", "web site whose scripts may use the HTTP API; *: all",
+    {"management.cors.allow_origins.N", "origin",
+     "web site whose scripts may use the HTTP API; *: all, but not with credentials stored in the browser",
      [](V v, S s) {
        s.management.allowed_origins.emplace_back(v.text);
        return !v.text.empty();

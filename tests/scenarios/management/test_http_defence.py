@@ -55,6 +55,25 @@ def test_pages_of_other_sites_are_refused(cluster):
     api.user("u", "administrator").send("POST", "definitions", {}, 204, Origin="https://mq.example", Host="mq.example")
 
 
+def test_allowing_all_origins_does_not_expose_stored_logins(cluster):
+    """With allow_origins = *, scripts can send their own credentials, but forms and cookies are still refused."""
+    api = single(cluster, "management.cors.allow_origins.1 = *\n")
+    foreign = {"Origin": "http://evil.example"}
+    for method in ("GET", "OPTIONS"):
+        headers = api.send(method, "overview", status=200, **foreign).headers
+        assert (headers["Access-Control-Allow-Origin"], headers["Access-Control-Allow-Credentials"]) == ("*", None)
+    definitions = {"users": [{"name": "evil", "password": "x", "tags": "administrator"}]}
+    for kind in ("text/plain", "text/plain; application/json", "application/x-www-form-urlencoded"):
+        api.send("POST", "definitions", definitions, 401, **foreign, **{"Content-Type": kind})
+    cookie = api.send("POST", "web-login", {}, 204).headers["Set-Cookie"].split(";")[0]
+    stored = {"Cookie": cookie, "X-Warren-Login": "1"}
+    Api(api.node, None).send("PUT", "vhosts/own", {}, 201, **stored)
+    Api(api.node, None).send("PUT", "vhosts/evil", {}, 401, **stored, **foreign)
+    api.get("users/evil", 404)
+    api.send("POST", "definitions", {}, 204, **foreign, **{"Content-Type": "application/json"})
+    api.send("PUT", "vhosts/shop", {}, 201, **foreign)
+
+
 def test_only_allowed_hosts_are_served(cluster):
     """With management.allowed_hosts, other names are refused for every user."""
     api = single(cluster, "management.allowed_hosts.1 = mq.example\n")

@@ -34,6 +34,19 @@ TEST_CASE("only clients that ask for it get compressed responses") {
   CHECK_FALSE(accepts_gzip({}));
 }
 
+TEST_CASE("only an origin that is listed by name may use stored credentials") {
+  HttpListenerSettings settings;
+  settings.allowed_origins = {"*", "https://a"};
+  const ResponseHeader listed = response_header({}, request_with(http::field::origin, "https://a"), settings);
+  CHECK(value_of(listed, "Access-Control-Allow-Origin") == "https://a");
+  CHECK(value_of(listed, "Access-Control-Allow-Credentials") == "true");
+  for (const char* origin : {"https://b", "null", "*"}) {
+    const ResponseHeader other = response_header({}, request_with(http::field::origin, origin), settings);
+    CHECK(value_of(other, "Access-Control-Allow-Origin") == "*");
+    CHECK(value_of(other, "Access-Control-Allow-Credentials").empty());
+  }
+}
+
 TEST_CASE("allowed web sites may read responses") {
   HttpListenerSettings settings;
   settings.allowed_origins = {"https://a"};
