@@ -125,6 +125,7 @@ broker_sources = fifo_sources + files(
 )
 # Definitions, access and browsing. The two libraries call each other.
 catalog_sources = files(
+  'access/directory_name.cpp',
   'access/login.cpp',
   'access/login_throttle.cpp',
   'access/login_token.cpp',

@@ -7,6 +7,7 @@
 
 #include "base/limits.hpp"
 #include "base/password.hpp"
+#include "broker/access/directory_name.hpp"
 #include "broker/catalog/catalog.hpp"
 
 namespace warren::access {
@@ -46,9 +47,16 @@ bool LoginRules::uses(Backend backend) const {
 
 bool LoginRules::has_external_backend() const { return !std::ranges::all_of(chain, &ChainEntry::is_internal); }
 
-std::optional<std::string_view> throttled_name(const Credentials& credentials, const LoginRules& rules) {
+bool LoginRules::is_loopback_only(std::string_view user, const ChainEntry& entry) const {
+  if (!entry.uses(Backend::ldap)) return loopback_users.contains(std::string(user));
+  return std::ranges::count(loopback_users, directory_name_key(user), directory_name_key) != 0;
+}
+
+std::optional<std::string> throttled_name(const Credentials& credentials, const LoginRules& rules) {
   if (rules.uses(Backend::oauth2) && looks_like_token(credentials.password)) return std::nullopt;
-  return credentials.user;
+  // A longer name is never sent to the directory.
+  const bool reaches_directory = rules.uses(Backend::ldap) && credentials.user.size() <= limits::kExternalNameBytesMax;
+  return reaches_directory ? directory_name_key(credentials.user) : credentials.user;
 }
 
 void Login::start(const Context& context) { try_next_entries(context); }
@@ -135,7 +143,7 @@ void Login::take_answer(std::size_t index, const BackendReply& reply, const Cont
 
 void Login::accept(Attempt& attempt, const LoginRules& rules) {
   const std::string& name = attempt.identity.name;
-  if (!credentials_.is_loopback && rules.loopback_users.contains(name))
+  if (!credentials_.is_loopback && rules.is_loopback_only(name, attempt.entry))
     result_ = {LoginResult::Status::not_local, nullptr, fmt::format("user '{}' can only connect via localhost", name),
                true};
   else

@@ -24,6 +24,9 @@ struct LoginRules {
 
   bool uses(Backend backend) const;
   bool has_external_backend() const;
+  // Whether loopback_users covers a user that this entry of the chain has accepted. If the entry uses LDAP, every
+  // spelling that a directory may accept for a listed name is covered.
+  bool is_loopback_only(std::string_view user, const ChainEntry& entry) const;
 };
 
 struct Credentials {
@@ -34,8 +37,8 @@ struct Credentials {
 };
 
 // Returns the name under which LoginThrottle counts the failures of these credentials. None for a token: its clients
-// all send the same name, and a token cannot be guessed.
-std::optional<std::string_view> throttled_name(const Credentials& credentials, const LoginRules& rules);
+// all send the same name, and a token cannot be guessed. With LDAP, all spellings of a name count together.
+std::optional<std::string> throttled_name(const Credentials& credentials, const LoginRules& rules);
 
 struct LoginResult {
   enum class Status : std::uint8_t {

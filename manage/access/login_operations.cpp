@@ -173,7 +173,7 @@ RequestStep explain_result(const std::shared_ptr<Explanation>& explanation, cons
                               fmt::join(user.tags(context.catalog), ", "), name_of(user.entry().authz.backend)));
   if (user.identity().ends_at_ms != kNever)
     lines.push_back(fmt::format("It ends with its token, in {} s.", user.identity().ends_at_ms / 1000 - context.now_s));
-  if (context.rules.logins.loopback_users.contains(std::string(user.name())))
+  if (context.rules.logins.is_loopback_only(user.identity().name, user.entry()))
     lines.emplace_back("From other hosts than the node's it is refused (loopback_users).");
   if (explanation->questions.empty()) lines.emplace_back("No access was checked; add --vhost for that.");
   return explain_accesses(explanation, context);

@@ -100,7 +100,7 @@ void HttpLogins::check(const HttpCaller& caller, Scope scope, Instant now, Login
   const access::LoginRules& rules = scope == Scope::local_users ? local_rules_ : rules_;
   access::Credentials credentials{caller.credentials.user, caller.credentials.password, caller.origin.address,
                                   caller.origin.loopback};
-  const access::LoginThrottle::User name = access::throttled_name(credentials, rules);
+  const std::optional<std::string> name = access::throttled_name(credentials, rules);
   if (!caller.was_delayed && throttle_.delays(credentials.address, name, now)) return done({HttpAuth::delayed});
   if (throttle_.blocks(credentials.address, name, now)) {
     ++failures_;
@@ -116,7 +116,7 @@ void HttpLogins::check(const HttpCaller& caller, Scope scope, Instant now, Login
 
 HttpLogin HttpLogins::admit_local_user(const std::string& user, const HttpOrigin& origin) const {
   if (std::ranges::none_of(rules_.chain, &access::ChainEntry::is_internal)) return {HttpAuth::unknown};
-  if (!origin.loopback && rules_.loopback_users.contains(user)) return {HttpAuth::not_local};
+  if (!origin.loopback && rules_.is_loopback_only(user, access::ChainEntry())) return {HttpAuth::not_local};
   return {HttpAuth::authenticated, access::Principal::of_local_user(user)};
 }
 

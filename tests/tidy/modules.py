@@ -56,6 +56,8 @@ PURE_LIBRARIES |= {"registry/model": "openssl/", "broker/access/login_token": "o
 PURE_LIBRARIES |= {"registry/nacos/payload": "protozero/", "registry/nacos/grpc_streams": "nghttp2/"}
 PURE_LIBRARIES |= {"logins/request_key": "openssl/", "logins/oauth/provider": "openssl/"}
 PURE_LIBRARIES["logins/oauth/signing_key"] = ("openssl/", "jose/")
+# Uses only the fixed locale C.UTF-8, so its results do not depend on the environment variables.
+PURE_LIBRARIES["broker/access/directory_name"] = ("iconv.h", "clocale")
 PURE_LIBRARIES["manage/registry/config_archive"] = ("zip.h", "yaml.h")
 
 

@@ -72,6 +72,31 @@ TEST_CASE_FIXTURE(Chain, "guest may connect only from localhost, unless the oper
   CHECK(result().status == Result::accepted);
 }
 
+TEST_CASE_FIXTURE(Chain, "loopback_users covers every spelling that a directory accepts") {
+  rules.loopback_users = {"ann", "Jo Strauß", "иван"};
+  const auto from_other_host = [this](Backend backend, const std::string& name) {
+    rules.chain = {only(backend)};
+    start(name, "password", false);
+    reply(0, accepted(name));
+    return result().status;
+  };
+  for (const std::string name :
+       {"ANN", " ann  ", "ann\t", "\uff41nn", "a\u00adn\u200dn\u00a0", "\u24d0nn", "änn", "EXAMPLE\\Ann",
+        "ann@example.org", "UID = \\41nn ,o=example", "jo   STRAUSS", "ИВАН"}) {
+    CAPTURE(name);
+    CHECK(from_other_host(Backend::ldap, name) == Result::not_local);
+    CHECK(from_other_host(Backend::http, name) == Result::accepted);
+  }
+  for (const char* name : {"anna", "an.n", "олег", "安", "\xff", "uid=bob,ou=ann", "ann\\bob", "=\\"})
+    CHECK(from_other_host(Backend::ldap, name) == Result::accepted);
+}
+
+TEST_CASE_FIXTURE(Chain, "guesses at all spellings of a directory's user are throttled together") {
+  CHECK(throttled_name({"ANN ", "guess"}, rules) == "ANN ");
+  rules.chain = {only(Backend::ldap)};
+  CHECK(throttled_name({"ANN ", "guess"}, rules) == "ann");
+}
+
 TEST_CASE_FIXTURE(Chain, "the user in a certificate needs no password, but must exist") {
   start("guest", std::nullopt);
   CHECK(result().status == Result::accepted);

@@ -70,6 +70,18 @@ def test_the_directory_checks_the_password_of_a_local_user(cluster, authority, d
     channel.connection.expect_connection_error(320)
 
 
+def test_no_spelling_of_a_name_evades_loopback_users(cluster, authority, directory):
+    lines = ["loopback_users.ann = true", "auth_ldap.user_dn_pattern = ${username}"]
+    lines += ["auth_ldap.dn_lookup_attribute = uid", f"auth_ldap.dn_lookup_base = {PEOPLE}"]
+    lines += [f"auth_ldap.dn_lookup_bind.user_dn = uid=reader,{PEOPLE}", f"auth_ldap.dn_lookup_bind.password = {PASSWORD}"]
+    node = single(cluster, settings(directory, authority, *lines)).node
+    remote = (PASSWORD, "--address", "192.0.2.1")
+    for name in ("ann", "ANN", " ann  ", "\uff41nn", f"UID=\\41nn,{PEOPLE}"):
+        assert is_accepted(node, name, PASSWORD), name
+        node.ctl("explain_login", name, *remote, exit_code=69, output="can only connect via localhost")
+    node.ctl("explain_login", "BOB", *remote)
+
+
 def test_no_password_goes_to_a_directory_with_the_certificate_of_another_host(cluster, authority, directory):
     lines = ("auth_ldap.use_starttls = true", "auth_ldap.servers.1 = 127.0.0.1", "auth_ldap.servers.2 = 192.0.2.1")
     node = single(cluster, settings(directory, authority, *lines, "auth_ldap.timeout = 2000")).node
