@@ -11,6 +11,7 @@
 #include "base/out_of_line.hpp"
 #include "base/result.hpp"
 #include "base/secret.hpp"
+#include "broker/access/principal.hpp"
 #include "registry/commands.hpp"
 
 namespace warren::registry {
@@ -130,8 +131,9 @@ using Outcome = Result<Answer, Error>;
 // With none of these the client is the anonymous user, if there is one.
 struct Credentials {
   std::string token = {};
-  std::string user = {};  // whose password the driver has checked
-  bool is_operator = false;
+  access::PrincipalPtr user = {};  // accepted by the chain of backends, or the operator; overrides the token
+
+  bool is_operator() const { return user != nullptr && user->is_operator(); }
 };
 
 // Gets exactly one Response.

@@ -3,11 +3,11 @@
 
 #include <cstdint>
 #include <functional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "base/secret.hpp"
+#include "broker/access/login.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "registry/commands.hpp"
 
@@ -22,8 +22,8 @@ struct Settings {
   std::uint64_t value_bytes_max = 2 << 20;
   // Limits one instance or service; at most kMetadataBytesMax. Dubbo lists all methods of a service there.
   std::uint64_t metadata_bytes_max = 16 << 10;
-  std::string anonymous_user = {};              // empty: clients must log in
-  std::set<std::string> loopback_users = {};    // their tokens count only from this host
+  std::string anonymous_user = {};  // empty: clients must log in
+  access::LoginRules logins = {};   // the same as for AMQP; they decide which tokens are valid, and from where
   std::vector<Secret> token_keys = {Secret()};  // until the first TokenKeys
   Instant grace_ms = 15'000;                    // for the instances of a lost node
   bool is_on = false;                           // this node has ports for clients

@@ -168,7 +168,7 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.disk_free_limit_bytes = limits.disk_free_limit_bytes;
   of_shard.identity = identity_;
   of_shard.registry = settings_.registry;
-  of_shard.registry.loopback_users = settings_.session.logins.loopback_users;
+  of_shard.registry.logins = settings_.session.logins;
   of_shard.registry.token_keys = secret_file_->in_use();
   of_shard.registry.is_on &= identity_.kind != broker::NodeKind::witness;
   of_shard.keeps_history = settings_.keeps_history;

@@ -88,7 +88,7 @@ void Server::make_registry() {
       // Clients that were given a password for Nacos log in even where none is needed.
       if (!settings_.registry.anonymous_user.empty() && admin_->catalog().find_user(user) == nullptr)
         return done({HttpAuth::authenticated});
-      gateway_->check_local_password(caller, [user, done](const HttpLogin& login) { done({login.result, user}); });
+      gateway_->check_password(caller, [done](const HttpLogin& login) { done({login.result, login.user}); });
     });
   };
   registry_ = std::make_unique<RegistryServer>(settings_.registry_listeners,

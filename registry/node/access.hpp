@@ -19,7 +19,9 @@ using access::LoginClaim;
 using access::Permission;
 
 // A token names its user and its end. It is signed with a key of all nodes and the user's password hash, so it holds on
-// every node and across restarts, and ends with a change of the password. Requires: the settings outlive this.
+// every node and across restarts, and ends with a change of the password. The signature also covers the backend that
+// authenticated the user, so a token is valid only while the chain accepts that backend for local users.
+// Requires: the settings outlive this.
 class Access {
  public:
   static constexpr WallSeconds kTokenLifetime_s = 18'000;
@@ -29,10 +31,11 @@ class Access {
   // The tokens of all other keys end. See TokenKeys.
   void set_keys(std::vector<Secret> keys);
 
-  // Returns the user; empty: an operator.
+  // Returns the name of a local user; empty: an operator. Refuses a user whose permissions are in another backend.
   Result<std::string, Error> authenticate(const Request& request, const View& view);
-  // Requires: the user exists.
-  Token issue(const std::string& user, const View& view) const;
+  // Returns a token that does not outlast the credentials, so only a new login extends access.
+  // Requires: authenticate() has returned the user for these credentials.
+  Token issue(const std::string& user, const Credentials& credentials, const View& view) const;
   // Matches "service:GROUP:NAME" or "config:GROUP:NAME" against the user's permission in the vhost.
   bool may(const std::string& user, Permission permission, Subject subject, const Name& name,
            const broker::Catalog& catalog);
@@ -44,10 +47,13 @@ class Access {
   struct Verified {
     LoginClaim claim;
     std::string password_hash;
+    access::ChainEntry entry;  // that accepted the login
   };
 
   // Null: the token is not valid.
-  const LoginClaim* verify(const std::string& token, const broker::Catalog& catalog);
+  const Verified* verify(const std::string& token, const broker::Catalog& catalog);
+  // Returns the entries of the chain whose tokens are valid for this user.
+  std::vector<access::ChainEntry> token_issuers(const std::string& user) const;
 
   const Settings& settings_;
   std::vector<Secret> keys_;

@@ -51,7 +51,7 @@ class Registry::Handler {
   Reply operator()(GetInstances& call);
   Reply operator()(Subscribe& call);
   Reply operator()(Listen& call);
-  Reply operator()(IssueToken&) { return Answer(registry_.access_.issue(user_, view_)); }
+  Reply operator()(IssueToken&) { return Answer(registry_.access_.issue(user_, request_.credentials, view_)); }
   Reply operator()(CheckLogin&) { return Answer(); }
   template <class Query>
   Reply operator()(Query& call) {
@@ -108,7 +108,7 @@ Registry::Handler::Reply Registry::Handler::propose(const Command& command, Answ
 
 Registry::Handler::Reply Registry::Handler::propose_unless_alarm(const Command& command, Answer answer) {
   // Operations check alarms themselves, and the import at the start must succeed in spite of one.
-  if (view_.has_alarm && !request_.credentials.is_operator)
+  if (view_.has_alarm && !request_.credentials.is_operator())
     return Error{Status::unavailable, "a node has a memory or disk alarm"};
   return propose(command, std::move(answer));
 }

@@ -82,8 +82,8 @@ HttpRequestHandler AdminGateway::on_own_thread(HttpMethod method) {
   };
 }
 
-void AdminGateway::check_local_password(const HttpCaller& caller, HttpLogins::LoginHandler done) {
-  logins_.check(caller, HttpLogins::Scope::local_users, read_instant(), std::move(done));
+void AdminGateway::check_password(const HttpCaller& caller, HttpLogins::LoginHandler done) {
+  logins_.check(caller, HttpLogins::Scope::chain, read_instant(), std::move(done));
 }
 
 void AdminGateway::log_in(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer) {
@@ -270,7 +270,7 @@ void AdminGateway::run_registry_call(RequestId id, manage::RegistryStep step) {
   if (!user.is_operator() && !user.has_catalog_permissions())
     return run_step(id, manage::refuse("the registry has only local users", manage::kUnavailable, "not_authorised"));
   request.changes_something |= step.is_change;
-  admin_.registry_calls().run(std::move(step.call), user.account(),
+  admin_.registry_calls().run(std::move(step.call), request.user->principal(),
                               [this, id, next = std::move(step.next_step)](registry::Outcome outcome) {
                                 run_step(id, next(std::move(outcome)));
                               });

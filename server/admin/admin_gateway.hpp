@@ -32,8 +32,8 @@ class AdminGateway {
   // For HttpSite::on_login and HttpSite::on_request. The handlers are callable from any thread.
   HttpRequestHandler http_login_handler() { return on_own_thread(&AdminGateway::log_in); }
   HttpRequestHandler http_request_handler() { return on_own_thread(&AdminGateway::run_http); }
-  // Checks only the password of a local user, with the same throttle. Calls `done` as HttpLogins does.
-  void check_local_password(const HttpCaller& caller, HttpLogins::LoginHandler done);
+  // Authenticates a registry client with the chain and throttle of the HTTP API. Calls `done` as HttpLogins does.
+  void check_password(const HttpCaller& caller, HttpLogins::LoginHandler done);
   // Sets the counter of failed logins in the status. Callable from any thread.
   void describe(manage::ProcessStatus& status) const;
   // Whether a request has changed something, or has tried to. The import of load_definitions does not count.

@@ -15,11 +15,9 @@ struct RegistryCalls::Series {
   registry::MaybeError error = {};
 };
 
-void RegistryCalls::run(registry::Call call, std::string user, std::function<void(registry::Outcome)> done) {
+void RegistryCalls::run(registry::Call call, access::PrincipalPtr user, std::function<void(registry::Outcome)> done) {
   pending_[++last_id_] = std::move(done);
-  const bool is_operator = user.empty();
-  submit_(
-      {.id = last_id_, .credentials = {.user = std::move(user), .is_operator = is_operator}, .call = std::move(call)});
+  submit_({.id = last_id_, .credentials = {.user = std::move(user)}, .call = std::move(call)});
 }
 
 void RegistryCalls::run_all(std::deque<registry::Call> calls, std::function<void(registry::MaybeError)> done) {
@@ -36,12 +34,13 @@ void RegistryCalls::continue_series(const std::shared_ptr<Series>& series) {
     const std::size_t bytes = set == nullptr ? 0 : set->value.content.size();
     ++series->pending;
     series->pending_bytes += bytes;
-    run(std::move(series->calls.front()), {}, [this, series, bytes](const registry::Outcome& outcome) {
-      --series->pending;
-      series->pending_bytes -= bytes;
-      if (!outcome && !series->error) series->error = outcome.error();
-      continue_series(series);
-    });
+    run(std::move(series->calls.front()), access::Principal::of_operator(),
+        [this, series, bytes](const registry::Outcome& outcome) {
+          --series->pending;
+          series->pending_bytes -= bytes;
+          if (!outcome && !series->error) series->error = outcome.error();
+          continue_series(series);
+        });
     series->calls.pop_front();
   }
 }

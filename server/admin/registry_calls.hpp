@@ -19,8 +19,8 @@ class RegistryCalls {
   // `submit` passes the request on to the registry in a later turn of the thread.
   explicit RegistryCalls(std::function<void(registry::Request)> submit) : submit_(std::move(submit)) {}
 
-  // With the permissions of the user; empty: an operator, who may do everything.
-  void run(registry::Call call, std::string user, std::function<void(registry::Outcome)> done);
+  // Runs the call with the permissions of the user.
+  void run(registry::Call call, access::PrincipalPtr user, std::function<void(registry::Outcome)> done);
   // Runs the calls as an operator, in their order and several at a time. No more are begun after an error, and done()
   // gets the first one.
   void run_all(std::deque<registry::Call> calls, std::function<void(registry::MaybeError)> done);

@@ -89,7 +89,6 @@ std::optional<LoginCookies::Content> LoginCookies::read(std::string_view cookie,
 
 struct HttpLogins::Running {
   access::Login login;
-  const access::LoginRules& rules;
   bool was_delayed;
   std::weak_ptr<const bool> waiting;
   LoginHandler done;  // null: it has been called
@@ -97,20 +96,19 @@ struct HttpLogins::Running {
 
 // The mechanisms that AMQP clients may choose do not matter here.
 void HttpLogins::check(const HttpCaller& caller, Scope scope, Instant now, LoginHandler done) {
-  const access::LoginRules& rules = scope == Scope::local_users ? local_rules_ : rules_;
   access::Credentials credentials{caller.credentials.user, caller.credentials.password, caller.origin.address,
                                   caller.origin.loopback};
-  const std::optional<std::string> name = access::throttled_name(credentials, rules);
+  const std::optional<std::string> name = access::throttled_name(credentials, rules_);
   if (!caller.was_delayed && throttle_.delays(credentials.address, name, now)) return done({HttpAuth::delayed});
   if (throttle_.blocks(credentials.address, name, now)) {
     ++failures_;
     return done({HttpAuth::throttled});
   }
   const auto running = std::make_shared<Running>(
-      Running{access::Login(std::move(credentials), {.prefers_cache = scope == Scope::cached_chain}), rules,
+      Running{access::Login(std::move(credentials), {.prefers_cache = scope == Scope::cached_chain}),
               caller.was_delayed, caller.waiting, std::move(done)});
   std::vector<access::BackendRequest> requests;
-  running->login.start({catalog_, rules, requests});
+  running->login.start({catalog_, rules_, requests});
   advance(running, std::move(requests));
 }
 
@@ -125,7 +123,7 @@ void HttpLogins::advance(const std::shared_ptr<Running>& running, std::vector<ac
     const auto on_reply = [this, running, id = request.id](access::BackendReplyPtr reply) {
       boost::asio::post(context_, [this, running, id, reply = std::move(reply)] {
         std::vector<access::BackendRequest> further;
-        running->login.on_reply(id, *reply, {catalog_, running->rules, further});
+        running->login.on_reply(id, *reply, {catalog_, rules_, further});
         advance(running, std::move(further));
       });
     };
@@ -141,7 +139,7 @@ HttpLogin HttpLogins::conclude(const Running& running) {
   if (result.status == Status::accepted) return {HttpAuth::authenticated, result.user};
   if (result.status == Status::not_local) return {HttpAuth::not_local};
   if (result.is_guess)
-    throttle_.record_failure(credentials.address, access::throttled_name(credentials, running.rules), read_instant());
+    throttle_.record_failure(credentials.address, access::throttled_name(credentials, rules_), read_instant());
   if (result.status == Status::busy) return {HttpAuth::busy};
   ++failures_;
   // Each category has its own limit of lines, so guesses do not displace the lines about changes.

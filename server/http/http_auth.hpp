@@ -79,17 +79,12 @@ class HttpLogins {
   enum class Scope : std::uint8_t {
     chain,
     cached_chain,  // for a cookie, with which a page asks every few seconds
-    local_users,   // whatever the chain is
   };
   using LoginHandler = std::function<void(HttpLogin)>;
 
   HttpLogins(const access::LoginRules& rules, const broker::Catalog& catalog, LoginBackends& backends,
              boost::asio::io_context& context)
-      : rules_(rules),
-        local_rules_{.loopback_users = rules.loopback_users},
-        catalog_(catalog),
-        backends_(backends),
-        context_(context) {}
+      : rules_(rules), catalog_(catalog), backends_(backends), context_(context) {}
 
   // Calls `done` at most once: at once, or on the context's thread. It may not be called if the client has left.
   void check(const HttpCaller& caller, Scope scope, Instant now, LoginHandler done);
@@ -106,7 +101,6 @@ class HttpLogins {
   HttpLogin conclude(const Running& running);
 
   const access::LoginRules& rules_;
-  const access::LoginRules local_rules_;
   const broker::Catalog& catalog_;
   LoginBackends& backends_;
   boost::asio::io_context& context_;

@@ -14,10 +14,10 @@
 
 namespace warren::server {
 
-// The result of a password check. With `authenticated`, an empty user is the anonymous one.
+// The result of a password check. With `authenticated`, a null user is the anonymous one.
 struct RegistryLogin {
   HttpAuth result = HttpAuth::unknown;
-  std::string user = {};
+  access::PrincipalPtr user = {};
 };
 // Callable from any thread; calls the handler once, on any thread.
 using CheckRegistryLogin = std::function<void(HttpCaller, std::function<void(RegistryLogin)>)>;

@@ -144,6 +144,10 @@ std::string complete_logins(Settings& settings) {
   if (error.empty() && rules.uses(Backend::oauth2)) error = complete_oauth(settings.logins);
   if (error.empty() && rules.uses(Backend::ldap)) error = check_ldap(settings.logins.ldap);
   if (rules.uses(Backend::http)) note_default_urls(settings);
+  const auto authorizes_locally = [](const access::ChainEntry& one) { return one.authz.backend == Backend::internal; };
+  if (settings.registry.is_on && std::ranges::none_of(rules.chain, authorizes_locally))
+    settings.notices.emplace_back(
+        "no user can log in to the registry, because no entry of auth_backends uses internal for authorization");
   settings.management.takes_tokens = settings.prometheus.takes_tokens = rules.uses(Backend::oauth2);
   return error.empty() ? complete_sign_on(settings) : error;
 }

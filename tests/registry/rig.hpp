@@ -69,7 +69,8 @@ struct Rig {
     for (const Instant end = view.now.instant_ms + time_ms; view.now.instant_ms < end; run())
       view.now.instant_ms += 100;
   }
-  Outcome ask(Call call, ClientId client = 1, Credentials credentials = {.user = "app"}) {
+  Outcome ask(Call call, ClientId client = 1,
+              Credentials credentials = {.user = access::Principal::of_local_user("app")}) {
     registry.add(Request{client, 1, std::move(credentials), "10.0.0.9", std::move(call)});
     run();
     std::vector<Response> responses = take<Response>();
@@ -84,7 +85,8 @@ struct Rig {
     return std::get<Wanted>(*outcome);
   }
   // None: the call has succeeded.
-  std::optional<Status> refusal(Call call, Credentials credentials = {.user = "app"}) {
+  std::optional<Status> refusal(Call call,
+                                Credentials credentials = {.user = access::Principal::of_local_user("app")}) {
     const Outcome outcome = ask(std::move(call), 1, std::move(credentials));
     return outcome ? std::nullopt : std::optional(outcome.error().status);
   }

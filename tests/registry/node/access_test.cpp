@@ -8,7 +8,7 @@ namespace warren::registry::testing {
 
 TEST_CASE("a token holds on every node with the same key, until its time or its password ends") {
   Rig rig(Settings{.token_keys = {"key"}});
-  const Credentials credentials{Access(rig.settings).issue("app", rig.view).text};
+  const Credentials credentials{Access(rig.settings).issue("app", {}, rig.view).text};
   Access access(rig.settings);
   CHECK(*access.authenticate({.credentials = credentials}, rig.view) == "app");
   const Settings other{.token_keys = {"other"}};
@@ -22,9 +22,9 @@ TEST_CASE("a token holds on every node with the same key, until its time or its 
 TEST_CASE("the first key signs a token, which holds until that key is removed") {
   Rig rig(Settings{.token_keys = {"old", "new"}});
   Access access(rig.settings);
-  const Credentials before{access.issue("app", rig.view).text};
+  const Credentials before{access.issue("app", {}, rig.view).text};
   access.set_keys({"new", "old"});
-  const Credentials after{access.issue("app", rig.view).text};
+  const Credentials after{access.issue("app", {}, rig.view).text};
   CHECK(access.authenticate({.credentials = before}, rig.view).ok());
   access.set_keys({"new"});
   CHECK_FALSE(access.authenticate({.credentials = before}, rig.view).ok());
@@ -34,7 +34,7 @@ TEST_CASE("the first key signs a token, which holds until that key is removed") 
 TEST_CASE("a token with any changed character is refused") {
   Rig rig;
   Access access(rig.settings);
-  const std::string token = access.issue("app", rig.view).text;
+  const std::string token = access.issue("app", {}, rig.view).text;
   for (std::size_t i = 0; i < token.size(); ++i) {
     std::string forged = token;
     forged[i] ^= 1;
@@ -44,11 +44,49 @@ TEST_CASE("a token with any changed character is refused") {
 
 TEST_CASE("the token of a user who may only log in locally counts only on the node's host") {
   Rig rig;
-  rig.settings.loopback_users = {"app"};
+  rig.settings.logins.loopback_users = {"app"};
   Access access(rig.settings);
-  const Credentials token{access.issue("app", rig.view).text};
+  const Credentials token{access.issue("app", {}, rig.view).text};
   CHECK(access.authenticate({.credentials = token, .address = "127.0.0.1"}, rig.view).ok());
   CHECK_FALSE(access.authenticate({.credentials = token, .address = "10.0.0.1"}, rig.view).ok());
+}
+
+TEST_CASE("a token is valid only while the chain has the backend that authenticated its user") {
+  const access::ChainEntry internal;
+  const access::ChainEntry split{.authn = {access::Backend::ldap}};
+  const access::ChainEntry directory{{access::Backend::ldap}, {access::Backend::ldap}};
+  const access::ChainEntry local_password{.authz = {access::Backend::ldap}};
+  Rig rig;
+  const auto is_valid = [&rig](const access::ChainEntry& issuer, const access::ChainEntry& configured) {
+    rig.settings.logins.chain = {configured};
+    Access access(rig.settings);
+    const Token token = access.issue("app", {.user = access::Principal::of_login(issuer, {"app"}, {})}, rig.view);
+    return access.authenticate({.credentials = {token.text}}, rig.view).ok();
+  };
+  CHECK(is_valid(split, split));
+  CHECK_FALSE(is_valid(split, internal));
+  for (const access::ChainEntry& configured : {split, directory, local_password})
+    CHECK_FALSE(is_valid(internal, configured));
+  rig.settings.anonymous_user = "app";
+  CHECK(is_valid(internal, directory));
+}
+
+TEST_CASE("an external user does not get the permissions of a local user with the same name") {
+  Rig rig;
+  const access::BackendUse ldap{access::Backend::ldap};
+  for (const access::ChainEntry& entry : {access::ChainEntry{ldap, ldap}, access::ChainEntry{.authz = ldap}})
+    CHECK(rig.refusal(IssueToken{}, {.user = access::Principal::of_login(entry, {"app"}, {})}) == Status::forbidden);
+}
+
+TEST_CASE("a token does not outlast the credentials for which it is issued") {
+  Rig rig;
+  const Access access(rig.settings);
+  const access::Identity user{.name = "app", .ends_at_ms = rig.view.now.wall_ms() + 60'000};
+  const Token first = access.issue(
+      "app", {.user = access::Principal::of_login({.authn = {access::Backend::oauth2}}, user, {})}, rig.view);
+  CHECK(first.lifetime_s == 60);
+  rig.view.now.wall_s += 10;
+  CHECK(access.issue("app", {first.text}, rig.view).lifetime_s == 50);
 }
 
 TEST_CASE("a client without a login is the anonymous user, if there is one") {

@@ -2,6 +2,7 @@
 
 import time
 
+from tests.support.logins.servers import Service
 from tests.support.registry.grpc_client import Grpc
 from tests.support.registry.http_client import (
     BEAT,
@@ -256,3 +257,39 @@ def test_clients_without_a_login_are_the_anonymous_user(cluster):
         stranger.publish("closed", "x", 403)
         Http(node).publish("closed", "x")
     Http(members[0], None).call("POST", LOGIN, 403, username="guest", password="wrong")
+
+
+def restart_with(node, lines):
+    node.stop()
+    node.config.write_text(node.config.read_text() + lines)
+    node.start()
+
+
+def test_local_passwords_and_their_tokens_need_the_internal_backend(cluster):
+    """Once auth_backends omits internal, neither port accepts them. An external user is told why it is refused."""
+    node = single(cluster)
+    filled(node)
+    restart_with(node, "auth_backends.1 = http\n" + Service(cluster).settings)
+    assert "no user can log in to the registry" in node.log()
+    expect(403, node, node.token, READING_ROUTES + WRITING_ROUTES, READING_REQUESTS + WRITING_REQUESTS)
+    Http(node).call("POST", NAMESPACES, 403, customNamespaceId="new", namespaceName="new")
+    client = Http(node, None)
+    client.call("POST", LOGIN, 403, username="guest", password="guest")
+    client.config("GET", CONFIGS, "v", 403, username="guest", password="guest")
+    refusal = client.call("POST", LOGIN, 403, username="guest", password=Service.PASSWORD)
+    assert "authorized by the backend http" in refusal.text
+
+
+def test_another_backend_can_authenticate_a_local_user(cluster):
+    """With authn = http and authz = internal, the service's password counts, and the local one does not."""
+    node = single(cluster)
+    filled(node)
+    former_token = add_user(node, "reader", write="^$")
+    restart_with(node, "auth_backends.1.authn = http\nauth_backends.1.authz = internal\n" + Service(cluster).settings)
+    client = Http(node, None)
+    client.call("POST", LOGIN, 403, username="reader", password="reader")
+    client.call("POST", LOGIN, 403, username="stranger", password=Service.PASSWORD)
+    expect(403, node, former_token, READING_ROUTES, READING_REQUESTS)
+    token = client.login("reader", Service.PASSWORD)
+    expect(200, node, token, READING_ROUTES, READING_REQUESTS)
+    expect(403, node, token, WRITING_ROUTES, WRITING_REQUESTS)

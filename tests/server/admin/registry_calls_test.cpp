@@ -23,9 +23,9 @@ struct Caller {
 TEST_CASE("a call has the permissions of its user, and takes only its own response from the registry's outputs") {
   Caller caller;
   int answers = 0;
-  caller.calls.run(CheckLogin{}, "app", [&](const Outcome&) { ++answers; });
+  caller.calls.run(CheckLogin{}, access::Principal::of_local_user("app"), [&](const Outcome&) { ++answers; });
   const Request& request = caller.requests.front();
-  CHECK((request.credentials.user == "app" && !request.credentials.is_operator));
+  CHECK((request.credentials.user->account() == "app" && !request.credentials.is_operator()));
   std::vector<Output> outputs{Response{5, request.id, Answer()}, Response{0, request.id, Answer()}, Evict{5}};
   caller.calls.take_responses(outputs);
   CHECK(answers == 1);

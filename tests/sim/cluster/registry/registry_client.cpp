@@ -57,7 +57,8 @@ void RegistryClient::disconnect() {
 
 void RegistryClient::send(registry::Call call, OnResponse on_response) {
   pending_.emplace(++scene_.numbers, std::move(on_response));
-  unsent_.emplace_back(registry::Request{id_, scene_.numbers, {.is_operator = true}, {}, std::move(call)});
+  unsent_.emplace_back(
+      registry::Request{id_, scene_.numbers, {.user = access::Principal::of_operator()}, {}, std::move(call)});
 }
 
 void RegistryClient::on(const registry::Response& response) {
