@@ -8,6 +8,7 @@
 #include <boost/asio/error.hpp>
 #include <utility>
 
+#include "base/exception_guard.hpp"
 #include "server/log.hpp"
 #include "server/transport/byte_stream.hpp"
 #include "server/transport/proxy_header.hpp"
@@ -88,6 +89,14 @@ bool ClientHandshakes::set_endpoints(PendingClient& client) {
 }
 
 void ClientHandshakes::continue_with(const PendingClientRef& client) {
+  guard_exceptions([&] { advance(client); },
+                   [&](std::string_view description) {
+                     log(closed_after_exception("AMQP connection from " + endpoint_text(client->client), description));
+                     drop(client);
+                   });
+}
+
+void ClientHandshakes::advance(const PendingClientRef& client) {
   Error error;
   if (settings_.proxy_protocol && !read_proxy_header(*client, error)) {
     if (client->proxy.state() == ProxyHeader::State::invalid) return refuse(client, client->proxy.error());

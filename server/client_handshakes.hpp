@@ -54,7 +54,9 @@ class ClientHandshakes {
 
   static bool set_endpoints(PendingClient& client);
   static broker::session::ClientAddress address_of(const PendingClient& client);
+  // Calls advance(), and drops the client if that throws.
   void continue_with(const PendingClientRef& client);
+  void advance(const PendingClientRef& client);
   void wait(const PendingClientRef& client);
   bool read_proxy_header(PendingClient& client, Error& error);
   void on_error(const PendingClientRef& client, const Error& error);

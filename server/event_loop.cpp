@@ -1,5 +1,8 @@
 #include "server/event_loop.hpp"
 
+#include "base/exception_guard.hpp"
+#include "server/log.hpp"
+
 namespace warren::server {
 namespace {
 
@@ -20,6 +23,12 @@ void run_event_loop(boost::asio::io_context& context, std::chrono::microseconds 
     else if (context.poll_one() == 0)
       backoff.on_poll(poll_for(context, poll_time));
   }
+}
+
+void run_client_loop(boost::asio::io_context& context, std::string_view connection) {
+  while (!context.stopped())
+    guard_exceptions([&] { context.run(); },
+                     [&](std::string_view description) { log(closed_after_exception(connection, description)); });
 }
 
 }  // namespace warren::server

@@ -1,9 +1,10 @@
-// Runs the event loop of a shard's thread.
+// The event loops of the node's threads.
 #pragma once
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <chrono>
+#include <string_view>
 
 namespace warren::server {
 
@@ -27,5 +28,10 @@ class PollBackoff {
 // Like context.run(). While events follow each other within `poll_time`, the thread polls instead of sleeping, because
 // waking it takes longer than a request (decision 47).
 void run_event_loop(boost::asio::io_context& context, std::chrono::microseconds poll_time);
+
+// Like context.run(), for a thread that only serves clients and owns no queues or definitions. It is the last line of
+// defense: an exception that no guard has caught is logged, and the loop continues. The connection whose handler was
+// dropped ends with its last owner or its timeout. `connection` names such connections in the log.
+void run_client_loop(boost::asio::io_context& context, std::string_view connection);
 
 }  // namespace warren::server

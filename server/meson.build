@@ -57,6 +57,7 @@ server_control_sources = files(
   'admin/open_listeners.cpp',
   'admin/process_commands.cpp',
   'admin/registry_calls.cpp',
+  'admin/request_failure.cpp',
   'admin/request_forwarder.cpp',
   'admin/startup_socket.cpp',
   'admin/task_connection.cpp',

@@ -3,7 +3,9 @@
 #include <functional>
 #include <utility>
 
+#include "base/exception_guard.hpp"
 #include "manage/secret/random.hpp"
+#include "server/admin/request_failure.hpp"
 #include "server/log.hpp"
 #include "server/registry/admin_tasks.hpp"
 #include "server/server.hpp"
@@ -63,18 +65,22 @@ void Server::open_metrics() {
 
 void Server::run_admin_task(registry::nacos::AdminTask task, std::string user, std::string address,
                             std::function<void(registry::nacos::HttpReply)> done) {
-  asio::post(threads_.front()->context(),
-             [this, task = std::move(task), user = std::move(user), address = std::move(address), done] {
-               if (user == settings_.registry.anonymous_user && !is_open_to_anonymous(task, user, admin_->catalog()))
-                 return done({403, {"the anonymous user needs all permissions in the vhost for this"}});
-               const auto request = operation_for(task, user, admin_->catalog(), admin_->node_registry().store(),
-                                                  manage::random_value<std::uint64_t>());
-               if (!request) return done(request.error());
-               gateway_->on_request(*request, author_of(user, address),
-                                    [done, operation = request->operation](const manage::AdminResult& result) {
-                                      done(nacos_reply_to(operation, result));
-                                    });
-             });
+  auto run = [this, task = std::move(task), user = std::move(user), address = std::move(address), done] {
+    if (user == settings_.registry.anonymous_user && !is_open_to_anonymous(task, user, admin_->catalog()))
+      return done({403, {"the anonymous user needs all permissions in the vhost for this"}});
+    const auto request = operation_for(task, user, admin_->catalog(), admin_->node_registry().store(),
+                                       manage::random_value<std::uint64_t>());
+    if (!request) return done(request.error());
+    gateway_->on_request(*request, author_of(user, address),
+                         [done, operation = request->operation](const manage::AdminResult& result) {
+                           done(nacos_reply_to(operation, result));
+                         });
+  };
+  asio::post(threads_.front()->context(), [run = std::move(run), done] {
+    guard_exceptions(run, [&](std::string_view description) {
+      done({500, {failure_by_exception(description).message}});
+    });
+  });
 }
 
 void Server::make_registry() {

@@ -148,7 +148,7 @@ void ShardThread::receive_batches() {
   received_batches_.clear();
 }
 
-void ShardThread::run_input(shard::ShardInput input) {
+void ShardThread::run_input(shard::ShardInput input) noexcept {
   if (is_running_input_) {
     pending_inputs_.push_back(std::move(input));
     return;

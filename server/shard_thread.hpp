@@ -58,7 +58,8 @@ class ShardThread final : public SessionThread {
   const shard::Shard& shard() const { return shard_; }
   const persist::WalWriter& wal() const { return disk_.wal(); }
 
-  void run_input(shard::ShardInput input) override;
+  // An exception from the shard ends the process, even below a connection's guard: its state may be half changed.
+  void run_input(shard::ShardInput input) noexcept override;
   void on_closed(SessionId session) override;
   std::span<char> body_space(SessionId session) const override;
 

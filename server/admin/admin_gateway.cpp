@@ -7,12 +7,14 @@
 #include <utility>
 #include <variant>
 
+#include "base/exception_guard.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/limits.hpp"
 #include "manage/secret/random.hpp"
 #include "server/admin/offload.hpp"
+#include "server/admin/request_failure.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
 #include "server/logins/login_backends.hpp"
@@ -38,6 +40,23 @@ void collect(std::string text, TextReader rest, ResultHandler answer) {
     if (part.is_broken)
       return answer(manage::AdminError{"the result is incomplete", manage::kUnavailable, "broken", {}});
     collect(std::move(text) + part.text, part.is_last ? nullptr : std::move(rest), std::move(answer));
+  });
+}
+
+// Returns compute(), or an error if it throws. The steps of a request only read the node's state.
+template <class Outcome = manage::RequestStep, class Compute>
+Outcome guarded_step(Compute&& compute) {
+  std::optional<Outcome> outcome;
+  guard_exceptions([&] { outcome.emplace(compute()); },
+                   [&](std::string_view description) { outcome.emplace(failure_by_exception(description)); });
+  return *std::move(outcome);
+}
+
+// Runs work for an HTTP request that is not in `pending_` yet, and answers the request if that throws.
+template <class Work>
+void guard_request(const HttpResultHandler& answer, Work&& work) {
+  guard_exceptions(work, [&](std::string_view description) {
+    answer({HttpAuth::unknown, failure_by_exception(description)});
   });
 }
 
@@ -68,7 +87,7 @@ void AdminGateway::run_here(const manage::OperationRequest& request, std::string
   manage::AdminContext now = context(operator_);
   // The node needs the definitions of its configuration even if it has an alarm.
   if (author == kFileAuthor) now.condition.alarms = 0;
-  run(manage::first_step(request, now), operator_, change_of(request, author),
+  run(guarded_step([&] { return manage::first_step(request, now); }), operator_, change_of(request, author),
       [answer = std::move(answer)](HttpResult found) {
         if (!found.rest) return answer(manage::mark_incomplete(std::move(found.result), found.unanswered));
         collect(std::string(*found.result->if_string()), std::move(found.rest), answer);
@@ -77,8 +96,10 @@ void AdminGateway::run_here(const manage::OperationRequest& request, std::string
 
 HttpRequestHandler AdminGateway::on_own_thread(HttpMethod method) {
   return [this, method](HttpCaller caller, ApiRequestPtr request, HttpResultHandler answer) {
-    boost::asio::post(context_, [this, method, caller = std::move(caller), request = std::move(request),
-                                 answer = std::move(answer)] { (this->*method)(caller, request, answer); });
+    boost::asio::post(
+        context_, [this, method, caller = std::move(caller), request = std::move(request), answer = std::move(answer)] {
+          guard_request(answer, [&] { (this->*method)(caller, request, answer); });
+        });
   };
 }
 
@@ -97,7 +118,7 @@ void AdminGateway::log_in(const HttpCaller& caller, const ApiRequestPtr& request
       return answer({HttpAuth::refused});
     }
     request->user = std::make_shared<manage::RequestUser>(login.user, caller.origin.address);
-    authorize(request, answer, [answer] { answer({}); });
+    guard_request(answer, [&] { authorize(request, answer, [answer] { answer({}); }); });
   };
   if (!caller.cookie.empty()) return log_in_by_cookie(caller, *request, conclude);
   // Before the check, which may take long: the cookie must belong to the password that is checked.
@@ -124,8 +145,10 @@ void AdminGateway::authorize(const ApiRequestPtr& request, const HttpResultHandl
   const bool is_deleted = user.is_in_catalog() && admin_.catalog().find_user(user.account()) == nullptr;
   if (is_deleted || user.identity().ends_at_ms <= read_clocks().wall_ms()) return answer({HttpAuth::unknown});
   request->refusal = manage::authorize(*request, admin_.catalog());
-  if (ask_for_user(request->user, [this, request, answer, on_permitted] { authorize(request, answer, on_permitted); }))
-    return;
+  const auto again = [this, request, answer, on_permitted] {
+    guard_request(answer, [&] { authorize(request, answer, on_permitted); });
+  };
+  if (ask_for_user(request->user, again)) return;
   if (!request->refusal) request->refusal = manage::check_restrictions(*request, admin_.rules());
   if (!request->refusal) return on_permitted();
   if (request->refusal->status == 401)
@@ -169,7 +192,8 @@ void AdminGateway::run_authorized(const ApiRequestPtr& request, const HttpResult
   const std::optional<manage::OperationRequest> command = manage::forwarded_command(*request, node_);
   if (!command) {
     manage::RequestStep step = manage::first_step(*request, context(user));
-    if (ask_for_user(user, [this, request, answer] { run_http({}, request, answer); })) return;
+    const auto again = [this, request, answer] { guard_request(answer, [&] { run_http({}, request, answer); }); };
+    if (ask_for_user(user, again)) return;
     return run(std::move(step), user, change_of(*request, user->address()), answer);
   }
   admin_.forward(*command, [request, answer, node = command->node](manage::AdminResult result) {
@@ -249,7 +273,7 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
     const std::string vhost = client->vhost;
     return admin_.run(std::move(task), *found->second.user, vhost,
                       [this, id, step = std::move(*client)](manage::AmqpTaskResult result) {
-                        run_step(id, manage::next_step(step, std::move(result)));
+                        run_step(id, guarded_step([&] { return manage::next_step(step, std::move(result)); }));
                       });
   }
   auto& command = std::get<manage::NodeCommandStep>(step);
@@ -257,7 +281,8 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   found->second.changes_something |= !manage::is_read_only(wanted);
   admin_.run(std::move(wanted), found->second.user->principal(),
              [this, id, step = std::move(command)](manage::NodeReply reply) {
-               manage::AdminResult result = manage::next_step(step, std::move(reply));
+               auto result =
+                   guarded_step<manage::AdminResult>([&] { return manage::next_step(step, std::move(reply)); });
                if (!step.resume) return run_step(id, std::move(result));
                run_later(id, {std::bind_front(step.resume, std::move(result))});
              });
@@ -272,17 +297,20 @@ void AdminGateway::run_registry_call(RequestId id, manage::RegistryStep step) {
   request.changes_something |= step.is_change;
   admin_.registry_calls().run(std::move(step.call), request.user->principal(),
                               [this, id, next = std::move(step.next_step)](registry::Outcome outcome) {
-                                run_step(id, next(std::move(outcome)));
+                                run_step(id, guarded_step([&] { return next(std::move(outcome)); }));
                               });
 }
 
 void AdminGateway::run_later(RequestId id, manage::LaterStep step) {
   auto resume = [this, id, next = std::move(step.resume)] {
     if (const auto request = pending_.find(id); request != pending_.end())
-      run_step(id, next(context(request->second.user)));
+      run_step(id, guarded_step([&] { return next(context(request->second.user)); }));
   };
-  if (step.compute) return offload(context_.get_executor(), std::move(step.compute), std::move(resume));
-  boost::asio::post(context_, std::move(resume));
+  if (!step.compute) return boost::asio::post(context_, std::move(resume));
+  offload(context_.get_executor(), std::move(step.compute), std::move(resume),
+          [this, id](std::string_view description) {
+            run_step(id, manage::AdminResult(failure_by_exception(description)));
+          });
 }
 
 void AdminGateway::run_query(RequestId id, manage::ShardQueryStep step) {
@@ -294,7 +322,7 @@ void AdminGateway::run_query(RequestId id, manage::ShardQueryStep step) {
     const auto request = pending_.find(id);
     if (request == pending_.end()) return;
     request->second.unanswered.insert(unanswered.begin(), unanswered.end());
-    run_step(id, manage::next_step(step, std::move(rows), context(request->second.user)));
+    run_step(id, guarded_step([&] { return manage::next_step(step, std::move(rows), context(request->second.user)); }));
   };
   if (local_only)
     admin_.run_local(query, on_rows);
@@ -303,7 +331,8 @@ void AdminGateway::run_query(RequestId id, manage::ShardQueryStep step) {
 }
 
 void AdminGateway::produce_part(const std::shared_ptr<LongText>& text, manage::Rows rows, PartHandler on_part) {
-  manage::TextProgress progress = text->source->step(std::move(rows), context(text->user), text->part);
+  auto progress = guarded_step<manage::TextProgress>(
+      [&] { return text->source->step(std::move(rows), context(text->user), text->part); });
   if (auto* error = std::get_if<manage::AdminError>(&progress)) return on_part(std::move(*error), true);
   if (const auto* wanted = std::get_if<manage::TextQuery>(&progress)) {
     // A long list shows the queues of a node that does not answer as unreachable.

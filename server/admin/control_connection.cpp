@@ -9,6 +9,7 @@
 
 #include "manage/protocol/limits.hpp"
 #include "server/admin/offload.hpp"
+#include "server/admin/request_failure.hpp"
 
 namespace warren::server {
 
@@ -44,7 +45,9 @@ void ControlConnection::read_line(std::size_t bytes_max) {
         if (error) return;
         const std::string line = self->input_.substr(0, bytes - 1);
         self->input_.erase(0, bytes);
-        self->on_request_line(line);
+        guard_exceptions(
+            [&] { self->on_request_line(line); },
+            [&](std::string_view description) { self->send_result(failure_by_exception(description), true); });
       });
 }
 
@@ -69,7 +72,10 @@ void ControlConnection::send_result(manage::AdminResult answer, bool last) {
   const bool takes_long = manage::is_long(answer);
   offload_if(
       takes_long, socket_.get_executor(), [answer = std::move(answer)] { return manage::encode_result(answer) + '\n'; },
-      [self = shared_from_this(), last](std::string line) { self->send_line(std::move(line), last); });
+      [self = shared_from_this(), last](std::string line) { self->send_line(std::move(line), last); },
+      [self = shared_from_this()](std::string_view description) {
+        self->send_line(manage::encode_result(failure_by_exception(description)) + '\n', true);
+      });
 }
 
 void ControlConnection::send_line(std::string line, bool last) {

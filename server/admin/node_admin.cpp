@@ -14,6 +14,7 @@
 #include "manage/nodes/cluster_status.hpp"
 #include "persist/disk/backup.hpp"
 #include "server/admin/offload.hpp"
+#include "server/admin/request_failure.hpp"
 #include "server/admin/task_connection.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
@@ -172,7 +173,8 @@ void NodeAdmin::on(manage::ImportFile& request, Requester& from) {
   const auto reader = std::make_shared<manage::ImportReader>(std::move(request.json), context);
   offload(
       threads_.front()->context().get_executor(), [reader] { reader->parse(); },
-      [this, reader, from = std::move(from)] { continue_reading(reader, from); });
+      [this, reader, from] { continue_reading(reader, from); },
+      [from](std::string_view description) { from.answer(failure_by_exception(description)); });
 }
 
 void NodeAdmin::continue_reading(std::shared_ptr<manage::ImportReader> reader, Requester from) {
@@ -183,12 +185,13 @@ void NodeAdmin::continue_reading(std::shared_ptr<manage::ImportReader> reader, R
   const auto calls = std::make_shared<std::deque<registry::Call>>(reader->take_registry_calls());
   offload_if(
       true, threads_.front()->context().get_executor(), [reader] { return reader->take_result(); },
-      [this, calls, from = std::move(from)](Result<std::vector<manage::ImportCommand>, std::string> commands) mutable {
+      [this, calls, from](Result<std::vector<manage::ImportCommand>, std::string> commands) mutable {
         if (!commands)
           return from.answer(manage::AdminError{commands.error(), manage::kDataError, "invalid_definitions", {}});
         manage::ImportDefinitions import{std::move(*commands), std::move(*calls)};
         on(import, from);
-      });
+      },
+      [from](std::string_view description) { from.answer(failure_by_exception(description)); });
 }
 
 void NodeAdmin::continue_import(const std::shared_ptr<Import>& import) {

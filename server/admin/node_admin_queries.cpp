@@ -9,6 +9,7 @@
 #include "manage/nodes/node_cells.hpp"
 #include "server/admin/node_admin.hpp"
 #include "server/admin/offload.hpp"
+#include "server/log.hpp"
 #include "server/shard_thread.hpp"
 #include "shard/status/metric_sampler.hpp"
 
@@ -75,6 +76,10 @@ void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
                                         on_rows(number, std::move(*rows));
                                       else
                                         on_unanswered(number, name);
+                                    },
+                                    [this, number, name](std::string_view description) {
+                                      log(closed_after_exception("query to node " + name, description));
+                                      on_unanswered(number, name);
                                     });
                               });
   run_local(query, [this, number](manage::Rows rows) { on_rows(number, std::move(rows)); });
@@ -183,7 +188,11 @@ bool NodeAdmin::on_query(std::uint64_t rpc_id, const std::string& request) {
     offload_if(
         takes_long, threads_.front()->context().get_executor(),
         [found = std::move(found)] { return cluster::encode(cluster::QueryResponse{manage::encode_rows(found)}); },
-        [this, rpc_id](std::string text) { peer_driver_.peers().reply(rpc_id, std::move(text)); });
+        [this, rpc_id](std::string text) { peer_driver_.peers().reply(rpc_id, std::move(text)); },
+        [this, rpc_id](std::string_view description) {
+          log(closed_after_exception("query from another node", description));
+          peer_driver_.peers().reply(rpc_id, {});
+        });
   });
   return true;
 }

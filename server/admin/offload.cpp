@@ -6,6 +6,8 @@
 #include <boost/asio/query.hpp>
 #include <boost/asio/thread_pool.hpp>
 
+#include <string>
+
 namespace warren::server {
 namespace {
 
@@ -28,13 +30,20 @@ class OffloadService final : public boost::asio::execution_context::service {
 
 }  // namespace
 
-void offload(const boost::asio::any_io_executor& executor, std::function<void()> compute, std::function<void()> then) {
+void offload(const boost::asio::any_io_executor& executor, std::function<void()> compute, std::function<void()> then,
+             ExceptionHandler on_exception) {
+  auto run = [executor, compute = std::move(compute), then = std::move(then),
+              on_exception = std::move(on_exception)]() mutable {
+    std::optional<std::string> exception;
+    guard_exceptions(std::exchange(compute, nullptr), [&](std::string_view description) { exception = description; });
+    // Both handlers may own objects that must be destroyed on the executor's thread.
+    boost::asio::post(
+        executor, [exception = std::move(exception), then = std::move(then), on_exception = std::move(on_exception)] {
+          exception ? on_exception(*exception) : then();
+        });
+  };
   auto& context = boost::asio::query(executor, boost::asio::execution::context);
-  boost::asio::post(boost::asio::use_service<OffloadService>(context).threads(),
-                    [executor, compute = std::move(compute), then = std::move(then)]() mutable {
-                      std::exchange(compute, nullptr)();
-                      boost::asio::post(executor, std::move(then));
-                    });
+  boost::asio::post(boost::asio::use_service<OffloadService>(context).threads(), std::move(run));
 }
 
 }  // namespace warren::server

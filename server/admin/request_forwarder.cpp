@@ -4,6 +4,7 @@
 
 #include "manage/core/errors.hpp"
 #include "server/admin/offload.hpp"
+#include "server/admin/request_failure.hpp"
 
 namespace warren::server {
 namespace {
@@ -31,7 +32,8 @@ void RequestForwarder::forward(const manage::OperationRequest& request, const cl
                 const bool takes_long = text.size() > kShortResultBytes;
                 offload_if(
                     takes_long, context_.get_executor(),
-                    [node, ok, text = std::move(text)] { return read_result(node, ok, text); }, answer);
+                    [node, ok, text = std::move(text)] { return read_result(node, ok, text); }, answer,
+                    [answer](std::string_view description) { answer(failure_by_exception(description)); });
               });
 }
 
@@ -41,7 +43,10 @@ bool RequestForwarder::on_rpc(std::uint64_t rpc_id, const std::string& bytes) {
     const bool takes_long = manage::is_long(result);
     offload_if(
         takes_long, context_.get_executor(), [result = std::move(result)] { return manage::encode_result(result); },
-        [this, rpc_id](std::string text) { peers_.reply(rpc_id, std::move(text)); });
+        [this, rpc_id](std::string text) { peers_.reply(rpc_id, std::move(text)); },
+        [this, rpc_id](std::string_view description) {
+          peers_.reply(rpc_id, manage::encode_result(failure_by_exception(description)));
+        });
   };
   const auto request = manage::decode_request(bytes);
   if (!request)

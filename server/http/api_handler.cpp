@@ -9,6 +9,7 @@
 
 #include "base/limits.hpp"
 #include "server/admin/offload.hpp"
+#include "server/admin/request_failure.hpp"
 #include "server/http/request_checks.hpp"
 #include "server/log.hpp"
 
@@ -83,7 +84,7 @@ std::function<void(Value)> ApiHandler::once(void (ApiHandler::*method)(Value)) {
   return [executor = connection_.executor(), method, call](Value value) {
     if (call->is_done.exchange(true)) return;
     asio::post(executor, [self = std::move(call->handler), method, value = std::move(value)]() mutable {
-      if (!self->connection_.is_closed()) (self.get()->*method)(std::move(value));
+      if (!self->connection_.is_closed()) self->connection_.run_guarded([&] { (*self.*method)(std::move(value)); });
     });
   };
 }
@@ -198,6 +199,7 @@ void ApiHandler::check_login() {
 }
 
 void ApiHandler::on_login(HttpResult found) {
+  if (is_failure_by_exception(found.result)) return fail_request(found.result.error());
   if (found.login == HttpAuth::delayed) {
     // The password of a client that leaves meanwhile is not checked.
     const std::chrono::milliseconds delay(access::LoginThrottle::kDelay_ms);
@@ -232,7 +234,7 @@ manage::HttpResponse ApiHandler::login_refusal(HttpAuth login) {
 void ApiHandler::claim_quota() {
   const auto on_granted = [weak = std::weak_ptr(shared()), executor = connection_.executor()] {
     asio::post(executor, [weak] {
-      if (const auto self = weak.lock()) self->on_quota();
+      if (const auto self = weak.lock()) self->connection_.run_guarded([&] { self->on_quota(); });
     });
   };
   const bool is_administrator = !call_->caller.vhosts.has_value();
@@ -276,6 +278,7 @@ void ApiHandler::on_body(std::string body) {
 }
 
 void ApiHandler::on_result(HttpResult found) {
+  if (is_failure_by_exception(found.result)) return fail_request(found.result.error());
   if (found.login != HttpAuth::authenticated) return respond(login_refusal(found.login));
   const bool takes_long = manage::takes_long_to_respond(*call_, found.result);
   TextReader rest = std::move(found.rest);
@@ -284,8 +287,14 @@ void ApiHandler::on_result(HttpResult found) {
       [call = call_, found = std::move(found)] { return manage::respond(*call, found.result, found.unanswered); },
       [self = shared(), rest = std::move(rest)](manage::HttpResponse response) {
         TextReader text = response.long_list ? list_reader(std::move(response.long_list)) : rest;
-        self->respond(std::move(response), std::move(text));
-      });
+        self->connection_.run_guarded([&] { self->respond(std::move(response), std::move(text)); });
+      },
+      [self = shared()](std::string_view description) { self->fail_request(failure_by_exception(description)); });
+}
+
+void ApiHandler::fail_request(const manage::AdminError& error) {
+  connection_.close_after_response();
+  respond(manage::error_response(500, "internal_server_error", error.message));
 }
 
 // ---- the response ----

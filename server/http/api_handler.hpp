@@ -68,6 +68,8 @@ class ApiHandler final : public HttpHandler {
 
   void on_sign_on_result(manage::HttpResponse response) { respond(std::move(response)); }
   void on_result(HttpResult found);
+  // Answers with status 500 and closes the connection, after an exception on another thread.
+  void fail_request(const manage::AdminError& error);
   void respond(manage::HttpResponse response, TextReader rest = nullptr);
   void on_part(TextPart part);
   // Compresses the next part of the response, if the client gets it that way.

@@ -10,6 +10,7 @@
 #include "base/check.hpp"
 #include "manage/protocol/limits.hpp"
 #include "server/http/request_checks.hpp"
+#include "server/log.hpp"
 
 namespace warren::server {
 
@@ -39,6 +40,7 @@ HttpConnection::HttpConnection(ByteStream stream, const HttpLimits& limits, Http
       limits_(limits),
       handler_(handler),
       input_(manage::limits::kUnparsedHttpBytesMax) {
+  stream_.guard_reads([this](const std::function<void()>& parse) { run_guarded(parse); });
   Error error;
   const asio::ip::address address = stream_.bytes().peer(error).address();
   if (error) return;
@@ -53,7 +55,16 @@ void HttpConnection::close() {
   handler_.on_closed();
 }
 
+void HttpConnection::close_after_exception(std::string_view description) {
+  log(closed_after_exception("HTTP connection from " + client_address_, description));
+  close();
+}
+
 // ---- reading ----
+
+auto HttpConnection::after_read(void (HttpConnection::*method)(const Error&)) {
+  return [self = shared(), method](Error error, std::size_t) { self->run_guarded([&] { (*self.*method)(error); }); };
+}
 
 void HttpConnection::read_header() {
   phase_ = Phase::reading;
@@ -63,15 +74,13 @@ void HttpConnection::read_header() {
   // The handler checks a declared length, because its other checks may come first.
   parser_->body_limit(boost::none);
   wait_for_client(limits_.header_timeout, &HttpConnection::close);
-  http::async_read_header(stream_, input_, *parser_, [self = shared()](Error error, std::size_t) {
-    if (self->is_closed()) return;
-    self->stream_.end_header();
-    if (error) return self->on_read_error(error);
-    self->on_header();
-  });
+  http::async_read_header(stream_, input_, *parser_, after_read(&HttpConnection::on_header));
 }
 
-void HttpConnection::on_header() {
+void HttpConnection::on_header(const Error& error) {
+  if (is_closed()) return;
+  stream_.end_header();
+  if (error) return on_read_error(error);
   if (const std::optional<std::string_view> ambiguity = find_ambiguity(request()))
     return fail(HttpFailure::malformed, *ambiguity);
   begin_handling();
@@ -109,12 +118,14 @@ void HttpConnection::continue_body() {
     begin_handling();
     return handler_.on_body(std::move(parser_->get().body()));
   }
-  http::async_read_some(stream_, input_, *parser_, [self = shared()](Error error, std::size_t) {
-    // After a timeout, the body may still arrive while the client gets the reason.
-    if (self->phase_ != Phase::reading) return;
-    if (error) return self->on_read_error(error);
-    self->continue_body();
-  });
+  http::async_read_some(stream_, input_, *parser_, after_read(&HttpConnection::on_body_part));
+}
+
+void HttpConnection::on_body_part(const Error& error) {
+  // After a timeout, the body may still arrive while the client gets the reason.
+  if (phase_ != Phase::reading) return;
+  if (error) return on_read_error(error);
+  continue_body();
 }
 
 void HttpConnection::on_read_error(const Error& error) {
@@ -187,7 +198,7 @@ void HttpConnection::write(const BodyPieces& body, void (HttpConnection::*on_wri
     if (error || self->is_closed()) return self->close();
     std::string().swap(self->output_);
     self->begin_handling();
-    (self.get()->*on_written)();
+    self->run_guarded([&] { (*self.*on_written)(); });
   });
 }
 
@@ -228,7 +239,7 @@ void HttpConnection::wait(std::chrono::milliseconds time, std::function<void()> 
   timer_.async_wait([self = shared(), number = wait_number_, on_timeout = std::move(on_timeout)](Error cancelled) {
     if (cancelled || number != self->wait_number_) return;
     self->stop_waiting();
-    on_timeout();
+    self->run_guarded(on_timeout);
   });
 }
 

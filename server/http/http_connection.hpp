@@ -26,6 +26,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/exception_guard.hpp"
 #include "server/http/http_headers.hpp"
 #include "server/http/http_stream.hpp"
 
@@ -80,6 +81,14 @@ class HttpConnection {
   // Empty if the client had left before the connection was made.
   const std::string& client_address() const { return client_address_; }
   bool is_client_on_loopback() const { return is_client_on_loopback_; }
+
+  // Runs work for this connection. If it throws, the exception is logged and the connection is closed. The calls to the
+  // handler are guarded already; the handler needs this for work that it posts to the executor.
+  template <class Work>
+  void run_guarded(Work&& work) {
+    const std::shared_ptr<HttpConnection> self = shared();  // unwinding may destroy the other owners
+    guard_exceptions(work, [this](std::string_view description) { close_after_exception(description); });
+  }
 
   // ---- the present request ----
 
@@ -138,10 +147,15 @@ class HttpConnection {
   // Shares the ownership of the handler, whose member this object is.
   std::shared_ptr<HttpConnection> shared() { return {handler_.shared_from_this(), this}; }
 
+  // Returns a completion handler for a read that keeps the connection alive, and calls method(error) under the guard.
+  auto after_read(void (HttpConnection::*method)(const Error&));
+  void close_after_exception(std::string_view description);
+
   void read_header();
-  void on_header();
+  void on_header(const Error& error);
   void begin_body();
   void continue_body();
+  void on_body_part(const Error& error);
   void on_read_error(const Error& error);
   void on_slow_body() { fail(HttpFailure::body_too_slow, "the request body did not arrive in time"); }
   void fail(HttpFailure failure, std::string_view reason);

@@ -59,8 +59,11 @@ void HttpListener::close() {
 void HttpListener::accept() {
   acceptor_.async_accept([this, alive = std::weak_ptr(retry_timer_)](error_code error, tcp::socket socket) {
     if (alive.expired() || error == asio::error::operation_aborted || !acceptor_.is_open()) return;
-    if (!error && close_longest_idle()) add_connection(std::move(socket));
-    if (!error) return accept();
+    if (!error) {
+      accept();  // first, so that the listener survives an exception
+      if (close_longest_idle()) add_connection(std::move(socket));
+      return;
+    }
     // Probably out of file descriptors.
     retry_timer_->expires_after(kHttpAcceptRetry);
     retry_timer_->async_wait([this, alive](error_code cancelled) {

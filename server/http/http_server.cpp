@@ -7,6 +7,7 @@
 #include <fstream>
 #include <utility>
 
+#include "server/event_loop.hpp"
 #include "server/log.hpp"
 
 namespace warren::server {
@@ -105,7 +106,7 @@ void HttpServer::describe(manage::ProcessStatus& status) const {
 }
 
 void HttpServer::start() {
-  thread_ = std::thread([this] { context_.run(); });
+  thread_ = std::thread([this] { run_client_loop(context_, "HTTP connection"); });
 }
 
 void HttpServer::close() {

@@ -7,6 +7,7 @@
 #include <boost/asio/error.hpp>
 #include <boost/beast/http/error.hpp>
 #include <cstddef>
+#include <functional>
 #include <limits>
 #include <utility>
 
@@ -25,6 +26,10 @@ class HttpStream {
 
   executor_type get_executor() { return bytes_.get_executor(); }
   ByteStream& bytes() { return bytes_; }
+
+  // Beast parses the input inside the completion of a read, where it may throw. From now on `guard` runs these
+  // completions.
+  void guard_reads(std::function<void(const std::function<void()>&)> guard) { read_guard_ = std::move(guard); }
 
   // Until end_header(), reads return at most this many bytes in all, and then fail with http::error::header_limit. The
   // limit of Beast's parser is not enough: it does not count the fields that the parser has taken from earlier reads.
@@ -54,7 +59,8 @@ class HttpStream {
       const std::size_t arrived = error ? 0 : bytes_.read_some(boost::asio::buffer(to, allowed_bytes_), error);
       if (error == boost::asio::error::would_block) return read_later(to, std::move(done));
       allowed_bytes_ -= arrived;
-      done(error, arrived);
+      const auto complete = [&] { done(error, arrived); };
+      read_guard_ ? read_guard_(complete) : complete();
     });
   }
   template <class Buffers, class Handler>
@@ -73,6 +79,7 @@ class HttpStream {
   }
 
   ByteStream bytes_;
+  std::function<void(const std::function<void()>&)> read_guard_;         // null: exceptions reach the event loop
   std::size_t allowed_bytes_ = std::numeric_limits<std::size_t>::max();  // that further reads may return
 };
 

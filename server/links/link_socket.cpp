@@ -7,7 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/exception_guard.hpp"
 #include "server/admin/offload.hpp"
+#include "server/log.hpp"
 #include "server/shard_thread.hpp"
 
 namespace warren::server {
@@ -40,7 +42,8 @@ void LinkSocket::connect(shovel::Uri uri, std::string vhost) {
         if (!context) return self->fail(context.error());
         self->tls_ = *context;
         if (self->owner_ != nullptr) self->resolve();
-      });
+      },
+      [self = shared_from_this()](std::string_view description) { self->fail_after_exception(description); });
 }
 
 void LinkSocket::resolve() {
@@ -99,8 +102,12 @@ void LinkSocket::read() {
   thread_local std::vector<char> input(128 << 10);
   error_code error;
   const std::size_t bytes = stream_->read_some(asio::buffer(input), error);
-  if (bytes != 0) owner_->on_bytes(id_, {input.data(), bytes});
-  error&& error != asio::error::would_block ? fail(error) : wait_for_input();
+  const auto take_input = [&] {
+    if (bytes != 0) owner_->on_bytes(id_, {input.data(), bytes});
+    if (error && error != asio::error::would_block) return fail(error);
+    wait_for_input();
+  };
+  guard_exceptions(take_input, [this](std::string_view description) { fail_after_exception(description); });
 }
 
 // ---- output ----
@@ -141,6 +148,12 @@ void LinkSocket::fail(std::string reason) {
   asio::post(socket_.get_executor(), [self = shared_from_this(), reason = std::move(reason)] {
     if (self->owner_ != nullptr) self->owner_->on_closed(self->id_, reason);
   });
+}
+
+void LinkSocket::fail_after_exception(std::string_view description) {
+  log(closed_after_exception("connection of a shovel or federation link", description));
+  is_reading_ = false;
+  fail("internal error; see the node's log for details");
 }
 
 void LinkSocket::close() {

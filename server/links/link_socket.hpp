@@ -46,6 +46,7 @@ class LinkSocket : public std::enable_shared_from_this<LinkSocket> {
   void start();
   void wait_for_input();
   void read();
+  void fail_after_exception(std::string_view description);
   void send();
   void fail(ByteStream::Error error);
 

@@ -3,8 +3,11 @@
 
 #include <functional>
 #include <optional>
+#include <string_view>
 
+#include "base/exception_guard.hpp"
 #include "logins/backend_queue.hpp"
+#include "server/log.hpp"
 
 namespace warren::server {
 
@@ -21,6 +24,12 @@ class BackendDriver {
   // Calls `done` once on the same thread, after this call and within the timeout.
   virtual void ask(logins::BackendQueue::JobPtr job, ReplyHandler done) = 0;
 };
+
+// Logs an exception that was thrown while a driver worked on a request, and returns the reply that fails the request.
+inline access::BackendReply reply_after_exception(std::string_view description) {
+  log(closed_after_exception("request to an authentication backend", description));
+  return access::BackendReply::failure("internal error");
+}
 
 // Lookups of a backend's host have their own line (Lookup::start), which no vhost can have.
 inline const std::string kBackendLookups{"\0backends", 9};

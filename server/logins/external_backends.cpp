@@ -7,8 +7,11 @@
 #include <chrono>
 #include <utility>
 
+#include "base/exception_guard.hpp"
 #include "manage/secret/random.hpp"
+#include "server/admin/request_failure.hpp"
 #include "server/clocks.hpp"
+#include "server/event_loop.hpp"
 #include "server/log.hpp"
 #include "server/logins/ldap_driver.hpp"
 #include "server/logins/sealing.hpp"
@@ -53,7 +56,7 @@ void ExternalBackends::add_lane(Backend backend, std::unique_ptr<BackendDriver> 
 void ExternalBackends::start() {
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), "logins");
-    context_.run();
+    run_client_loop(context_, "request to an authentication backend");
   });
 }
 
@@ -64,8 +67,13 @@ void ExternalBackends::ask(access::BackendRequest request, logins::Asker asker) 
 }
 
 void ExternalBackends::sign_on(SignOnRequest request, SignOnHandler done) {
-  boost::asio::post(context_,
-                    [this, request = std::move(request), done = std::move(done)] { sign_on_->run(request, done); });
+  boost::asio::post(context_, [this, request = std::move(request), done = std::move(done)] {
+    guard_exceptions(
+        [&] { sign_on_->run(request, done); },
+        [&](std::string_view description) {
+          done(manage::error_response(500, "internal_server_error", failure_by_exception(description).message));
+        });
+  });
 }
 
 std::vector<manage::BackendStatus> ExternalBackends::status() const {
@@ -79,7 +87,10 @@ std::vector<manage::BackendStatus> ExternalBackends::status() const {
 void ExternalBackends::route(access::BackendRequest request, logins::Asker asker) {
   if (asker.has_left && asker.has_left()) return;
   Lane& lane = lane_of(request.to.backend);
-  if (std::optional<BackendReply> reply = lane.driver->answer_at_once(request)) {
+  std::optional<BackendReply> reply;
+  guard_exceptions([&] { reply = lane.driver->answer_at_once(request); },
+                   [&](std::string_view description) { reply = reply_after_exception(description); });
+  if (reply) {
     count(lane, *reply, 0);
     return asker.on_reply(std::make_shared<BackendReply>(*std::move(reply)));
   }
@@ -98,9 +109,13 @@ void ExternalBackends::route(access::BackendRequest request, logins::Asker asker
 void ExternalBackends::advance(Lane& lane) {
   const Instant now = read_instant();
   lane.queue.tick(now);
-  while (const logins::BackendQueue::JobPtr job = lane.queue.start_next(now))
-    lane.driver->ask(job,
-                     [this, &lane, job, now](BackendReply reply) { on_job_done(lane, *job, std::move(reply), now); });
+  while (const logins::BackendQueue::JobPtr job = lane.queue.start_next(now)) {
+    const auto done = [this, &lane, job, now](BackendReply reply) { on_job_done(lane, *job, std::move(reply), now); };
+    guard_exceptions([&] { lane.driver->ask(job, done); },
+                     [&](std::string_view description) {
+                       boost::asio::post(context_, std::bind_front(done, reply_after_exception(description)));
+                     });
+  }
   if (lane.queue.deadline() < lane.timer_at) {
     lane.timer_at = lane.queue.deadline();
     lane.timer.expires_at(std::chrono::steady_clock::time_point(std::chrono::milliseconds(lane.timer_at)));

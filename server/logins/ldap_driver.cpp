@@ -64,7 +64,13 @@ class LdapDriver::Worker {
       const logins::BackendQueue::JobPtr job = std::exchange(job_, nullptr);
       const ReplyHandler done = std::exchange(done_, nullptr);
       lock.unlock();
-      done(answer(job->request));
+      BackendReply reply;
+      guard_exceptions([&] { reply = answer(job->request); },
+                       [&](std::string_view description) {
+                         connection_.reset();
+                         reply = reply_after_exception(description);
+                       });
+      done(std::move(reply));
     }
   }
 

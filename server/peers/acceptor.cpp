@@ -5,6 +5,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "base/exception_guard.hpp"
+#include "server/log.hpp"
 #include "server/transport/bind_acceptor.hpp"
 
 namespace warren::server {
@@ -20,6 +22,18 @@ constexpr std::chrono::seconds kHandshakeTimeout{5};
 constexpr std::chrono::seconds kRefusedCloseTimeout{1};
 constexpr std::chrono::milliseconds kPeerAcceptRetry{100};
 constexpr std::chrono::seconds kRefusalLogInterval{1};
+
+// Returns step(), or a refusal if it throws. Anyone who can reach the port gets this far.
+template <class Step>
+manage::PeerHandshake::Step guarded_handshake_step(Step&& step) {
+  manage::PeerHandshake::Step result;
+  guard_exceptions([&] { result = step(); },
+                   [&](std::string_view description) {
+                     log(closed_after_exception("connection to the cluster port", description));
+                     result.error = "internal error";
+                   });
+  return result;
+}
 
 }  // namespace
 
@@ -74,9 +88,11 @@ void PeerAcceptor::start_handshake(tcp::socket socket) {
   pending_peers_.push_back(peer);
   start_deadline(peer, kHandshakeTimeout);
   peer->socket->start({
-      [this, peer](std::string_view bytes) { on_handshake_step(peer, peer->handshake.on_preamble(bytes)); },
+      [this, peer](std::string_view bytes) {
+        on_handshake_step(peer, guarded_handshake_step([&] { return peer->handshake.on_preamble(bytes); }));
+      },
       [this, peer](cluster::PeerFrame kind, std::string_view payload) {
-        on_handshake_step(peer, peer->handshake.on_frame(kind, payload));
+        on_handshake_step(peer, guarded_handshake_step([&] { return peer->handshake.on_frame(kind, payload); }));
       },
       [this, peer](const std::string& why) {
         // A connection that closes without sending anything only probed the port.

@@ -3,7 +3,9 @@
 #include <array>
 #include <utility>
 
+#include "base/exception_guard.hpp"
 #include "server/clocks.hpp"
+#include "server/log.hpp"
 
 namespace warren::server {
 namespace {
@@ -18,6 +20,7 @@ GrpcConnection::GrpcConnection(registry::ClientId id, ByteStream stream, std::st
     : id_(id),
       stream_(std::move(stream)),
       context_(context),
+      address_(address),
       session_(id, std::move(address), context.shared, read_clocks().instant_ms) {}
 
 bool GrpcConnection::tick(Instant now) {
@@ -30,15 +33,23 @@ void GrpcConnection::run_later() {
   if (std::exchange(is_scheduled_, true)) return;
   boost::asio::post(stream_.get_executor(), [self = shared_from_this()] {
     self->is_scheduled_ = false;
-    self->run();
+    self->run_guarded(&GrpcConnection::run);
   });
+}
+
+void GrpcConnection::run_guarded(void (GrpcConnection::*work)()) {
+  guard_exceptions([&] { (this->*work)(); },
+                   [this](std::string_view description) {
+                     log(closed_after_exception("gRPC connection from " + address_, description));
+                     close();
+                   });
 }
 
 void GrpcConnection::run() {
   if (is_closed_) return;
   if (!write() || (session_.has_ended() && output_.empty())) return close();
   if (session_.wants_input() && !std::exchange(awaits_input_, true))
-    stream_.wait_readable([self = shared_from_this()](ByteStream::Error) { self->read(); });
+    stream_.wait_readable([self = shared_from_this()](ByteStream::Error) { self->run_guarded(&GrpcConnection::read); });
   set_held_bytes(session_.held_output_bytes() + output_.size());
 }
 
@@ -72,7 +83,7 @@ bool GrpcConnection::write() {
   awaits_output_ = true;
   stream_.wait_writable([self = shared_from_this()](ByteStream::Error) {
     self->awaits_output_ = false;
-    self->run();
+    self->run_guarded(&GrpcConnection::run);
   });
   return true;
 }

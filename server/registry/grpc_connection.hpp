@@ -38,6 +38,8 @@ class GrpcConnection final : public RegistryClient, public std::enable_shared_fr
  private:
   // All outputs of one turn of the thread leave with one write.
   void run_later();
+  // If the work throws, logs the exception and closes the connection.
+  void run_guarded(void (GrpcConnection::*work)());
   // Writes what the session has, and waits for what it needs.
   void run();
   void read();
@@ -48,6 +50,7 @@ class GrpcConnection final : public RegistryClient, public std::enable_shared_fr
   const registry::ClientId id_;
   ByteStream stream_;
   RegistryContext& context_;
+  const std::string address_;  // of the client, for the log
   registry::nacos::GrpcSession session_;
   std::string output_;  // the socket has not taken it yet
   std::size_t held_bytes_ = 0;

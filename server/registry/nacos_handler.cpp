@@ -130,7 +130,8 @@ void NacosHandler::log_in(bool was_delayed) {
   const std::weak_ptr<NacosHandler> weak = std::static_pointer_cast<NacosHandler>(shared_from_this());
   context_.check_login(std::move(caller), [weak, executor = connection_.executor()](RegistryLogin login) {
     asio::post(executor, [weak, login = std::move(login)] {
-      if (const auto self = weak.lock(); self && !self->connection_.is_closed()) self->on_login(login);
+      if (const auto self = weak.lock(); self && !self->connection_.is_closed())
+        self->connection_.run_guarded([&] { self->on_login(login); });
     });
   });
 }
@@ -161,7 +162,8 @@ void NacosHandler::run_admin_task(const registry::Token& caller) {
   const std::weak_ptr<NacosHandler> weak = std::static_pointer_cast<NacosHandler>(shared_from_this());
   const auto on_done = [weak, executor = connection_.executor()](nacos::HttpReply result) {
     asio::post(executor, [weak, result = std::move(result)]() mutable {
-      if (const auto self = weak.lock(); self && !self->connection_.is_closed()) self->reply(std::move(result));
+      if (const auto self = weak.lock(); self && !self->connection_.is_closed())
+        self->connection_.run_guarded([&] { self->reply(std::move(result)); });
     });
   };
   context_.run_admin_task(*std::move(call_.admin_task), caller.user, connection_.client_address(), on_done);

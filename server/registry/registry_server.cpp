@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/exception_guard.hpp"
 #include "base/text/utf8.hpp"
 #include "registry/settings.hpp"
 #include "server/admin/open_listeners.hpp"
 #include "server/clocks.hpp"
+#include "server/event_loop.hpp"
 #include "server/log.hpp"
 #include "server/registry/grpc_connection.hpp"
 #include "server/registry/nacos_handler.hpp"
@@ -81,7 +83,7 @@ void RegistryServer::start() {
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), "registry");
     tick();
-    context_.run();
+    run_client_loop(context_, "registry connection");
   });
 }
 
@@ -125,8 +127,8 @@ void RegistryServer::accept(Listener& listener) {
   listener.acceptor.async_accept([this, &listener](error_code error, tcp::socket socket) {
     listener.is_paused = error.failed();  // probably out of file descriptors
     if (error) return;
+    accept(listener);  // first, so that the listener survives an exception
     add_client(listener, std::move(socket));
-    accept(listener);
   });
 }
 
@@ -168,6 +170,17 @@ void RegistryServer::on_closed(registry::ClientGone gone) {
 RegistryClient* RegistryServer::find(registry::ClientId id) const {
   const auto found = clients_.find(id);
   return found == clients_.end() ? nullptr : found->second.get();
+}
+
+template <class Work>
+void RegistryServer::serve(registry::ClientId id, Work&& work) {
+  RegistryClient* client = find(id);
+  if (client == nullptr) return;
+  guard_exceptions([&] { work(*client); },
+                   [&](std::string_view description) {
+                     log(closed_after_exception("registry connection", description));
+                     if (RegistryClient* still_open = find(id)) still_open->close();
+                   });
 }
 
 void RegistryServer::on_output_held(std::ptrdiff_t bytes) {
@@ -229,21 +242,21 @@ void RegistryServer::on(registry::Response& response) {
   if (!response.outcome && response.outcome.error().status == registry::Status::forbidden)
     log({"registry: access denied: " + printable_text(response.outcome.error().text), LogLevel::warning,
          LogCategory::connection});
-  if (RegistryClient* client = find(response.client)) client->on(std::move(response));
+  serve(response.client, [&](RegistryClient& client) { client.on(std::move(response)); });
 }
 
 void RegistryServer::on(const registry::ListPush& push) {
   for (const registry::ClientId id : push.clients)
-    if (RegistryClient* client = find(id)) client->on_changed(push.list);
+    serve(id, [&](RegistryClient& client) { client.on_changed(push.list); });
 }
 
 void RegistryServer::on(const registry::ValuePush& push) {
   for (const registry::ClientId id : push.clients)
-    if (RegistryClient* client = find(id)) client->on_changed(push.name);
+    serve(id, [&](RegistryClient& client) { client.on_changed(push.name); });
 }
 
 void RegistryServer::on(const registry::Evict& evict) {
-  if (RegistryClient* client = find(evict.client)) client->end();
+  serve(evict.client, [](RegistryClient& client) { client.end(); });
 }
 
 void RegistryServer::on(const registry::Probe& probe) {

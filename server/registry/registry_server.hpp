@@ -72,6 +72,9 @@ class RegistryServer {
   void tick();
   // Null: it has gone.
   RegistryClient* find(registry::ClientId id) const;
+  // Calls work(client) if the client is still connected. If that throws, logs the exception and closes the connection.
+  template <class Work>
+  void serve(registry::ClientId id, Work&& work);
   void on(registry::Response& response);
   void on(const registry::ListPush& push);
   void on(const registry::ValuePush& push);
