@@ -68,6 +68,10 @@ inline constexpr int kTableDepthMax = 64;
 // messages, whose headers count like their bodies.
 inline constexpr std::size_t kAddedListBytesMax = 64 << 10;
 
+// Text from a request that an HTTP or gRPC response repeats, in one header or in an error message. Sum: a response has
+// only a few of these.
+inline constexpr std::size_t kEchoedBytesMax = 4 << 10;
+
 // Upper bound of TTLs and expiries: ten years.
 inline constexpr std::int64_t kExpiryMsMax = 315'360'000'000;
 

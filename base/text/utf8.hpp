@@ -36,6 +36,10 @@ inline bool is_utf8(std::string_view text) {
   return true;
 }
 
+// Returns the text if it has at most `bytes_max` bytes. Otherwise cuts it between two characters and appends "...",
+// within that limit. Requires: bytes_max >= 3.
+std::string shortened_text(std::string_view text, std::size_t bytes_max);
+
 // Replaces control characters with \xNN, so that names cannot forge lines or control a terminal.
 std::string printable_text(std::string_view text);
 

@@ -1,9 +1,13 @@
 #include "manage/http/http_response.hpp"
 
+#include "base/limits.hpp"
+#include "base/text/utf8.hpp"
+
 namespace warren::manage {
 
 HttpResponse error_response(unsigned status, std::string_view error, std::string_view reason) {
-  return {status, to_json(JsonMap{{"error", error}, {"reason", reason}})};
+  return {status,
+          to_json(JsonMap{{"error", error}, {"reason", shortened_text(reason, warren::limits::kEchoedBytesMax)}})};
 }
 
 HttpResponse bad_request(std::string_view reason) { return error_response(400, "bad_request", reason); }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/limits.hpp"
+#include "base/text/utf8.hpp"
 #include "registry/nacos/payload.hpp"
 
 namespace warren::registry::nacos {
@@ -182,8 +184,10 @@ Text success_response(std::string_view type, Text fields) {
 }
 
 Text error_response(std::string_view type, int code, std::string_view why) {
-  return write_payload(
-      type, {to_json(JsonMap{{"resultCode", 500}, {"errorCode", code}, {"success", false}, {"message", why}})});
+  return write_payload(type, {to_json(JsonMap{{"resultCode", 500},
+                                              {"errorCode", code},
+                                              {"success", false},
+                                              {"message", shortened_text(why, limits::kEchoedBytesMax)}})});
 }
 
 Text error_response(std::string_view type, const Error& error) {

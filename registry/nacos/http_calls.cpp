@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/limits.hpp"
 #include "base/text/url.hpp"
+#include "base/text/utf8.hpp"
 #include "registry/nacos/newer_routes.hpp"
 #include "registry/refusals.hpp"
 
@@ -455,18 +457,20 @@ HttpReply page_reply(std::size_t total, const PageRange& range, JsonList items) 
 }
 
 HttpReply error_reply(const Error& error) {
+  const std::string text = shortened_text(error.text, limits::kEchoedBytesMax);
   switch (error.status) {
-    case Status::unavailable: return {503, {error.text}};
-    case Status::forbidden: return {403, {error.text}};
-    case Status::not_found: return {404, {error.text}};
-    case Status::conflict: return {.status = 500, .body = {error.text}, .code = codes::kConflict};
-    case Status::invalid: return {.status = 400, .body = {error.text}, .code = code_of_refusal(error.text)};
-    default: return {400, {error.text}};
+    case Status::unavailable: return {503, {text}};
+    case Status::forbidden: return {403, {text}};
+    case Status::not_found: return {404, {text}};
+    case Status::conflict: return {.status = 500, .body = {text}, .code = codes::kConflict};
+    case Status::invalid: return {.status = 400, .body = {text}, .code = code_of_refusal(error.text)};
+    default: return {400, {text}};
   }
 }
 
 HttpReply error_reply(const Form& form) {
-  return {.status = 400, .body = {form.error()->text}, .code = form.error_code()};
+  return {
+      .status = 400, .body = {shortened_text(form.error()->text, limits::kEchoedBytesMax)}, .code = form.error_code()};
 }
 
 }  // namespace warren::registry::nacos

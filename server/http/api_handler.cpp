@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <atomic>
 #include <boost/asio/post.hpp>
 #include <chrono>
@@ -45,6 +46,12 @@ HttpLimits http_limits_of(const HttpSite& site) {
 
 manage::HttpResponse too_long(std::size_t bytes_max) {
   return manage::bad_request(fmt::format("the request body has more than {} bytes (http.max_body_size)", bytes_max));
+}
+
+manage::HttpResponse echo_too_long() {
+  return manage::bad_request(
+      fmt::format("the response cannot be sent, because its redirect target or file name is longer than {} bytes",
+                  limits::kEchoedBytesMax));
 }
 
 manage::HttpResponse try_again(std::string_view why) {
@@ -301,6 +308,11 @@ void ApiHandler::fail_request(const manage::AdminError& error) {
 
 void ApiHandler::respond(manage::HttpResponse response, TextReader rest) {
   rest_ = std::move(rest);
+  // These two headers repeat text from the request.
+  if (std::max(response.location.size(), response.file_name.size()) > limits::kEchoedBytesMax) {
+    response = echo_too_long();
+    rest_ = nullptr;
+  }
   if (response.body.empty() && !rest_) response.content_type = {};
   ResponseHeader header = response_header(response, request(), site_->settings);
   if (site_->settings.compress && (rest_ || response.body.size() >= kCompressedBytesMin) && accepts_gzip(request())) {

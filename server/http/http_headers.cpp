@@ -8,6 +8,8 @@
 #include <chrono>
 #include <sstream>
 
+#include "base/limits.hpp"
+
 namespace warren::server {
 
 namespace http = boost::beast::http;
@@ -61,14 +63,16 @@ void add_cors(ResponseHeader& header, const RequestHeader& request, const HttpLi
   header.set(http::field::access_control_allow_methods, header[http::field::allow]);
   const std::string_view headers = request[http::field::access_control_request_headers];
   const bool wants_cookie = boost::algorithm::icontains(headers, kCookieHeader);
-  if (!headers.empty() && !wants_cookie) header.set(http::field::access_control_allow_headers, headers);
+  if (!headers.empty() && headers.size() <= limits::kEchoedBytesMax && !wants_cookie)
+    header.set(http::field::access_control_allow_headers, headers);
 }
 
 // Browsers share cookies among the ports of a host, and tunnels to several clusters differ only in their ports.
 std::string cookie_name(const RequestHeader& request) {
   const std::string_view host = request[http::field::host];
   const std::size_t end = host.find_last_not_of("0123456789");
-  const bool has_port = end != std::string_view::npos && host[end] == ':';
+  constexpr std::size_t kPortDigitsMax = 5;
+  const bool has_port = end != std::string_view::npos && host[end] == ':' && host.size() - end - 1 <= kPortDigitsMax;
   return fmt::format("warren_login{}", has_port ? host.substr(end + 1) : "");
 }
 

@@ -1,8 +1,11 @@
 #include "server/logins/sign_on.hpp"
 
+#include <fmt/core.h>
+
 #include <utility>
 
 #include "base/base64.hpp"
+#include "base/limits.hpp"
 #include "manage/secret/random.hpp"
 #include "server/log.hpp"
 #include "server/logins/sealing.hpp"
@@ -53,6 +56,10 @@ logins::ProviderMetadata SignOn::completed(logins::ProviderMetadata provider) co
 
 // Browsers compute hashes only on secure pages, so the node makes the challenge.
 manage::HttpResponse SignOn::start(const logins::ProviderMetadata& provider, const JsonMap& fields) const {
+  // The response repeats the URI, and percent-encoding can triple its length.
+  constexpr std::size_t kRedirectUriBytesMax = limits::kEchoedBytesMax / 4;
+  if (text_of(fields, "redirect_uri").size() > kRedirectUriBytesMax)
+    return manage::bad_request(fmt::format("redirect_uri must not be longer than {} bytes", kRedirectUriBytesMax));
   const logins::SignOnAttempt attempt{unguessable_text(), unguessable_text()};
   const std::string url =
       logins::authorization_url(provider, settings_.sign_on.client, attempt, text_of(fields, "redirect_uri"));
