@@ -2,6 +2,7 @@ base_tests = files(
   'base64_test.cpp',
   'bytes_test.cpp',
   'check_test.cpp',
+  'exception_guard_test.cpp',
   'flat_map_test.cpp',
   'hash_index_test.cpp',
   'hash_test.cpp',
@@ -15,6 +16,9 @@ base_tests = files(
   'spliced_bytes_test.cpp',
   'rng_test.cpp',
   'secret_test.cpp',
+  'secure_rng_test.cpp',
+  'table_hash_test.cpp',
   'text/json_test.cpp',
   'text/url_test.cpp',
+  'text/utf8_test.cpp',
 )

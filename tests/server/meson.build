@@ -3,6 +3,7 @@ server_tests = files(
   'admin/control_connection_test.cpp',
   'admin/control_socket_test.cpp',
   'logins/password_hasher_test.cpp',
+  'admin/offload_test.cpp',
   'admin/process_commands_test.cpp',
   'admin/registry_calls_test.cpp',
   'admin/request_forwarder_test.cpp',

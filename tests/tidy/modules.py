@@ -47,6 +47,7 @@ PURE_LIBRARIES = {
     "base/base64": "openssl/",
     "base/password": "openssl/",
     "base/regex": "pcre2.h",
+    "base/secure_rng": "openssl/",
     "base/text/json": "boost/json/",
     "base/text/url": "boost/url/",
 }

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.tidy import modules, prose, shape, tidy, words
+from tests.tidy import modules, predictability, prose, shape, tidy, words
 from tests.tidy.source import Source
 
 GOOD_FOLDER = [Source(path, "") for path in ("base/README.md", "tests/README.md")]
@@ -61,6 +61,16 @@ class TestIncludes:
     def test_a_violation_has_the_line_of_the_include(self):
         found = list(modules.check(Source("base/a.cpp", '// one\n\n#include "shard/shard.hpp"\n')))
         assert [violation.line for violation in found] == [3]
+
+
+class TestPredictability:
+    def test_unkeyed_tables_and_other_generators_are_found_in_product_code(self):
+        for line in "at = hash_text(name);", "std::unordered_map<std::string, int> table;", "std::random_device device;":
+            assert rules_of(predictability.check, "broker/a.cpp", line) == ["predictable"]
+            assert rules_of(predictability.check, "tests/a.cpp", line) == []
+
+    def test_listed_files_may_use_the_stable_hash(self):
+        assert rules_of(predictability.check, "shovel/planner.cpp", "hash_text(name)") == []
 
 
 class TestWords:

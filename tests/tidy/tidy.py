@@ -4,7 +4,7 @@ import fnmatch
 import pathlib
 import sys
 
-from tests.tidy import modules, prose, shape, words
+from tests.tidy import modules, predictability, prose, shape, words
 from tests.tidy.source import Violation, read_tree
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -16,6 +16,7 @@ def violations(sources):
     for source in sources:
         yield from modules.check(source)
         yield from words.check(source)
+        yield from predictability.check(source)
         yield from prose.check(source)
     yield from prose.check_tree(sources)
     yield from prose.check_citations(sources)

@@ -1,4 +1,7 @@
+#include "broker/catalog/binding_identity.hpp"
 #include "tests/broker/catalog/world.hpp"
+
+#include <set>
 
 namespace warren::broker {
 namespace {
@@ -113,6 +116,24 @@ TEST_CASE("a BindingCreated change contains the fields of the binding") {
   CHECK(binding.destination == world.queue_id("q").value);
   CHECK(binding.routing_key == "k");
   CHECK(binding.arguments.size() == 1);
+}
+
+TEST_CASE("bindings whose arguments differ only in types or in nested order have different hashes") {
+  const std::vector<amqp::Value> values{std::int8_t{1},
+                                        std::int64_t{1},
+                                        amqp::Decimal{1, 10},
+                                        amqp::Decimal{2, 100},
+                                        amqp::ByteArray{std::string(10'000, 'x') + 'a'},
+                                        amqp::ByteArray{std::string(10'000, 'x') + 'b'},
+                                        table({{"a", 1}, {"b", 2}}),
+                                        table({{"b", 2}, {"a", 1}})};
+  std::set<std::uint64_t> hashes;
+  for (const amqp::Value& value : values) {
+    BindingDefinition binding;
+    binding.arguments.set("argument", value);
+    hashes.insert(hash_binding(binding));
+  }
+  CHECK(hashes.size() == values.size());
 }
 
 }  // namespace warren::broker

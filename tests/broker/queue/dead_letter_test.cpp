@@ -1,4 +1,5 @@
 #include "broker/queue/dead_letter.hpp"
+#include "base/limits.hpp"
 
 #include <doctest/doctest.h>
 
@@ -252,6 +253,36 @@ TEST_CASE("target names that are too long for a message are truncated") {
   const MessageRef letter = make_dead_letter(*plain_message(), "q", DeathReason::rejected, target, 1);
   CHECK(letter->exchange().size() == 255);
   CHECK(letter->routing_key().size() == 255);
+}
+
+TEST_CASE("a long CC header keeps routing the message, but x-death lists only its beginning") {
+  const Array copies(20'000, Value("k"));
+  MessageRef message = with_headers(Table{{{"CC", copies}}});
+  const std::size_t published_bytes = message->properties().size();
+  for (int hop = 0; hop < 12; ++hop) {
+    message = make_dead_letter(*message, "q" + std::to_string(hop), DeathReason::expired, kKeepRoutingKey, 1);
+    CHECK(message->properties().size() < published_bytes + limits::kAddedListBytesMax + 1000);
+  }
+  CHECK(death_count(headers(*message)) == 12);
+  CHECK(dead_letter_keys(*message, kKeepRoutingKey).size() == 1 + copies.size());
+  CHECK_FALSE(has_overlong_history(*message));
+}
+
+TEST_CASE("a full history forgets its oldest entries, unless they are needed to detect a cycle") {
+  const auto after_many_deaths = [](DeathReason reason) {
+    MessageRef message = plain_message();
+    for (int hop = 0; hop < 200; ++hop)
+      message = make_dead_letter(*message, std::to_string(hop) + std::string(250, 'q'), reason, kKeepRoutingKey, 1);
+    return message;
+  };
+  const MessageRef rejected = after_many_deaths(DeathReason::rejected);
+  CHECK(history(*rejected).starts_with("199q"));
+  CHECK(death_count(headers(*rejected)) < 200);
+  CHECK_FALSE(has_overlong_history(*rejected));
+
+  const MessageRef expired = after_many_deaths(DeathReason::expired);
+  CHECK(cycle_queues(*expired).size() == 200);
+  CHECK(has_overlong_history(*expired));
 }
 
 }  // namespace warren::dead_letter_test

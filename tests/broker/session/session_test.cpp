@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 #include <sstream>
+#include <stdexcept>
 #include <string>
 
 #include "amqp/frame_writer.hpp"
@@ -59,6 +60,39 @@ TEST_CASE("sessions react as the transcripts expect") {
     CHECK(transcript_differences(transcript) == "");
   }
   CHECK(transcripts > 5);
+}
+
+TEST_CASE("an exception while a method runs aborts the connection, and is logged") {
+  SessionFixture fixture;
+  QueueDefinition queue;
+  queue.vhost = fixture.catalog.find_vhost("/")->id;
+  queue.name = "q";
+  queue.durable = true;
+  queue.owner = fixture.add_node(kNodeName);
+  queue.arguments.set("x-partitions", std::int32_t{2});
+  fixture.apply(DeclareQueue{queue});
+  // The router calls this function for a message without a key to a partitioned queue.
+  Router router(fixture.catalog, kNode, [](QueueId) -> std::size_t { throw std::length_error("too large"); });
+  SessionContext context{fixture.settings,
+                         fixture.catalog,
+                         router,
+                         fixture.rng,
+                         SecureRng({}),
+                         fixture.now,
+                         kNoAlarm,
+                         false,
+                         fixture.queue_commands,
+                         fixture.proposals,
+                         fixture.session_messages,
+                         fixture.history,
+                         fixture.log};
+  Session session(kSelf, {"client", true}, fixture.settings, fixture.now);
+  ByteBuffer bytes = opening("\\x00guest\\x00guest");
+  append_method_text(bytes, 1, "basic.publish routing-key='q'");
+  amqp::append_content_header_frame(bytes, 1, 0, amqp::kNoProperties);
+  session.receive(bytes.view(), context);
+  CHECK(session.wants_abort());
+  CHECK(fixture.log.back().text.starts_with("AMQP connection client closed after an unexpected exception: too large"));
 }
 
 TEST_CASE("a transcript with a wrong expectation is reported") {

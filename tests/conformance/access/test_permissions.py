@@ -240,14 +240,24 @@ def test_topic_permissions_restrict_routing_keys(broker):
 
 
 @pytest.mark.checklist("amqp", 269)
-def test_topic_permissions_ignore_cc_keys(broker):
-    """Topic permissions do not apply to CC keys, as in RabbitMQ before 4.0."""
+@pytest.mark.target_only
+@pytest.mark.parametrize("header", ["CC", "BCC"])
+def test_topic_permissions_apply_to_copies(broker, header):
+    """Topic permissions apply to every key in CC and BCC, as in RabbitMQ 4."""
     user = User(broker)
-    broker.ctl("set_topic_permissions", user.name, "amq.topic", "^mine", ".*")
-    queue = user.channel.queue()
-    user.channel.bind(queue, "amq.topic", "yours")
-    user.channel.publish("mine.only", b"copy", exchange="amq.topic", headers={"CC": ["mine.too", "yours"]})
-    assert user.channel.get(queue).body == b"copy"
+    broker.ctl("set_topic_permissions", user.name, "amq.topic", "^m", ".*")
+    owner = broker.channel()
+    queue = owner.queue()
+    for key in "mine", "yours":
+        owner.bind(queue, "amq.topic", key)
+    # So many keys take more than one step of the shard to check.
+    allowed = [f"m{number}" for number in range(11_000)]
+    user.channel.publish("m", b"allowed", exchange="amq.topic", headers={header: allowed + ["mine"]})
+    user.channel.publish("mine", b"next", exchange="amq.topic")
+    user.channel.publish("m", b"refused", exchange="amq.topic", headers={header: allowed + ["yours"]})
+    expect_topic_denied(user, "yours")
+    wait_for(lambda: owner.ready(queue) == 2)
+    assert owner.drain(queue) == [b"allowed", b"next"]
 
 
 @pytest.mark.checklist("amqp", 34)

@@ -207,6 +207,27 @@ def test_direct_reply_crosses_nodes(cluster):
     server.expect_silence()
 
 
+def test_direct_reply_stays_in_its_vhost(cluster):
+    """A client of another vhost cannot reply to a direct reply-to address or probe it, even if it knows the address."""
+    a, b = cluster.form("disc", "disc")
+    a.ctl("add_vhost", "other")
+    a.ctl("set_permissions", "-p", "other", "guest", ".*", ".*", ".*")
+    client = a.channel()
+    queue = client.queue()
+    client.consume("amq.rabbitmq.reply-to", no_ack=True)
+    client.publish(queue, b"question", reply_to="amq.rabbitmq.reply-to")
+    address = client.get(queue).properties["reply_to"]
+    for node in a, b:
+        stranger = node.connect(vhost="other").channel()
+        stranger.publish(address, b"forged")
+        # This check travels behind the reply, so the reply has been handled when it is answered.
+        assert not stranger.exists("queue", address)
+        server = node.channel()
+        assert server.exists("queue", address)
+        server.publish(address, b"answer")
+        client.expect_bodies(b"answer")
+
+
 def test_transactions_take_effect_at_commit(cluster):
     """Publishes and acks of a transaction take effect at its commit, and not after a rollback."""
     owner, remote = owner_and_other(cluster, durable=True)

@@ -47,6 +47,22 @@ def test_the_service_decides_each_access_of_a_client(cluster, service):
     assert "canary" not in node.log()
 
 
+def test_the_service_is_asked_for_every_key_in_cc_and_bcc(cluster, service):
+    node = single(cluster, CHAIN + service.settings).node
+    observer = node.channel()
+    queue = observer.queue()
+    observer.bind(queue, "amq.topic", "#")
+    channel = connect(node, "ann", PASSWORD).channel()
+    # More keys than the connection remembers grants for.
+    copies = [f"copy{number}" for number in range(300)]
+    channel.publish("key", b"allowed", "amq.topic", headers={"CC": copies})
+    channel.publish("key", b"refused", "amq.topic", headers={"CC": ["other"], "BCC": ["secret"]})
+    channel.expect_channel_error(403)
+    assert service.count("topic") >= len(copies)
+    wait_for(lambda: observer.ready(queue) == 1)
+    assert observer.drain(queue) == [b"allowed"]
+
+
 def test_a_script_that_publishes_and_exits_loses_nothing(cluster, service):
     node = single(cluster, CHAIN + service.settings).node
     local = node.channel()

@@ -1,8 +1,11 @@
 #include "server/http/http_connection.hpp"
+#include "server/admin/request_failure.hpp"
 
 #include <fmt/core.h>
 
 #include "tests/server/http/running_listener.hpp"
+
+#include <stdexcept>
 
 namespace warren::server::testing {
 namespace {
@@ -30,6 +33,32 @@ TEST_CASE("a connection closes after its last request") {
   const std::string answer = listener.send_request(one + one + one);
   CHECK(count(answer, "HTTP/1.1 200 OK") == 2);
   CHECK(count(answer, "Connection: close") == 1);
+}
+
+TEST_CASE("an exception while a request is served closes only its connection") {
+  RunningListener listener([](const HttpCaller& caller, const ApiRequestPtr& call, const HttpResultHandler& answer) {
+    if (call->vhost == "throws") throw std::length_error("too large");
+    if (call->vhost == "fails") return answer({HttpAuth::unknown, failure_by_exception("too large")});
+    echo(caller, call, answer);
+  });
+  CHECK(listener.send_unfinished(request("GET /api/whoami", "X-Vhost: throws\r\n")) == "");
+  CHECK(listener.send_unfinished(request("GET /api/whoami", "X-Vhost: fails\r\n")).starts_with("HTTP/1.1 500 "));
+  CHECK(listener.send_request(request("GET /api/whoami", "Connection: close\r\n")).starts_with("HTTP/1.1 200 "));
+}
+
+TEST_CASE("a response does not repeat long parts of the request") {
+  HttpListenerSettings settings;
+  settings.takes_tokens = true;
+  settings.allowed_origins = {"*"};
+  RunningListener listener(echo, settings);
+  const std::string digits(65'500, '1');
+  const std::string logout = listener.send_request("DELETE /api/web-login HTTP/1.1\r\nHost: h:" + digits + "\r\n\r\n");
+  CHECK(has(logout, "Set-Cookie: warren_login=;"));
+  const std::string preflight = listener.send_request(request(
+      "OPTIONS /api/whoami", "Origin: http://a\r\nAccess-Control-Request-Headers: " + digits.substr(500) + "\r\n"));
+  CHECK(has(preflight, "Access-Control-Allow-Origin"));
+  CHECK(preflight.size() < 1000);
+  CHECK(manage::bad_request(digits).body.size() < 5000);
 }
 
 TEST_CASE("long responses are compressed for clients that accept it") {

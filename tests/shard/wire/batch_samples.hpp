@@ -170,6 +170,8 @@ inline ShardBatch sample_batch() {
   for (const QueueEvent& event : events) batch.session_events.push_back({kSession, event});
   batch.session_messages.push_back({kSession, DirectReply{kChannel, ~0ull, sample_message("reply")}});
   batch.session_messages.push_back({kSession, ReplyConsumerCheck{kChannel, 123, kSession, {1, 2}}});
+  batch.session_messages.push_back({kSession, DirectReply{kChannel, 1, sample_message("reply"), {}, VhostId(300)}});
+  batch.session_messages.push_back({kSession, ReplyConsumerCheck{kChannel, 123, kSession, {1, 2}, VhostId(300)}});
   batch.session_messages.push_back({kSession, ReplyConsumerStatus{kChannel, true}});
   auto records = std::make_shared<broker::PeerRecords>();
   records->bytes.append("records");

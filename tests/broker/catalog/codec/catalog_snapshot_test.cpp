@@ -1,4 +1,5 @@
 #include "broker/catalog/codec/catalog_snapshot.hpp"
+#include "base/table_hash.hpp"
 
 #include "tests/broker/catalog/codec/stored_world.hpp"
 #include "tests/broker/catalog/random_commands.hpp"
@@ -65,6 +66,21 @@ TEST_CASE("a snapshot that is made in steps is that of the catalog at the end of
       }
     }
     CHECK(builder.take() == expected);
+  }
+}
+
+TEST_CASE("nodes with different hash keys get equal catalogs from the same commands") {
+  const auto snapshot_with = [](const RandomKey& key, std::uint64_t seed) {
+    set_table_hash_key(key);
+    Catalog catalog;
+    RandomCommands commands(seed);
+    for (int i = 0; i < 600; ++i) (void)catalog.apply(commands.next());
+    return catalog_snapshot(catalog);
+  };
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    const std::string of_one_node = snapshot_with({seed, 1}, seed);
+    CHECK(snapshot_with({}, seed) == of_one_node);
   }
 }
 
