@@ -89,6 +89,7 @@ server_control_sources = files(
   'service_manager.cpp',
   'settings/assignments.cpp',
   'settings/cluster_settings.cpp',
+  'settings/bitnami.cpp',
   'settings/config_file.cpp',
   'settings/config_sources.cpp',
   'settings/credential_variables.cpp',

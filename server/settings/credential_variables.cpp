@@ -1,12 +1,14 @@
 #include "server/settings/credential_variables.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "manage/secret/cookie.hpp"
 #include "manage/secret/secret.hpp"
+#include "server/settings/bitnami.hpp"
 #include "server/settings/settings.hpp"
 #include "server/settings/values.hpp"
 
@@ -17,9 +19,11 @@ using Names = std::span<const std::string_view>;
 
 constexpr std::string_view kUserVariables[] = {"DEFAULT_USER"};
 constexpr std::string_view kPasswordVariables[] = {"DEFAULT_PASS"};
-// The names in Bitnami's image and in other ones.
-constexpr std::string_view kOtherUserVariables[] = {"USERNAME", "USER"};
-constexpr std::string_view kOtherPasswordVariables[] = {"PASSWORD", "PASS", "DEFAULT_PASSWORD"};
+// A frequent misspelling. Unlike the names below, it can only refer to the first user.
+constexpr std::string_view kMisspelledPasswordVariables[] = {"DEFAULT_PASSWORD"};
+// The names in Bitnami's image, and their variants. They apply only if the node replaces that image.
+constexpr std::string_view kBitnamiUserVariables[] = {"USERNAME", "USER"};
+constexpr std::string_view kBitnamiPasswordVariables[] = {"PASSWORD", "PASS", "DEFAULT_PASSWORD"};
 
 // The first of these variables that is set, but "guest" only if no later one is; empty: none is.
 Result<Secret, std::string> first_of(Names names, Environment& environment) {
@@ -51,12 +55,12 @@ std::string apply_official_user(Environment& environment, broker::FirstUser& use
 
 // Applications often share their variables with the broker, and these names then describe some other user. So they
 // count only if the first user would otherwise have the password guest.
-std::string apply_other_user(Environment& environment, broker::FirstUser& user) {
+std::string apply_bitnami_user(Environment& environment, broker::FirstUser& user) {
   if (!has_usual_password(user)) return {};
-  const Result<Secret, std::string> password = first_of(kOtherPasswordVariables, environment);
+  const Result<Secret, std::string> password = first_of(kBitnamiPasswordVariables, environment);
   if (!password) return password.error();
   if (password->empty()) return {};
-  const Result<Secret, std::string> name = first_of(kOtherUserVariables, environment);
+  const Result<Secret, std::string> name = first_of(kBitnamiUserVariables, environment);
   if (!name) return name.error();
   user.password = *password;
   if (!name->empty())
@@ -66,6 +70,47 @@ std::string apply_other_user(Environment& environment, broker::FirstUser& user) 
   // A script that has RABBITMQ_USER adds its vhost by itself, and expects the default one too.
   if (user.vhost == broker::FirstUser().vhost && !has_usual_password(user) && environment.value("USER").empty())
     if (std::string vhost = environment.value("VHOST"); !vhost.empty()) user.vhost = std::move(vhost);
+  return {};
+}
+
+std::string apply_misspelled_password(Environment& environment, broker::FirstUser& user) {
+  if (!has_usual_password(user)) return {};
+  const Result<Secret, std::string> password = first_of(kMisspelledPasswordVariables, environment);
+  if (!password) return password.error();
+  if (!password->empty()) user.password = *password;
+  return {};
+}
+
+// Returns the full names of those variables, and of their _FILE forms, that are set but that nothing has read.
+std::vector<std::string> unread_variables(Names names, Environment& environment) {
+  std::vector<std::string> unread;
+  for (const std::string_view name : names) {
+    for (const std::string& form : {std::string(name), fmt::format("{}_FILE", name)})
+      if (!environment.is_used(form) && !environment.value(form).empty()) unread.push_back("RABBITMQ_" + form);
+  }
+  return unread;
+}
+
+// An operator who comes from Bitnami's image believes that these variables protect the node. If the node is protected
+// in another way, the usual notice about unused variables is enough.
+void warn_of_ignored_user(Environment& environment, Settings& settings) {
+  if (!has_usual_password(settings.first_user) || !settings.definitions_file.empty()) return;
+  std::vector<std::string> ignored = unread_variables(kBitnamiUserVariables, environment);
+  for (std::string& name : unread_variables(kBitnamiPasswordVariables, environment)) ignored.push_back(std::move(name));
+  if (ignored.empty()) return;
+  settings.notices.push_back(fmt::format(
+      "ignoring {}, as RabbitMQ's image does: on its first start, the node creates the administrator '{}' with the "
+      "default password. To choose the administrator, as in Bitnami's image, set RABBITMQ_DEFAULT_USER and "
+      "RABBITMQ_DEFAULT_PASS before the first start; later, use 'rabbitmqctl change_password'",
+      fmt::join(ignored, ", "), settings.first_user.name));
+}
+
+std::string apply_first_user(Environment& environment, Settings& settings) {
+  broker::FirstUser& user = settings.first_user;
+  if (std::string error = apply_official_user(environment, user); !error.empty()) return error;
+  if (replaces_bitnami_image(environment.source())) return apply_bitnami_user(environment, user);
+  if (std::string error = apply_misspelled_password(environment, user); !error.empty()) return error;
+  warn_of_ignored_user(environment, settings);
   return {};
 }
 
@@ -96,8 +141,7 @@ std::string check_tls_variables(std::string_view prefix, std::string_view instea
 }  // namespace
 
 std::string apply_credentials(Environment& environment, Settings& settings) {
-  if (std::string error = apply_official_user(environment, settings.first_user); !error.empty()) return error;
-  if (std::string error = apply_other_user(environment, settings.first_user); !error.empty()) return error;
+  if (std::string error = apply_first_user(environment, settings); !error.empty()) return error;
   return apply_cookie(environment, settings.cluster);
 }
 

@@ -1,5 +1,6 @@
 // The variables that protect a node: its first user, its cluster secret, TLS and logins. Such a variable takes effect
 // or stops the start, because a notice in the log would leave the node open while its operator believes otherwise.
+// The exception is Bitnami's names for the first user, which may describe another user (bitnami.hpp).
 #pragma once
 
 #include <string>

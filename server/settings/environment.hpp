@@ -37,6 +37,8 @@ class Environment {
   // As std::getenv with the full name of any variable, but also for those of the file. The result is valid until the
   // next read_file().
   const char* find(const std::string& full_name);
+  // Returns the files and the process environment, without rabbitmq-env.conf. Reading them marks nothing as used.
+  const SettingsSource& source() const { return source_; }
 
   // Sets what configuration files may change. The node's name is changed only if the operator has not given it. Returns
   // an error message, or an empty text.

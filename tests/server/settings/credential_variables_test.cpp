@@ -21,20 +21,68 @@ std::string login_with(const FakeHost::Texts& variables, const std::string& sett
   return user.name + ":" + std::string(user.password.reveal());
 }
 
+// Adds a variable that only Bitnami's image reads.
+FakeHost::Texts as_bitnami(FakeHost::Texts variables) {
+  variables["MANAGEMENT_ALLOW_WEB_ACCESS"] = "true";
+  return variables;
+}
+
 }  // namespace
 
 TEST_CASE("a password that was set replaces guest, under each of its names") {
   CHECK(login_with({{"DEFAULT_USER", "ann"}, {"DEFAULT_PASS_FILE", "/run/secret"}}) == "ann:from a file");
-  CHECK(login_with({{"USERNAME", "ann"}, {"PASSWORD", "p"}}) == "ann:p");
   CHECK(login_with({{"DEFAULT_USER", "ann"}, {"DEFAULT_PASSWORD", "p"}}) == "ann:p");
-  CHECK(login_with({{"PASSWORD_FILE", "/run/secret"}}) == "user:from a file");
-  CHECK(login_with({{"PASSWORD", "guest"}}) == "guest:guest");
-  CHECK(login_with({{"PASSWORD", "guest"}, {"PASS", "p"}}) == "user:p");
+  CHECK(login_with(as_bitnami({{"USERNAME", "ann"}, {"PASSWORD", "p"}})) == "ann:p");
+  CHECK(login_with(as_bitnami({{"PASSWORD_FILE", "/run/secret"}})) == "user:from a file");
+  CHECK(login_with(as_bitnami({{"PASSWORD", "guest"}})) == "guest:guest");
+  CHECK(login_with(as_bitnami({{"PASSWORD", "guest"}, {"PASS", "p"}})) == "user:p");
 }
 
 TEST_CASE("the variables of an application do not replace a user that has a password") {
-  CHECK(login_with({{"USER", "app"}, {"PASSWORD", "p"}, {"DEFAULT_PASS", "own"}}) == "guest:own");
-  CHECK(login_with({{"USER", "app"}, {"PASSWORD", "p"}}, "default_pass = own") == "guest:own");
+  CHECK(login_with(as_bitnami({{"USER", "app"}, {"PASSWORD", "p"}, {"DEFAULT_PASS", "own"}})) == "guest:own");
+  CHECK(login_with(as_bitnami({{"USER", "app"}, {"PASSWORD", "p"}}), "default_pass = own") == "guest:own");
+}
+
+TEST_CASE("the variables of a start script do not create an administrator, even all together") {
+  const FakeHost::Texts variables = {{"USER", "app"},
+                                     {"USERNAME", "app"},
+                                     {"PASSWORD", "p"},
+                                     {"PASS_FILE", "/run/missing"},
+                                     {"VHOST", "shop"},
+                                     {"ERLANG_COOKIE", "c"},
+                                     {"NODE_TYPE", "disc"},
+                                     {"ERL_COOKIE", ""},
+                                     {"VM_MEMORY_HIGH_WATERMARK", "0.5"}};
+  CHECK(login_with(variables) == "guest:guest");
+  CHECK(host_with(variables).settings().first_user.vhost == "/");
+  CHECK(login_with({{"DEFAULT_USER", "ann"}, {"PASSWORD", "p"}}) == "ann:guest");
+  CHECK(login_with({{"USER", "app"}, {"DEFAULT_PASSWORD", "p"}}) == "guest:p");
+}
+
+TEST_CASE("Bitnami's volume or one of its specific variables makes its names for the first user apply") {
+  FakeHost host = host_with({{"USERNAME", "ann"}, {"PASSWORD", "p"}, {"VHOST", "shop"}});
+  SUBCASE("the volume") { host.files["/bitnami"] = ""; }
+  SUBCASE("a variable") { host.variables["RABBITMQ_ERL_COOKIE"] = "c"; }
+  SUBCASE("a node type") { host.variables["RABBITMQ_NODE_TYPE"] = "stats"; }
+  const Settings settings = host.settings();
+  CHECK(settings.first_user.name == "ann");
+  CHECK(settings.first_user.password.reveal() == "p");
+  CHECK(settings.first_user.vhost == "shop");
+  CHECK(settings.notices.empty());
+}
+
+TEST_CASE("ignored credentials cause one warning that names the fix, but not their values") {
+  const auto notices = host_with({{"USERNAME", "ann"}, {"PASSWORD", "canary"}}).settings().notices;
+  REQUIRE(notices.size() == 1);
+  CHECK(notices[0].starts_with("ignoring RABBITMQ_USERNAME, RABBITMQ_PASSWORD,"));
+  CHECK(notices[0].find("RABBITMQ_DEFAULT_PASS") != std::string::npos);
+  CHECK(notices[0].find("canary") == std::string::npos);
+}
+
+TEST_CASE("the warning about the default password appears only if the first user has it") {
+  CHECK(host_with({{"PASSWORD", "p"}}, "default_pass = $(RABBITMQ_PASSWORD)").settings().notices.empty());
+  CHECK(host_with({{"PASSWORD", "p"}, {"DEFAULT_PASS", "own"}}).settings().notices ==
+        std::vector<std::string>{"RABBITMQ_PASSWORD has no effect: Warren does not read this variable"});
 }
 
 TEST_CASE("the cookie is the cluster secret, in each of its places") {
@@ -55,7 +103,8 @@ TEST_CASE("a protection that the node would not have stops its start") {
                                    {"MANAGEMENT_SSL_KEYFILE", "/key"},
                                    {"SECURE_PASSWORD", "yes"},
                                    {"ENABLE_LDAP", "yes"}};
-  for (const auto& variable : refused) CHECK(host_with({variable}).error().starts_with("RABBITMQ_" + variable.first));
+  for (const auto& variable : refused)
+    CHECK(host_with(as_bitnami({variable})).error().starts_with("RABBITMQ_" + variable.first));
   CHECK(host_with({{"SERVER_ERL_ARGS", "-proto_dist inet_tls"}}).error().ends_with("cluster.ssl_options in Warren"));
   CHECK(host_with({{"DEFAULT_PASS", "guest"}, {"DEFAULT_PASS_FILE", "/run/secret"}}).error().ends_with("are both set"));
   FakeHost with_command = host_with({});

@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -29,7 +30,7 @@ struct FakeHost {
     source.list_folder = [this](const std::string& path) {
       std::vector<std::string> paths;
       for (const auto& [name, text] : files)
-        if (name.substr(0, name.rfind('/')) == path) paths.insert(paths.begin(), name);
+        if (name.substr(0, std::max<std::size_t>(name.rfind('/'), 1)) == path) paths.insert(paths.begin(), name);
       return paths;
     };
     source.environment = [this](const char* name) {
