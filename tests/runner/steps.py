@@ -27,6 +27,7 @@ KEYCLOAK = "tests/scenarios/logins/test_keycloak.py"
 OPENAPI_TOOLS = "tests/clients/test_openapi_tools.py"
 MEMORY_LIMIT = "tests/scenarios/bounds/test_memory_limit.py"  # writes about 25 GB
 TENANT_FUZZER = "tests/scenarios/bounds/test_tenant.py -k random"
+PORT_FUZZER = "tests/scenarios/bounds/test_ports.py"
 KUBERNETES = f"tests/scenarios/kubernetes/run.sh {PYTEST} -p no:cacheprovider tests/scenarios/kubernetes"
 CLANG_TIDY = f"{sys.executable} -m tests.tidy.clang_tidy"
 UNIT_PROGRAMS = [f"tests/{name}-tests" for name in ("base", "broker", "cluster", "manage", "shard", "server")]
@@ -120,7 +121,8 @@ def continuous():
         Step("site", f"{PYTEST} tests/docs/test_site.py", "compute", ("install-site",)),
         live("examples", f"{PYTEST} -n 3 tests/examples", "install-examples"),
         scenarios("doctor"),
-        scenarios("bounds", jobs=2, options=f"--ignore {MEMORY_LIMIT}"),
+        scenarios("bounds", jobs=2, options=f"--ignore {MEMORY_LIMIT} --ignore {PORT_FUZZER}"),
+        live("ports", f"{PYTEST} {PORT_FUZZER} --fuzz-seconds 15", "install-logins"),
         scenarios("administration", "install-web"),
         scenarios("logins", "install-logins", "install-web", options=f"--ignore {KEYCLOAK}"),
         scenarios("web", "install-web", "build-tools"),
@@ -160,6 +162,7 @@ def remaining():
         calm(live("lanes-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/cluster/test_lanes.py", "build-tsan")),
         calm(Step("memory-limit", f"{PYTEST} {MEMORY_LIMIT}", "nodes", ("build",), 3600)),
         calm(live("tenant-asan", f"WARREN_BUILD=build/asan {PYTEST} {TENANT_FUZZER} --fuzz-seconds 600 --seed {first_fresh_seed()}", "build-simulators-asan")),
+        Step("ports-long", f"{PYTEST} {PORT_FUZZER} --fuzz-seconds 1200 --seed {first_fresh_seed()}", "nodes", ("build", "install-logins"), 1800),
         live("keycloak", f"{PYTEST} {KEYCLOAK}", "install-keycloak", "install-web"),
         live("logins-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/logins -k 'service or directory'", "lanes-tsan", "install-logins", "install-web"),
         calm(live("sequels", f"{PYTEST} -n {SCENARIO_JOBS} tests/docs/test_sequels.py", "install-sequels")),

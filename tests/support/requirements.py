@@ -14,6 +14,7 @@ OPTIONAL_MODULES = {
     "celery": "python3-celery",
     "cryptography": "python3-cryptography",
     "h2": "python3-h2",
+    "hpack": "python3-hpack",
     "jsonschema": "python3-jsonschema",
     "jwt": "python3-jwt",
     "kombu": "python3-kombu",
