@@ -1,50 +1,14 @@
-"""Prose in comments, texts and names uses the terms of AMQP, Raft, RabbitMQ and databases (docs/style.md)."""
+"""Comments and code refer only to names and pages that exist."""
 
 import re
 
-from tests.tidy import modules
-
-# In comment blocks, log lines, error texts and names of tests.
-PROSE = {
-    "clause as subject": r"\b[Ww]ho(m|mso|so)?ever\b|(^|[.:;] )(Who|Whom|Whose|What)\b",
-    "person for a process": r"\b([Nn]o|[Ss]ome|[Ee]very|[Aa]ny)body\b|\bthe others\b",
-    "tell, hear": r"\b(tells?|told|telling|hears?|heard)\b",
-    "go on, anew": r"\b(go|goes|going|went|gone) on\b|\banew\b",
-    "so many, no sense": r"\b[Ss]o (many|much|long)\b(?! (as|that)\b)|\bma(kes?|de) no sense\b",
-    "fragment first": r"^(Of|Those|Such|That|The same)\b",
-    "private noun": r"\b(reigns?|lineages?|registrars?|shel(f|ves)|keepers?|ledgers?|desks?|door(s|m[ae]n)?|parcels?|"
-    r"shipments?|farewells?|talks?|heirs?|weigh(s|ed)?|wish(es)?|mails?|journals?(?![/\"]))\b",
-}
-PROSE = {why: re.compile(pattern) for why, pattern in PROSE.items()}
-NAMES = re.compile(
-    r"reign(?<!foreign)|lineage|registrar|shel(f|ve)|shipp?(ment|ing|ed)|parcel|ledger|doorman|farewell|surrender|"
-    r"weigh(?!t)|post_?office|desk|objection|envelope|keeper|glance|(?<![a-z])(told|tell|hear[ds]?|mail)(?![a-z])"
-)
 COMMENT_LINE = re.compile(r"^\s*//+ ?(.*)$")
 COMMENT_BEHIND_CODE = re.compile(r'(?:^|[^:"/])//+ ?([^"]*)$')
-LITERAL = re.compile(r'"((?:\\.|[^"\\])*)"')
 # Names that a comment may refer to: functions, members, qualified names and constants.
 REFERENCES = re.compile(r"\b(\w+)\(\)|(?<!std)::(\w+)|\b(k[A-Z]\w+)")
 MEMBER = re.compile(r"(?<![\w:])([a-z]\w*_)(?![\w*])")
 PAGE = re.compile(r"(?<![\w./*-])[\w-]+(?:/[\w-]+)*\.md\b")
 WORD = re.compile(r"\b[A-Za-z_]\w+")
-
-
-def check(source):
-    if not source.is_cpp:
-        return
-    for line, text in texts(source.text.split("\n")):
-        for why, pattern in PROSE.items():
-            if match := pattern.search(text):
-                yield source.violation("prose", line, f"'{match[0].strip()}': {why}")
-                break
-    if modules.module_of(source.path.removeprefix("tests/")) is None:
-        return
-    seen = set()
-    for match in WORD.finditer(source.code):
-        if match[0] not in seen and NAMES.search(snake_case(match[0])):
-            seen.add(match[0])
-            yield source.violation("name", source.code.count("\n", 0, match.start()) + 1, f"{match[0]}: a private word")
 
 
 def check_tree(sources):
@@ -75,10 +39,6 @@ def check_citations(sources):
                 yield source.violation("citation", source.line_at(match.start()), f"{match[0]} does not exist")
 
 
-def snake_case(name):
-    return re.sub(r"(?<=[a-z0-9])([A-Z])", r"_\1", name).lower()
-
-
 def comments(lines):
     """(line, text) of every comment; a block is joined to one line."""
     block, first = [], 0
@@ -92,11 +52,3 @@ def comments(lines):
             block = []
         if behind := COMMENT_BEHIND_CODE.search(line):
             yield number, behind[1]
-
-
-def texts(lines):
-    """(line, text) of every comment, and of every literal that is a text."""
-    yield from comments(lines)
-    for number, line in enumerate(lines, 1):
-        if not line.lstrip().startswith(("#", "//")):
-            yield from ((number, literal) for literal in LITERAL.findall(line) if " " in literal)

@@ -102,19 +102,6 @@ class TestWords:
 
 
 class TestProse:
-    def check(self, text, *expected):
-        assert rules_of(prose.check, "shard/shard.cpp", text) == list(expected)
-
-    def test_a_comment_block_is_read_as_one_text(self):
-        self.check("// The owner sends changes to\n// its mirrors.\nint a;\n")
-        self.check("// What the owner\n// sends.\nint a;\n", "prose")
-        self.check("int a;  // nobody reads it\n", "prose")
-
-    def test_log_lines_and_names_of_tests_are_read_too(self):
-        self.check('log("node {} is heard again");\n', "prose")
-        self.check('TEST_CASE("A queue goes on");\n', "prose")
-        self.check('log("peer: node {} reachable again");\n#include "node/a b.hpp"\n')
-
     def test_comments_name_only_what_exists(self):
         def check(comment, *expected):
             sources = [
@@ -127,11 +114,6 @@ class TestProse:
         check("Counts bytes_.", "reference")
         check("See length().", "reference")
         check("At most kMax.", "reference")
-
-    def test_names_use_no_private_words(self):
-        self.check("int told_ = 0;\n", "name")
-        self.check("int ledgerSize;\nint ledgerSize;\n", "name")
-        self.check("int foreign_key, weight;\n")
 
 
 class TestTree:

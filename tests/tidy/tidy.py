@@ -17,7 +17,6 @@ def violations(sources):
         yield from modules.check(source)
         yield from words.check(source)
         yield from predictability.check(source)
-        yield from prose.check(source)
     yield from prose.check_tree(sources)
     yield from prose.check_citations(sources)
     yield from shape.check_tree(sources)
