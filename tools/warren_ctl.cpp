@@ -66,8 +66,11 @@ std::optional<std::string> read_file(const std::string& path) {
 // Definitions contain password hashes and credentials, so only the owner may read the file, also if it existed.
 // The list of plugins is no secret, and root writes it for the user of the node.
 bool write_file(const std::string& path, std::string_view text) {
-  const mode_t mode = path == warren::ctl::plugins_file(environment) ? 0644 : 0600;
-  const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, mode);
+  const bool is_plugins_file = path == warren::ctl::plugins_file(environment);
+  const mode_t mode = is_plugins_file ? 0644 : 0600;
+  // Start scripts enable plugins as root, and the node's user could have replaced the file with a symlink.
+  const int symlinks = is_plugins_file && ::geteuid() == 0 ? O_NOFOLLOW : 0;
+  const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | symlinks, mode);
   std::FILE* const file = descriptor < 0 ? nullptr : ::fdopen(descriptor, "wb");
   if (file == nullptr) return false;
   struct stat about {};
