@@ -1,6 +1,8 @@
 // Fields of commands with limits on lengths and counts, which the reader enforces.
 #pragma once
 
+#include <fmt/core.h>
+
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,8 +17,17 @@ class BoundedWriter : public CatalogFieldWriter {
  public:
   using CatalogFieldWriter::CatalogFieldWriter;
 
-  void name(FieldNumber field, std::string_view value, std::size_t /*bytes_max*/ = 0) { text(field, value); }
-  void names(FieldNumber field, const std::vector<std::string>& values, std::size_t /*count_max*/) {
+  // Describes a value or list that BoundedReader will reject; empty if there is none.
+  const std::string& exceeded_limit() const { return exceeded_limit_; }
+
+  void name(FieldNumber field, std::string_view value, std::size_t bytes_max = limits::kShortStringBytesMax) {
+    check_length(value, bytes_max);
+    text(field, value);
+  }
+  void names(FieldNumber field, const std::vector<std::string>& values, std::size_t count_max) {
+    if (values.size() > count_max)
+      exceeded_limit_ = fmt::format("a list has {} entries, but at most {} are allowed", values.size(), count_max);
+    for (const std::string& value : values) check_length(value, limits::kShortStringBytesMax);
     texts(field, values);
   }
   // Writes the limit plus one; zero means no limit.
@@ -31,6 +42,15 @@ class BoundedWriter : public CatalogFieldWriter {
   void definition(FieldNumber field, const Definition& value) {
     text(field, encode(value));
   }
+
+ private:
+  void check_length(std::string_view value, std::size_t bytes_max) {
+    if (value.size() <= bytes_max) return;
+    exceeded_limit_ =
+        fmt::format("a name or value is {} bytes long, but at most {} are allowed", value.size(), bytes_max);
+  }
+
+  std::string exceeded_limit_;
 };
 
 class BoundedReader : public CatalogFieldReader {

@@ -409,18 +409,32 @@ bool read(CommandTag tag, std::string_view record, Command& command) {
   }
 }
 
-}  // namespace
-
-std::string encode(const Command& command) {
-  std::string bytes;
-  std::visit(
+// Appends the command to `bytes`, and returns BoundedWriter::exceeded_limit().
+std::string write_command(const Command& command, std::string& bytes) {
+  return std::visit(
       [&](const auto& known) {
         bytes.push_back(static_cast<char>(tag_of(known)));
         BoundedWriter writer(bytes);
         fields(known, writer);
+        return writer.exceeded_limit();
       },
       command);
+}
+
+}  // namespace
+
+std::string encode(const Command& command) {
+  std::string bytes;
+  write_command(command, bytes);
   return bytes;
+}
+
+std::optional<std::string> check_decodable(const Command& command) {
+  std::string bytes;
+  const std::string exceeded_limit = write_command(command, bytes);
+  Command decoded;
+  if (decode(bytes, decoded)) return std::nullopt;
+  return exceeded_limit.empty() ? "a field is missing or too long" : exceeded_limit;
 }
 
 bool decode(std::string_view bytes, Command& command) {

@@ -1,6 +1,7 @@
 // Encodes catalog commands for log entries.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,5 +15,10 @@ std::string encode(const Command& command);
 // Returns false if the bytes are not a valid command; `command` is then unspecified. Whether the command can be
 // executed is for Catalog::apply to decide.
 bool decode(std::string_view bytes, Command& command);
+
+// Returns why decode() would reject the encoded command, or none if it would accept it. A node stops when it cannot
+// decode a committed log entry, so every command that contains outside input must pass this check before it is
+// proposed.
+std::optional<std::string> check_decodable(const Command& command);
 
 }  // namespace warren::broker

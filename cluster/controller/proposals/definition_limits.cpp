@@ -11,6 +11,7 @@
 #include "base/regex.hpp"
 #include "base/work_budget.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/codec/command_codec.hpp"
 #include "broker/catalog/footprints.hpp"
 #include "broker/queue/settings.hpp"
 
@@ -146,6 +147,8 @@ broker::Command with_limits(const DefinitionLimits& limits, broker::Command part
 
 std::optional<broker::ClientError> check_limits(const DefinitionLimits& limits, const broker::Command& command,
                                                 const broker::Catalog& catalog) {
+  if (const std::optional<std::string> reason = broker::check_decodable(command))
+    return limit_error("cannot store the definition: " + *reason);
   if (limits.vhost_bytes) {
     if (auto error = check_vhost_bytes(*limits.vhost_bytes, command, catalog)) return error;
     // A tenant can fill its vhost too, and both must leave room for messages.

@@ -26,7 +26,7 @@ std::uint64_t default_vhost_bytes(std::uint64_t watermark_bytes, std::size_t sha
 // A further part of a command cannot be refused. Returns it in a form that adds nothing to a vhost which is full.
 broker::Command with_limits(const DefinitionLimits& limits, broker::Command part, const broker::Catalog& catalog);
 
-// Returns an error if the command would create an object beyond a limit.
+// Returns an error if the command would create an object beyond a limit, or if a log entry cannot hold its fields.
 std::optional<broker::ClientError> check_limits(const DefinitionLimits& limits, const broker::Command& command,
                                                 const broker::Catalog& catalog);
 

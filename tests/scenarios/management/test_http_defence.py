@@ -156,6 +156,14 @@ def test_slow_password_hashes_work_everywhere(cluster):
     assert Api(api.node, "guest:new").get("users/guest")["hashing_algorithm"] == PBKDF2
 
 
+def test_too_many_or_too_long_tags_are_refused(cluster):
+    api = single(cluster)
+    for tags in ["management"] * 65, ["t" * 256]:
+        api.send("PUT", "users/ann", {"password": "secret", "tags": tags}, 400)
+        api.send("PUT", "vhosts/shop", {"tags": tags}, 400)
+    assert [user["name"] for user in api.get("users")] == ["guest"]
+
+
 def test_a_policymaker_cannot_rename_the_cluster(cluster):
     """The federation links of other vhosts depend on that name."""
     admin = single(cluster)

@@ -55,6 +55,17 @@ TEST_CASE("new definitions beyond a limit are rejected, and existing ones may be
         "cannot declare exchange 'x' in vhost '/': exchange limit of 3 is reached");
 }
 
+TEST_CASE("a command that the nodes could not decode is rejected before it reaches the log") {
+  OneVhost world;
+  CHECK(world.error({}, SetUserTags{"ann", std::vector<std::string>(64, "tag")}).empty());
+  CHECK(world.error({}, SetUserTags{"ann", std::vector<std::string>(65, "tag")}) ==
+        "cannot store the definition: a list has 65 entries, but at most 64 are allowed");
+  CHECK(world.error({}, DeleteUser{std::string(129, 'u')}) ==
+        "cannot store the definition: a name or value is 129 bytes long, but at most 128 are allowed");
+  CHECK(world.error({}, world.queue(std::string(256, 'q'))) ==
+        "cannot store the definition: a field is missing or too long");
+}
+
 TEST_CASE("the definitions of a vhost count with their arguments, and free their share when they are deleted") {
   OneVhost world;
   const std::size_t empty_bytes = world.catalog.topology_bytes(world.vhost);
