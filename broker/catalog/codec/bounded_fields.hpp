@@ -17,17 +17,17 @@ class BoundedWriter : public CatalogFieldWriter {
  public:
   using CatalogFieldWriter::CatalogFieldWriter;
 
-  // Describes a value or list that BoundedReader will reject; empty if there is none.
+  // Describes a value or list that exceeds its limit; empty if there is none.
   const std::string& exceeded_limit() const { return exceeded_limit_; }
 
   void name(FieldNumber field, std::string_view value, std::size_t bytes_max = limits::kShortStringBytesMax) {
-    check_length(value, bytes_max);
+    check_length("a name or value", value, bytes_max);
     text(field, value);
   }
-  void names(FieldNumber field, const std::vector<std::string>& values, std::size_t count_max) {
+  void tags(FieldNumber field, const std::vector<std::string>& values, std::size_t count_max) {
     if (values.size() > count_max)
-      exceeded_limit_ = fmt::format("a list has {} entries, but at most {} are allowed", values.size(), count_max);
-    for (const std::string& value : values) check_length(value, limits::kShortStringBytesMax);
+      exceeded_limit_ = fmt::format("there are {} tags, but at most {} are allowed", values.size(), count_max);
+    for (const std::string& value : values) check_length("a tag", value, limits::kShortStringBytesMax);
     texts(field, values);
   }
   // Writes the limit plus one; zero means no limit.
@@ -44,10 +44,9 @@ class BoundedWriter : public CatalogFieldWriter {
   }
 
  private:
-  void check_length(std::string_view value, std::size_t bytes_max) {
+  void check_length(std::string_view what, std::string_view value, std::size_t bytes_max) {
     if (value.size() <= bytes_max) return;
-    exceeded_limit_ =
-        fmt::format("a name or value is {} bytes long, but at most {} are allowed", value.size(), bytes_max);
+    exceeded_limit_ = fmt::format("{} is {} bytes long, but at most {} are allowed", what, value.size(), bytes_max);
   }
 
   std::string exceeded_limit_;
@@ -63,13 +62,9 @@ class BoundedReader : public CatalogFieldReader {
     if (bytes().size() > bytes_max) return fail();
     text(field, value);
   }
-  // Reads a list of short strings.
-  void names(FieldNumber field, std::vector<std::string>& values, std::size_t count_max) {
-    for (; seek(field); advance()) {
-      if (values.size() >= count_max || bytes().size() > limits::kShortStringBytesMax) return fail();
-      values.emplace_back(bytes());
-    }
-  }
+  // Accepts tags beyond their limits, because version 0.5.0 could commit them and its log must stay readable. The size
+  // of the log entry bounds them, and the catalog refuses to apply too many.
+  void tags(FieldNumber field, std::vector<std::string>& values, std::size_t /*count_max*/) { texts(field, values); }
   void limit(FieldNumber field, std::optional<std::uint32_t>& value) {
     std::uint64_t plus_one = 0;
     number(field, plus_one);

@@ -27,7 +27,7 @@ void fields(OfName auto& command, auto& visit) { visit.name(1, command.name); }
 void fields(IsCommand<PutUser> auto& command, auto& visit) {
   visit.name(1, command.user.name, kUserNameBytesMax);
   visit.text(2, command.user.password_hash);
-  visit.names(3, command.user.tags, limits::kUserTagsMax);
+  visit.tags(3, command.user.tags, limits::kUserTagsMax);
 }
 
 void fields(IsCommand<DeleteUser> auto& command, auto& visit) { visit.name(1, command.name, kUserNameBytesMax); }
@@ -39,7 +39,7 @@ void fields(IsCommand<SetPassword> auto& command, auto& visit) {
 
 void fields(IsCommand<SetUserTags> auto& command, auto& visit) {
   visit.name(1, command.user, kUserNameBytesMax);
-  visit.names(2, command.tags, limits::kUserTagsMax);
+  visit.tags(2, command.tags, limits::kUserTagsMax);
 }
 
 void fields(IsCommand<SetPermission> auto& command, auto& visit) {
@@ -78,7 +78,7 @@ void fields(IsCommand<SetVhostLimits> auto& command, auto& visit) {
 void fields(IsCommand<SetVhostMetadata> auto& command, auto& visit) {
   visit.name(1, command.vhost);
   visit.name(2, command.metadata.description, limits::kDescriptionBytesMax);
-  visit.names(3, command.metadata.tags, limits::kVhostTagsMax);
+  visit.tags(3, command.metadata.tags, limits::kVhostTagsMax);
   visit.name(4, command.metadata.default_queue_type);
   visit.flag(5, command.metadata.tracing);
   visit.flag(6, command.metadata.is_protected);
@@ -431,10 +431,10 @@ std::string encode(const Command& command) {
 
 std::optional<std::string> check_decodable(const Command& command) {
   std::string bytes;
-  const std::string exceeded_limit = write_command(command, bytes);
+  if (std::string exceeded_limit = write_command(command, bytes); !exceeded_limit.empty()) return exceeded_limit;
   Command decoded;
-  if (decode(bytes, decoded)) return std::nullopt;
-  return exceeded_limit.empty() ? "a field is missing or too long" : exceeded_limit;
+  if (!decode(bytes, decoded)) return "a field is missing or too long";
+  return std::nullopt;
 }
 
 bool decode(std::string_view bytes, Command& command) {

@@ -271,8 +271,8 @@ TEST_CASE("names are limited in length") {
           Command(DeclareQueue{queue}), Command(DeleteExchange{VhostId(1), name, false}), Command(source),
           Command(Unbind{key}), Command(SetPermission{name, "u", "", "", ""}),
           Command(AddNode{name, NodeKind::disc, "h", 1}), Command(NodeUp{NodeId(1), 1, name, 1}),
-          Command(SetUserTags{"u", {name}}), Command(SetClusterName{name}),
-          Command(SetTopicPermission{"v", "u", name, "", ""}), Command(ClearTopicPermission{name, "u", ""})}) {
+          Command(SetClusterName{name}), Command(SetTopicPermission{"v", "u", name, "", ""}),
+          Command(ClearTopicPermission{name, "u", ""})}) {
       CAPTURE(command.index());
       CHECK(is_rejected(command) == (bytes > 255));
     }
@@ -281,9 +281,16 @@ TEST_CASE("names are limited in length") {
   for (const Command& command :
        {Command(PutUser{{long_name(129), "", {}}}), Command(DeleteUser{long_name(129)}),
         Command(SetPermission{"v", long_name(129), "", "", ""}), Command(ClearPermission{"v", long_name(129)}),
-        Command(SetUserTags{long_name(129), {}}), Command(SetPassword{long_name(129), ""}),
-        Command(SetUserTags{"u", Names(65, "t")}), Command(PutUser{{"u", "", Names(65, "t")}})})
+        Command(SetUserTags{long_name(129), {}}), Command(SetPassword{long_name(129), ""})})
     CHECK(is_rejected(command));
+}
+
+TEST_CASE("tags beyond their limits cannot be proposed, but a log of version 0.5.0 that contains them can be read") {
+  for (const Command& command : {Command(SetUserTags{"u", Names(65, "t")}), Command(PutUser{{"u", "", Names(65, "t")}}),
+                                 Command(SetUserTags{"u", {std::string(256, 't')}})}) {
+    CHECK(check_decodable(command).has_value());
+    CHECK(round_trips(command));
+  }
 }
 
 TEST_CASE("invalid commands are rejected") {

@@ -59,7 +59,7 @@ TEST_CASE("a command that the nodes could not decode is rejected before it reach
   OneVhost world;
   CHECK(world.error({}, SetUserTags{"ann", std::vector<std::string>(64, "tag")}).empty());
   CHECK(world.error({}, SetUserTags{"ann", std::vector<std::string>(65, "tag")}) ==
-        "cannot store the definition: a list has 65 entries, but at most 64 are allowed");
+        "cannot store the definition: there are 65 tags, but at most 64 are allowed");
   CHECK(world.error({}, DeleteUser{std::string(129, 'u')}) ==
         "cannot store the definition: a name or value is 129 bytes long, but at most 128 are allowed");
   CHECK(world.error({}, world.queue(std::string(256, 'q'))) ==
