@@ -30,6 +30,9 @@ constexpr std::string_view kSignOnReturnPath = "/js/oidc-oauth/login-callback.ht
 constexpr std::size_t kCompressedBytesMin = 300;
 // Why a connection of a client was closed, if the request does not say it.
 constexpr std::string_view kClosedByOperator = "Closed via management plugin";
+constexpr std::string_view kForeignOrigin =
+    "its Origin is not listed in management.cors.allow_origins (the value * covers no login cookie, and a POST "
+    "only with a JSON body or a bearer token)";
 constexpr std::string_view kQuotaExhausted = "too many requests are in progress";
 
 std::chrono::milliseconds idle_timeout_of(const HttpSite& site) {
@@ -132,7 +135,7 @@ std::optional<manage::HttpResponse> ApiHandler::check_header() {
     return std::move(found.error());
   }
   if (is_forged_by_other_site(request(), site_->settings))
-    return logged(manage::not_authorised("Origin not allowed"), "its header Origin names another site");
+    return logged(manage::not_authorised("Origin not allowed"), kForeignOrigin);
   call_ = std::make_shared<manage::ApiRequest>(*std::move(found));
   call_->vhost = request()["x-vhost"];
   if (site_->on_login && request()[http::field::authorization].empty() && login_cookie(request()).empty())
@@ -159,7 +162,7 @@ std::optional<manage::HttpResponse> ApiHandler::check_sign_on(std::string_view t
                                                                                : std::nullopt;
   if (!step) return std::nullopt;
   if (is_forged_by_other_site(request(), site_->settings))
-    return logged(manage::not_authorised("Origin not allowed"), "its header Origin names another site");
+    return logged(manage::not_authorised("Origin not allowed"), kForeignOrigin);
   const std::uint64_t bytes_max = std::min<std::uint64_t>(HttpQuota::kShortBodyBytes, site_->settings.body_bytes_max);
   if (connection_.expected_body_bytes() > bytes_max) return too_long(bytes_max);
   sign_on_ = step;

@@ -99,9 +99,9 @@ void warn_of_ignored_user(Environment& environment, Settings& settings) {
   for (std::string& name : unread_variables(kBitnamiPasswordVariables, environment)) ignored.push_back(std::move(name));
   if (ignored.empty()) return;
   settings.notices.push_back(fmt::format(
-      "ignoring {}, as RabbitMQ's image does: on its first start, the node creates the administrator '{}' with the "
-      "default password. To choose the administrator, as in Bitnami's image, set RABBITMQ_DEFAULT_USER and "
-      "RABBITMQ_DEFAULT_PASS before the first start; later, use 'rabbitmqctl change_password'",
+      "ignoring {}, as RabbitMQ's image does. A new node creates the administrator '{}' with the default password, "
+      "unless you set RABBITMQ_DEFAULT_USER and RABBITMQ_DEFAULT_PASS. An existing node keeps its users: check them "
+      "with 'rabbitmqctl list_users', because Warren 0.5.0 created an administrator from the ignored variables",
       fmt::join(ignored, ", "), settings.first_user.name));
 }
 

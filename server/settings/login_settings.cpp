@@ -147,7 +147,8 @@ std::string complete_logins(Settings& settings) {
   const auto authorizes_locally = [](const access::ChainEntry& one) { return one.authz.backend == Backend::internal; };
   if (settings.registry.is_on && std::ranges::none_of(rules.chain, authorizes_locally))
     settings.notices.emplace_back(
-        "no user can log in to the registry, because no entry of auth_backends uses internal for authorization");
+        "no user can log in to the registry, because no entry of auth_backends uses internal for authorization; "
+        "add one, for example with auth_backends.1.authz = internal");
   settings.management.takes_tokens = settings.prometheus.takes_tokens = rules.uses(Backend::oauth2);
   return error.empty() ? complete_sign_on(settings) : error;
 }
