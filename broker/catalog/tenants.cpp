@@ -6,6 +6,7 @@
 #include "base/hash.hpp"
 #include "base/limits.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/topic_permission_names.hpp"
 #include "broker/queue/queue_types.hpp"
 
 namespace warren::broker {
@@ -194,6 +195,7 @@ Tenants::ApplyResult Tenants::execute(const ClearPermission& command) {
 }
 
 Tenants::ApplyResult Tenants::execute(const SetTopicPermission& command) {
+  if (CheckError error = check_name_lengths(command)) return *error;
   VhostRecord* vhost = this->vhost(command.vhost);
   if (vhost == nullptr) return unknown_vhost(command.vhost);
   if (this->user(command.user) == nullptr) return unknown_user(command.user);

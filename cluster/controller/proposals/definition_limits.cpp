@@ -13,6 +13,7 @@
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/codec/command_codec.hpp"
 #include "broker/catalog/footprints.hpp"
+#include "broker/catalog/topic_permission_names.hpp"
 #include "broker/queue/settings.hpp"
 
 namespace warren::cluster {
@@ -149,6 +150,9 @@ std::optional<broker::ClientError> check_limits(const DefinitionLimits& limits, 
                                                 const broker::Catalog& catalog) {
   if (const std::optional<std::string> reason = broker::check_decodable(command))
     return limit_error("cannot store the definition: " + *reason);
+  // The catalog checks this too, but a node of version 0.5.0 would abort when it stores the permission.
+  if (const auto* permission = std::get_if<broker::SetTopicPermission>(&command))
+    return broker::check_name_lengths(*permission);
   if (limits.vhost_bytes) {
     if (auto error = check_vhost_bytes(*limits.vhost_bytes, command, catalog)) return error;
     // A tenant can fill its vhost too, and both must leave room for messages.

@@ -1,4 +1,7 @@
 #include "cluster/controller/proposals/definition_limits.hpp"
+#include "broker/catalog/codec/definition_records.hpp"
+#include "broker/catalog/topic_permission_names.hpp"
+#include "persist/store.hpp"
 
 #include <doctest/doctest.h>
 
@@ -64,6 +67,24 @@ TEST_CASE("a command that the nodes could not decode is rejected before it reach
         "cannot store the definition: a name or value is 129 bytes long, but at most 128 are allowed");
   CHECK(world.error({}, world.queue(std::string(256, 'q'))) ==
         "cannot store the definition: a field is missing or too long");
+}
+
+TEST_CASE("the longest names that a definition may have fit into a key of the store") {
+  const auto name = [](std::size_t bytes) { return std::string(bytes, 'n'); };
+  const std::string user = name(limits::kUserNameBytesMax);
+  const std::string exchange = name(kTopicPermissionNamesBytesMax - user.size());
+  OneVhost world;
+  for (const std::string& key :
+       {user_key(user), permission_key(world.vhost, user), topic_permission_key(world.vhost, user, exchange),
+        policy_key(world.vhost, PolicyKind::user, name(limits::kPolicyNameBytesMax)),
+        parameter_key(world.vhost, name(limits::kComponentBytesMax), name(limits::kParameterNameBytesMax))})
+    CHECK(key.size() <= persist::kKeyBytesMax);
+
+  REQUIRE(world.catalog.apply(PutUser{{user, "", {}}}).ok());
+  CHECK(world.error({}, SetTopicPermission{"/", user, exchange, "", ""}).empty());
+  const SetTopicPermission too_long{"/", user, exchange + "n", "", ""};
+  CHECK(world.error({}, too_long).ends_with("at most 194 bytes long, but they are 195"));
+  CHECK_FALSE(world.catalog.apply(too_long).ok());
 }
 
 TEST_CASE("the definitions of a vhost count with their arguments, and free their share when they are deleted") {
