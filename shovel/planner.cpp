@@ -28,7 +28,7 @@ std::string unchecked_reason(const ParameterDefinition& parameter) {
 
 JsonValue value_of(const ParameterDefinition& parameter) {
   WorkBudget::spend_from_all(parameter.value.size());
-  Result<JsonValue, std::string> value = read_json(parameter.value);
+  Result<JsonValue, std::string> value = read_trusted_json(parameter.value);
   return value ? std::move(*value) : JsonValue();
 }
 

@@ -8,6 +8,7 @@
 #include <cmath>
 #include <iterator>
 #include <limits>
+#include <vector>
 
 #include "base/text/utf8.hpp"
 
@@ -105,6 +106,28 @@ bool fits(const JsonValue& value, std::int64_t& left) {
   return map == nullptr || std::ranges::all_of(*map, [&left](const auto& entry) { return fits(entry.value(), left); });
 }
 
+// Counts the members of each object without building it. The parser reports invalid syntax and nesting.
+bool has_oversized_object(std::string_view text) {
+  if (text.size() <= kJsonMembersMax) return false;
+  std::vector<std::size_t> members;  // so far, of each object that is open
+  bool is_in_string = false;
+  for (std::size_t at = 0; at < text.size() && members.size() <= kJsonDepthMax; ++at) {
+    const char character = text[at];
+    if (character == '"') {
+      is_in_string = !is_in_string;
+    } else if (is_in_string) {
+      if (character == '\\') ++at;
+    } else if (character == '{') {
+      members.push_back(0);
+    } else if (character == '}' && !members.empty()) {
+      members.pop_back();
+    } else if (character == ':' && !members.empty() && ++members.back() > kJsonMembersMax) {
+      return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 bool is_long_json(const JsonValue& value) {
@@ -121,6 +144,11 @@ std::string to_json(const JsonValue& value) {
 }
 
 Result<JsonValue, std::string> read_json(std::string_view text) {
+  if (has_oversized_object(text)) return fmt::format("a JSON object has more than {} members", kJsonMembersMax);
+  return read_trusted_json(text);
+}
+
+Result<JsonValue, std::string> read_trusted_json(std::string_view text) {
   boost::json::stream_parser parser{{}, {.max_depth = kJsonDepthMax}};
   boost::system::error_code error;
   // Editors and PowerShell on Windows write it.

@@ -18,6 +18,10 @@ using JsonMap = boost::json::object;
 // Deeper nesting is rejected. Results wrap AMQP tables, which have up to 64 levels themselves.
 inline constexpr std::size_t kJsonDepthMax = 80;
 
+// The members of one object in JSON from a client. Boost.JSON's hash has a weak key, so crafted names make building an
+// object quadratic in their number.
+inline constexpr std::size_t kJsonMembersMax = 2000;
+
 // Appends the value on one line. Invalid UTF-8 becomes U+FFFD, because names may have any bytes and JSON may not.
 void write_json(const JsonValue& value, std::string& out);
 std::string to_json(const JsonValue& value);
@@ -26,8 +30,11 @@ std::string to_json(const JsonValue& value);
 bool is_long_json(const JsonValue& value);
 
 // Reads one value, which only white space may surround and a byte order mark precede. The last of several equal names
-// wins. The error is text for people.
+// wins. An object with more than kJsonMembersMax members is an error. The error is text for people.
 Result<JsonValue, std::string> read_json(std::string_view text);
+// Like read_json(), without the limit on members. Only for JSON that a broker has written, such as rows and exported
+// definitions: it can contain AMQP tables, which the size of a frame bounds instead.
+Result<JsonValue, std::string> read_trusted_json(std::string_view text);
 
 // The value if it is a whole number of this range.
 std::optional<std::int64_t> integer_in(const JsonValue& value);

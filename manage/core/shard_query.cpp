@@ -35,7 +35,7 @@ std::string encode_rows(const Rows& rows) {
 
 Result<Rows, std::string> decode_rows(std::string_view line) {
   if (line.size() > limits::kResponseBytesMax) return std::string("too many rows");
-  auto value = read_json(line);
+  auto value = read_trusted_json(line);
   if (!value) return std::move(value.error());
   JsonList* list = value->if_array();
   if (list == nullptr) return std::string("rows must be a JSON array");

@@ -112,7 +112,7 @@ void hide_passwords(JsonValue& value) {
   if (!value.is_string()) return;
   const std::string_view text = value.get_string();
   if (text.find("://") == std::string_view::npos) return;
-  if (Result<JsonValue, std::string> inner = read_json(text)) {
+  if (Result<JsonValue, std::string> inner = read_trusted_json(text)) {
     hide_passwords(*inner);
     value = to_json(*inner);
     return;

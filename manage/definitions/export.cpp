@@ -362,7 +362,7 @@ class Exporter final : public TextSource {
   }
   // The catalog does not check that a parameter is JSON.
   static JsonValue value_of_text(const std::string& json) {
-    Result<JsonValue, std::string> value = read_json(json);
+    Result<JsonValue, std::string> value = read_trusted_json(json);
     return value ? *std::move(value) : JsonValue(json);
   }
 

@@ -62,7 +62,7 @@ class ImportReader::Reader {
 
   void parse() {
     lines_.write(json_);
-    Result<JsonValue, std::string> value = read_json(std::exchange(json_, {}));
+    Result<JsonValue, std::string> value = read_trusted_json(std::exchange(json_, {}));
     if (!value)
       error_ = value.error();
     else if (value->if_object() == nullptr)

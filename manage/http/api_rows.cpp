@@ -112,7 +112,7 @@ bool is_less(const JsonValue* a, const JsonValue* b) {
 JsonValue parsed_value(const JsonValue& text) {
   const auto* json = text.if_string();
   if (json == nullptr) return {};
-  Result<JsonValue, std::string> value = read_json(*json);
+  Result<JsonValue, std::string> value = read_trusted_json(*json);
   return value ? std::move(*value) : JsonValue();
 }
 

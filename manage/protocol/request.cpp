@@ -24,7 +24,7 @@ std::size_t request_bytes_max(std::string_view line) {
 
 Result<OperationRequest, std::string> decode_request(std::string_view line) {
   if (line.size() > request_bytes_max(line)) return std::string("the request is too long");
-  auto value = read_json(line);
+  auto value = read_trusted_json(line);
   if (!value) return std::move(value.error());
   const JsonMap* map = value->if_object();
   if (map == nullptr) return std::string("a request must be a JSON object");
@@ -61,7 +61,7 @@ std::string encode_result(const AdminResult& result) {
 }
 
 Result<AdminResult, std::string> decode_result(std::string_view line) {
-  auto value = read_json(line);
+  auto value = read_trusted_json(line);
   if (!value) return std::move(value.error());
   JsonMap* map = value->if_object();
   if (map == nullptr) return std::string("a response must be a JSON object");

@@ -79,7 +79,7 @@ JsonValue amended_migration(const JsonMap& arguments, const JsonValue& changes, 
       vhost == nullptr ? nullptr
                        : broker::find_parameter(catalog.parameters(vhost->id), shovel::kMigrationComponent,
                                                 text_of(arguments, "name"));
-  Result<JsonValue, std::string> value = read_json(running == nullptr ? "{}" : running->value);
+  Result<JsonValue, std::string> value = read_trusted_json(running == nullptr ? "{}" : running->value);
   if (!value || !value->is_object() || !changes.is_object()) return changes;
   for (const auto& [key, changed] : changes.get_object()) value->get_object()[key] = changed;
   return std::move(*value);
@@ -102,7 +102,7 @@ RequestStep set_migration(const JsonMap& arguments, const AdminContext& context)
 }
 
 JsonMap migration_row(const std::string& vhost, const broker::ParameterDefinition& migration) {
-  const Result<JsonValue, std::string> value = read_json(migration.value);
+  const Result<JsonValue, std::string> value = read_trusted_json(migration.value);
   const JsonMap keys = value && value->is_object() ? value->get_object() : JsonMap();
   return {{"vhost", vhost},
           {"name", migration.name},

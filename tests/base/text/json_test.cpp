@@ -124,4 +124,16 @@ TEST_CASE("a value is long if it has many values or much text, at any depth") {
   CHECK(is_long_json(JsonMap{{"a", std::string(1 << 20, 'x')}}));
 }
 
+TEST_CASE("an object from a client has a limited number of members, however it is nested") {
+  const auto object_with = [](std::size_t members) {
+    std::string text = "{";
+    for (std::size_t i = 0; i < members; ++i) text += (i == 0 ? "\"" : ",\"") + std::to_string(i) + R"(":{"}:\"":":"})";
+    return text + "}";
+  };
+  CHECK(read_json("[" + object_with(kJsonMembersMax) + "," + object_with(kJsonMembersMax) + "]").ok());
+  const std::string oversized = R"({"a":[)" + object_with(kJsonMembersMax + 1) + "]}";
+  CHECK(parse_error(oversized) == "a JSON object has more than 2000 members");
+  CHECK(read_trusted_json(oversized).ok());
+}
+
 }  // namespace warren::json_test

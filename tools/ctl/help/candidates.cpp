@@ -126,7 +126,7 @@ class CandidateSearch {
     captured.out = [&printed](std::string_view text) { printed += text; };
     captured.err = [](std::string_view) {};
     if (run(words, captured) != manage::kOk) return JsonValue();
-    auto value = read_json(printed);
+    auto value = read_trusted_json(printed);
     if (!value) return JsonValue();
     return std::move(*value);
   }

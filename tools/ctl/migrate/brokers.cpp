@@ -21,7 +21,7 @@ std::int64_t delayed_messages_at(const NodeUrl& node, std::string_view vhost, st
   const auto reply = send_http(node, path, {}, kTimeout_ms);
   if (!reply) return kUnknownCount;
   if (reply->status == 404) return 0;
-  const auto value = read_json(reply->body);
+  const auto value = read_trusted_json(reply->body);
   return value ? integer_of(fields_of(*value), "messages_delayed").value_or(kUnknownCount) : kUnknownCount;
 }
 
@@ -81,7 +81,7 @@ JsonList Brokers::warren_rows(std::string operation, JsonMap arguments) {
 
 JsonMap Brokers::warren_definitions() {
   const JsonValue text = ask_warren("export_definitions");
-  const auto value = read_json(text.is_string() ? std::string_view(text.get_string()) : "");
+  const auto value = read_trusted_json(text.is_string() ? std::string_view(text.get_string()) : "");
   if (!value) fail("the node has sent no definitions");
   return value ? fields_of(*value) : JsonMap();
 }
@@ -118,7 +118,7 @@ JsonValue Brokers::ask_rabbit(const std::string& path, std::string body) {
                    (rabbit_.has_tls ? ", and a private authority needs --cacertfile" : ""));
   if (reply->status == 401)
     return failure(fmt::format("user '{}' has another password, or is no administrator", rabbit_.user));
-  auto value = read_json(reply->body.empty() ? "null" : reply->body);
+  auto value = read_trusted_json(reply->body.empty() ? "null" : reply->body);
   if (!value) return failure("this is not its HTTP API, which needs the plugin rabbitmq_management");
   if (reply->status / 100 == 2) return std::move(*value);
   return failure(fmt::format("status {} for {}: {}", reply->status, path,

@@ -150,7 +150,7 @@ std::string as_names(const Grid& grid) {
 std::optional<std::string> format_listing(std::string_view response, const Plan& plan, const Options& options,
                                           bool is_terminal) {
   const std::string text = response.starts_with('{') ? fmt::format("[{}]", response) : std::string(response);
-  const auto list = read_json(text);
+  const auto list = read_trusted_json(text);
   if (!list || !list->is_array()) return std::nullopt;
   if (options.format == Format::raw_json) return text + "\n";
   if (options.format == Format::pretty_json) return indented_json(*list) + "\n";

@@ -61,7 +61,7 @@ TextOrFailure make_body(Plan& plan, const ToolEnvironment& environment) {
 
 // Scripts search for the words that RabbitMQ's script has for these statuses.
 Failure rejection(const ReceivedResponse& response, const std::string& path) {
-  const auto body = read_json(response.body);
+  const auto body = read_trusted_json(response.body);
   const std::string_view reason = body && body->is_object() ? text_of(body->get_object(), "reason") : "";
   if (response.status == 400 && !reason.empty()) return failure(reason);
   if (response.status == 401) return failure("Access refused: " + path);
@@ -85,7 +85,7 @@ TextOrFailure send_request(const Plan& plan, std::string body, const Options& op
 
 Result<Done, Failure> save_payload(std::string_view response, const std::string& path,
                                    const ToolEnvironment& environment) {
-  const auto list = read_json(response);
+  const auto list = read_trusted_json(response);
   if (!list || !list->is_array()) return foreign_response();
   if (list->get_array().empty()) return failure(fmt::format("the queue has no message for {}", path));
   const JsonMap* message = list->get_array().front().if_object();
@@ -111,7 +111,7 @@ TextOrFailure conclude(std::string_view response, const Plan& plan, const std::s
                        const ToolEnvironment& environment) {
   switch (plan.command->action) {
     case Action::publish: {
-      const auto answer = read_json(response);
+      const auto answer = read_trusted_json(response);
       if (!answer || !answer->is_object()) return foreign_response();
       return fmt::format("Message published{}\n", flag_of(answer->get_object(), "routed") ? "" : " but NOT routed");
     }

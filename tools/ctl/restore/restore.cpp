@@ -81,7 +81,7 @@ RestoreRun::Failure RestoreRun::read_present_definitions() {
   if (std::ranges::none_of(vhosts->as_array(), is_target)) return {};
   const manage::AdminResult text = environment_.request({"export_definitions", {{"vhost", vhost_}}});
   if (!text) return text.error();
-  const auto definitions = read_json(text->as_string());
+  const auto definitions = read_trusted_json(text->as_string());
   if (!definitions) return restore_error("the definitions of the node are unreadable: " + definitions.error());
   present_ = definitions->as_object();
   return {};

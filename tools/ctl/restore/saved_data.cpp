@@ -132,7 +132,7 @@ std::optional<JsonMap> SavedData::definitions(const std::string& vhost) const {
   std::string text;
   while (std::holds_alternative<manage::TextContinues>(source->step(
       {}, {catalog, std::make_shared<manage::RequestUser>(access::Principal::of_operator()), {}}, text))) {}
-  auto value = read_json(text);
+  auto value = read_trusted_json(text);
   if (!value) return std::nullopt;
   catalog.for_each_queue(catalog.find_vhost(vhost)->id, [&](const broker::QueueDefinition& queue) {
     if (!manage::names::is_reserved(queue.name) || !queue.survives_restart()) return;
