@@ -221,7 +221,7 @@ def test_direct_reply_stays_in_its_vhost(cluster):
         stranger = node.connect(vhost="other").channel()
         stranger.publish(address, b"forged")
         # This check travels behind the reply, so the reply has been handled when it is answered.
-        assert not stranger.exists("queue", address)
+        stranger.expect_refusal("queue.declare", 404, f"no queue '{address}' in vhost 'other'", queue=address, passive=True)
         server = node.channel()
         assert server.exists("queue", address)
         server.publish(address, b"answer")
