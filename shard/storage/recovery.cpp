@@ -232,6 +232,11 @@ void Recovery::read_definitions(std::vector<broker::DefinitionWrite> writes) {
     writes.pop_back();
   }
   for (broker::DefinitionWrite& write : writes) {
+    // Version 0.5.0 wrote these to the WAL and then aborted, because the store cannot hold them.
+    if (write.key.size() > persist::kKeyBytesMax) {
+      log_.push_back("recovery: dropped a topic permission whose user and exchange names are too long to be stored");
+      continue;
+    }
     if (!cluster::is_raft_state_key(write.key))
       catalog_image_->apply(write);
     else if (write.erased)

@@ -86,7 +86,7 @@ TEST_CASE("an exception while a method runs aborts the connection, and is logged
                          fixture.session_messages,
                          fixture.history,
                          fixture.log};
-  Session session(kSelf, {"client", true}, fixture.settings, fixture.now);
+  Session session(kSelf, {"client", true, {}}, fixture.settings, fixture.now);
   ByteBuffer bytes = opening("\\x00guest\\x00guest");
   append_method_text(bytes, 1, "basic.publish routing-key='q'");
   amqp::append_content_header_frame(bytes, 1, 0, amqp::kNoProperties);

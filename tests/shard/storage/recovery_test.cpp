@@ -1,4 +1,5 @@
 #include "shard/storage/recovery.hpp"
+#include "broker/catalog/codec/definition_records.hpp"
 
 #include <doctest/doctest.h>
 
@@ -268,6 +269,26 @@ TEST_CASE("recovery refuses an intact record that it cannot decode") {
   REQUIRE_FALSE(recovered.ok());
   CHECK(recovered.error().kind == persist::IoErrorKind::foreign);
   CHECK(recovered.error().message.find(expected) != std::string::npos);
+}
+
+TEST_CASE("recovery drops a topic permission that version 0.5.0 has logged but could not store") {
+  DiskNode node(2);
+  fill_queues(node);
+  {
+    auto tail = recover(node.folder, node.store, 2, small_storage(), kNow)->shards[0].tail;
+    auto wal = persist::WalWriter::open(node.folder, {}, std::move(tail));
+    const broker::TopicPermissionDefinition permission{VhostId(1), "guest", std::string(250, 'x'), "", ""};
+    broker::WalRecordWriter records;
+    records.begin(wal->new_buffer());
+    records.definition(broker::topic_permission_key(permission.vhost, permission.user, permission.exchange),
+                       broker::encode(permission), false);
+    (void)wal->append(records.take());
+  }
+  const Result<RecoveredNode, persist::IoError> recovered = recover(node.folder, node.store, 2, small_storage(), kNow);
+  REQUIRE(recovered.ok());
+  CHECK(std::ranges::any_of(recovered->log, [](const std::string& line) {
+    return line.find("dropped a topic permission") != std::string::npos;
+  }));
 }
 
 TEST_CASE("a WAL that has lost its end does not undo what the store has") {
