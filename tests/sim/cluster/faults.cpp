@@ -198,7 +198,6 @@ void World::start(Member& member) {
   settings.controller = group_;
   settings.controller.wait_limit_ms = timeouts_.publish_ms;
   settings.seed = rng_.next();
-  settings.secrets_key = {settings.seed, 0};
   settings.memory_high_watermark_bytes = kWatermarkBytes;
   // In every third process clients take turns after a few frames. With mirrored queues such a process is also always
   // busy.

@@ -30,6 +30,7 @@ void World::start_shards(Member& member, const shard::ShardSettings& common, sha
     settings.shards = member.shards;
     settings.has_shard_affinity = has_affinity;
     settings.seed += index;
+    settings.secrets_key = {settings.seed, 0};
     if (index != shard::kControllerShard) settings.raft_state = {};
     settings.queues = std::move(recovered.shards[index].queues);
     settings.divergent = std::move(recovered.shards[index].divergent);
