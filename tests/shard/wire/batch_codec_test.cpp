@@ -93,7 +93,9 @@ TEST_CASE("the sample has every type of message") {
   std::set<std::size_t> contents;
   for (const mirror::ReplicationMessage& message : batch.replication) contents.insert(message.content.index());
   CHECK(contents.size() == std::variant_size_v<mirror::ReplicationBody>);
-  CHECK(batch.session_messages.size() + 2 == std::variant_size_v<decltype(broker::SessionMessage::content)>);
+  std::set<std::size_t> session_messages;
+  for (const broker::SessionMessage& message : batch.session_messages) session_messages.insert(message.content.index());
+  CHECK(session_messages.size() + 2 == std::variant_size_v<decltype(broker::SessionMessage::content)>);
 }
 
 TEST_CASE("numbers keep their value up to the last bit") {

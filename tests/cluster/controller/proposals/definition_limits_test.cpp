@@ -119,6 +119,7 @@ TEST_CASE("a queue counts with each of its priorities and partitions, however it
       return command;
     };
     SetPolicy policy{"/", {}};
+    policy.policy.name = "partitions";
     policy.policy.pattern = "^q$";
     policy.policy.definition.set("partitions", count);
     for (const Command& command : {declare("x-max-priority"), declare("x-partitions"), Command(policy),
