@@ -1,6 +1,6 @@
 # The site that tools/docs builds. tests/docs/test_site.py checks it.
 site_name: Warren
-site_description: A clustered message broker for the clients and tools of RabbitMQ
+site_description: A drop-in replacement for RabbitMQ 3.x clusters
 site_dir: build/site
 hooks: [tools/site_hooks.py]
 extra_css: [site.css]
@@ -50,19 +50,20 @@ nav:
           - guides/shovels.md
           - guides/federation.md
           - guides/registry.md
-      - Setting up:
+      - Deployment:
           - guides/installing.md
           - guides/kubernetes.md
           - guides/kubernetes-recovery.md
           - guides/configuration.md
           - guides/clustering.md
+          - guides/high-availability.md
           - guides/haproxy.md
           - guides/security.md
           - guides/logins.md
-          - guides/sizing.md
+          - guides/scaling.md
           - guides/migration.md
           - guides/production.md
-      - Operating:
+      - Operations:
           - guides/troubleshooting.md
           - guides/doctor.md
           - guides/alerts.md
@@ -71,7 +72,7 @@ nav:
           - guides/web.md
           - guides/messages.md
           - guides/growing.md
-          - guides/scaling.md
+          - guides/cluster-recovery.md
           - guides/backups.md
           - guides/upgrading.md
   - Reference:
@@ -86,6 +87,7 @@ nav:
       - reference/everyday-events.md
       - reference/message-loss.md
       - reference/reliability.md
+      - reference/limitations.md
       - known-issues.md
       - figures.md
       - repository/CHANGELOG.md
@@ -105,6 +107,6 @@ nav:
       - Decisions:
           - One node: decisions/
           - Clusters: decisions/cluster/
-          - Tools of operators: decisions/operating/
+          - Administration: decisions/operating/
           - Building: decisions/building/
   - All pages: contents.md  # docs/README.md
