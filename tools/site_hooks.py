@@ -6,6 +6,7 @@ repository/, so that no link leads nowhere.
 A repository shows docs/README.md first, which lists all pages. The site begins with docs/home.md instead.
 """
 
+import json
 import os
 import pathlib
 import re
@@ -20,6 +21,11 @@ RENAMED = {HOME: "index", ROOT / "docs/README.md": "contents"}
 QUOTE = re.compile(r"(?<=\n\n)\[(?P<title>[^]]+)\]\(\.\./README\.md#[\w-]+\)$", re.MULTILINE)
 # Matches code blocks too, so that the links in them are passed over.
 LINK = re.compile(r"^ *```.*?^ *```$|\]\((?![a-z]+:)(?P<path>[^)#\s]+)", re.MULTILINE | re.DOTALL)
+# Pages that repeat the terms of the guides so often that they would outrank them: decision records, test results, and the
+# sources and module READMEs below repository/.
+NOT_SEARCHED = re.compile(
+    r"decisions/|reference/(conformance|differences|everyday-events|reliability)/|repository/(?!(ARCHITECTURE|CHANGELOG|CONTRIBUTING)/)"
+)
 
 
 def target_of(page, path):
@@ -105,3 +111,11 @@ def on_page_markdown(markdown, page, **_):
         return "](" + os.path.relpath(site_path(target_of(source, link["path"])), os.path.dirname(site_path(source)))
 
     return LINK.sub(on_site, markdown)
+
+
+def on_post_build(config):
+    """Removes pages from the search index. The theme's own option for this needs a newer version than Debian 12 has."""
+    path = pathlib.Path(config["site_dir"], "search/search_index.json")
+    index = json.loads(path.read_text())
+    index["docs"] = [entry for entry in index["docs"] if not NOT_SEARCHED.match(entry["location"])]
+    path.write_text(json.dumps(index))

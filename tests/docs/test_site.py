@@ -48,6 +48,12 @@ def test_search_finds_the_sections_of_all_four_parts(site):
     assert parts >= {"tutorials", "guides", "reference", "internals"}
 
 
+def test_search_leaves_out_decision_records_and_test_pages(site):
+    index = json.loads((site / "search/search_index.json").read_text())
+    hidden = ("decisions/", "reference/conformance/", "repository/tests/")
+    assert [entry["location"] for entry in index["docs"] if entry["location"].startswith(hidden)] == []
+
+
 def test_navigation_leads_to_every_page(site):
     home = (site / "index.html").read_text()
     pages = [page.relative_to(ROOT / "docs") for page in ROOT.glob("docs/**/*.md") if page.name != "README.md"]
