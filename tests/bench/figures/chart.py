@@ -24,11 +24,9 @@ BARS = {
     "qq_frozen_leader": "pause when a quorum member freezes",
 }
 README_ROWS = {
-    "l": "start, until the first connection",
-    "idle": "memory of an idle node",
-    "b1kack1c": "transient messages of 1 KiB, each acked",
-    "c100": "persistent messages of 1 KiB, confirmed, 100 in flight",
-    "n_ha100": "the same, mirrored on three nodes",
+    "b1kack1c": "Transient messages with consumer acknowledgements",
+    "c100": "Persistent messages with 100 publisher confirms in flight",
+    "n_ha100": "Persistent, confirmed, and mirrored across three nodes",
 }
 WIDTH, TOP, ROW_HEIGHT, EQUAL_X, DECADE = 800, 74, 26, 540, 115
 # The chart has its own background, because a page may be dark while the browser prefers light.
