@@ -22,6 +22,18 @@ def provider(cluster):
     return Provider(cluster, Authority(cluster))
 
 
+@pytest.mark.parametrize("accepts_tokens, limit_kib", [(False, 4), (True, 68)])
+def test_frames_before_authentication_have_the_limit_that_the_threat_model_states(cluster, provider, accepts_tokens, limit_kib):
+    node = single(cluster, CHAIN + provider.settings if accepts_tokens else "").node
+    within, beyond = node.dial(), node.dial()
+    within.login(properties={"padding": "x" * (limit_kib * 1024 - 1000)})
+    beyond.start()
+    beyond.send_start_ok(properties={"padding": "x" * (limit_kib * 1024)})
+    beyond.expect_silent_close()
+    threat_model = (ROOT / "docs/guides/security.md").read_text().partition("## Threat model")[2]
+    assert f" {limit_kib} KiB" in " ".join(threat_model.split())
+
+
 def test_a_connection_lives_as_long_as_its_tokens(cluster, provider):
     node = single(cluster, CHAIN + provider.settings).node
     connection = connect(node, "", provider.sign(seconds=3, padding="x" * 40_000))
