@@ -116,7 +116,8 @@ def test_transfer_queue_keeps_the_order(cluster):
 
 def test_backlog_of_small_messages_is_paged_out_before_it_moves(cluster):
     """A change of the owner handles all messages in memory in one step. These need a fifth of queue_hot_memory."""
-    a, b, c = mirrored(cluster)
+    # That step needs about 50 ms of CPU. Beside other tests it can outlast the default of 600 ms, and the queue would rightly fail over.
+    a, b, c = mirrored(cluster, options=cluster.configured("cluster_down_after = 5000"))
     count, limit = 130_000, 100_000
     client = Client(c)
     client.channel(1)
