@@ -1,6 +1,7 @@
 // An error that closes the client's channel or connection.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -11,8 +12,13 @@ namespace warren::broker {
 // The reply code decides whether the channel or the connection closes. The session prefixes the text with the code's
 // name and truncates it to the length that the protocol allows.
 struct ClientError {
+  // The causes that administrative commands report with an exit code or error kind of their own. The numbers are
+  // stored with rejected proposals: never change them.
+  enum class Cause : std::uint8_t { other = 0, unknown_user = 1, unknown_vhost = 2, node_running = 3 };
+
   amqp::ReplyCode code;
   std::string text;
+  Cause cause = Cause::other;
 };
 
 inline ClientError precondition_failed(std::string text) {

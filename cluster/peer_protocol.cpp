@@ -1,12 +1,23 @@
 #include "cluster/peer_protocol.hpp"
 
+#include <algorithm>
+#include <utility>
+
 #include "base/bytes.hpp"
+#include "base/check.hpp"
 #include "base/records.hpp"
 
 namespace warren::cluster {
 namespace {
 
 constexpr std::size_t kPrintedBytesMax = 300;
+
+// These texts are part of the protocol: never change them.
+constexpr std::pair<PeerError::Kind, std::string_view> kRejections[] = {
+    {PeerError::Kind::tls_required, "it requires TLS, which this node does not use (cluster.ssl_options)"},
+    {PeerError::Kind::secrets_differ, "the cluster secrets differ"},
+    {PeerError::Kind::second_process, "a node of this name is already connected from another host"},
+};
 
 bool is_printable(char letter) { return letter >= ' ' && letter <= '~'; }
 
@@ -70,6 +81,18 @@ bool decode(std::string_view bytes, Hello& hello) {
 bool decode(std::string_view bytes, StreamState& state) {
   if (bytes.size() > kHandshakeBytesMax || !read_record(bytes, state)) return false;
   return state.node && state.incarnation != 0 && state.shards >= 1 && state.shards <= kShardsMax;
+}
+
+PeerError rejection_of(PeerError::Kind kind) {
+  const auto* found = std::ranges::find(kRejections, kind, [](const auto& one) { return one.first; });
+  WARREN_CHECK(found != std::end(kRejections), "this kind of error has no rejection");
+  return {std::string(found->second), kind};
+}
+
+PeerError decode_rejection(std::string_view payload) {
+  for (const auto& [kind, text] : kRejections)
+    if (payload == text) return {std::string(text), kind};
+  return {payload.empty() ? "the peer rejected the connection" : printable(payload)};
 }
 
 std::string printable(std::string_view text) {

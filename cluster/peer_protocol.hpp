@@ -20,6 +20,7 @@
 #include <string_view>
 
 #include "base/ids.hpp"
+#include "cluster/peer_error.hpp"
 #include "cluster/raft/limits.hpp"
 
 namespace warren::cluster {
@@ -122,9 +123,6 @@ std::string preamble();
 // Returns the protocol version, or zero if the bytes are not a preamble. Requires: kPreambleBytes.
 std::uint16_t version_of(std::string_view preamble);
 
-// The refusal when only one side uses TLS, in the words of the side without it.
-inline constexpr const char* kTlsRequiredText = "it requires TLS, which this node does not use (cluster.ssl_options)";
-
 // Returns whether these are the first bytes of a TLS connection.
 bool is_tls_record(std::string_view bytes);
 
@@ -149,8 +147,11 @@ std::string encode(const StreamState& state);
 bool decode(std::string_view bytes, Hello& hello);
 bool decode(std::string_view bytes, StreamState& state);
 
-// The error of a handshake with a node that has another secret.
-inline constexpr std::string_view kSecretsDifferText = "the cluster secrets differ";
+// Returns the error that a `rejection` frame carries for this kind. Requires: the kind is not `other`.
+PeerError rejection_of(PeerError::Kind kind);
+// Decodes the payload of a `rejection` frame. The frame has no field for a kind, because nodes exchange it before they
+// know each other's version. Instead, the protocol fixes the text of each kind.
+PeerError decode_rejection(std::string_view payload);
 
 // Text received from a peer, shortened and without control characters, for log lines.
 std::string printable(std::string_view text);

@@ -10,7 +10,6 @@
 
 #include "base/check.hpp"
 #include "base/text/utf8.hpp"
-#include "registry/refusals.hpp"
 
 namespace warren::registry {
 namespace {
@@ -95,7 +94,8 @@ MaybeError check(const Instance& instance) {
   if (MaybeError error = check_printable("the address", instance.address.host, 255)) return error;
   if (MaybeError error = check_identifier("the cluster name", instance.address.cluster, 64, "_-")) return error;
   if (const double weight = instance.weight.value(); !(weight >= 0 && weight <= kWeightMax))
-    return Error{Status::invalid, fmt::format("{} from 0 to {}", kWeightIsInvalid, kWeightMax)};
+    return Error{Status::invalid, fmt::format("the weight must be from 0 to {}", kWeightMax),
+                 Error::Cause::invalid_weight};
   if (!beat_times(instance.metadata))
     return Error{Status::invalid, "the times of beats must be milliseconds, and the interval the shortest"};
   return check_metadata_size(instance.metadata, kMetadataBytesMax);

@@ -42,8 +42,19 @@ enum class Status : std::uint8_t {
   unavailable,  // another node, or a later attempt, may succeed; a change may have been applied
 };
 struct Error {
+  // The causes of Status::invalid for which the Nacos API defines a code of their own.
+  enum class Cause : std::uint8_t {
+    other,
+    unknown_service,
+    service_exists,
+    service_has_instances,
+    other_service_kind,  // an ephemeral instance for a persistent service, or the reverse
+    invalid_weight,
+  };
+
   Status status = Status::invalid;
   std::string text;
+  Cause cause = Cause::other;
 };
 using MaybeError = std::optional<Error>;
 

@@ -38,8 +38,9 @@ struct Received {
 
 // Why a connection has ended.
 struct Failure {
-  std::uint16_t code = 0;  // of the broker's connection.close; 0: there was none
-  std::string text = {};   // empty: the client has closed it in order
+  std::uint16_t code = 0;     // of the broker's connection.close; 0: there was none
+  std::string text = {};      // empty: the client has closed it in order
+  bool is_abandoned = false;  // the caller stopped waiting for a request that may still take effect
 };
 
 // Handlers may call the client, but must not destroy it. Requires: names in methods have at most 255 bytes, and tables

@@ -1,5 +1,6 @@
 shovel_sources = files(
   'client.cpp',
+  'close_cause.cpp',
   'definitions/definitions.cpp',
   'definitions/key_reader.cpp',
   'definitions/uri.cpp',

@@ -43,7 +43,7 @@ void Relay::reset_source() {
   bytes_ = last_tag_ = acked_tag_ = 0;
   is_paused_ = false;
   retry_at_ = kNever;
-  refusal_.clear();
+  refusal_ = {};
 }
 
 // ---- publishing ----
@@ -74,13 +74,13 @@ void Relay::publish_next() {
   }
   Held held = unsent_.pop_front();
   if (held.dropped_body_bytes != 0) {
-    refusal_ = fmt::format("a message of {} bytes exceeds this node's max_message_size of {}", held.dropped_body_bytes,
-                           source_.body_limit());
+    refusal_ = {fmt::format("a message of {} bytes exceeds this node's max_message_size of {}", held.dropped_body_bytes,
+                            source_.body_limit())};
     return parked_.push_back(std::move(held));
   }
   if (!destination_.fits_in_frame(amqp::kContentHeadBytes + held.properties().size())) {
-    refusal_ = fmt::format("the properties of a message ({} bytes) exceed the destination's frame_max",
-                           held.properties().size());
+    refusal_ = {fmt::format("the properties of a message ({} bytes) exceed the destination's frame_max",
+                            held.properties().size())};
     return parked_.push_back(std::move(held));
   }
   destination_.publish(method_for(held), held.properties(), held.message);
@@ -103,7 +103,7 @@ void Relay::on_event(const Received& event) {
     on_returned(*event.message);
   } else if (const auto* close = event.as<amqp::ChannelClose>()) {
     on_channel_closed();
-    refusal_ = fmt::format("the destination refuses a message: {}", close->reply_text);
+    refusal_ = {fmt::format("the destination refuses a message: {}", close->reply_text)};
   }
 }
 
@@ -151,15 +151,15 @@ void Relay::settle(Held held) {
     // Its return may have been that of an equal message.
     for (std::size_t index = 0; held.is_returned && index < sent_.size(); ++index)
       sent_[index].is_returned = sent_[index].is_returned || sent_[index].message->body() == held.message->body();
-    refusal_ = kNackRefusal;
+    refusal_ = {.text = "the destination rejects messages (nack): a queue is full or unavailable", .is_nack = true};
     is_paused_ = true;
     return nacked_.push_back(std::move(held));
   }
   if (held.is_returned && (!address_.drops_unroutable || method_for(held).exchange.empty())) {
     const amqp::BasicPublish method = method_for(held);
     if (parked_.empty())
-      refusal_ = fmt::format("a message is unroutable at the destination (NO_ROUTE): exchange '{}', routing key '{}'",
-                             method.exchange, method.routing_key);
+      refusal_ = {fmt::format("a message is unroutable at the destination (NO_ROUTE): exchange '{}', routing key '{}'",
+                              method.exchange, method.routing_key)};
     return parked_.push_back(std::move(held));
   }
   if (!held.is_acked) ack(held.tag);
@@ -167,7 +167,7 @@ void Relay::settle(Held held) {
   ++(held.is_returned ? confirmed_.unroutable : confirmed_.routed);
   window_ = std::min(window_ + 1, kWindowMax);
   pause_ms_ = kFirstPause_ms;
-  if (!is_paused_ && parked_.empty()) refusal_.clear();
+  if (!is_paused_ && parked_.empty()) refusal_ = {};
 }
 
 // ---- retries ----
@@ -187,7 +187,7 @@ void Relay::retry() {
   is_retrying_ = false;
   for (Ring<Held>& repeated = is_paused_ ? nacked_ : parked_; !repeated.empty();)
     unsent_.push_front(repeated.pop_back());
-  if (empty()) refusal_.clear();
+  if (empty()) refusal_ = {};
   if (!std::exchange(is_paused_, false)) return;
   window_ = 1;
   pause_ms_ = std::min(2 * pause_ms_, kLongestPause_ms);

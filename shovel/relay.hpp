@@ -69,8 +69,8 @@ class Relay {
   // All deliveries up to this tag are acked.
   std::uint64_t acked_tag() const { return acked_tag_; }
   // Why messages wait; empty: none was refused.
-  const std::string& refusal() const { return refusal_; }
-  bool is_nacked() const { return refusal_ == kNackRefusal; }
+  const std::string& refusal() const { return refusal_.text; }
+  bool is_nacked() const { return refusal_.is_nack; }
 
  private:
   enum class Answer : std::uint8_t { none, ack, nack };
@@ -80,9 +80,11 @@ class Relay {
     bool is_sent_alone = false;  // it may be the cause of a refusal that names no message
     bool is_acked = false;       // at the source
   };
+  struct Refusal {
+    std::string text;
+    bool is_nack = false;
+  };
 
-  static constexpr std::string_view kNackRefusal =
-      "the destination rejects messages (nack): a queue is full or unavailable";
   static constexpr std::size_t kWindowMax = 2048;
   static constexpr Instant kFirstPause_ms = 20;
 
@@ -116,7 +118,7 @@ class Relay {
   bool is_retrying_ = false;  // between begin_retry() and retry()
   Instant pause_ms_ = kFirstPause_ms;
   Instant retry_at_ = kNever;
-  std::string refusal_;
+  Refusal refusal_;
 };
 
 }  // namespace warren::shovel

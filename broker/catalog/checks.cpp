@@ -76,7 +76,8 @@ ClientError queue_not_found(std::string_view name, std::string_view vhost) {
 }
 
 ClientError unknown_vhost(std::string_view name) {
-  return {amqp::ReplyCode::not_allowed, "Virtual host '" + std::string(name) + "' does not exist"};
+  return {amqp::ReplyCode::not_allowed, "Virtual host '" + std::string(name) + "' does not exist",
+          ClientError::Cause::unknown_vhost};
 }
 
 ClientError vhost_deleted() { return {ReplyCode::not_found, "the vhost no longer exists"}; }

@@ -14,7 +14,8 @@ namespace {
 
 // The text that RabbitMQ's command line tools show.
 ClientError unknown_user(std::string_view name) {
-  return {amqp::ReplyCode::not_found, "User '" + std::string(name) + "' does not exist"};
+  return {amqp::ReplyCode::not_found, "User '" + std::string(name) + "' does not exist",
+          ClientError::Cause::unknown_user};
 }
 
 CheckError check_user(const UserDefinition& user) {

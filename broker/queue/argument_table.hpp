@@ -38,6 +38,8 @@ struct ArgumentSpec {
   QueueTypeSet accepted_by = 0;
   QueueTypeSet ignored_by = 0;  // treat it like an unknown argument; all remaining types refuse it
   bool may_be_omitted = false;  // in a redeclaration: the node can add it, and clients cannot know of that
+  // For a non-negative integer that is out of range, RabbitMQ sends the error of `check` without "invalid arg ...".
+  bool has_own_range_error = false;
 };
 
 inline constexpr std::string_view kQueueTypeArgument = "x-queue-type";

@@ -147,9 +147,10 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
   for (const ArgumentSpec& row : type.arguments) {
     const Value* value = arguments.find(row.name);
     if (value == nullptr) continue;
-    if (ArgumentError error = row.check(*value, arguments))
-      // A detail that names the argument is the whole text.
-      return precondition_failed(error->ends_with(row.name) ? *error : invalid(row.name, where) + ": " + *error);
+    if (ArgumentError error = row.check(*value, arguments)) {
+      const bool is_whole_text = row.has_own_range_error && amqp::as_integer(*value) >= 0;
+      return precondition_failed(is_whole_text ? *error : invalid(row.name, where) + ": " + *error);
+    }
     row.apply(*value, settings);
   }
   for (const std::string_view name : type.not_arguments)

@@ -78,7 +78,7 @@ void ProposalDedup::record_rejection(const LogCommand& command, const broker::Cl
   const auto found = std::ranges::find(applied_, command.proposer, &AppliedProposals::node);
   if (found == applied_.end() || found->incarnation != command.incarnation) return;
   if (found->rejected.size() >= kRejectedMax) found->rejected.erase(found->rejected.begin());
-  found->rejected.push_back({command.seq, static_cast<std::uint16_t>(error.code), error.text});
+  found->rejected.push_back({command.seq, static_cast<std::uint16_t>(error.code), error.text, error.cause});
 }
 
 std::optional<broker::ClientError> ProposalDedup::rejection_of(NodeId node, ProposalSeq seq) const {
@@ -86,7 +86,7 @@ std::optional<broker::ClientError> ProposalDedup::rejection_of(NodeId node, Prop
   if (of_node == applied_.end()) return std::nullopt;
   const auto refused = std::ranges::find(of_node->rejected, seq, &RejectedProposal::seq);
   if (refused == of_node->rejected.end()) return std::nullopt;
-  return broker::ClientError{static_cast<amqp::ReplyCode>(refused->code), refused->text};
+  return broker::ClientError{static_cast<amqp::ReplyCode>(refused->code), refused->text, refused->cause};
 }
 
 bool is_entry_key(std::string_view key) {

@@ -24,12 +24,14 @@ struct RejectedProposal {
   ProposalSeq seq = 0;
   std::uint16_t code = 0;
   std::string text = {};
+  broker::ClientError::Cause cause = broker::ClientError::Cause::other;  // always `other` if recorded by 0.5.0
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.number(1, self.seq);
     visit.number(2, self.code);
     visit.text(3, self.text);
+    visit.choice(4, self.cause, broker::ClientError::Cause::node_running);
   }
 };
 

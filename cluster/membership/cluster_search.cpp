@@ -106,16 +106,16 @@ void ClusterSearch::on_result(const RpcResult& result, Instant now, ClusterSearc
   pending_calls_.erase(found);
   if (pending.kind == CallKind::status) return on_status(pending.seed, result, now);
   is_joining_ = false;
-  if (!result.ok) return formation_.on_failure(pending.seed, result.text, now);
+  if (!result.ok) return formation_.on_failure(pending.seed, {result.text, result.error_kind}, now);
   if (pending.kind == CallKind::rejoin) return on_rejoin_response(pending.seed, result.text, now, effects);
   on_join_response(pending.seed, result.text, now, effects);
 }
 
 void ClusterSearch::on_status(const std::string& seed, const RpcResult& result, Instant now) {
-  if (!result.ok) return formation_.on_failure(seed, result.text, now);
+  if (!result.ok) return formation_.on_failure(seed, {result.text, result.error_kind}, now);
   FormationMessage message;
   const auto* response = decode(result.text, message) ? std::get_if<FormationResponse>(&message) : nullptr;
-  if (response == nullptr) return formation_.on_failure(seed, "invalid response", now);
+  if (response == nullptr) return formation_.on_failure(seed, {"invalid response"}, now);
   formation_.on_response(seed, *response, now);
 }
 
@@ -128,7 +128,7 @@ void ClusterSearch::on_rejoin_response(const std::string& seed, const std::strin
   if (response->needs_data) {
     needed_data_ = response->error;
     rejected_since_ = kNever;
-    return formation_.on_failure(seed, response->error, now);
+    return formation_.on_failure(seed, {response->error}, now);
   }
   if (!response->error.empty()) return on_rejected(seed, response->error, now, effects);
   effects.log.push_back(
@@ -154,7 +154,7 @@ void ClusterSearch::on_rejected(const std::string& seed, const std::string& why,
                                 ClusterSearchEffects& effects) {
   if (rejected_since_ == kNever) rejected_since_ = now;
   if (now >= rejected_since_ + kRejectedMax_ms) effects.error = why;
-  formation_.on_failure(seed, why, now);
+  formation_.on_failure(seed, {why}, now);
 }
 
 }  // namespace warren::cluster

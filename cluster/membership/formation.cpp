@@ -77,26 +77,28 @@ void Formation::on_response(const std::string& seed, const FormationResponse& an
     // A node that is listed under its own name is not this seed too. They share a host, and the port of the seed is
     // unknown until it has started, so the request went to the default one.
     const bool is_other_node = is_node_name(seed) && seeds_.contains(self_.name);
-    return is_other_node ? on_failure(seed, "it has not started, or the list needs its port", now)
+    return is_other_node ? on_failure(seed, {"it has not started, or the list needs its port"}, now)
                          : on_own_address(seed);
   }
   Peer& peer = found->second;
   peer.has_pending_request = false;
   peer.was_queried = true;
   peer.error = wrong_responder_text(seed, answer);
+  peer.has_other_secret = false;
   peer.next_request_at = now + kPollInterval_ms;
   peer.responded_at = now;
   peer.response = answer;
   has_found_cluster_ |= peer.error.empty() && !answer.is_forming;
 }
 
-void Formation::on_failure(const std::string& seed, std::string why, Instant now) {
+void Formation::on_failure(const std::string& seed, PeerError why, Instant now) {
   const auto found = peers_.find(seed);
   if (found == peers_.end()) return;
   found->second.has_pending_request = false;
   found->second.was_queried = true;
   found->second.next_request_at = now + kRetryInterval_ms;
-  found->second.error = why.empty() ? std::string(kNoResponse) : std::move(why);
+  found->second.error = why.text.empty() ? std::string(kNoResponse) : std::move(why.text);
+  found->second.has_other_secret = why.kind == PeerError::Kind::secrets_differ;
 }
 
 // The seed's address is this node's own.
@@ -167,7 +169,7 @@ bool Formation::has_waited(Instant now) const {
   if (!std::ranges::all_of(peers_, [](const auto& held) { return held.second.was_queried; })) return false;
   const bool has_majority = missing_seeds(now).size() * 2 < seeds_.size();
   if (has_majority && source_ == SeedSource::list) return true;
-  const auto has_other_secret = [](const auto& held) { return held.second.error == kSecretsDifferText; };
+  const auto has_other_secret = [](const auto& held) { return held.second.has_other_secret; };
   return now >= seeds_since_ + kAloneAfter_ms && (has_majority || std::ranges::none_of(peers_, has_other_secret));
 }
 

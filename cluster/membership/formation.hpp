@@ -13,6 +13,7 @@
 
 #include "base/time.hpp"
 #include "cluster/membership/formation_messages.hpp"
+#include "cluster/peer_error.hpp"
 
 namespace warren::cluster {
 
@@ -56,7 +57,7 @@ class Formation {
   // The seeds in their order: "NAME@HOST" with or without ":PORT", or "HOST:PORT". Local nodes: the other ones.
   void set_seeds(const std::vector<std::string>& seeds, Instant now);
   void on_response(const std::string& seed, const FormationResponse& answer, Instant now);
-  void on_failure(const std::string& seed, std::string why, Instant now);
+  void on_failure(const std::string& seed, PeerError why, Instant now);
   // The operator lets this node bootstrap a cluster without the missing seeds.
   void force_bootstrap() { bootstrap_forced_ = true; }
   // Call it after every input, and at least every kPollInterval_ms.
@@ -80,6 +81,7 @@ class Formation {
     Instant responded_at = kNever;
     std::optional<FormationResponse> response;
     std::string error = "no answer yet";  // error of the last request; empty: the answer was valid
+    bool has_other_secret = false;        // the last request failed because the cluster secrets differ
   };
 
   bool is_present(const Peer& peer, Instant now) const;

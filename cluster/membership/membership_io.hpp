@@ -7,6 +7,7 @@
 #include "cluster/controller/identity.hpp"
 #include "cluster/membership/formation_messages.hpp"
 #include "cluster/membership/membership_rpc.hpp"
+#include "cluster/peer_error.hpp"
 
 namespace warren::cluster {
 
@@ -20,7 +21,8 @@ struct RpcCall {
 struct RpcResult {
   std::uint64_t call = 0;
   bool ok = false;
-  std::string text = {};  // the response, or an error
+  std::string text = {};                                // the response, or an error
+  PeerError::Kind error_kind = PeerError::Kind::other;  // `other` if `ok`
 };
 
 struct StoredIdentity {

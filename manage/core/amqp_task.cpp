@@ -23,6 +23,13 @@ AmqpTaskRunner::AmqpTaskRunner(AmqpTask task, std::string_view vhost)
       client_(shovel::local_uri(vhost, {}), {}, now_, std::bind_front(&AmqpTaskRunner::on_event, this),
               task_.body_bytes_max) {}
 
+AmqpFailure task_timed_out() {
+  return {.text =
+              "there is no answer yet, because a node is unresponsive or no majority is reachable; the request may "
+              "still take effect",
+          .is_abandoned = true};
+}
+
 AmqpTaskResult AmqpTaskRunner::take_result() {
   if (!client_.failure()->text.empty()) return *client_.failure();
   return std::move(replies_);

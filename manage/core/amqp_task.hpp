@@ -26,9 +26,8 @@ struct AmqpReply {
 // Why the broker closed the channel or the connection.
 using AmqpFailure = shovel::Failure;
 
-// The text of the failure after AmqpTask::timeout_ms.
-inline constexpr std::string_view kTaskTimedOut =
-    "there is no answer yet, because a node is silent or a majority is missing; the request may still take effect";
+// Returns the failure of a task that has not finished within AmqpTask::timeout_ms.
+AmqpFailure task_timed_out();
 
 // Methods on one channel, in steps: the next step is sent when the broker has replied to the last one.
 class AmqpTask {

@@ -50,18 +50,14 @@ void add_message_counts(JsonList& queues, const Rows& rows) {
 }
 
 AdminError admin_error(const broker::ClientError& error) {
-  const bool no_user = error.code == amqp::ReplyCode::not_found && error.text.starts_with("User ");
-  const bool no_vhost = error.text.starts_with("Virtual host ");
-  const bool runs = error.text.ends_with(" before it can be removed");
-  return {error.text,
-          no_user    ? kNoUser
-          : no_vhost ? kDataError
-                     : kUnavailable,
-          no_user    ? "no_such_user"
-          : no_vhost ? "no_such_vhost"
-          : runs     ? "still_running"
-                     : "refused",
-          {}};
+  using enum broker::ClientError::Cause;
+  switch (error.cause) {
+    case unknown_user: return {error.text, kNoUser, "no_such_user", {}};
+    case unknown_vhost: return {error.text, kDataError, "no_such_vhost", {}};
+    case node_running: return {error.text, kUnavailable, "still_running", {}};
+    case other: break;
+  }
+  return {error.text, kUnavailable, "refused", {}};
 }
 
 AdminError admin_error(const registry::Error& error) {
@@ -81,6 +77,17 @@ AdminError invalid_argument(std::string message) { return {std::move(message), k
 
 AdminError not_forwarded(std::string_view node, std::string_view why) {
   return {fmt::format("unable to perform an operation on node '{}': {}", node, why), kUnavailable, kNotForwarded, {}};
+}
+
+AdminError not_forwarded_while_starting(std::string_view node) {
+  // warrenctl 0.5.0 recognizes this error by the end of its text.
+  AdminError error = not_forwarded(node, "it is starting");
+  error.details = JsonMap{{"starting", true}};
+  return error;
+}
+
+bool is_target_starting(const AdminError& error) {
+  return error.kind == kNotForwarded && error.details.is_object() && error.details.get_object().contains("starting");
 }
 
 AdminError no_such_user(std::string_view user) {

@@ -31,6 +31,10 @@ AdminError admin_error(const registry::Error& error);
 AdminError invalid_argument(std::string message);
 // A request cannot be passed on to `node`.
 AdminError not_forwarded(std::string_view node, std::string_view why);
+// A request cannot be passed on because `node` does not accept requests yet. The details are {"starting": true}.
+AdminError not_forwarded_while_starting(std::string_view node);
+// Returns whether the error was made by not_forwarded_while_starting(), on this node or another.
+bool is_target_starting(const AdminError& error);
 AdminError no_such_user(std::string_view user);
 // The pattern is not a valid regular expression.
 AdminError invalid_pattern(std::string_view pattern, std::string_view why);

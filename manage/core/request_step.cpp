@@ -14,6 +14,7 @@
 #include "manage/protocol/limits.hpp"
 #include "manage/queues/queue_rows.hpp"
 #include "registry/node/registry.hpp"
+#include "shovel/close_cause.hpp"
 
 namespace warren::manage {
 namespace {
@@ -79,13 +80,13 @@ std::size_t bytes_of(const Row& row) {
 }
 
 AdminError task_error(const AmqpFailure& failure) {
-  if (failure.text == kTaskTimedOut) return {failure.text, kTemporary, "timeout", {}};
-  // connection.open has one code for missing permissions and for limits.
-  if (failure.text.starts_with("NOT_ALLOWED - access to vhost") && failure.text.ends_with('\''))
-    return {failure.text, kUnavailable, "access_refused", {}};
+  if (failure.is_abandoned) return {failure.text, kTemporary, "timeout", {}};
+  const shovel::CloseCause cause = shovel::close_cause(failure.text);
+  if (cause == shovel::CloseCause::vhost_forbidden) return {failure.text, kUnavailable, "access_refused", {}};
   switch (static_cast<amqp::ReplyCode>(failure.code)) {
     case amqp::ReplyCode::access_refused: return {failure.text, kUnavailable, "access_refused", {}};
-    case amqp::ReplyCode::not_found: return {failure.text, kUnavailable, "not_found", {}};
+    case amqp::ReplyCode::not_found:
+      return {failure.text, kUnavailable, "not_found", {}, cause != shovel::CloseCause::absent};
     default: return {failure.text, kUnavailable, "refused", {}};
   }
 }

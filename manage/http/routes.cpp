@@ -213,7 +213,7 @@ void add_listing_arguments(const ApiRequest& request, JsonMap& arguments) {
 // whose node is down, for warrenctl, or for the port of the metrics.
 std::optional<HttpResponse> absent_object_response(const Route& route, const AdminError& error) {
   if (route.respond == respond_operation || !route.path.starts_with("/api/")) return std::nullopt;
-  if (error.message.starts_with("NOT_FOUND - ") && !error.message.starts_with("NOT_FOUND - no ")) return std::nullopt;
+  if (error.is_inaccessible) return std::nullopt;
   if (route.method == "GET" || route.method == "DELETE") return not_found();
   if (route.absent_reason.empty()) return std::nullopt;
   return error_response(404, "not_found", route.absent_reason);

@@ -24,6 +24,9 @@ struct AdminError {
   int code = kUnavailable;
   std::string kind;  // for programs; empty: none
   JsonValue details;
+  // With the kind "not_found": the object may exist but cannot be used, like a queue whose node is down. HTTP responses
+  // then keep the message. Only the node that ran the operation knows this; it is not encoded.
+  bool is_inaccessible = false;
 };
 
 using AdminResult = Result<JsonValue, AdminError>;

@@ -12,8 +12,6 @@
 namespace warren::manage {
 namespace {
 
-constexpr std::string_view kChangeFailed = "error: ";
-
 // Scripts look for RabbitMQ's word, and people need the reason.
 AdminError explained_word(const char* word, std::string_view reason) {
   return {fmt::format("{}: {}", word, reason), kUnavailable, word, {}};
@@ -36,23 +34,24 @@ AdminError no_member_queue(const JsonMap& arguments, const AdminContext& context
 struct MemberChanges {
   std::vector<QueueId> queues;  // not proposed yet
   MemberChange change;
-  std::function<RequestStep(Rows)> finish;
-  Rows rows = {};
+  std::function<RequestStep(MemberChangeResults)> finish;
+  MemberChangeResults results = {};
 
   void add_row(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view error) {
     const std::string name = listed_name(queue);
     const bool must_wait = contains(queue.group->leaving, change.node) &&
                            2 * serving_members(catalog, queue, change.node) < broker::members_of(queue).size();
     std::string result = must_wait ? "pending: too few of the other members are in sync" : "ok";
-    if (!error.empty()) result = fmt::format("{}{}", kChangeFailed, error);
+    if (!error.empty()) result = fmt::format("error: {}", error);
+    if (results.first_error.empty()) results.first_error = error;
     const std::string_view vhost = vhost_name(catalog, queue.vhost);
-    rows.push_back({fmt::format("{} {}", vhost, name),
-                    {{"vhost", vhost}, {"name", name}, {"size", planned_members(queue)}, {"result", result}}});
+    results.rows.push_back({fmt::format("{} {}", vhost, name),
+                            {{"vhost", vhost}, {"name", name}, {"size", planned_members(queue)}, {"result", result}}});
   }
 };
 
 RequestStep propose_next_changes(const std::shared_ptr<MemberChanges>& state, const AdminContext& context) {
-  if (state->queues.empty()) return state->finish(std::move(state->rows));
+  if (state->queues.empty()) return state->finish(std::move(state->results));
   ChangeCatalogTogether batch;
   std::vector<QueueId> proposed;
   for (std::size_t i = 0; i < ChangeCatalogTogether::kCommandsMax && !state->queues.empty(); ++i) {
@@ -113,14 +112,9 @@ std::optional<AdminError> check_member_change(const broker::Catalog& catalog, co
 }
 
 RequestStep change_members(std::vector<QueueId> queues, MemberChange change, const AdminContext& context,
-                           std::function<RequestStep(Rows)> finish) {
+                           std::function<RequestStep(MemberChangeResults)> finish) {
   return propose_next_changes(
       std::make_shared<MemberChanges>(MemberChanges{std::move(queues), change, std::move(finish)}), context);
-}
-
-std::string_view change_error_in(const Row& row) {
-  const std::string_view result = text_of(row.cells, "result");
-  return result.starts_with(kChangeFailed) ? result.substr(kChangeFailed.size()) : std::string_view();
 }
 
 }  // namespace warren::manage

@@ -25,12 +25,15 @@ struct MemberChange {
 std::optional<AdminError> check_member_change(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                                               MemberChange change);
 
-// Proposes the change for each queue, some at a time; an error concerns only its queue. finish() gets a row for each
-// queue that still exists: "vhost", "name", "size" after the change, and "result": "ok", "pending: ..." or "error:
-// ...".
+struct MemberChangeResults {
+  // One for each queue that still exists: "vhost", "name", "size" after the change, and "result", which is "ok",
+  // "pending: ..." or "error: ...".
+  Rows rows;
+  std::string first_error;  // empty if no change failed
+};
+
+// Proposes the change for each queue, some at a time, and then calls finish(). An error concerns only its own queue.
 RequestStep change_members(std::vector<QueueId> queues, MemberChange change, const AdminContext& context,
-                           std::function<RequestStep(Rows)> finish);
-// Empty unless the result of the row is an error.
-std::string_view change_error_in(const Row& row);
+                           std::function<RequestStep(MemberChangeResults)> finish);
 
 }  // namespace warren::manage

@@ -30,10 +30,8 @@ Result<MemberChange, AdminError> member_change_in(const JsonMap& arguments, cons
 
 // ---- one queue ----
 
-RequestStep first_change_error(const Rows& rows) {
-  for (const Row& row : rows)
-    if (const std::string_view error = change_error_in(row); !error.empty())
-      return refuse(std::string(error), kUnavailable, "refused");
+RequestStep first_change_error(const MemberChangeResults& results) {
+  if (!results.first_error.empty()) return refuse(results.first_error, kUnavailable, "refused");
   return AdminResult(JsonValue());
 }
 
@@ -105,7 +103,8 @@ RequestStep set_member_of_all(const JsonMap& arguments, const AdminContext& cont
   };
   scan.finish = [selected, change = *change, errors_only = flag_of(arguments, "errors_only")](Rows&,
                                                                                               const AdminContext& now) {
-    return change_members(std::move(*selected), change, now, [errors_only](Rows rows) {
+    return change_members(std::move(*selected), change, now, [errors_only](MemberChangeResults results) {
+      Rows& rows = results.rows;
       if (errors_only) std::erase_if(rows, [](const Row& row) { return text_of(row.cells, "result") == "ok"; });
       return rows_result(std::move(rows));
     });

@@ -9,6 +9,7 @@
 namespace warren::manage {
 
 using cluster::ConnectionPurpose;
+using cluster::PeerError;
 using cluster::PeerFrame;
 
 PeerHandshake::PeerHandshake(Credentials self, ConnectionPurpose purpose, std::string expected, ShardIndex lane)
@@ -27,46 +28,46 @@ std::string PeerHandshake::first_bytes() {
   return bytes;
 }
 
-PeerHandshake::Step PeerHandshake::failed_step(std::string message) const {
+PeerHandshake::Step PeerHandshake::failed_step(PeerError error) const {
   Step step;
   if (!preamble_sent_) step.send = cluster::preamble();
-  append_frame(step.send, PeerFrame::rejection, message);
-  step.error = std::move(message);
+  append_frame(step.send, PeerFrame::rejection, error.text);
+  step.error = std::move(error);
   return step;
 }
 
 PeerHandshake::Step PeerHandshake::on_preamble(std::string_view preamble) {
-  if (cluster::is_tls_record(preamble)) return failed_step(cluster::kTlsRequiredText);
+  if (cluster::is_tls_record(preamble)) return failed_step(cluster::rejection_of(PeerError::Kind::tls_required));
   const std::uint16_t version = cluster::version_of(preamble);
-  if (version == 0) return failed_step("this port is only for nodes of a Warren cluster");
+  if (version == 0) return failed_step({"this port is only for nodes of a Warren cluster"});
   if (version == cluster::kPeerProtocolVersion) return {};
   return failed_step(
-      fmt::format("cluster protocol versions differ: this node has {}, the peer {}; such versions cannot "
-                  "be in one cluster (docs/guides/upgrading.md)",
-                  cluster::kPeerProtocolVersion, version));
+      {fmt::format("cluster protocol versions differ: this node has {}, the peer {}; such versions cannot "
+                   "be in one cluster (docs/guides/upgrading.md)",
+                   cluster::kPeerProtocolVersion, version)});
 }
 
 PeerHandshake::Step PeerHandshake::on_frame(PeerFrame kind, std::string_view payload) {
   if (kind == PeerFrame::rejection) {
     Step step;
-    step.error = cluster::printable(payload);
+    step.error = cluster::decode_rejection(payload);
     return step;
   }
   if (kind == PeerFrame::hello && awaited_ == AwaitedFrame::hello) return on_hello(payload);
   if (kind == PeerFrame::proof && awaited_ == AwaitedFrame::proof) return on_proof(payload);
-  return failed_step("the peer violates the cluster protocol");
+  return failed_step({"the peer violates the cluster protocol"});
 }
 
 PeerHandshake::Step PeerHandshake::on_hello(std::string_view payload) {
   cluster::Hello hello;
-  if (!decode(payload, hello)) return failed_step("the peer's hello is invalid");
+  if (!decode(payload, hello)) return failed_step({"the peer's hello is invalid"});
   awaited_ = AwaitedFrame::proof;
   Step step;
   if (connecting_) {
-    if (hello.purpose != transcript_.connector.purpose) return failed_step("the peer's hello has another purpose");
+    if (hello.purpose != transcript_.connector.purpose) return failed_step({"the peer's hello has another purpose"});
     if (!expected_.empty() && hello.name != expected_)
       return failed_step(
-          fmt::format("this address belongs to node {}, not {}", cluster::printable(hello.name), expected_));
+          {fmt::format("this address belongs to node {}, not {}", cluster::printable(hello.name), expected_)});
     transcript_.acceptor = std::move(hello);
     std::string proofs;
     for (const Secret& secret : self_.secrets()) proofs += proof_of(false, secret);
@@ -83,7 +84,7 @@ PeerHandshake::Step PeerHandshake::on_hello(std::string_view payload) {
 
 PeerHandshake::Step PeerHandshake::on_proof(std::string_view payload) {
   secret_ = find_proven_secret(payload);
-  if (secret_.empty()) return failed_step(std::string(cluster::kSecretsDifferText));
+  if (secret_.empty()) return failed_step(cluster::rejection_of(PeerError::Kind::secrets_differ));
   awaited_ = AwaitedFrame::nothing;
   Step step;
   step.done = true;

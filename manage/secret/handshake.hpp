@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -26,9 +27,9 @@ class PeerHandshake {
   explicit PeerHandshake(Credentials self);
 
   struct Step {
-    std::string send = {};   // even with a refusal
-    bool done = false;       // the peer has proven the secret
-    std::string error = {};  // not empty: the handshake failed for this reason
+    std::string send = {};                         // even with a refusal
+    bool done = false;                             // the peer has proven the secret
+    std::optional<cluster::PeerError> error = {};  // why the handshake failed
   };
   // Returns the first bytes of the connecting side.
   std::string first_bytes();
@@ -47,7 +48,7 @@ class PeerHandshake {
 
   Step on_hello(std::string_view payload);
   Step on_proof(std::string_view payload);
-  Step failed_step(std::string message) const;
+  Step failed_step(cluster::PeerError error) const;
   std::string proof_of(bool acceptor, const Secret& secret);
   // Returns the secret of this node that fits the earliest of the peer's proofs; empty: none fits.
   Secret find_proven_secret(std::string_view proofs);

@@ -9,7 +9,6 @@
 #include "base/text/url.hpp"
 #include "base/text/utf8.hpp"
 #include "registry/nacos/newer_routes.hpp"
-#include "registry/refusals.hpp"
 
 namespace warren::registry::nacos {
 namespace {
@@ -352,15 +351,15 @@ constexpr HttpRoute kRoutes[] = {
     {"GET", "/v3/admin/core/state/liveness", nullptr, kResultOk, false},
 };
 
-// `text`: of an error with Status::invalid.
-ResultCode code_of_refusal(std::string_view text) {
-  constexpr std::pair<std::string_view, ResultCode> kCodes[] = {{kServiceIsAbsent, codes::kUnknownService},
-                                                                {kServiceExists, codes::kExistingService},
-                                                                {kServiceHasInstances, codes::kServiceInUse},
-                                                                {kServiceHasOtherKind, codes::kServerError},
-                                                                {kWeightIsInvalid, codes::kInvalidWeight}};
-  for (const auto& [words, code] : kCodes)
-    if (text.find(words) != text.npos) return code;
+ResultCode code_of_refusal(Error::Cause cause) {
+  switch (cause) {
+    case Error::Cause::unknown_service: return codes::kUnknownService;
+    case Error::Cause::service_exists: return codes::kExistingService;
+    case Error::Cause::service_has_instances: return codes::kServiceInUse;
+    case Error::Cause::other_service_kind: return codes::kServerError;
+    case Error::Cause::invalid_weight: return codes::kInvalidWeight;
+    case Error::Cause::other: break;
+  }
   return codes::kInvalidParameter;
 }
 
@@ -441,7 +440,8 @@ JsonMap service_json(const InstanceList& list) {
 }
 
 HttpReply unknown_service_reply(const Name& service) {
-  return error_reply(invalid(fmt::format("service {}{}", grouped_name(service), kServiceIsAbsent)));
+  return error_reply(Error{Status::invalid, fmt::format("service {} does not exist", grouped_name(service)),
+                           Error::Cause::unknown_service});
 }
 
 HttpReply unknown_instance_reply() { return {404, {"no matched ip found!"}}; }
@@ -463,7 +463,7 @@ HttpReply error_reply(const Error& error) {
     case Status::forbidden: return {403, {text}};
     case Status::not_found: return {404, {text}};
     case Status::conflict: return {.status = 500, .body = {text}, .code = codes::kConflict};
-    case Status::invalid: return {.status = 400, .body = {text}, .code = code_of_refusal(error.text)};
+    case Status::invalid: return {.status = 400, .body = {text}, .code = code_of_refusal(error.cause)};
     default: return {400, {text}};
   }
 }

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "base/work_budget.hpp"
-#include "registry/refusals.hpp"
 
 namespace warren::registry {
 namespace {
@@ -17,7 +16,8 @@ Registrant registrant_of(const Registration& registration) {
 }
 
 Error unknown_service(const Name& service) {
-  return {Status::invalid, fmt::format("service {}@@{}{}", service.group, service.name, kServiceIsAbsent)};
+  return {Status::invalid, fmt::format("service {}@@{} does not exist", service.group, service.name),
+          Error::Cause::unknown_service};
 }
 
 std::shared_ptr<const Instance> overridden_instance(const Instance& registered, const Instance& values) {
@@ -76,8 +76,10 @@ MaybeError Services::apply(Register command, RecordWriter& writer) {
   if (const auto service = services_.find(added.service); service != services_.end()) {
     const bool is_persistent = added.lifetime == Lifetime::persistent;
     if (service->second.kind() == (is_persistent ? ServiceKind::ephemeral : ServiceKind::persistent))
-      return Error{Status::invalid, fmt::format("service {}@@{}{}{} instances", added.service.group, added.service.name,
-                                                kServiceHasOtherKind, is_persistent ? "ephemeral" : "persistent")};
+      return Error{Status::invalid,
+                   fmt::format("service {}@@{} accepts only {} instances", added.service.group, added.service.name,
+                               is_persistent ? "ephemeral" : "persistent"),
+                   Error::Cause::other_service_kind};
     const auto& registrations = service->second.registrations;
     if (const auto found = registrations.find(registrant_of(added)); found != registrations.end())
       former = found->second;
@@ -261,8 +263,8 @@ MaybeError Services::apply(SetService command, RecordWriter& writer) {
   Service* service = found != services_.end() && found->second.exists() ? &found->second : nullptr;
   if (service == nullptr && command.expect == Expect::present) return unknown_service(added.service);
   if (service != nullptr && command.expect == Expect::absent)
-    return Error{Status::invalid,
-                 fmt::format("service {}@@{}{}", added.service.group, added.service.name, kServiceExists)};
+    return Error{Status::invalid, fmt::format("service {}@@{} exists", added.service.group, added.service.name),
+                 Error::Cause::service_exists};
   const ServiceSettings* former = service != nullptr && service->settings ? &*service->settings : nullptr;
   if (MaybeError error = writer.check_room(added.service, size_of(added), former ? size_of(*former) : 0)) return error;
   added.id = former ? former->id : 0;
@@ -279,7 +281,8 @@ MaybeError Services::apply(SetService command, RecordWriter& writer) {
 MaybeError Services::apply(const DeleteService& command, RecordWriter& writer) {
   const auto found = services_.find(command.service);
   if (found == services_.end() || !found->second.exists()) return unknown_service(command.service);
-  if (!found->second.registrations.empty()) return Error{Status::invalid, std::string(kServiceHasInstances)};
+  if (!found->second.registrations.empty())
+    return Error{Status::invalid, "the service has instances", Error::Cause::service_has_instances};
   writer.changes.events.push_back({"service.deleted", command.service});
   writer.remove_usage(command.service, {size_of(*found->second.settings)});
   writer.erase(found->second.settings->id);

@@ -278,7 +278,7 @@ manage::ClusterStatus NodeAdmin::cluster_status() const {
       manage::cluster_status(view(), membership_check_.has_lost_majority(read_clocks().instant_ms));
   if (status.cluster_name.empty()) status.cluster_name = settings_.session.cluster_name;
   for (manage::MemberStatus& member : status.members) {
-    member.refusal = peer_driver_.peers().refusal(member.name);
+    if (const auto refusal = peer_driver_.peers().refusal(member.name)) member.refusal = refusal->text;
     // The controller learns it from the heartbeat thread, which a single node does not have.
     if (member.name == identity_.name) member.sync_latency_us = process_.sync_latency_us();
   }
@@ -402,7 +402,8 @@ void NodeAdmin::continue_restore() {
 void NodeAdmin::stop_if_second_process(Instant now) {
   const std::vector<broker::NodeDefinition> peers = view().controller().peers();
   const auto refusing = std::ranges::find_if(peers, [this](const broker::NodeDefinition& peer) {
-    return peer_driver_.peers().refusal(peer.name) == kSecondProcessText;
+    const std::optional<cluster::PeerError> refusal = peer_driver_.peers().refusal(peer.name);
+    return refusal && refusal->kind == cluster::PeerError::Kind::second_process;
   });
   const bool is_refused = refusing != peers.end() && !view().controller().view().has_registered();
   refused_since_ = is_refused ? std::min(refused_since_, now) : kNever;

@@ -65,12 +65,12 @@ void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
   const int timeout_ms = kRowsTimeout_ms + static_cast<int>(query.timeout_ms);
   for (const broker::NodeDefinition* node : others)
     peer_driver_.peers().call(node->host, node->cluster_port, line, timeout_ms,
-                              [this, number, name = node->name](bool ok, std::string text) {
-                                if (!ok) return on_unanswered(number, name);
-                                const bool takes_long = text.size() > kDecodedBytesMax;
+                              [this, number, name = node->name](RpcOutcome response) {
+                                if (!response) return on_unanswered(number, name);
+                                const bool takes_long = response->size() > kDecodedBytesMax;
                                 offload_if(
                                     takes_long, threads_.front()->context().get_executor(),
-                                    [text = std::move(text)] { return rows_in_response(text); },
+                                    [text = std::move(*response)] { return rows_in_response(text); },
                                     [this, number, name](std::optional<manage::Rows> rows) {
                                       if (rows)
                                         on_rows(number, std::move(*rows));

@@ -16,10 +16,10 @@ constexpr char kFirstByte = '{';
 // A longer result is read on another thread.
 constexpr std::size_t kShortResultBytes = 64 << 10;
 
-manage::AdminResult read_result(const std::string& node, bool ok, const std::string& text) {
-  if (!ok) return manage::not_forwarded(node, text);
-  auto result = manage::decode_result(text);
-  return result ? *std::move(result) : manage::AdminResult(manage::not_forwarded(node, "it is starting"));
+manage::AdminResult read_result(const std::string& node, const RpcOutcome& response) {
+  if (!response) return manage::not_forwarded(node, response.error().text);
+  auto result = manage::decode_result(*response);
+  return result ? *std::move(result) : manage::AdminResult(manage::not_forwarded_while_starting(node));
 }
 
 }  // namespace
@@ -28,11 +28,11 @@ void RequestForwarder::forward(const manage::OperationRequest& request, const cl
                                ResultHandler answer) {
   if (to.host.empty()) return answer(manage::not_forwarded(request.node, "its name has no host"));
   peers_.call(to.host, to.port, manage::encode_request(request), kForwardTimeout_ms,
-              [this, node = request.node, answer = std::move(answer)](bool ok, std::string text) {
-                const bool takes_long = text.size() > kShortResultBytes;
+              [this, node = request.node, answer = std::move(answer)](RpcOutcome response) {
+                const bool takes_long = response && response->size() > kShortResultBytes;
                 offload_if(
                     takes_long, context_.get_executor(),
-                    [node, ok, text = std::move(text)] { return read_result(node, ok, text); }, answer,
+                    [node, response = std::move(response)] { return read_result(node, response); }, answer,
                     [answer](std::string_view description) { answer(failure_by_exception(description)); });
               });
 }
@@ -52,7 +52,7 @@ bool RequestForwarder::on_rpc(std::uint64_t rpc_id, const std::string& bytes) {
   if (!request)
     reply(manage::AdminError{request.error(), manage::kUsage, "malformed", {}});
   else if (!run_ || is_restarting_)
-    reply(manage::not_forwarded(request->node, "it is starting"));
+    reply(manage::not_forwarded_while_starting(request->node));
   else
     run_(*request, reply);
   return true;

@@ -33,7 +33,7 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
   void start(std::chrono::milliseconds timeout) {
     timer_.expires_after(timeout);
     timer_.async_wait([self = shared_from_this()](error_code error) {
-      if (!error) self->finish(manage::kTaskTimedOut);
+      if (!error) self->finish(manage::task_timed_out());
     });
     write();
     read();
@@ -63,9 +63,9 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
   }
 
   // `why`: the failure of a task that has neither a result nor another failure.
-  void finish(std::string_view why = "the broker closed the connection") {
+  void finish(manage::AmqpFailure why = {0, "the broker closed the connection"}) {
     if (done_ == nullptr) return;
-    runner_.client().fail({0, std::string(why)});
+    runner_.client().fail(std::move(why));
     error_code ignored;
     socket_.close(ignored);
     timer_.cancel();

@@ -76,8 +76,8 @@ std::future<ClusterAccess::Answer> ClusterAccess::send(const broker::NodeDefinit
   const auto timeout_ms = static_cast<int>(std::chrono::milliseconds(timeout).count());
   boost::asio::post(node_.shards.front()->context(),
                     [&peers = peers_, to, sent = std::move(request), timeout_ms, answer] {
-                      peers.call(to.host, to.cluster_port, sent, timeout_ms, [answer](bool ok, std::string bytes) {
-                        answer->set_value({ok, std::move(bytes)});
+                      peers.call(to.host, to.cluster_port, sent, timeout_ms, [answer](RpcOutcome response) {
+                        answer->set_value({response.ok(), std::move(response ? *response : response.error().text)});
                       });
                     });
   return future;

@@ -46,8 +46,9 @@ void send_call(PeerNetwork& peers, const std::string& run_dir, const ClusterSett
                std::function<void(const cluster::RpcResult&)> on_result) {
   const cluster::SeedAddress to = resolve_seed(call.to, run_dir, default_seed_port(settings));
   peers.call(to.host, to.port, std::move(call.request), call.timeout_ms,
-             [number = call.call, on_result = std::move(on_result)](bool ok, std::string text) {
-               on_result({number, ok, std::move(text)});
+             [number = call.call, on_result = std::move(on_result)](RpcOutcome response) {
+               if (response) return on_result({number, true, std::move(*response)});
+               on_result({number, false, std::move(response.error().text), response.error().kind});
              });
 }
 

@@ -30,7 +30,7 @@ manage::PeerHandshake::Step guarded_handshake_step(Step&& step) {
   guard_exceptions([&] { result = step(); },
                    [&](std::string_view description) {
                      log(closed_after_exception("connection to the cluster port", description));
-                     result.error = "internal error";
+                     result.error = cluster::PeerError{"internal error"};
                    });
   return result;
 }
@@ -97,7 +97,7 @@ void PeerAcceptor::start_handshake(tcp::socket socket) {
       [this, peer](const std::string& why) {
         // A connection that closes without sending anything only probed the port.
         if (peer->socket->closed_by_peer() && !peer->socket->has_preamble()) return drop(peer);
-        if (peer->socket->has_tls_failure()) handler_.on_refused({}, why);
+        if (peer->socket->has_tls_failure()) handler_.on_refused({}, {why});
         refuse(peer, why);
       },
   });
@@ -115,10 +115,11 @@ void PeerAcceptor::start_deadline(const PendingPeerRef& peer, std::chrono::secon
 
 void PeerAcceptor::on_handshake_step(const PendingPeerRef& peer, const manage::PeerHandshake::Step& step) {
   if (!step.send.empty()) peer->socket->send(step.send);
-  if (!step.error.empty()) {
+  if (step.error) {
     const std::string& name = peer->handshake.peer();
-    if (!name.empty() || step.error == cluster::kTlsRequiredText) handler_.on_refused(name, step.error);
-    return refuse(peer, step.error);
+    if (!name.empty() || step.error->kind == cluster::PeerError::Kind::tls_required)
+      handler_.on_refused(name, *step.error);
+    return refuse(peer, step.error->text);
   }
   if (!step.done) return;
   peer->deadline.cancel();

@@ -25,7 +25,7 @@ class PeerAcceptor {
     std::function<void(std::shared_ptr<FrameSocket>, const cluster::Hello&)> on_accepted;
     std::function<void(LogLine line)> log;
     // A handshake has failed. `name`: the one that the peer has claimed; empty: TLS failed before that.
-    std::function<void(const std::string& name, const std::string& why)> on_refused;
+    std::function<void(const std::string& name, const cluster::PeerError& why)> on_refused;
   };
 
   // Throws std::runtime_error with a message if the port cannot be opened.

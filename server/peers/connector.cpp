@@ -27,7 +27,7 @@ std::shared_ptr<Connector> Connector::start(asio::io_context& context, const Pee
   auto connector = std::make_shared<Connector>(context, self, purpose, std::move(to), std::move(outcome));
   connector->deadline_.expires_after(connector->target_.timeout);
   connector->deadline_.async_wait([connector](error_code error) {
-    if (!error) connector->finish(nullptr, fmt::format("no answer within {} ms", connector->target_.timeout.count()));
+    if (!error) connector->finish(nullptr, {fmt::format("no answer within {} ms", connector->target_.timeout.count())});
   });
   connector->resolve();
   return connector;
@@ -48,7 +48,7 @@ void Connector::resolve() {
                           [weak = weak_from_this()](error_code failed, const Lookup::Results& addresses) {
                             const std::shared_ptr<Connector> self = weak.lock();
                             if (!self || self->finished_) return;
-                            if (failed) return self->finish(nullptr, failed.message());
+                            if (failed) return self->finish(nullptr, {failed.message()});
                             self->connect(addresses);
                           });
 }
@@ -56,7 +56,7 @@ void Connector::resolve() {
 void Connector::connect(const tcp::resolver::results_type& addresses) {
   asio::async_connect(socket_, addresses, [self = shared_from_this()](error_code error, const tcp::endpoint&) {
     if (self->finished_) return;
-    if (error) return self->finish(nullptr, error.message());
+    if (error) return self->finish(nullptr, {error.message()});
     self->start_handshake();
   });
 }
@@ -72,7 +72,7 @@ void Connector::start_handshake() {
       },
       [self = shared_from_this()](const std::string& why) {
         self->is_refused_ = self->frame_socket_ && self->frame_socket_->has_tls_failure();
-        self->finish(nullptr, why);
+        self->finish(nullptr, {why});
       },
   });
   frame_socket_->send(handshake_.first_bytes());
@@ -81,14 +81,14 @@ void Connector::start_handshake() {
 void Connector::on_handshake_step(const manage::PeerHandshake::Step& step) {
   if (finished_) return;
   if (!step.send.empty()) frame_socket_->send(step.send);
-  is_refused_ = !step.error.empty();
-  if (is_refused_) return finish(nullptr, step.error);
+  is_refused_ = step.error.has_value();
+  if (is_refused_) return finish(nullptr, *step.error);
   if (!step.done) return;
   frame_socket_->set_proven_secret(handshake_.secret());
   finish(std::exchange(frame_socket_, nullptr), {});
 }
 
-void Connector::finish(std::shared_ptr<FrameSocket> socket, const std::string& error) {
+void Connector::finish(std::shared_ptr<FrameSocket> socket, const cluster::PeerError& error) {
   if (finished_) return;
   const ConnectHandler outcome = std::move(handler_);
   cancel();

@@ -27,8 +27,8 @@ struct ConnectTarget {
 // Makes one attempt, from the host name to a socket whose peer has proven the cluster secret.
 class Connector : public std::enable_shared_from_this<Connector> {
  public:
-  // Called once, with a socket or with null and an error text. Never called after cancel().
-  using ConnectHandler = std::function<void(std::shared_ptr<FrameSocket>, const std::string& error)>;
+  // Called once, with a socket or with null and an error. Never called after cancel().
+  using ConnectHandler = std::function<void(std::shared_ptr<FrameSocket>, const cluster::PeerError& error)>;
 
   static std::shared_ptr<Connector> start(boost::asio::io_context& context, const PeerIdentity& self,
                                           cluster::ConnectionPurpose purpose, ConnectTarget to, ConnectHandler outcome);
@@ -45,7 +45,7 @@ class Connector : public std::enable_shared_from_this<Connector> {
   void connect(const boost::asio::ip::tcp::resolver::results_type& addresses);
   void start_handshake();
   void on_handshake_step(const manage::PeerHandshake::Step& step);
-  void finish(std::shared_ptr<FrameSocket> socket, const std::string& error);
+  void finish(std::shared_ptr<FrameSocket> socket, const cluster::PeerError& error);
 
   ConnectTarget target_;
   const std::shared_ptr<const TlsContext> tls_;

@@ -236,7 +236,7 @@ void FrameSocket::on_tls_failure() {
   drop_output();
   if (peer_is_plaintext) {
     std::string refusal = cluster::preamble();
-    append_frame(refusal, PeerFrame::rejection, cluster::kTlsRequiredText);
+    append_frame(refusal, PeerFrame::rejection, cluster::rejection_of(cluster::PeerError::Kind::tls_required).text);
     send(std::move(refusal));
   }
   const std::shared_ptr<const FrameHandler> handler = handler_;

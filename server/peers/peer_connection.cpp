@@ -46,18 +46,18 @@ void PeerConnection::connect() {
   connector_ =
       Connector::start(context_.io, context_.identity, lane_ ? ConnectionPurpose::lane : ConnectionPurpose::control,
                        {address_.host, address_.port, address_.name, kConnectTimeout, lane_.value_or(0)},
-                       [this](std::shared_ptr<FrameSocket> socket, const std::string& error) {
+                       [this](std::shared_ptr<FrameSocket> socket, const cluster::PeerError& error) {
                          on_connected(std::move(socket), error);
                        });
 }
 
-void PeerConnection::on_connected(std::shared_ptr<FrameSocket> socket, const std::string& error) {
+void PeerConnection::on_connected(std::shared_ptr<FrameSocket> socket, const cluster::PeerError& error) {
   const bool is_refused = std::exchange(connector_, nullptr)->is_refused();
   if (socket) return set_socket(std::move(socket));
   if (is_refused)
     on_refused(error);
   else
-    on_error(error);
+    on_error(error.text);
 }
 
 void PeerConnection::connect_later() {
@@ -89,7 +89,7 @@ void PeerConnection::set_socket(std::shared_ptr<FrameSocket> socket) {
 }
 
 void PeerConnection::on_frame(PeerFrame kind, std::string_view payload) {
-  if (kind == PeerFrame::rejection) return on_refused(cluster::printable(payload));
+  if (kind == PeerFrame::rejection) return on_refused(cluster::decode_rejection(payload));
   if (is_established_) return handler_.on_frame(kind, payload);
   if (kind != PeerFrame::stream_state) return on_error("the first frame was not a stream state");
   on_stream_state(payload);
@@ -99,9 +99,9 @@ void PeerConnection::on_stream_state(std::string_view payload) {
   cluster::StreamState remote;
   if (!decode(payload, remote)) return on_error("invalid stream state");
   // Each of two clusters may list a node of the other one: a node was reset by force, or has asked to join.
-  if (remote.cluster != sent_state_.cluster) return on_refused("it belongs to another cluster");
+  if (remote.cluster != sent_state_.cluster) return on_refused({"it belongs to another cluster"});
   if (remote.node != address_.node)
-    return on_refused(fmt::format("it has node id {}, not {}", remote.node.value, address_.node.value));
+    return on_refused({fmt::format("it has node id {}, not {}", remote.node.value, address_.node.value)});
   is_established_ = true;
   was_silent_ = false;
   start_timer(silence_interval_, &PeerConnection::check_silence);
@@ -129,9 +129,9 @@ void PeerConnection::on_closed(const std::string& why) {
   if (by_peer && handler_.on_closed_by_peer) handler_.on_closed_by_peer();
 }
 
-void PeerConnection::on_refused(const std::string& why) {
+void PeerConnection::on_refused(const cluster::PeerError& why) {
   refusal_.set(why);
-  on_error(why);
+  on_error(why.text);
 }
 
 void PeerConnection::on_error(const std::string& why) {

@@ -60,13 +60,13 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   void connect();
   void connect_later();
   void start_timer(std::chrono::milliseconds time, void (PeerConnection::*then)());
-  void on_connected(std::shared_ptr<FrameSocket> socket, const std::string& error);
+  void on_connected(std::shared_ptr<FrameSocket> socket, const cluster::PeerError& error);
   void on_stream_state_timeout() { on_error("no stream state received in time"); }
   void on_frame(cluster::PeerFrame kind, std::string_view payload);
   void on_stream_state(std::string_view payload);
   void check_silence();
   void on_closed(const std::string& why);
-  void on_refused(const std::string& why);
+  void on_refused(const cluster::PeerError& why);
   void on_error(const std::string& why);
   void disconnect();
 

@@ -23,7 +23,7 @@ PeerNetwork::PeerNetwork(const std::vector<asio::io_context*>& threads, PeerSett
                    on_accepted(std::move(socket), hello);
                  },
                  [this](LogLine line) { context_.events.log(std::move(line)); },
-                 [this](const std::string& name, const std::string& why) { on_refused(name, why); }}) {
+                 [this](const std::string& name, const cluster::PeerError& why) { on_refused(name, why); }}) {
   WARREN_CHECK(context_.incarnation != 0, "a process has an incarnation");
   for (ShardIndex shard = 0; shard < context_.shards; ++shard) {
     PeerContext of_thread{*threads[shard], context_.identity, context_.incarnation, context_.events, context_.shards};
@@ -168,7 +168,7 @@ void PeerNetwork::on_accepted(std::shared_ptr<FrameSocket> socket, const cluster
     refusal = fmt::format("node {} must connect to node {}, not the other way round", context_.identity.name,
                           cluster::printable(name));
   } else if (hello.purpose == ConnectionPurpose::control && peer->is_from_second_process(*socket)) {
-    refusal = kSecondProcessText;
+    refusal = cluster::rejection_of(cluster::PeerError::Kind::second_process).text;
   }
   if (!refusal.empty()) {
     socket->send(make_frame(PeerFrame::rejection, refusal));
@@ -181,17 +181,17 @@ void PeerNetwork::on_accepted(std::shared_ptr<FrameSocket> socket, const cluster
 }
 
 // The name is not authenticated, so it says nothing about a peer that is connected.
-void PeerNetwork::on_refused(const std::string& name, const std::string& why) {
+void PeerNetwork::on_refused(const std::string& name, const cluster::PeerError& why) {
   if (name.empty()) return nameless_refusal_.set(why);
   if (RemoteNode* peer = find_peer(name); peer != nullptr && !peer->is_connected()) peer->refusal().set(why);
 }
 
-std::string PeerNetwork::refusal(const std::string& name) {
+std::optional<cluster::PeerError> PeerNetwork::refusal(const std::string& name) {
   RemoteNode* peer = find_peer(name);
   if (peer == nullptr || peer->is_connected()) return {};
-  const std::string reason = peer->refusal().reason();
+  const std::optional<cluster::PeerError> reason = peer->refusal().reason();
   const bool connects_to_this_node = name < context_.identity.name;
-  return reason.empty() && connects_to_this_node ? nameless_refusal_.reason() : reason;
+  return !reason && connects_to_this_node ? nameless_refusal_.reason() : reason;
 }
 
 void PeerNetwork::on_secrets_changed() {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -54,8 +55,8 @@ class PeerNetwork {
   void call(std::string host, std::uint16_t port, std::string request, int timeout_ms, RpcHandler outcome);
   void reply(std::uint64_t rpc_id, std::string_view response) { rpc_.reply(rpc_id, response); }
 
-  // Why this node and that member have lately refused to connect; empty: they have not.
-  std::string refusal(const std::string& name);
+  // Why this node and that member recently refused to connect to each other; none if they did not.
+  std::optional<cluster::PeerError> refusal(const std::string& name);
 
   // Closes the connections whose peers have proven a secret that this node no longer accepts. Members connect again at
   // once, and their streams of batches continue. A request that has arrived still gets its response.
@@ -70,7 +71,7 @@ class PeerNetwork {
 
  private:
   void on_accepted(std::shared_ptr<FrameSocket> socket, const cluster::Hello& hello);
-  void on_refused(const std::string& name, const std::string& why);
+  void on_refused(const std::string& name, const cluster::PeerError& why);
   RemoteNode* find_peer(const std::string& name);
   void add_peer(const PeerAddress& address);
   void drop_peer(NodeId node);

@@ -10,6 +10,7 @@ namespace warren::server {
 namespace asio = boost::asio;
 using boost::system::error_code;
 using cluster::ConnectionPurpose;
+using cluster::PeerError;
 using cluster::PeerFrame;
 
 namespace {
@@ -33,14 +34,14 @@ struct RpcEndpoint::OutboundCall : std::enable_shared_from_this<OutboundCall> {
   void start(const ConnectTarget& to) {
     deadline.expires_after(to.timeout);
     deadline.async_wait([self = shared_from_this()](error_code error) {
-      if (!error) self->finish(false, "request timed out");
+      if (!error) self->finish(PeerError{"request timed out"});
     });
     ConnectTarget target = to;
     target.timeout = std::min<std::chrono::milliseconds>(to.timeout, kRpcConnectTimeout);
     connector =
         Connector::start(endpoint.context_.io, endpoint.context_.identity, ConnectionPurpose::rpc, std::move(target),
-                         [this](std::shared_ptr<FrameSocket> created, const std::string& error) {
-                           if (!created) return finish(false, error);
+                         [this](std::shared_ptr<FrameSocket> created, const PeerError& error) {
+                           if (!created) return finish(error);
                            socket = std::move(created);
                            send();
                          });
@@ -48,22 +49,22 @@ struct RpcEndpoint::OutboundCall : std::enable_shared_from_this<OutboundCall> {
   void send() {
     socket->set_handler({{},
                          [self = shared_from_this()](PeerFrame kind, std::string_view payload) {
-                           if (kind == PeerFrame::rpc_response) return self->finish(true, std::string(payload));
-                           self->finish(false, kind == PeerFrame::rejection ? cluster::printable(payload)
-                                                                            : "unexpected frame instead of a response");
+                           if (kind == PeerFrame::rpc_response) return self->finish(std::string(payload));
+                           if (kind == PeerFrame::rejection) return self->finish(cluster::decode_rejection(payload));
+                           self->finish(PeerError{"unexpected frame instead of a response"});
                          },
-                         [self = shared_from_this()](const std::string& why) { self->finish(false, why); }},
+                         [self = shared_from_this()](const std::string& why) { self->finish(PeerError{why}); }},
                         cluster::kRpcBytesMax);
     socket->send(make_frame(PeerFrame::rpc_request, request));
   }
-  void finish(bool ok, std::string response) {
+  void finish(RpcOutcome outcome) {
     if (closed) return;
     // The endpoint drops its reference.
     const std::shared_ptr<OutboundCall> self = shared_from_this();
     const RpcHandler then = std::move(handler);
     close();
     endpoint.outbound_calls_.erase(id);
-    then(ok, std::move(response));
+    then(std::move(outcome));
   }
   void close() {
     closed = true;
@@ -87,7 +88,7 @@ void RpcEndpoint::call(ConnectTarget to, std::string request, RpcHandler outcome
   const auto call = std::make_shared<OutboundCall>(*this, id, std::move(request), std::move(outcome));
   outbound_calls_.emplace(id, call);
   if (call->request.size() <= cluster::kRpcBytesMax) return call->start(to);
-  asio::post(context_.io, [call] { call->finish(false, "the request is too long"); });
+  asio::post(context_.io, [call] { call->finish(PeerError{"the request is too long"}); });
 }
 
 void RpcEndpoint::accept(std::shared_ptr<FrameSocket> socket) {

@@ -8,13 +8,15 @@
 #include <memory>
 #include <string>
 
+#include "base/result.hpp"
 #include "server/peers/connector.hpp"
 #include "server/peers/types.hpp"
 
 namespace warren::server {
 
-// Called with the response, or with an error text.
-using RpcHandler = std::function<void(bool ok, std::string response_or_error)>;
+// The bytes of the response, or the reason why none arrived.
+using RpcOutcome = Result<std::string, cluster::PeerError>;
+using RpcHandler = std::function<void(RpcOutcome)>;
 
 // Sends requests of this node, and keeps those of other nodes until they are answered.
 class RpcEndpoint {

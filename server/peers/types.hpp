@@ -6,11 +6,12 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
-#include <string_view>
 
 #include "base/ids.hpp"
 #include "base/log_line.hpp"
+#include "cluster/peer_error.hpp"
 #include "server/peers/peer_identity.hpp"
 #include "shard/shard_batch.hpp"
 
@@ -41,22 +42,19 @@ struct AgreedStream {
 // Why a connection was not accepted by one of its sides.
 class Refusal {
  public:
-  void set(std::string reason) {
+  void set(cluster::PeerError reason) {
     reason_ = std::move(reason);
     time_ = std::chrono::steady_clock::now();
   }
-  // Empty if there was none lately. A peer that runs tries again much sooner.
-  std::string reason() const {
-    return std::chrono::steady_clock::now() - time_ < std::chrono::seconds(5) ? reason_ : "";
+  // Returns none if the last refusal is older than five seconds. A running peer tries again much sooner.
+  std::optional<cluster::PeerError> reason() const {
+    return std::chrono::steady_clock::now() - time_ < std::chrono::seconds(5) ? reason_ : std::nullopt;
   }
 
  private:
-  std::string reason_;
+  std::optional<cluster::PeerError> reason_;
   std::chrono::steady_clock::time_point time_;
 };
-
-// The refusal of a process with the name of a node that is connected and alive, such as that of a cloned machine.
-inline constexpr std::string_view kSecondProcessText = "a node of this name is already connected from another host";
 
 // Called on the thread of the first shard, unless they name another shard. `log` is called on any of these threads.
 struct PeerEvents {

@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "shovel/close_cause.hpp"
+
 namespace warren::shovel {
 namespace {
 
@@ -75,10 +77,9 @@ void FormerQueues::on_all_unbound(std::uint64_t ready) {
   std::exchange(on_unbound_, {})(ready);
 }
 
-// A queue whose node is down has the same code as a missing one, so only the text shows the difference. The next
-// connection tries such a queue again.
+// The next connection tries a queue again if it still exists, for example on a node that is down.
 void FormerQueues::on_unavailable(Entry& entry, const amqp::ChannelClose& error) {
-  entry.is_done = error.reply_text.find("no queue") != std::string_view::npos;
+  entry.is_done = close_cause(error.reply_text) == CloseCause::absent;
   if (!entry.is_done) report_kept(entry, error.reply_text);
 }
 

@@ -8,6 +8,7 @@
 #include "amqp/reply_codes.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
+#include "shovel/close_cause.hpp"
 #include "shovel/links/headers.hpp"
 #include "shovel/links/links.hpp"
 
@@ -166,8 +167,7 @@ class MigrationLink final : public Link {
     visit_->count_at = kNever;
     const auto on_refused = [this](const amqp::ChannelClose& error) {
       on_error(error);
-      // A queue whose node is down has the same code, but another text.
-      visited().is_absent = error.reply_text.starts_with("NOT_FOUND - no queue");
+      visited().is_absent = close_cause(error.reply_text) == CloseCause::absent;
       if (!visited().is_absent) return;
       visited().left = 0;
       visit_->error = kAbsentReason;
@@ -206,7 +206,7 @@ class MigrationLink final : public Link {
         source(), same, [then](const amqp::QueueDeclareOk&) { then(); },
         [this, then](const amqp::ChannelClose& error) {
           // Brokers compare the arguments last, so such an error proves that the lifetime is equal.
-          const bool has_other_arguments = error.reply_text.find("inequivalent arg 'x-") != std::string_view::npos;
+          const bool has_other_arguments = close_cause(error.reply_text) == CloseCause::arguments_differ;
           const bool is_unknown = error.reply_code == static_cast<std::uint16_t>(amqp::ReplyCode::access_refused);
           if (visit_->is_stream || (!has_other_arguments && !is_unknown)) return on_error(error);
           visit_->may_requeue = false;

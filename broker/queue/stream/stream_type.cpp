@@ -57,12 +57,14 @@ const ArgumentSpec kStreamRows[] = {
     {.name = "x-stream-max-segment-size-bytes",
      .check = check_segment_size,
      .apply = set_segment_size,
-     .help = {"integer", "Retention removes about 64 KiB at a time; a smaller value makes that less."}},
+     .help = {"integer", "Retention removes about 64 KiB at a time; a smaller value makes that less."},
+     .has_own_range_error = true},
     // Filters are exact, so they have no size.
     {.name = "x-stream-filter-size-bytes",
      .check = check_filter_size,
      .apply = set_no_stream_setting,
-     .help = {"integer", kNotNeeded}},
+     .help = {"integer", kNotNeeded},
+     .has_own_range_error = true},
     // The catalog applies it.
     {.name = "x-initial-cluster-size",
      .check = check_cluster_size,

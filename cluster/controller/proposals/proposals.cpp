@@ -239,7 +239,8 @@ void Proposals::check_pending_removals(const ClusterView& view, Instant now, Ste
   for (const PendingRemoval& removal : finished.rejected) {
     const std::string message =
         membership_error(MembershipErrorKind::still_running, view.name_of(removal.node)).message;
-    effects.output.admin_replies.push_back({removal.admin_request, precondition_error(message), false});
+    const ClientError error{amqp::ReplyCode::precondition_failed, message, ClientError::Cause::node_running};
+    effects.output.admin_replies.push_back({removal.admin_request, error, false});
   }
 }
 

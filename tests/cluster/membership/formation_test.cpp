@@ -97,7 +97,7 @@ class FormationSimulation {
       if (connected(i, member))
         node.cluster = nodes[member].cluster;
       else
-        node.formation->on_failure(decision.seed, "cut off", now);
+        node.formation->on_failure(decision.seed, {"cut off"}, now);
     }
     for (const std::string& seed : decision.seeds_to_query) {
       const std::size_t to = node_index(seed);
@@ -134,7 +134,7 @@ class FormationSimulation {
         });
         if (timeout != packets.end()) packets.erase(timeout);
       } else if (to.formation && to.cluster == 0) {
-        to.formation->on_failure(nodes[letter.from].name, std::get<std::string>(letter.content), now);
+        to.formation->on_failure(nodes[letter.from].name, {std::get<std::string>(letter.content)}, now);
       }
     }
   }
@@ -213,7 +213,8 @@ TEST_CASE(
     Formation formation({{"a@h", 1}}, 0);
     formation.set_seeds({"a@h", "b@h"}, 0);
     if (has_cluster) formation.on_response("b@h", {"b@h", 2}, 1);
-    formation.on_failure("b@h", has_cluster ? "no answer" : std::string(kSecretsDifferText), 2);
+    formation.on_failure("b@h", {"an error", has_cluster ? PeerError::Kind::other : PeerError::Kind::secrets_differ},
+                         2);
     CHECK(formation.decide(60'000).action == Action::wait);
   }
 }
@@ -227,7 +228,7 @@ TEST_CASE("the node with the first address from DNS bootstraps when the addresse
   SUBCASE("alone") { CHECK(formation.decide(13'000).is_provisional); }
   SUBCASE("but not after a lower one has appeared") {
     formation.set_seeds({"10.0.0.1:1", "10.0.0.2:1"}, 12'000);
-    formation.on_failure("10.0.0.1:1", "refused", 12'001);
+    formation.on_failure("10.0.0.1:1", {"refused"}, 12'001);
     CHECK(formation.decide(60'000).action == Action::wait);
   }
 }

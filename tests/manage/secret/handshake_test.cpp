@@ -24,7 +24,7 @@ PeerHandshake::Step deliver(std::string_view bytes, PeerHandshake& to, bool with
     step = to.on_preamble(bytes.substr(0, cluster::kPreambleBytes));
     bytes.remove_prefix(cluster::kPreambleBytes);
   }
-  while (!bytes.empty() && step.error.empty()) {
+  while (!bytes.empty() && !step.error) {
     const cluster::FrameView frame = cluster::next_frame(bytes, cluster::kHandshakeBytesMax);
     REQUIRE(frame.state == cluster::FrameView::State::complete);
     step = to.on_frame(frame.kind, frame.payload);
@@ -40,6 +40,18 @@ std::string frame(PeerFrame kind, std::string_view payload) {
 }
 
 }  // namespace
+
+TEST_CASE("a rejection has the kind whose text version 0.5.0 sends") {
+  using enum cluster::PeerError::Kind;
+  const auto kind_of = [](std::string_view payload) {
+    return PeerHandshake(kTwo).on_frame(PeerFrame::rejection, payload).error.value().kind;
+  };
+  CHECK(kind_of("the cluster secrets differ") == secrets_differ);
+  CHECK(kind_of("it requires TLS, which this node does not use (cluster.ssl_options)") == tls_required);
+  CHECK(kind_of("a node of this name is already connected from another host") == second_process);
+  CHECK(kind_of("node x has no member the cluster secrets differ") == other);
+  CHECK(kind_of("") == other);
+}
 
 TEST_CASE("two nodes with the same secret authenticate each other") {
   PeerHandshake connector(kOne, ConnectionPurpose::lane, "two");
@@ -61,8 +73,9 @@ TEST_CASE("a connector with another secret is rejected, and both sides get the r
   const PeerHandshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
   const PeerHandshake::Step refused = deliver(proof.send, acceptor, false);
   CHECK_FALSE(refused.done);
-  CHECK(refused.error == "the cluster secrets differ");
-  CHECK(deliver(refused.send, connector, false).error == "the cluster secrets differ");
+  CHECK(refused.error.value().text == "the cluster secrets differ");
+  CHECK(refused.error.value().kind == cluster::PeerError::Kind::secrets_differ);
+  CHECK(deliver(refused.send, connector, false).error.value().text == "the cluster secrets differ");
 }
 
 TEST_CASE("two nodes agree on the first secret of the connector that both have") {
@@ -72,7 +85,7 @@ TEST_CASE("two nodes agree on the first secret of the connector that both have")
     const PeerHandshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
     const PeerHandshake::Step last = deliver(deliver(proof.send, acceptor, false).send, connector, false);
     CHECK(connector.secret().reveal() == acceptor.secret().reveal());
-    return last.done ? std::string(connector.secret().reveal()) : last.error;
+    return last.done ? std::string(connector.secret().reveal()) : last.error.value().text;
   };
   CHECK(agreed({"old"}, {"new", "old"}) == "old");
   CHECK(agreed({"new", "old"}, {"old"}) == "old");
@@ -102,36 +115,36 @@ TEST_CASE("an acceptor without the secret cannot echo the connector's proof") {
   const PeerHandshake::Step proof = deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true);
   const PeerHandshake::Step step = deliver(proof.send, connector, false);
   CHECK_FALSE(step.done);
-  CHECK(step.error == "the cluster secrets differ");
+  CHECK(step.error.value().text == "the cluster secrets differ");
 }
 
 TEST_CASE("a peer with another version or protocol gets our preamble and the reason") {
   const std::string newer = std::string(cluster::kPeerMagic) + std::string("\x00\x08", 2);
   PeerHandshake::Step step = PeerHandshake(kTwo).on_preamble(newer);
-  CHECK(step.error.starts_with("cluster protocol versions differ: this node has 7, the peer 8"));
-  CHECK(step.send == cluster::preamble() + frame(PeerFrame::rejection, step.error));
+  CHECK(step.error.value().text.starts_with("cluster protocol versions differ: this node has 7, the peer 8"));
+  CHECK(step.send == cluster::preamble() + frame(PeerFrame::rejection, step.error.value().text));
   step = PeerHandshake(kTwo).on_preamble("AMQP\0\0\x09\x01");
-  CHECK(step.error == "this port is only for nodes of a Warren cluster");
+  CHECK(step.error.value().text == "this port is only for nodes of a Warren cluster");
   step = PeerHandshake(kTwo).on_preamble(std::string_view("\x16\3\1\2\0\1\0\1", 8));
-  CHECK(step.error == "it requires TLS, which this node does not use (cluster.ssl_options)");
+  CHECK(step.error.value().text == "it requires TLS, which this node does not use (cluster.ssl_options)");
 }
 
 TEST_CASE("a connector rejects a node with another name than expected") {
   PeerHandshake connector(kOne, ConnectionPurpose::lane, "three");
   PeerHandshake acceptor(kTwo);
-  CHECK(deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true).error ==
+  CHECK(deliver(deliver(connector.first_bytes(), acceptor, true).send, connector, true).error.value().text ==
         "this address belongs to node two, not three");
 }
 
 TEST_CASE("frames out of order and invalid hellos are rejected") {
-  CHECK_FALSE(PeerHandshake(kTwo).on_frame(PeerFrame::proof, std::string(32, 'x')).error.empty());
-  CHECK_FALSE(PeerHandshake(kTwo).on_frame(PeerFrame::batch, "").error.empty());
-  CHECK_FALSE(PeerHandshake(kTwo).on_frame(PeerFrame::hello, "garbage").error.empty());
+  CHECK(PeerHandshake(kTwo).on_frame(PeerFrame::proof, std::string(32, 'x')).error.has_value());
+  CHECK(PeerHandshake(kTwo).on_frame(PeerFrame::batch, "").error.has_value());
+  CHECK(PeerHandshake(kTwo).on_frame(PeerFrame::hello, "garbage").error.has_value());
   PeerHandshake twice(kTwo);
   PeerHandshake connector(kOne, ConnectionPurpose::lane, "");
   const std::string opening = connector.first_bytes();
   (void)deliver(opening, twice, true);
-  CHECK_FALSE(deliver(opening, twice, true).error.empty());
+  CHECK(deliver(opening, twice, true).error.has_value());
 }
 
 TEST_CASE("every handshake has a new nonce") {

@@ -52,8 +52,9 @@ TEST_CASE("over TLS, a long request gets a long response") {
   PeerNode two(world, kAccepting, 1, "secret", 0, world.node_context("two"));
   std::string response;
   const std::string request(3 << 20, 'q');
-  one.peers->call("127.0.0.1", two.peers->port(), request, 20'000,
-                  [&](bool ok, const std::string& text) { response = ok ? text : "refused: " + text; });
+  one.peers->call("127.0.0.1", two.peers->port(), request, 20'000, [&](const RpcOutcome& outcome) {
+    response = outcome ? *outcome : "refused: " + outcome.error().text;
+  });
   REQUIRE(world.run_until([&] { return !two.rpc_requests.empty(); }));
   CHECK(two.rpc_requests.front().second == request);
   two.peers->reply(two.rpc_requests.front().first, std::string(2 << 20, 'a'));

@@ -49,11 +49,11 @@ struct RpcResult {
   bool ok = false;
   std::string message;
   RpcHandler handler() {
-    return [this](bool fine, std::string text) {
+    return [this](const RpcOutcome& outcome) {
       CHECK_FALSE(received);
       received = true;
-      ok = fine;
-      message = std::move(text);
+      ok = outcome.ok();
+      message = ok ? *outcome : outcome.error().text;
     };
   }
 };
@@ -119,7 +119,7 @@ TEST_CASE("a connection that was opened with a secret cannot send its request af
   bool is_closed = false;
   Connector::start(world.io, {"tool", [] { return manage::ClusterSecrets{"old"}; }}, cluster::ConnectionPurpose::rpc,
                    {"127.0.0.1", node.peers->port(), {}, std::chrono::seconds(20)},
-                   [&](std::shared_ptr<FrameSocket> socket, const std::string&) { held = std::move(socket); });
+                   [&](std::shared_ptr<FrameSocket> socket, const cluster::PeerError&) { held = std::move(socket); });
   REQUIRE(world.run_until([&] { return held != nullptr; }));
   held->set_handler({{}, [](cluster::PeerFrame, std::string_view) {}, [&](const std::string&) { is_closed = true; }},
                     cluster::kRpcBytesMax);

@@ -11,12 +11,14 @@
 #include <utility>
 
 #include "cluster/controller/identity.hpp"
+#include "manage/core/errors.hpp"
 #include "manage/secret/cookie.hpp"
 #include "manage/secret/handshake.hpp"
 
 namespace warren::ctl {
 namespace {
 
+using cluster::PeerError;
 using cluster::PeerFrame;
 using Stream = boost::asio::ip::tcp::iostream;
 
@@ -64,20 +66,21 @@ std::optional<cluster::FrameView> read_frame(Stream& stream, std::size_t payload
 
 std::string why_ended(const Stream& stream) { return stream.error() ? stream.error().message() : "invalid response"; }
 
-// Returns an error text; empty: both sides have proven the secret.
-std::string shake_hands(Stream& stream, const ClusterPort& to, const std::string& node) {
+// Returns none once both sides have proven the secret.
+std::optional<PeerError> shake_hands(Stream& stream, const ClusterPort& to, const std::string& node) {
   manage::PeerHandshake handshake({"warrenctl", [&to] { return to.secrets; }}, cluster::ConnectionPurpose::rpc, node);
   std::string bytes;
   stream << handshake.first_bytes() << std::flush;
-  if (!read_more(stream, cluster::kPreambleBytes, bytes)) return why_ended(stream);
+  if (!read_more(stream, cluster::kPreambleBytes, bytes)) return PeerError{why_ended(stream)};
   manage::PeerHandshake::Step step = handshake.on_preamble(bytes);
-  while (step.error.empty() && !step.done) {
+  while (!step.error && !step.done) {
     stream << step.send << std::flush;
     const std::optional<cluster::FrameView> frame = read_frame(stream, cluster::kHandshakeBytesMax, bytes);
-    if (!frame) return why_ended(stream);
+    if (!frame) return PeerError{why_ended(stream)};
     step = handshake.on_frame(frame->kind, frame->payload);
   }
-  return step.error.find("TLS") == std::string::npos ? step.error : "it requires TLS; use --url";
+  if (step.error && step.error->kind == PeerError::Kind::tls_required) step.error->text = "it requires TLS; use --url";
+  return step.error;
 }
 
 }  // namespace
@@ -107,8 +110,11 @@ Result<manage::AdminResult, ConnectError> call_cluster_port(const ClusterPort& t
   };
   expire_within(kHandshakeTimeout_ms);
   stream.connect(to.host, std::to_string(to.port));
-  if (const std::string error = stream ? shake_hands(stream, to, request.node) : why_ended(stream); !error.empty())
-    return ConnectError{ConnectError::Kind::unreachable, error};
+  if (!stream) return ConnectError{ConnectError::Kind::unreachable, why_ended(stream)};
+  if (const std::optional<PeerError> error = shake_hands(stream, to, request.node)) {
+    const bool is_denied = error->kind == PeerError::Kind::secrets_differ;
+    return ConnectError{is_denied ? ConnectError::Kind::denied : ConnectError::Kind::unreachable, error->text};
+  }
 
   expire_within(kResponseTimeout_ms);
   std::string bytes;
@@ -122,9 +128,10 @@ Result<manage::AdminResult, ConnectError> call_cluster_port(const ClusterPort& t
                             (frame ? cluster::printable(frame->payload) : why_ended(stream))};
   // A node that is still looking for its cluster takes every request for one of another node.
   auto result = manage::decode_result(frame->payload);
-  if (!result) return ConnectError{ConnectError::Kind::unreachable, kStartingText};
+  if (!result) return ConnectError{ConnectError::Kind::unreachable, "it is starting", true};
   if (!*result && result->error().kind == manage::kNotForwarded)
-    return ConnectError{ConnectError::Kind::unreachable, result->error().message};
+    return ConnectError{ConnectError::Kind::unreachable, result->error().message,
+                        manage::is_target_starting(result->error())};
   return *std::move(result);
 }
 

@@ -19,6 +19,7 @@ struct ConnectError {
   };
   Kind kind = Kind::unreachable;
   std::string why;
+  bool is_starting = false;  // with `unreachable`: the node answered, but does not accept requests yet
 };
 
 class NodeClient {

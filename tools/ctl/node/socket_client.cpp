@@ -166,15 +166,15 @@ Result<AdminResult, ConnectError> SocketNodeClient::send_to_port(manage::Operati
   for (;; pause_ms(kRestartPollInterval_ms)) {
     const Result<AdminResult, ConnectError> pong = call_cluster_port(*port_, {"ping", {}, node_}, timeout_ms);
     if (pong) return call_cluster_port(*port_, request, timeout_ms);
-    const auto& [kind, why] = pong.error();
+    const auto& [kind, why, is_starting] = pong.error();
     if (kind == ConnectError::Kind::timed_out) return pong;
-    if (why == cluster::kSecretsDifferText)
+    if (kind == ConnectError::Kind::denied)
       return ConnectError{ConnectError::Kind::denied,
                           fmt::format("Error: unable to perform an operation on node '{}': {}.\n\nGive this command "
                                       "the Erlang cookie of that node.\n",
                                       node_, why)};
     // A node that has answered runs, and gets as much time as at its control socket.
-    if (why.ends_with(kStartingText)) wait_ms = kRestartWaitMax_ms;
+    if (is_starting) wait_ms = kRestartWaitMax_ms;
     if (now_ms() - began_ms >= (timeout_ms < 0 ? wait_ms : std::min(timeout_ms, wait_ms)))
       return ConnectError{ConnectError::Kind::unreachable,
                           diagnostics(node_, {}, directories_) +
