@@ -20,13 +20,13 @@ namespace warren::cluster {
 
 struct DetectorSettings {
   Instant heartbeat_ms = 100;
-  Instant down_after_ms = 1000;  // without a message
+  Instant down_after_ms = 1000;  // a peer is unreachable after this time without a message
 
   // A peer is *silent* after this time without a message. It is not unreachable yet, but it no longer counts as
   // evidence that a connection works.
   Instant silent_after_ms() const { return 3 * heartbeat_ms; }
-  // A decision that cannot be undone waits until a node has sent nothing for this time, even if its port refuses
-  // connections. The margin lets a process restart, or a broken connection be made again.
+  // How long a node must have sent nothing before an irreversible decision about it is made, even if its port refuses
+  // connections. The margin gives a process time to restart, or a broken connection time to reconnect.
   Instant give_up_after_ms() const { return down_after_ms + 400; }
 };
 
@@ -40,20 +40,23 @@ struct ClusterMembers {
 struct MessageReceived {
   NodeId node;
 };
-// The node's port refuses connections: it is unreachable without a timeout, and heartbeats report that at once.
+// The node's port refuses connections. The detector marks the node unreachable without waiting for the timeout, and
+// reports that to the other nodes at once.
 struct ConnectionRefused {
   NodeId node;
 };
-// The nodes that an observer cannot reach, and those that are silent. It sends a report with every heartbeat.
+// Another node's view, which it sends with every heartbeat: the nodes that it cannot reach, and the nodes that it has
+// not heard from recently (`silent`).
 struct ObserverReport {
   NodeId observer;
   std::vector<NodeId> unreachable;
   std::vector<NodeId> silent = {};
-  // All nodes that it watches. It says nothing about other ones, such as one that it knows to be removed. Empty: all.
+  // The nodes that the observer monitors; empty: all nodes. The report says nothing about any other node, such as one
+  // that the observer knows to be removed.
   std::vector<NodeId> peers = {};
 };
-// As an input, the state that the controller has committed; as an effect, a proposal. The detector repeats a proposal
-// until it is committed.
+// Whether a node is down. As an input, this is the state that the controller has committed. As an effect, it is a
+// proposed state, which the detector repeats until it is committed.
 struct NodeLiveness {
   NodeId node;
   bool down = false;
@@ -67,7 +70,7 @@ using DetectorInput =
 
 struct DetectorEffects {
   std::vector<NodeId> heartbeats;  // send `report` to these nodes
-  // The nodes that are unreachable from here, for all observers. Set with every heartbeat and on a change.
+  // The nodes that this node cannot reach, to be sent to all peers. Set with every heartbeat and when the list changes.
   std::optional<std::vector<NodeId>> report;
   std::vector<NodeId> became_unreachable;
   std::vector<NodeId> became_reachable;
@@ -76,9 +79,9 @@ struct DetectorEffects {
   Instant wake_at = kNever;
 };
 
-// Whether an observer reaches a node. `reachable` needs evidence: it is `unknown` while the node is silent for the
-// observer, or the observer for this node. Otherwise a node that has just died, and whose timeout still runs on a third
-// node, would look like one end of a partial netsplit.
+// Whether an observer can reach a node. `reachable` needs recent evidence: the result is `unknown` while the observer
+// has not heard from the node recently, or this node has not heard from the observer. Otherwise a node that has just
+// crashed, and has not yet timed out on a third node, would look like one end of a partial netsplit.
 enum class Reachability : std::uint8_t { unknown, reachable, unreachable };
 
 // One node's view of its peers, and the peers' own views. A state machine without a clock or a network: the caller
@@ -97,7 +100,7 @@ class FailureDetector {
   std::vector<NodeId> silent_peers() const;
   // Whether nothing has arrived from this peer after that time.
   bool is_silent_since(NodeId node, Instant time) const;
-  // Whether a majority of all members reports the node as unreachable or, without `down`, as reachable.
+  // Whether a majority of all members reports the node as unreachable (if `down` is true) or as reachable (if false).
   bool majority_reports(NodeId node, bool down) const;
   // Whether this node cannot reach a majority of all members, although other observers reach them.
   bool is_cut_off_from_majority() const;
@@ -105,14 +108,14 @@ class FailureDetector {
 
  private:
   struct Peer {
-    Instant last_received_at = 0;  // or when it became a member
-    bool has_sent = false;         // since this process started
+    Instant last_received_at = 0;  // time of the peer's last message, or when it became a member
+    bool has_sent = false;         // a message from the peer has arrived since this process started
     bool is_unreachable = false;
-    Instant reported_at = 0;  // of its last ObserverReport, which the next three fields are about
+    Instant reported_at = 0;  // time of the peer's last ObserverReport, which the next three fields describe
     bool has_reported = false;
     std::vector<NodeId> reported_unreachable = {};
     std::vector<NodeId> reported_silent = {};
-    NodeLiveness last_proposal = {};  // about this peer; limits how often it is repeated
+    NodeLiveness last_proposal = {};  // the last proposal about this peer, kept to rate-limit repetitions
     Instant next_proposal_at = 0;
   };
 

@@ -4,9 +4,10 @@
 //   preamble     "WARREN", version u16
 //   frame        length of the payload u32, kind u8, payload
 //
-// The connector sends `hello`, then the acceptor does. Then each proves that it knows the cluster's secret, the
-// connector first. Its frame `proof` has one proof for each of its secrets, and the acceptor answers with the first of
-// these secrets that it has too. The rest depends on the purpose:
+// The connector sends `hello`, and the acceptor answers with its own. Then each side proves that it knows the cluster
+// secret, the connector first. The connector's `proof` frame contains one proof for each of its secrets, and the
+// acceptor answers with a proof for the first of those secrets that it shares. The rest depends on the connection's
+// purpose:
 //
 //   control  stream states, then control messages, and further stream states after a reset
 //   lane     stream states, then batches, parts of their bodies, and acknowledgements (docs/internals/lanes.md)
@@ -32,12 +33,13 @@ inline constexpr std::size_t kPreambleBytes = 8;
 inline constexpr std::size_t kPeerFrameHeaderBytes = 5;
 inline constexpr std::size_t kNonceBytes = 32;
 inline constexpr std::size_t kProofBytes = 32;
-inline constexpr std::size_t kSecretsMax = 2;  // of one node: the old and the new one
+// A node accepts two cluster secrets during rotation: the old and the new one.
+inline constexpr std::size_t kSecretsMax = 2;
 inline constexpr std::size_t kNodeNameBytesMax = 255;
-inline constexpr ShardIndex kShardsMax = 256;  // of one node, and so lanes between two
+inline constexpr ShardIndex kShardsMax = 256;  // shards per node, and therefore lanes between two nodes
 
-// Limits of payloads. Until both sides have proven that they know the secret, no frame above the handshake limit is
-// read.
+// Payload size limits. Until both sides have proven that they know the cluster secret, no frame larger than
+// kHandshakeBytesMax is read.
 inline constexpr std::size_t kHandshakeBytesMax = 1024;
 inline constexpr std::size_t kControlBytesMax = 16 << 20;
 inline constexpr std::size_t kRpcBytesMax = 16 << 20;
@@ -67,7 +69,7 @@ struct Hello {
   ConnectionPurpose purpose = ConnectionPurpose::none;  // chosen by the connector, repeated by the acceptor
   std::string name;
   std::string nonce;
-  ShardIndex lane = 0;  // if that is the purpose; chosen by the connector
+  ShardIndex lane = 0;  // the lane's index, if `purpose` is `lane`; chosen by the connector
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -78,7 +80,7 @@ struct Hello {
   }
 };
 
-// The proof is the HMAC of this record under the cluster's secret.
+// The handshake data that a node signs to authenticate: its proof is the HMAC of this record under the cluster secret.
 struct HandshakeTranscript {
   bool by_acceptor = false;
   Hello connector;
@@ -92,18 +94,18 @@ struct HandshakeTranscript {
   }
 };
 
-// Says who the sender is, and which batch stream it has with the receiver. On the control connection the two agree on a
-// stream with it (server/peers/stream_agreement.hpp). On a lane they check that both mean that stream, and resume it.
-// The sender has an established stream while `peer_incarnation` is not zero.
+// Identifies the sender and its batch stream with the receiver. On the control connection, two nodes exchange this
+// record to agree on a stream (server/peers/stream_agreement.hpp). On a lane, they use it to verify that both refer to
+// that stream, and to resume it. The sender has an established stream while `peer_incarnation` is not zero.
 struct StreamState {
   NodeId node;
-  std::uint64_t incarnation = 0;       // of the sending process
-  std::uint64_t stream_id = 0;         // of the last established stream, even if it was reset since
-  std::uint64_t peer_incarnation = 0;  // the peer's incarnation in that stream
-  std::uint64_t received = 0;          // on a lane: its batches and parts that were received in this stream
-  std::uint64_t cluster = 0;           // generation that the founder of the sender's cluster chose
-  std::uint64_t round = 0;             // on the control connection: counts the agreements that it has begun
-  ShardIndex shards = 1;               // of the sending process; 1 to kShardsMax
+  std::uint64_t incarnation = 0;       // identifies the sending process
+  std::uint64_t stream_id = 0;         // the last established stream, even if it has been reset since
+  std::uint64_t peer_incarnation = 0;  // the receiver's incarnation in the established stream
+  std::uint64_t received = 0;          // on a lane: batches and body parts received in this stream
+  std::uint64_t cluster = 0;           // identifies the sender's cluster: the generation that its founder chose
+  std::uint64_t round = 0;             // on the control connection: the round of stream negotiation
+  ShardIndex shards = 1;               // the sender's shard count; 1 to kShardsMax
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -120,7 +122,7 @@ struct StreamState {
 };
 
 std::string preamble();
-// Returns the protocol version, or zero if the bytes are not a preamble. Requires: kPreambleBytes.
+// Returns the protocol version, or zero if the bytes are not a preamble. Requires: at least kPreambleBytes bytes.
 std::uint16_t version_of(std::string_view preamble);
 
 // Returns whether these are the first bytes of a TLS connection.
@@ -142,8 +144,8 @@ FrameView next_frame(std::string_view bytes, std::size_t payload_bytes_max);
 std::string encode(const Hello& hello);
 std::string encode(const HandshakeTranscript& transcript);
 std::string encode(const StreamState& state);
-// Return false for malformed input: a name or nonce of the wrong length, or a stream state without node, incarnation
-// or a possible number of shards.
+// Both overloads return false for malformed input: a name or nonce of the wrong length, or a stream state that lacks
+// the node or the incarnation, or has an invalid shard count.
 bool decode(std::string_view bytes, Hello& hello);
 bool decode(std::string_view bytes, StreamState& state);
 

@@ -1,12 +1,12 @@
 // Bounds the memory of all catch-ups that the queues of one shard send (decision 57).
 //
-// A node that returns needs a catch-up for each of its queues. Each catch-up has a window, but 500 windows are more
-// than a node has memory. So a catch-up reads further messages only while the budget has room, and otherwise waits in
-// line.
+// A node that rejoins needs a catch-up (a transfer of the messages that it lacks) for each of its mirrors. Each
+// catch-up has a send window, but 500 full windows would exhaust the sender's memory. So a catch-up reads further
+// messages only while the budget has room, and otherwise waits in line.
 //
 // Invariants:
-// - The bytes in use exceed the limit by at most one read, and one more for each other node. A node whose mirrors use
-//   nothing may always read, so that one that has stopped acking cannot hold up the catch-up of another one.
+// - The bytes in use exceed the limit by at most one read, plus one read per peer. A read for a peer that uses none of
+//   the budget is always allowed, so a peer that has stopped acking cannot block the catch-up of another peer.
 // - The queues that wait for one node get their turns in order.
 #pragma once
 
@@ -23,7 +23,8 @@ namespace warren::mirror {
 
 class CatchUpBudget {
  public:
-  // The bytes that one catch-up has read and its mirror has not acked. They return to the budget when this ends.
+  // One catch-up's part of the budget: the bytes that were read for a mirror and that the mirror has not acked yet. The
+  // destructor returns them to the budget.
   class Share {
    public:
     Share() = default;
@@ -34,7 +35,7 @@ class CatchUpBudget {
     }
     ~Share();
 
-    // Requires: each call names the same budget and node, and the budget outlives this.
+    // Sets the size of this share. Requires: every call passes the same budget and node, and the budget outlives this.
     void set(CatchUpBudget& budget, NodeId node, std::size_t bytes);
 
    private:
@@ -49,33 +50,35 @@ class CatchUpBudget {
     std::size_t bytes_ = 0;
   };
 
-  // `bytes_max` outlives this, and may change.
+  // `bytes_max` is the memory limit. It must outlive this object, and may change at any time.
   explicit CatchUpBudget(const std::size_t& bytes_max) : bytes_max_(bytes_max) {}
   CatchUpBudget(const CatchUpBudget&) = delete;
   CatchUpBudget& operator=(const CatchUpBudget&) = delete;
 
-  // Returns whether the queue may read more messages for its mirror on that node. If not, it waits in line.
+  // Returns whether the queue may read more messages for its mirror on `node`. If not, the queue joins that node's
+  // waiting line (see take_turns()).
   bool may_read(QueueId queue, NodeId node);
   // The size that a read should not exceed, so that several catch-ups advance at once.
   std::size_t read_bytes_max() const { return bytes_max_ / 4; }
   // Whether take_turns() would return a queue.
   bool has_turns() const;
-  // Takes the first queue out of each line that has room. Until the next call, it may read although other ones wait.
+  // For each node with room in the budget, removes the first queue from the node's waiting line, and returns these
+  // queues. Until the next call, may_read() lets them read ahead of the queues that still wait.
   std::vector<QueueId> take_turns();
 
  private:
   struct Receiver {
     std::size_t bytes = 0;
     Ring<QueueId> line;
-    std::set<QueueId> waiting;  // the queues of `line`; some may be gone
+    std::set<QueueId> waiting;  // the queues in `line`; some may have been deleted
     QueueId turn;
   };
 
   bool has_room(const Receiver& receiver) const { return receiver.bytes == 0 || bytes_ < bytes_max_; }
 
   const std::size_t& bytes_max_;
-  std::map<NodeId, Receiver> receivers_;  // that have bytes, a line or a turn, as of the last take_turns()
-  std::size_t bytes_ = 0;                 // of all receivers
+  std::map<NodeId, Receiver> receivers_;  // nodes with bytes, waiting queues or a turn at the last take_turns()
+  std::size_t bytes_ = 0;                 // the sum over receivers_
 };
 
 }  // namespace warren::mirror

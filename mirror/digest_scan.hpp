@@ -17,7 +17,8 @@
 
 namespace warren::mirror {
 
-// Digests are equal on every node and after a restart. They detect accidental differences, not malicious ones.
+// Hashes a message's content. The result is the same on every node and after a restart. It detects accidental
+// differences, not malicious ones.
 std::uint64_t digest_of(const broker::Message& message);
 
 // Computes the digests of the messages in one range of positions. The owner and each mirror run one scan for each block
@@ -30,14 +31,14 @@ class DigestScan {
 
   DigestScan(const DigestRequest& wanted, std::size_t levels) : request_(wanted), levels_(levels) {}
 
-  // Adds a message in memory; positions must ascend. Returns false when the step is full: the caller skips the
-  // remaining messages.
+  // Digests an in-memory message; positions must ascend. Returns false when the scan has reached its count or byte
+  // limit, and the caller must then skip the remaining in-memory messages.
   bool add(Position position, const broker::Message& message);
   // Returns the next stored chunk to read for which wanted(level, first) is true; none: the scan is complete. `chunks`
   // may be null.
   std::optional<ChunkStart> next_chunk(const broker::ChunkIndex* chunks,
                                        const std::function<bool(broker::Level, Position)>& wanted);
-  // Returns false if the scan did not request this chunk.
+  // Digests the messages of a chunk that was read from disk. Returns false if the scan did not request this chunk.
   bool on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
                        const broker::ChunkIndex* chunks);
   bool is_loading() const { return loading_.has_value(); }
@@ -45,7 +46,7 @@ class DigestScan {
   VerificationId verification_id() const { return request_.verification_id; }
   Position first() const { return request_.first; }
   Position last() const { return request_.last; }
-  // Ascending, at most kDigestsMax.
+  // Moves the computed digests out: at most kDigestsMax, in ascending order of position.
   std::vector<MessageDigest> take() { return std::move(digests_); }
 
  private:
@@ -56,18 +57,19 @@ class DigestScan {
   std::size_t levels_;
   std::vector<MessageDigest> digests_;  // ascending
   std::size_t bytes_ = 0;
-  std::size_t level_ = 0;    // levels below are complete
-  Position next_chunk_ = 0;  // of level_; chunks before it are complete
+  std::size_t level_ = 0;    // the priority level being scanned; lower levels are done
+  Position next_chunk_ = 0;  // where the scan of level_ continues; earlier chunks are done
   std::optional<ChunkStart> loading_;
 };
 
 // ---- the mirror's side ----
 
-// Appends the mirror's PositionsResponse.
+// Answers a PositionsRequest: appends the positions of the mirror's messages to `replies`, in one or more parts.
 void report_positions(const PositionsRequest& request, const Mirror& mirror, std::vector<ReplicationMessage>& replies);
-// Starts a scan with the messages in memory. continue_digest() continues it.
+// Starts a scan by digesting the mirror's in-memory messages. continue_digest() handles the paged-out ones.
 DigestScan start_digest(const DigestRequest& wanted, const Mirror& mirror);
-// Requests the next chunk, or appends the response if the scan is complete. Returns whether it is.
+// Requests the next chunk that the scan needs and returns false, or appends the DigestResponse and returns true if the
+// scan is complete.
 bool continue_digest(DigestScan& scan, const Mirror& mirror, std::vector<broker::ChunkRequest>& loads,
                      std::vector<ReplicationMessage>& replies);
 

@@ -1,4 +1,4 @@
-// The winner of an election that may lack confirmed messages first fetches the messages that only other copies have.
+// The winner of an election that may lack confirmed messages first fetches the messages that only other replicas hold.
 // Otherwise its catch-ups would erase them there (docs/internals/election.md).
 #pragma once
 
@@ -15,35 +15,36 @@
 
 namespace warren::mirror {
 
-// Another copy, and the positions at which its messages are wanted.
+// A replica on another node to merge from, and the positions at which its messages are wanted.
 struct MergeSource {
   NodeId node;
   broker::PositionSet wanted = broker::PositionSet::all_from(1);
   friend bool operator==(const MergeSource&, const MergeSource&) = default;
 };
 
-// The candidate's copy during one step of a merge. Requires: the referenced objects outlive the call.
+// The local replica that a merge fills, as input to one Merge::step(). Requires: the referenced objects outlive the
+// call.
 struct MergeTarget {
   const broker::QueueMessages& messages;
-  const broker::PositionSet& reserved;  // see MirrorEffects
-  // The messages return to their positions. Otherwise a batch has only missing messages, and also those for which a
-  // stream has no offsets.
+  const broker::PositionSet& reserved;  // not to be fetched; see MirrorEffects::reserved
+  // True if the fetched messages are inserted at their original positions. If false, a batch contains only missing
+  // messages (no chunk is replaced), including those for which a stream has no offsets.
   bool keeps_positions = true;
 };
 
-// Lets only a few merges of a shard fetch messages at a time. Damage to a WAL counts for all its queues, and each of
-// their merges may hold a batch.
+// Limits how many merges on a shard fetch messages at the same time, to bound memory. A damaged WAL marks all of the
+// shard's queues as damaged, and each of their merges may hold a batch of messages.
 class MergeTurns {
  public:
   struct End {
     void operator()(MergeTurns* turns) const { --turns->taken_; }
   };
-  // A turn lasts until this is destroyed. Requires: the MergeTurns outlive it.
+  // Permission to fetch messages, released on destruction. Requires: the MergeTurns object outlives the Turn.
   using Turn = std::unique_ptr<MergeTurns, End>;
 
   static constexpr std::size_t kTurnsMax = 4;
 
-  // Null: all turns are taken.
+  // Acquires a turn. Returns null if all kTurnsMax turns are taken.
   Turn take() {
     if (taken_ == kTurnsMax) return nullptr;
     ++taken_;
@@ -54,48 +55,52 @@ class MergeTurns {
   std::size_t taken_ = 0;
 };
 
-// Asks each source for its positions, and then fetches the missing messages in batches. It uses the requests of a
-// catch-up and of a repair, so the sources need not know of the merge. One request is open at a time.
+// Fetches the messages that the local replica lacks from other replicas (the sources). It asks each source for its
+// positions, and then requests the missing messages in batches. It reuses the catch-up and chunk repair requests, so
+// the sources need no merge logic. Only one request is outstanding at a time.
 //
-// A chunk cannot take a message back, and must be replaced. So a batch also has the other messages of each chunk that
-// spans a missing one. The candidate gets those by a request to its own node.
+// A message cannot be reinserted into a stored chunk, so the chunk must be replaced. A batch therefore also contains
+// the other messages of each chunk that spans a missing position. The candidate reads those with a request to its own
+// node.
 //
-// A merge keeps nothing on the disk. The copy stays damaged, or its source unmerged, until the end, so after an
-// interruption the next election begins another merge, for what is still missing.
+// A merge does not persist its progress. Until it completes, the local replica stays marked as damaged, or the source
+// as unmerged. So after an interruption, the next election starts a new merge for the messages that are still missing.
 class Merge {
  public:
-  // The missing messages in the first batch. Each batch rebuilds the queue, so they double, up to kRangesPerPart.
+  // The number of missing messages in the first batch. Applying a batch rebuilds the queue, so the batch size doubles,
+  // up to kRangesPerPart.
   static constexpr std::size_t kBatchMessages = 64;
-  // The wait for an answer.
+  // How long to wait for the answer to a request before step() returns Outcome::timed_out.
   static constexpr Instant kTimeout_ms = 30'000;
-  // A merge without a turn asks for one again after this time.
+  // The retry interval of a merge that could not get a turn from MergeTurns.
   static constexpr Instant kTurnRetry_ms = 50;
 
   enum class Outcome : std::uint8_t {
     open,
-    has_batch,  // the copy must get take_batch() before anything else changes it; step() must follow
+    has_batch,  // apply take_batch() to the replica before any other change to it, then call step()
     complete,
-    timed_out,  // a source may have dropped its copy, so the election must ask again
+    timed_out,  // a source may have dropped its replica, so the election must query it again
   };
 
-  // Requires: `last_id` numbers the replications of this shard. It and `turns` outlive this.
+  // Requires: `last_id` is the shard's counter of replication ids. `last_id` and `turns` outlive this.
   Merge(QueueRef queue, NodeId self, std::vector<MergeSource> sources, ReplicationId& last_id, MergeTurns& turns);
 
-  // These ignore the answers to other requests. step() must follow.
+  // Handle a source's answer to the outstanding request, and ignore answers to other requests. step() must follow.
   void on(NodeId from, const MirrorPositions& reported);
   void on(NodeId from, const RepairResponse& response, const Now& now);
   Outcome step(const MergeTarget& target, Instant now, std::vector<OutboundReplication>& outbound);
-  // When step() is due without input.
+  // The time at which step() must be called even if no input arrives.
   Instant deadline() const { return awaited_ ? answer_due_at_ : asks_for_turn_at_; }
 
-  // Returns the messages for Mirror::merge(), ascending. Those that were missing are flagged as redelivered: the copy
-  // cannot know whether it has lost a message or has removed it. Requires: Outcome::has_batch.
+  // Returns the fetched messages for Mirror::merge(), in ascending order. Those that were missing are flagged as
+  // redelivered, because the replica cannot tell whether it lost a message or removed it after an ack. Requires: step()
+  // returned Outcome::has_batch.
   std::vector<broker::QueuedMessage> take_batch();
   // The number of missing messages in all batches so far.
   std::uint64_t merged_count() const { return merged_count_; }
 
  private:
-  // Keeps those of the reported positions that the copy lacks and can take.
+  // Fills missing_ with the reported positions that the local replica lacks and is able to store.
   void find_missing(const MergeTarget& target);
   // Requires: missing_ is not empty.
   void begin_batch();
@@ -110,22 +115,22 @@ class Merge {
   std::vector<MergeSource> sources_;
   ReplicationId& last_id_;
   MergeTurns& turns_;
-  MergeTurns::Turn turn_;  // from the first batch on
+  MergeTurns::Turn turn_;  // held from the first batch until the merge ends
   Instant asks_for_turn_at_ = kNever;
-  NodeId awaited_;  // has not answered the open request; none: there is no request
+  NodeId awaited_;  // the node whose answer is outstanding; none: no request is outstanding
   std::uint64_t request_id_ = 0;
   Instant answer_due_at_ = kNever;
-  std::size_t reporting_sources_ = 0;            // the first ones of sources_, which have sent their positions
-  std::vector<broker::PositionRange> reported_;  // by them; empty after find_missing()
-  std::vector<broker::PositionRange> missing_;   // in no batch so far; descending
+  std::size_t reporting_sources_ = 0;            // how many of sources_, from the front, have sent their positions
+  std::vector<broker::PositionRange> reported_;  // the positions that sources reported; empty after find_missing()
+  std::vector<broker::PositionRange> missing_;   // missing positions that are not in a batch yet; descending
   std::uint64_t merged_count_ = 0;
 
   // ---- the present batch ----
-  broker::PositionSet batch_;                        // its missing messages
-  broker::PositionSet wanted_;                       // those, and the messages of the chunks that they replace
-  std::map<Position, broker::QueuedMessage> found_;  // a part of wanted_
-  std::size_t found_bytes_ = 0;                      // their footprints
-  std::vector<NodeId> unasked_;                      // may have more of wanted_; the last one is asked next
+  broker::PositionSet batch_;                        // the missing positions that this batch fetches
+  broker::PositionSet wanted_;                       // batch_, plus the messages of the chunks that must be replaced
+  std::map<Position, broker::QueuedMessage> found_;  // the messages of wanted_ that have arrived
+  std::size_t found_bytes_ = 0;                      // the memory footprint of found_
+  std::vector<NodeId> unasked_;                      // nodes that may hold more of wanted_; the last is asked next
 };
 
 }  // namespace warren::mirror

@@ -8,12 +8,12 @@
 //                       <-     ReplicationAck     the last batch that was received, and the last one that is durable
 //                       <-     ReplicationGap     a batch is missing or cannot be applied: the owner must start again
 //
-// Before that, a new owner may have to compare its copy with the other copies (election.hpp):
+// Before that, a new owner may have to compare its replica with the other replicas (election.hpp):
 //
 //   StampRequest        ->
 //                       <-     StampResponse
 //
-// Any copy asks the other copies for the messages of a chunk that it cannot read (shard/storage/chunk_repairs.hpp):
+// Any replica asks the others for the messages of a chunk that it cannot read (shard/storage/chunk_repairs.hpp):
 //
 //   RepairRequest       ->
 //                       <-     RepairResponse
@@ -51,8 +51,8 @@ struct StartReplication {
   ReplicationId replication_id = 0;
 };
 
-// Has either the changes of one step of the queue, or older messages that the mirror lacks. Both kinds share one
-// numbering, so the mirror applies them in the order in which the owner has sent them.
+// Contains either the changes from one step of the queue, or older messages that the mirror lacks (catch-up). Both
+// kinds share one numbering, so the mirror applies them in the order in which the owner sent them.
 struct ReplicationBatch {
   ReplicationId replication_id = 0;
   std::uint64_t number = 0;  // from 1 under each replication id, without gaps
@@ -62,8 +62,8 @@ struct ReplicationBatch {
   // How many of the owner's messages the mirror still lacks after this batch, as far as the owner knows. If the mirror
   // is promoted before it is in sync, this many are counted as lost.
   std::uint64_t missing = 0;
-  // The index of the owner's last batch of changes (see MirrorProgress). A mirror that has caught up takes it as its
-  // stamp.
+  // The index of the owner's last batch of changes (see MirrorProgress). A mirror that has caught up stores it in its
+  // stamp, which tells an election how recent the mirror is.
   std::uint64_t index = 0;
 };
 
@@ -75,28 +75,29 @@ struct MirrorPositions {
   bool last = true;  // no further part follows
 };
 
-// Has two numbers because the owner waits for two things: a confirm needs the batch on the mirror's disk, and a
-// delivery needs it only in the mirror's memory. Both are cumulative.
+// A mirror's cumulative acknowledgement of batches. It carries two batch numbers because a publisher confirm requires
+// the batch on the mirror's disk, while a delivery requires it only in the mirror's memory.
 struct ReplicationAck {
   ReplicationId replication_id = 0;
   std::uint64_t durable = 0;   // the last batch that is durable; 0: none has become durable since the last ack
-  std::uint64_t received = 0;  // the last batch that is in the mirror's memory; the mirror has it if the owner fails
+  std::uint64_t received = 0;  // the last batch in the mirror's memory, which survives a failure of the owner
 };
 
 // The mirror has refused a batch, and accepts no further one under this replication id.
 struct ReplicationGap {
   ReplicationId replication_id = 0;
-  bool is_disk_behind = false;  // the mirror takes nothing for now, so the owner should wait before it starts again
+  bool is_disk_behind = false;  // the mirror's disk is overloaded, so the owner should pause before it restarts
 };
 
 struct StampRequest {};
 
-// A mirror sends its stamp only when it is in the epoch of the request. From then on it accepts nothing from a former
-// owner, so the answer stays true. For a classic queue, a node without a mirror answers too, with kDroppedCopy.
+// A replica's answer in an election: how recent and how trustworthy it is. A mirror answers only once it is in the
+// epoch of the request. From then on it ignores former owners, so the answer stays true. For a classic queue, a node
+// without a mirror answers too, with kDroppedCopy.
 struct StampResponse {
   broker::CopyState copy;
-  bool has_stopped_in_order = false;  // the former process of its node ended in order, so no write was cut off
-  Position known_end = 0;             // the copy has had all confirmed messages below this position
+  bool has_stopped_in_order = false;  // the node's previous process shut down cleanly, so no write was cut off
+  Position known_end = 0;             // the replica has received every confirmed message below this position
 };
 
 struct RepairRequest {
@@ -106,8 +107,8 @@ struct RepairRequest {
 
 struct RepairResponse {
   std::uint64_t repair_id = 0;
-  // Enqueue records of the requested messages that the copy has and can read; null: none. They refer to no message.
-  // At most one of them is larger than kRepairMessageBytes; a further request gets the next one.
+  // Enqueue records of the requested messages that the replica holds and can read; null: none. The messages are encoded
+  // inline, never by reference. At most one is larger than kRepairMessageBytes; a further request gets the next.
   broker::PeerRecordsRef records;
 };
 
@@ -134,7 +135,7 @@ struct DigestRequest {
   Position last = 0;
 };
 
-// Equal contents have equal digests.
+// The hash of the message at one position. Messages with equal content have equal digests.
 struct MessageDigest {
   Position position = 0;
   std::uint64_t digest = 0;
@@ -156,19 +157,20 @@ struct ReplicationMessage {
   ReplicationBody content;
 };
 
-// A message for the shard of node `to` that has the queue or its mirror.
+// A replication message to send to node `to`, where it goes to the shard that hosts the queue or its mirror.
 struct OutboundReplication {
   NodeId to;
   ReplicationMessage message;
-  // The batch has older messages of a catch-up. It is not urgent, so it waits for room in the window to that node.
+  // True if the message is a catch-up batch of older messages. Such a batch is not urgent, so it waits for room in the
+  // flow control window to node `to`.
   bool is_catch_up = false;
 };
 
-// Ranges in one part of MirrorPositions or PositionsResponse.
+// The maximum number of position ranges in one part of MirrorPositions or PositionsResponse.
 inline constexpr std::size_t kRangesPerPart = 4096;
-// See RepairResponse.
+// A RepairResponse contains at most one message larger than this.
 inline constexpr std::size_t kRepairMessageBytes = 256 << 10;
-// Digests in one DigestResponse.
+// The maximum number of digests in one DigestResponse.
 inline constexpr std::size_t kDigestsMax = 1024;
 
 }  // namespace warren::mirror

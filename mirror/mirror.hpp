@@ -24,33 +24,35 @@
 
 namespace warren::mirror {
 
-// Requires: the WAL writer has begun.
+// The outputs of a Mirror's handlers, and the shard state that they depend on. Requires: begin() was called on `wal`.
 struct MirrorEffects {
   broker::WalRecordWriter& wal;
   std::uint64_t next_write = 0;              // number of the WAL write that gets the records
   std::vector<ReplicationMessage>& replies;  // to the owner
   std::vector<broker::ChunkKey>& erased_chunks;
-  // Positions of this queue's divergent messages, which the node keeps apart from the mirror. Null: none.
+  // Positions that the mirror must not use, because this node stores divergent messages (accepted on the losing side of
+  // a split brain) of the queue there. Null: none.
   const broker::PositionSet* reserved = nullptr;
-  // The disk does not keep up, so the mirror refuses batches. An owner that does not wait for this mirror would
-  // otherwise fill this node's memory with them.
+  // True if the local disk cannot keep up, in which case the mirror refuses batches. Otherwise an owner that does not
+  // wait for this mirror would fill this node's memory with batches.
   bool is_disk_behind = false;
-  // The mirrors of this shard have room to keep further batches of a catch-up until it is complete.
+  // True if the shard's memory limit allows the mirror to buffer more catch-up batches until the catch-up is complete.
   bool may_defer = true;
 };
 
-// The copy of a queue on a node that does not own it. It has no consumers and decides nothing: it applies the records
-// that the owner sends, and acks them. If its node becomes the owner, take_contents() turns it into a queue.
+// The replica of a queue on a node that does not own it. It has no consumers and decides nothing: it applies the
+// records that the owner sends, and acks them. If its node becomes the owner, take_contents() turns it into a queue.
 //
 // Like a queue, a mirror writes persistent messages to the WAL and pages out messages to chunks, but it never reads
 // chunks back. It keeps the contents of a former epoch until the new owner has said which of them are valid.
 //
 // Two things make a catch-up harder than applying records:
-// - The table of senders must match the messages, or the next owner would confirm a repeated publish that it does not
-//   have, or enqueue one twice. Half-way through a catch-up they do not match. So a mirror that has a table *defers*
-//   the batches until the last one of the catch-up has come, and applies all in one step. If they are too many, it
-//   gives up the table instead; as an owner it then nacks repeats.
-// - A chunk cannot take a message back that it marks as removed, but the owner may still have that message. Such a
+// - The sender table, which deduplicates resent publishes, must match the messages. Otherwise the next owner would
+//   confirm a resent publish that it does not hold, or enqueue one twice. Halfway through a catch-up they do not match.
+//   So a mirror with a sender table *defers* the batches until the last one of the catch-up has arrived, and applies
+//   them all in one step. If they are too large, the mirror discards the table instead, and nacks resent publishes if
+//   it becomes the owner.
+// - A stored chunk cannot restore a message that it marks as removed, but the owner may still have that message. Such a
 //   chunk becomes *stale*: the mirror leaves it out of its positions, so the owner sends all its messages again, and
 //   they replace it.
 class Mirror final : public broker::QueueMessages {
@@ -62,35 +64,36 @@ class Mirror final : public broker::QueueMessages {
 
   // Moves all contents out; the mirror is empty afterwards.
   broker::QueueContents take_contents();
-  // Enters another epoch, and ends the present replication. The host ignores batches of the former owner from now on,
-  // so that owner can confirm nothing more with the help of this mirror.
+  // Enters a new epoch and ends the current replication. From now on the host ignores batches from the former owner, so
+  // that owner gets no more acks from this mirror for its confirms.
   void set_epoch(QueueRef ref);
 
   // Forgets the progress under the former replication id, and replies with the positions of all messages.
   void on(const StartReplication& start, MirrorEffects& effects);
   // Applies or defers the batch, or replies with a ReplicationGap. ack() sends the acknowledgement.
   void on(const ReplicationBatch& batch, const Now& now, MirrorEffects& effects);
-  // Removes messages without a record from an owner: divergent ones that this node has republished.
+  // Removes messages locally, without an instruction from the owner. Used for divergent messages (left over from a
+  // split brain) that this node has republished.
   void discard(const broker::PositionSet& positions, const Now& now, MirrorEffects& effects);
-  // Adds messages from other copies, and drops each chunk that spans one of them. Requires: they are from
-  // Merge::take_batch(), and so include the messages of those chunks; no catch-up is in progress.
+  // Adds messages fetched from other replicas, and drops each chunk that spans one of them. Requires: `messages` comes
+  // from Merge::take_batch(), and so includes the messages of those chunks; no catch-up is in progress.
   void merge(std::vector<broker::QueuedMessage> messages, const Now& now, MirrorEffects& effects);
-  // Makes the messages in memory expire later by this time.
+  // Postpones the expiry of all in-memory messages by `ms`.
   void postpone_deadlines(std::int64_t ms);
-  // Acknowledges received and durable batches. To be called after each batch of input and after each WAL sync.
+  // Acknowledges received and durable batches. To be called after each batch of input and after each WAL fsync.
   void ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& replies);
-  // Whether an ack waits for a WAL sync.
+  // Whether some batch is not acknowledged as durable yet, usually because it waits for a WAL fsync.
   bool has_pending_acks() const { return !unacked_batches_.empty(); }
   // Whether the last batch of the present catch-up has arrived.
   bool has_caught_up() const { return has_caught_up_; }
   // Whether an owner has started replication in this epoch, and no gap has ended it.
   bool is_replicating() const { return replication_id_ != 0; }
 
-  // The stamp and the trust that this copy reports in an election.
+  // What this replica reports in an election: its stamp, and whether it is verified, unverified or damaged.
   const broker::CopyState& copy() const { return copy_; }
-  // The copy may lack messages that its stamp covers, until it has caught up again.
+  // Records that this replica may lack messages that its stamp covers. The mark stays until a new catch-up completes.
   void mark_damaged(broker::WalRecordWriter& wal);
-  // See StampResponse::known_end.
+  // The position below which this replica has received every confirmed message. Reported in StampResponse.
   Position known_end() const;
 
   std::size_t message_count() const { return messages_.size(); }
@@ -108,7 +111,7 @@ class Mirror final : public broker::QueueMessages {
   }
   // The size of the batches that wait in memory for the end of the catch-up.
   std::size_t deferred_bytes() const { return deferred_.empty() ? 0 : deferred_bytes_; }
-  // Whether a chunk will be dropped; its messages that are still valid are in memory too.
+  // Whether the chunk is stale: the owner resends its valid messages, which stay in memory until the chunk is dropped.
   bool is_stale_chunk(broker::Level level, Position chunk) const { return stale_chunks_.contains({level, chunk}); }
   void check_invariants() const;
 
@@ -135,8 +138,8 @@ class Mirror final : public broker::QueueMessages {
                        std::vector<broker::ChunkWrite>& writes) override;
   void on_chunk_written(broker::Level level, Position chunk) override;
   void take_changed_chunks(std::vector<broker::ChunkMeta>& changed, std::vector<broker::ChunkKey>& erased) override;
-  // Erases all chunks and messages. The WAL records it, so that recovery does not restore them into a later mirror.
-  // The record leaves out the `reserved` positions.
+  // Erases all chunks and messages, and logs the removal in the WAL, so that recovery does not restore them into a
+  // later mirror. The logged removal excludes the `reserved` positions.
   void drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& erased_chunks,
             const broker::PositionSet& reserved = {});
 
@@ -149,14 +152,15 @@ class Mirror final : public broker::QueueMessages {
     std::uint64_t write = 0;  // the WAL write that must be durable before the ack
   };
 
-  // Returns false if the records do not fit the contents: the owner must restart replication.
+  // Applies the owner's records. Returns false if they conflict with the mirror's contents, in which case the owner
+  // must restart replication.
   bool apply(const broker::PeerRecords& records, const Now& now, MirrorEffects& effects);
-  // Keeps the batch for later and returns true, or returns false: then the caller applies the deferred batches and this
-  // one.
+  // Buffers a catch-up batch until the catch-up is complete. Returns false if the batch cannot be deferred; the caller
+  // must then apply the deferred batches and this one.
   bool defer(const ReplicationBatch& batch);
   bool enqueue(const broker::WalRecord& record, const Now& now, MirrorEffects& effects);
-  // The mirror times new messages by its own clock, which costs the owner nothing. A catch-up ends with the owner's
-  // times.
+  // Records a new message's arrival time from the mirror's own clock, so that the owner need not send it. The last
+  // batch of a catch-up carries the owner's arrival times.
   void mark_arrival(Position position, const Now& now);
   void mark_stale(const ChunkStart& chunk);
   void remove_range(Position first, Position last, const Now& now, MirrorEffects& effects);
@@ -175,34 +179,37 @@ class Mirror final : public broker::QueueMessages {
 
   std::size_t levels_;
   bool durable_;
-  // No message that arrives has been on this disk before. Only then may it bypass the WAL (decision 59): the WAL could
-  // have an earlier removal of the same position, which recovery would apply to the chunk.
+  // True if no incoming message can have been on this disk before. Only then may a message bypass the WAL (decision
+  // 59): otherwise the WAL could contain an earlier removal of the same position, which recovery would apply to the
+  // chunk.
   bool gets_new_positions_;
-  // The stamp stays while a catch-up runs, because only a complete copy may claim the owner's batches. The one on disk
-  // may be lower, by batches without persistent messages.
+  // This replica's stamp and trust. The stamp does not advance during a catch-up, because only a complete replica may
+  // claim the owner's batches. The stamp on disk may be lower: batches without persistent messages do not update it.
   broker::CopyState copy_;
   bool has_started_ = false;                      // an owner has started replication at least once
-  bool has_caught_up_ = false;                    // under the present replication id
-  std::vector<broker::PeerRecordsRef> deferred_;  // only during catch-up, and with a table of senders
-  std::size_t deferred_bytes_ = 0;    // deferred under the present replication id, with an overhead for each batch
+  bool has_caught_up_ = false;                    // the catch-up of the current replication id is complete
+  std::vector<broker::PeerRecordsRef> deferred_;  // unapplied catch-up batches; only if there is a sender table
+  std::size_t deferred_bytes_ = 0;    // bytes deferred under the current replication id, plus per-batch overhead
   ReplicationId replication_id_ = 0;  // 0: no replication
   std::uint64_t received_batch_ = 0;  // the last batch received
   std::uint64_t acked_batch_ = 0;     // the last batch acknowledged as received; at most received_batch_
-  std::uint64_t missing_count_ = 0;   // from the last batch received
-  Position next_position_ = 1;        // above all messages
-  // The value of known_end() when the first of the catch-ups began that are unfinished; none: the last one is complete.
+  std::uint64_t missing_count_ = 0;   // ReplicationBatch::missing of the last batch received
+  Position next_position_ = 1;        // higher than the position of every message
+  // The value of known_end() from before the current catch-up, or before the first of several interrupted ones. None if
+  // the last catch-up has completed.
   std::optional<Position> known_end_before_catch_up_;
   MessageMap messages_;                            // messages in no chunk, or in one that is being written
-  broker::ArrivalTimes arrivals_;                  // none for a stream, whose messages have their own times
-  broker::MessageTotals in_memory_;                // of messages_
+  broker::ArrivalTimes arrivals_;                  // empty for a stream, whose messages carry their own times
+  broker::MessageTotals in_memory_;                // the count and size of messages_
   std::unique_ptr<broker::QueueStorage> storage_;  // null until something is stored
-  // The stale chunks, with their last positions. Each stays until the owner has sent its messages again, because it may
-  // be the only durable copy of confirmed ones here. The new copies wait in memory, and reach the WAL together with the
-  // end of the chunk. None is left when catch-up ends.
+  // The stale chunks, each with its last position. A stale chunk stays until the owner has resent its messages, because
+  // it may be this node's only durable copy of confirmed messages. The resent messages wait in memory, and reach the
+  // WAL in the same write that drops the chunk. No stale chunk remains when catch-up ends.
   std::map<ChunkStart, Position> stale_chunks_;
   bool wrote_wal_ = false;  // the current batch wrote to the WAL
-  // The WAL write with the contents that MirrorPositions reported. The owner does not send those messages again, and
-  // takes the first ack as proof that they are durable too. So no batch is acknowledged before this write is.
+  // The WAL write that covers the messages reported in MirrorPositions. The owner does not resend those messages, and
+  // takes the first ack as proof that they are durable too. So no batch is acked as durable before this write is
+  // durable.
   std::uint64_t positions_write_ = 0;
   // The batches that are not acknowledged as durable. Their numbers have no gaps and end at received_batch_. Empty
   // without replication.

@@ -19,45 +19,47 @@
 
 namespace warren::mirror {
 
-// Requires: the referenced objects outlive the call. The host only appends to them.
+// The outputs of a MirrorHost, and the shard state that it depends on. Requires: the referenced objects outlive the
+// call. The host only appends to them.
 struct MirrorHostEffects {
   broker::WalRecordWriter& wal;
   std::vector<broker::ChunkKey>& erased_chunks;
   std::vector<OutboundReplication>& outbound_replication;
   std::vector<broker::ChunkRequest>& loads;
-  std::uint64_t next_write = 1;     // the WAL write that will have the records
-  std::uint64_t durable_write = 0;  // WAL writes up to it are durable
+  std::uint64_t next_write = 1;     // the number of the WAL write that will contain the records
+  std::uint64_t durable_write = 0;  // the number of the last WAL write that is durable
   bool is_disk_behind = false;      // see MirrorEffects
   // The limit for Mirror::deferred_bytes() of all mirrors together. It is exceeded by at most one batch.
   std::size_t deferred_bytes_max = SIZE_MAX;
 };
 
-// Passes each replication message to its mirror, and sends the acks. A mirror is not asked for its ack after each
-// batch, but once at the end of the step, and again after a sync of the WAL. Two lists name the mirrors that need this,
-// so that a step does not visit the idle ones.
+// Dispatches each replication message to its mirror, and sends the mirrors' acks. Acks are not sent per batch, but once
+// at the end of a step, and again after a WAL fsync. Two lists track the mirrors that owe an ack, so that a step does
+// not visit idle mirrors.
 class MirrorHost {
  public:
   // Requires: the arguments outlive this.
   MirrorHost(const broker::Catalog& catalog, broker::PagingLists& paging) : catalog_(catalog), paging_(paging) {}
 
-  // Requires: no mirror of the queue is here.
+  // Creates a mirror with these contents. Requires: this shard hosts no mirror of the queue yet.
   void add(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
            broker::QueueContents contents);
-  // Erases the mirror with its messages, if it is here. `reserved`: see MirrorEffects.
+  // Erases the mirror and its messages, if this shard hosts it. `reserved`: see MirrorEffects.
   void drop(QueueId id, MirrorHostEffects effects, const broker::PositionSet& reserved = {});
-  // Moves the contents out and erases the mirror. Requires: it is here.
+  // Moves the mirror's contents out and erases the mirror. Requires: this shard hosts the mirror.
   broker::QueueContents take(QueueId id);
-  // Call in each step. Deadlines from the disk were converted by the wall clock of the node's start, which is often
-  // corrected soon afterwards. So when the clock is set back, deadlines in memory keep their time of day, as those in
-  // chunks do. Otherwise a mirror that takes over would expire its messages early, on all copies.
+  // Call in each step. If the wall clock was set back, postpones the expiry of in-memory messages so that it keeps its
+  // wall-clock time, as for messages in chunks. Deadlines recovered from disk were converted with the wall clock at
+  // startup, which is often corrected soon afterwards. Without this, a promoted mirror would expire its messages early,
+  // on all replicas.
   void follow_wall_clock(const Now& now);
-  // See StampResponse.
+  // Whether this node's previous process shut down cleanly. Mirrors report this in elections (see StampResponse).
   void set_stopped_in_order(bool on) { has_stopped_in_order_ = on; }
   bool has_stopped_in_order() const { return has_stopped_in_order_; }
-  // The damaged copies that a catch-up has made whole, since this process started.
+  // The number of damaged replicas that a catch-up has repaired since this process started.
   std::uint64_t repaired_copies() const { return repaired_copies_; }
 
-  // Null: it is not here.
+  // Returns null if this shard hosts no mirror of the queue.
   Mirror* find(QueueId id) {
     LocalMirror* found = find_local(id);
     return found == nullptr ? nullptr : &found->mirror;
@@ -72,10 +74,11 @@ class MirrorHost {
     mirrors_.for_each([&](QueueId id, const std::unique_ptr<LocalMirror>&) { visit(id); });
   }
 
-  // A message from the queue's owner. Ignored if the mirror is not here, or in another epoch.
+  // Handles a message from the queue's owner. Ignores it if the mirror is in another epoch. If this shard hosts no such
+  // mirror, only the requests of an election or merge get an answer, which reports an empty replica.
   void on_replication(NodeId from, const ReplicationMessage& message, const Now& now, MirrorHostEffects effects,
                       const broker::PositionSet& reserved = {});
-  // A chunk that a mirror requested to compute digests.
+  // Continues a mirror's digest scan with the chunk that the scan requested from the store.
   void on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
                        MirrorHostEffects effects);
 
@@ -83,10 +86,11 @@ class MirrorHost {
   bool has_work() const { return !ack_due_.empty(); }
   // Sends one ack per mirror with input since the last call.
   void send_acks(MirrorHostEffects effects);
-  // More WAL writes are durable. send_acks() must follow.
+  // Call when more WAL writes have become durable. send_acks() must follow.
   void on_wal_durable();
-  // While messages arrive faster than paging moves them out of memory, mirrors that are catching up report no batch as
-  // durable. That stops their owners, which no alarm does. send_acks() must follow if has_work().
+  // Set while messages arrive faster than they can be paged out. Mirrors that are catching up then ack no batch as
+  // durable. This applies backpressure to their owners' catch-ups, which no resource alarm does. send_acks() must
+  // follow if has_work().
   void set_paging_behind(bool is_behind);
   bool is_paging_behind() const { return is_paging_behind_; }
 
@@ -100,11 +104,11 @@ class MirrorHost {
     Mirror mirror;
     broker::PagedMessages paged{mirror};
     NodeId owner;                           // the sender of the last message that was accepted
-    std::optional<DigestScan> digest_scan;  // requested by its owner
-    std::size_t deferred_bytes = 0;         // of the mirror, after its last message
-    // One of these two is set while the mirror has unacked batches, unless its queue is deleted.
-    bool ack_due = false;     // is in ack_due_
-    bool is_pending = false;  // is in pending_
+    std::optional<DigestScan> digest_scan;  // the running scan for the owner's DigestRequest
+    std::size_t deferred_bytes = 0;         // Mirror::deferred_bytes() after the last replication message
+    // ack_due or is_pending is set while the mirror has unacked batches, unless its queue is deleted.
+    bool ack_due = false;     // the mirror is listed in ack_due_
+    bool is_pending = false;  // the mirror is listed in pending_
   };
 
   LocalMirror* find_local(QueueId id) {
@@ -121,13 +125,14 @@ class MirrorHost {
   const broker::Catalog& catalog_;
   broker::PagingLists& paging_;
   FlatMap<QueueId, std::unique_ptr<LocalMirror>> mirrors_;
-  // The queues that still exist, and of which this process has dropped a mirror. The WAL has a removal of their
-  // messages, and a later mirror may get the same ones again, so it is no first copy (Mirror::Mirror).
+  // The existing queues whose mirror this process has dropped. The WAL contains a removal of their messages, and a
+  // later mirror may receive the same messages again, so it must be constructed with `is_first_copy` false.
   std::set<QueueId> dropped_;
-  std::vector<QueueId> ack_due_;    // mirrors with input or a sync since the last send_acks()
+  std::vector<QueueId> ack_due_;    // mirrors with input or an fsync since the last send_acks()
   std::vector<QueueId> pending_;    // mirrors with acks that wait for the WAL or for paging
   std::size_t deferred_bytes_ = 0;  // the sum over mirrors_
-  // The lead is that of the wall clock over the monotonic one. A step forward and back again changes no deadline.
+  // The lowest observed value of wall clock minus monotonic clock. Tracking the minimum means that a clock that jumps
+  // forward and back again changes no deadline.
   std::optional<std::int64_t> lowest_lead_ms_;
   bool is_paging_behind_ = false;
   bool has_stopped_in_order_ = false;

@@ -90,7 +90,7 @@ struct MirrorProgress {
 
   explicit MirrorProgress(NodeId mirror_node) : node(mirror_node) {}
 
-  // Begins again under a new replication id, and forgets all progress under the former one. `next_position`: the one
+  // Restarts replication under a new replication id, and forgets all earlier progress. `next_position`: the position
   // that the queue's next message will get.
   void start(ReplicationId replication_id, Position next_position) {
     state = State::probing;
@@ -108,15 +108,15 @@ struct MirrorProgress {
     collected.clear();
     read_bytes = 0;
   }
-  // Must follow each change of the state, of unacked_bytes and of read_bytes within the same batch. A disconnected
-  // mirror frees what was read for it.
+  // Updates this mirror's share of the catch-up memory budget, and frees the messages read for a disconnected mirror.
+  // Must be called within the same batch after each change of state, unacked_bytes or read_bytes.
   void charge(CatchUpBudget& budget) {
     const bool is_connected = state != State::disconnected;
     if (!is_connected) collected.clear();
     if (collected.empty() && !loading) read_bytes = 0;
     budget_share.set(budget, node, is_connected ? unacked_bytes + read_bytes : 0);
   }
-  // `catch_up_bytes`: the size of a batch of older messages, or 0 for any other batch.
+  // Records a sent batch as unacked. `catch_up_bytes`: the size of a catch-up batch, or 0 for any other batch.
   void on_batch_sent(std::uint64_t index, std::size_t catch_up_bytes) {
     unacked_batches.push_back({++last_batch, index, catch_up_bytes});
   }
@@ -141,10 +141,10 @@ struct MirrorProgress {
     return true;
   }
   bool has_caught_up() const { return state == State::caught_up; }
-  // Index of the owner's last batch that is durable on the mirror, with all before it; 0 until the mirror has caught
-  // up.
+  // The index of the last batch that is durable on the mirror, along with all earlier batches; 0 until the mirror has
+  // caught up.
   std::uint64_t durable_batch() const { return has_caught_up() ? durable_index : 0; }
-  // Index of the last batch received, under the same conditions.
+  // The index of the last batch that the mirror has received; 0 until the mirror has caught up.
   std::uint64_t received_batch() const { return has_caught_up() ? received_index : 0; }
 
   // Updates is_lagging. To keep the cost per batch low, only one batch is timed at once: when it is durable on the
@@ -152,7 +152,7 @@ struct MirrorProgress {
   // therefore does not lag. `last_index`: the index of the owner's last batch.
   void measure_lag(std::uint64_t last_index, Instant now) {
     if (has_caught_up() && durable_index >= awaited_index) {
-      // A mirror that was late, but has everything by now, lags no more.
+      // A mirror that was late no longer counts as lagging once it has stored every batch.
       is_lagging = now >= lagging_at && durable_index < last_index;
       lagging_at = kNever;
     }
@@ -168,8 +168,8 @@ struct MirrorProgress {
   void check_invariants(std::uint64_t last_index) const;
 
   NodeId node;
-  // Only advances under one replication id. The replicator sets it back to disconnected when messages may have been
-  // lost, or when the mirror of a classic queue leaves the in-sync set.
+  // The state only advances while the replication id stays the same. The replicator resets it to disconnected when
+  // messages may have been lost, or when the mirror of a classic queue leaves the in-sync set.
   State state = State::disconnected;
   // Whether the catalog lists the mirror as in sync. The controller may make such a mirror of a classic queue the owner
   // at any time, so confirms wait for it in every state, even while it is disconnected.
@@ -178,30 +178,30 @@ struct MirrorProgress {
   // already, so the flag outlasts a restart of replication, and the confirms of a classic queue keep waiting. The next
   // version of the mirror list settles the question and clears it, so it is never set together with in_sync.
   bool join_proposed = false;
-  bool removal_proposed = false;  // only for a member that is in sync; cleared like join_proposed
-  bool is_offline = false;        // a member that is down or unreachable; then the state is disconnected
-  bool is_unmerged = false;       // see broker::UnmergedCopy; then it is disconnected
-  bool is_member = false;         // it counts for the majority: the queue has members, and this one is not joining
-  bool is_leaving = false;        // a member that should go
-  // Only if the queue has members: the last batch that was timed took more than broker::timeouts::kMirrorLag_ms to
-  // become durable there.
+  bool removal_proposed = false;  // this member's removal from the in-sync set is proposed; cleared like join_proposed
+  bool is_offline = false;        // this member is down or unreachable; implies State::disconnected
+  bool is_unmerged = false;       // missed an election (broker::UnmergedCopy); implies State::disconnected
+  bool is_member = false;         // counts toward the majority: the queue has members, and this one is not joining
+  bool is_leaving = false;        // this member is to be removed from the queue's members
+  // True if the last timed batch took longer than broker::timeouts::kMirrorLag_ms to become durable on the mirror. Only
+  // used for a queue with members.
   bool is_lagging = false;
-  std::uint64_t awaited_index = 0;  // the batch that is timed
-  Instant lagging_at = kNever;      // when that batch is late; kNever: none is timed
+  std::uint64_t awaited_index = 0;  // the index of the batch that measure_lag() is timing
+  Instant lagging_at = kNever;      // when the timed batch counts as late; kNever: no batch is timed
   Instant restart_at = 0;           // replication does not start again before this time; 0: no pause
   // The mirror catches up even if the policy leaves that to an operator (`ha-sync-mode: manual`). Outlasts a restart of
   // replication.
   bool must_catch_up = false;
-  // Replies with another id belong to an earlier attempt, and are ignored.
+  // The id of the current replication attempt. Replies with another id belong to an earlier attempt, and are ignored.
   ReplicationId current_replication_id = 0;
   // The queue's next position when replication started. Messages from there on reach the mirror as new changes, so
   // catch-up concerns only lower positions.
   Position live_from = 0;
   std::vector<broker::PositionRange> positions = {};  // the parts of MirrorPositions so far; only in probing
-  broker::PositionSet missing = {};                   // not sent yet; below live_from; only in catching_up
-  std::uint64_t missing_at_start = 0;                 // missing.count() when catching_up began
-  std::uint64_t missing_sent = 0;                     // with missing.count(), at most missing_at_start
-  Instant first_sent_at = 0;                          // of these; counts only if missing_sent is not zero
+  broker::PositionSet missing = {};    // positions still to send, all below live_from; only in catching_up
+  std::uint64_t missing_at_start = 0;  // missing.count() when catching_up began
+  std::uint64_t missing_sent = 0;      // catch-up messages sent; at most missing_at_start - missing.count()
+  Instant first_sent_at = 0;           // when the first catch-up message was sent; valid only if missing_sent != 0
   // The sum of catch_up_bytes in unacked_batches. No batch of catch-up is begun while it fills the window, so a mirror
   // with a slow disk slows its catch-up down instead of filling its memory.
   std::size_t unacked_bytes = 0;
@@ -210,11 +210,13 @@ struct MirrorProgress {
   std::pair<broker::Level, Position> next_chunk = {};  // where the search for missing messages continues
   // Missing messages read from memory or a chunk in catching_up, descending: the next one to send is last.
   std::vector<broker::StoredMessage> collected = {};
-  // The size of the last read, of `loading` or for `collected`. It counts until all of its messages are sent.
+  // The size of the last read: the chunk in `loading`, or the messages put into `collected`. It counts against the
+  // catch-up budget until all of these messages are sent.
   std::size_t read_bytes = 0;
-  // The number of the batch that completes catch-up. Counts only in finishing, which ends when that batch is durable.
+  // The number of the batch that completes catch-up. Valid only in State::finishing, which ends when that batch is
+  // durable.
   std::uint64_t final_batch = 0;
-  RateLimiter rate_limiter = {};  // outlasts a restart of replication
+  RateLimiter rate_limiter = {};  // throttles catch-up; survives a restart of replication
 
  private:
   struct SentBatch {
@@ -227,9 +229,9 @@ struct MirrorProgress {
 
   friend class Replicator;
   std::uint64_t last_batch = 0;  // the number of the last batch sent
-  // The owner's last batches that the mirror has on disk and in memory: durable_index <= received_index <= the index of
-  // the owner's last batch. Both count only in caught_up. Before that, the mirror may have batch 41 and still lack a
-  // message of batch 7.
+  // The indexes of the last batches that the mirror has on disk and in memory: durable_index <= received_index <= the
+  // index of the owner's last batch. Both are meaningful only in caught_up. Before that, the mirror may have batch 41
+  // and still lack a message of batch 7.
   std::uint64_t durable_index = 0;
   std::uint64_t received_index = 0;
   // The batches that are not durable on the mirror. Their numbers have no gaps and end at last_batch. Unless the

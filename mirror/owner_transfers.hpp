@@ -13,29 +13,29 @@
 
 namespace warren::mirror {
 
-// A plain change of the owner would nack the publishes that wait for mirrors, and repeat the last deliveries. A
-// transfer avoids that by bringing the queue to rest first:
+// Runs the planned ownership transfers of a shard's queues. Simply changing the owner would nack the publishes that
+// wait for mirrors, and repeat the last deliveries. A transfer avoids that by quiescing the queue first:
 //
 //   1. All new inputs of the queue are held (shard/queues/queue_gate).
-//   2. It waits until no confirm or event is pending, and the mirror has every batch on its disk.
-//   3. It proposes TransferOwner.
+//   2. The transfer waits until no confirm or event is pending, and the mirror has every batch on its disk.
+//   3. The transfer proposes TransferOwner.
 //   4. When that is committed, the host calls end(), and the held commands go to the new owner.
 //
-// Every transfer ends. If the queue has not moved after two seconds, it gets the held commands itself, and continues.
-// A transfer that is proposed waits up to ten seconds, as long as this node reaches all running ones.
+// Every transfer ends. If the queue has not moved after two seconds, it stays here and processes the held commands. A
+// transfer that is already proposed waits up to ten seconds, as long as this node can reach all running nodes.
 class OwnerTransfers {
  public:
   // Requires: the catalog outlives this.
   explicit OwnerTransfers(const broker::Catalog& catalog) : catalog_(catalog) {}
 
-  // Whether the node can become the queue's owner now.
+  // Whether node `to` can become the queue's owner now.
   bool is_possible(const broker::QueueDefinition& definition, NodeId to) const;
-  // `begin`: until then the queue works as usual. Requires: the queue is not being transferred.
+  // Schedules a transfer to `to`. The queue works as usual until `begin`. Requires: the queue is not being transferred.
   void start(QueueId queue, NodeId to, Instant begin, const Now& now);
   // Proposes the transfer as soon as the mirror has everything, and ends it if it takes too long or has become
   // impossible. `replicator`: null if the queue has no mirrors.
   void step(QueueRef queue, const Replicator* replicator, const Now& now, broker::OwnerProposals proposals);
-  // Does nothing if the queue is not being transferred.
+  // Ends the queue's transfer. Does nothing if the queue is not being transferred.
   void end(QueueId queue) { running_.erase(queue); }
 
   bool empty() const { return running_.empty(); }
@@ -45,7 +45,7 @@ class OwnerTransfers {
     const Transfer* transfer = running_.find(queue);
     return transfer != nullptr && transfer->begun;
   }
-  // The new owner; none: the queue is not being transferred.
+  // The node that the queue is moving to; none if the queue is not being transferred.
   NodeId target(QueueId queue) const {
     const Transfer* transfer = running_.find(queue);
     return transfer == nullptr ? NodeId() : transfer->to;
@@ -64,7 +64,7 @@ class OwnerTransfers {
     NodeId to;
     Instant begin_ms = 0;
     Instant deadline_ms = kNever;  // after begin_ms, and finite
-    bool begun = false;            // only then are commands held and the transfer proposed
+    bool begun = false;            // begin_ms has passed: commands are held, and the transfer may be proposed
     bool proposed = false;
   };
 

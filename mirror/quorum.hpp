@@ -1,14 +1,14 @@
-// The owner's count of the members of a queue: how far a majority has come, and when the members may change
-// (docs/internals/election.md).
+// The owner's majority logic for a queue with members: which batches a majority holds, and when the membership may
+// change (docs/internals/election.md).
 //
-// An election relies on every majority of the members having each confirmed message. A careless change breaks that.
-// Suppose that A and B have confirmed a message, C lacks it, and D is added: A and B are two of four, and after B has
-// left, C and D are a majority without the message.
+// An election relies on every majority of the members having each confirmed message. A careless membership change
+// breaks that. Suppose that A and B have confirmed a message, C lacks it, and D is added: A and B are two of four, and
+// after B has left, C and D are a majority without the message.
 //
 // So members change one at a time. The owner proposes a change only when a majority of the new members has everything
 // that was confirmed. It cannot know when the controller commits the proposal, so from before it proposes until it
-// learns the result, a batch needs a majority of the old members and one of the new members (joint consensus; Raft
-// paper, 6). Whichever of them the next election asks, it finds every confirmed message.
+// learns the result, a batch needs both a majority of the old members and a majority of the new members (joint
+// consensus; Raft paper, 6). Whichever of them the next election asks, it finds every confirmed message.
 #pragma once
 
 #include <cstddef>
@@ -22,23 +22,24 @@
 
 namespace warren::mirror {
 
-// A *seat* counts for the size of a majority. It is taken by a member, or vacant: its member is gone with its data, and
-// has no batch. Joining nodes have no seat.
+// Computes majorities for a queue with members, and plans membership changes. The size of a majority depends on the
+// number of *seats*. A seat is either taken by a member or vacant: its member is gone along with its data, so it holds
+// no batch. Joining nodes have no seat.
 //
-// In all functions, `mirrors` are those of the definition. The owner counts as a member that has every batch; its own
-// sync is awaited elsewhere (PendingConfirms).
+// In all functions, `mirrors` is the progress of the mirrors in the queue's definition. The owner counts as a member
+// that holds every batch; PendingConfirms waits for the owner's own fsync.
 class Quorum {
  public:
   using Mirrors = std::span<const MirrorProgress>;
 
-  // A proposal is valid only for the version that it names. So a new version of the definition ends the present change,
-  // whether it was committed or not.
+  // Updates the membership from the definition. A proposal is valid only for the version that it names, so a new
+  // version ends the pending membership change, whether it was committed or not.
   void set_members(const broker::QueueDefinition& definition);
-  // False for a classic queue. The other functions require true.
+  // Whether the queue has members; false for a classic queue. The functions below require that it has.
   bool has_members() const { return seats_ != 0; }
 
-  // The last batch that a majority has on disk, or has received; 0 if no majority has caught up. `last_index`: the
-  // index of the owner's last batch.
+  // The index of the last batch that a majority has on disk (durable_batch) or has received (received_batch); 0 if no
+  // majority has caught up. `last_index`: the index of the owner's last batch.
   std::uint64_t durable_batch(Mirrors mirrors, std::uint64_t last_index) const;
   std::uint64_t received_batch(Mirrors mirrors, std::uint64_t last_index) const;
   // Whether the owner and the members for which wanted(progress) is true are a majority; during a change, both before
@@ -49,19 +50,20 @@ class Quorum {
            (!change_ || is_majority_after(change_, mirrors, wanted));
   }
 
-  // Chooses the next change that the definition asks for, unless one is proposed. From then on batches need both
-  // majorities, so it takes no change that would make confirms wait for a mirror that is behind. A change that is only
-  // planned is given up again if that happens.
+  // Chooses the next membership change that the definition asks for, unless one is already proposed. From then on,
+  // batches need both the old and the new majority. So it skips a change that would make confirms wait for a lagging
+  // mirror, and abandons a change that is not proposed yet if that happens later.
   void plan_change(Mirrors mirrors);
   bool is_changing() const { return change_.has_value(); }
-  // Returns the planned change once, as soon as it is safe. `confirmed_index`: the last batch with a confirm. Requires:
-  // the owner has that batch and its stamp on disk.
+  // Returns the planned membership change, once, as soon as a majority of the new members holds every confirmed batch.
+  // `confirmed_index`: the last batch with a confirm. Requires: that batch and the owner's stamp are on the owner's
+  // disk.
   std::optional<broker::ChangeMembers> take_proposal(Mirrors mirrors, std::uint64_t confirmed_index);
 
  private:
   using Change = std::optional<broker::ChangeMembers>;
 
-  // In these functions, an empty `change` stands for the present members.
+  // In the functions below, an empty `change` stands for the current membership.
   std::size_t seats_after(const Change& change) const;
   static bool is_member_after(const Change& change, const MirrorProgress& progress);
   template <class Wanted>
@@ -78,9 +80,9 @@ class Quorum {
   QueueRef queue_;
   std::uint64_t mirrors_version_ = 0;
   std::uint8_t seats_ = 0;         // members, with the owner and the vacant seats; 0: a classic queue
-  std::uint8_t vacant_seats_ = 0;  // below seats_
-  bool is_proposed_ = false;       // only with change_
-  Change change_;                  // planned or proposed
+  std::uint8_t vacant_seats_ = 0;  // less than seats_
+  bool is_proposed_ = false;       // change_ has been proposed to the controller
+  Change change_;                  // the membership change that is planned or proposed
 };
 
 }  // namespace warren::mirror

@@ -1,5 +1,6 @@
-// The owner's decisions about the copies that the catalog retains (docs/internals/election.md): which ones a winner
-// lists as unmerged, and when one is released.
+// The owner's decisions about retained replicas, which the catalog protects because they may hold messages that the
+// owner lacks (docs/internals/election.md): which replicas an election winner lists as unmerged, and when a replica is
+// released.
 #pragma once
 
 #include <cstdint>
@@ -22,28 +23,31 @@ namespace warren::mirror {
 
 class Replicator;
 
-// Returns the retained copies of the queue after an election that these nodes have missed. `own` and `messages`: the
-// winner's copy, which lacks only removed messages below `complete_below`. If the catalog has the result already, a
-// further call returns the same.
+// Returns the queue's retained replicas, with `nodes` listed as unmerged because they missed an election. `own` and
+// `messages` describe the winner's replica, which below `complete_below` lacks only removed messages. Idempotent: once
+// the catalog contains the result, another call returns the same result.
 broker::RetainedCopies with_unmerged(const broker::QueueDefinition& queue, std::span<const NodeId> nodes,
                                      const broker::CopyState& own, const broker::QueueMessages& messages,
                                      Position complete_below);
 
-// Returns the retained copies of the queue while damage makes an election or a repair wait for these nodes. Those that
-// are away become unmerged copies without gaps, so that no command gives them up unnoticed.
+// Returns the queue's retained replicas for the time in which an election or chunk repair waits for `nodes` because of
+// damage. The unreachable ones are added as unmerged replicas without gaps, so that no operator command discards their
+// data unnoticed.
 broker::RetainedCopies with_awaited(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                                     std::span<const NodeId> nodes);
 
-// The queues with a chunk under repair, each with the nodes that alone may still have messages of it.
+// Maps each queue with a chunk under repair to the only nodes that may still hold that chunk's messages.
 using OpenRepairs = std::map<QueueId, std::vector<NodeId>>;
 
-// Returns the part of an unmerged copy that must be merged, now that its state is known. None: it cannot have more.
+// Returns the positions to fetch from an unmerged replica, given the state that it reported. None if the replica cannot
+// hold any message that the owner lacks.
 std::optional<MergeSource> merge_source_of(const broker::UnmergedCopy& copy, const broker::CopyState& state);
 
-// Limits the repeats of a proposal whose effect the catalog does not show yet.
+// Limits how often a proposal is repeated while the catalog does not show its effect yet.
 class ProposalTimer {
  public:
-  // Returns whether the proposal must be made now: it is the first one for this version of the mirrors, or may be lost.
+  // Returns whether to propose now: either nothing was proposed for the queue's current mirrors_version, or the last
+  // proposal is so old that it may have been lost.
   bool is_due(const broker::QueueDefinition& queue, Instant now);
   Instant repeats_at() const { return repeats_at_; }
 
@@ -57,50 +61,52 @@ struct ServingOwner {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& queue;  // its owner is this node
   const broker::QueueMessages& messages;
-  const broker::PositionSet& reserved;     // see MirrorEffects
+  const broker::PositionSet& reserved;     // see MirrorEffects::reserved
   const Replicator* replicator = nullptr;  // null: the queue has no mirrors
-  std::uint64_t last_write = 0;            // the WAL write that has the last record so far
+  std::uint64_t last_write = 0;            // the WAL write that contains the latest record
   std::uint64_t durable_write = 0;
   bool may_append = true;                               // the queue and its disk can take a batch of messages
-  const std::vector<NodeId>* repair_sources = nullptr;  // its entry in OpenRepairs; null: it has none
+  const std::vector<NodeId>* repair_sources = nullptr;  // the queue's entry in OpenRepairs; null: no open repair
 };
 
-// Releases the retained copies of one queue, from the end of its election to the end of the epoch.
+// Releases the retained replicas of one queue (those kept because they may hold messages that the owner lacks) once
+// they are no longer needed. Runs from the end of the queue's election to the end of the epoch.
 //
-// A former mirror is released when its successors are in sync, and no chunk is under repair. An unmerged copy is
-// examined when its node is reachable, one at a time:
+// A former mirror is released when its successors are in sync and no chunk is under repair. Unmerged replicas are
+// examined one at a time, when their nodes are reachable. The gaps are the positions that the election winner lacked:
 //
 //   its stamp is not higher, or it has no message in the gaps   it is released
 //   it has such messages                                        the queue asks for a new epoch, whose candidate merges
 //                                                               them; then it is released
 //
-// A stream has given their offsets to other messages by then. It appends them, and needs no new epoch.
+// A stream has already assigned the offsets of those messages to others, so it appends them and needs no new epoch.
 class CopyRelease {
  public:
-  // `merged`: the unmerged copies whose messages the candidate has fetched. Requires: `last_id` numbers the
-  // replications of this shard, and outlives this.
+  // `merged`: the unmerged replicas whose messages the candidate has already fetched. Requires: `last_id` is the
+  // shard's counter of replication ids, and outlives this.
   CopyRelease(std::vector<NodeId> merged, ReplicationId& last_id, MergeTurns& turns)
       : last_id_(last_id), turns_(turns), merged_(std::move(merged)) {}
 
-  // Returns whether the reply comes from the copy that is being examined. Then step() must follow.
+  // Handles a reply, and returns whether it came from the replica that is being examined. If so, step() must follow.
   bool on(NodeId from, const ReplicationBody& reply, const Now& now);
-  // Messages from and to this node were lost, or it may run another process now. step() must follow.
+  // Call when messages to or from `node` were lost, or the node may have restarted. An examination of its replica
+  // starts over. step() must follow.
   void on_peer_changed(NodeId node);
-  // Must follow every change of the definition or the policy. Returns the messages that a stream must append before
-  // the end of its batch.
+  // Continues the examination, and proposes the releases that are due. Must be called after every change of the
+  // definition or policy. Returns the recovered messages that a stream must append before the end of its batch.
   std::vector<broker::QueuedMessage> step(const ServingOwner& owner, Instant now,
                                           std::vector<OutboundReplication>& outbound, broker::OwnerProposals proposals);
-  // When step() is due without input.
+  // The time at which step() must be called even if no input arrives.
   Instant deadline() const { return deadline_; }
 
  private:
   struct Examination {
     broker::UnmergedCopy copy;
-    Instant asks_at = 0;                          // for its state
-    std::optional<broker::CopyState> state = {};  // its answer
-    std::optional<Merge> merge = {};              // only after that
+    Instant asks_at = 0;                          // when to send the next StampRequest
+    std::optional<broker::CopyState> state = {};  // the replica's answer to the StampRequest
+    std::optional<Merge> merge = {};              // started only once `state` is known
   };
-  // The end of all merged messages in the WAL and in the batches.
+  // The WAL write and the replication batch that must be durable for all merged messages to be safe.
   struct MergedEnd {
     std::uint64_t write = 0;
     std::uint64_t batch = 0;
@@ -116,10 +122,10 @@ class CopyRelease {
   ReplicationId& last_id_;
   MergeTurns& turns_;
   std::unique_ptr<Examination> examination_;  // null: none
-  std::vector<NodeId> merged_;                // unmerged copies that have nothing more; until the catalog releases them
-  std::optional<MergedEnd> merged_end_;       // none: merged_ has grown since it was taken
+  std::vector<NodeId> merged_;                // replicas with nothing left to merge, until the catalog releases them
+  std::optional<MergedEnd> merged_end_;       // reset whenever merged_ grows
   broker::PositionSet appended_;              // the former positions of the messages that step() has returned
-  bool needs_election_ = false;               // never taken back
+  bool needs_election_ = false;               // a merge requires a new epoch; never reset
   ProposalTimer proposal_;
   Instant deadline_ = kNever;
 };

@@ -7,11 +7,11 @@
 
 namespace warren::mirror {
 
-// The catalog of the cluster empties the set when the nodes restart. But the election of a damaged owner must know on
-// which mirrors its last confirms have waited.
+// The last in-sync set that a classic queue's owner stored on disk. The cluster's catalog clears the set when nodes
+// restart, but the election of an owner with a damaged replica must know which mirrors its last confirms waited for.
 //
-// A ram node has only a part of the catalog on its disk, and damage can take later records of the queue. Recovery
-// reports no set in these cases.
+// Recovery reports no set on a ram node, which stores only part of the catalog, or if damage may have destroyed later
+// records of the queue.
 struct StoredInSync {
   std::vector<NodeId> nodes;
 };

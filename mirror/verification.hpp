@@ -21,8 +21,8 @@ namespace warren::mirror {
 
 // Answers `warrenctl verify_queue`: do the mirrors have the same messages as the owner? The queue keeps changing, so
 // two listings that are taken at different moments would always differ. The comparison therefore has two parts:
-// - Positions are compared at one batch. The owner notes its positions, and sends its request behind the last batch. A
-//   mirror that has applied exactly the batches up to that one must have the same positions.
+// - Positions are compared at one batch. The owner takes a snapshot of its positions, and sends its request right after
+//   the last batch. A mirror that has applied exactly the batches up to that one must have the same positions.
 // - Contents are compared afterwards by their digests, block by block, so that no step takes long. The content at a
 //   position never changes; a message that either side has removed meanwhile is skipped.
 class Verification {
@@ -42,7 +42,7 @@ class Verification {
   // The first difference found.
   struct Difference {
     Position position = 0;
-    std::uint64_t ordinal = 0;  // number among the owner's messages, from 1
+    std::uint64_t ordinal = 0;  // the rank of `position` among the owner's messages, from 1
     DifferenceKind kind = DifferenceKind::missing;
   };
   struct MirrorCheck {
@@ -51,7 +51,7 @@ class Verification {
     NodeId node;
     MirrorState state = MirrorState::pending;
     std::optional<Difference> difference = {};
-    // Messages with compared digests; of all others only the position was compared.
+    // The number of messages whose digests were compared. For all other messages, only the position was compared.
     std::uint64_t compared_by_content = 0;
 
    private:
@@ -60,19 +60,19 @@ class Verification {
 
     ReplicationId replication_id = 0;
     bool positions_compared = false;
-    std::size_t next_range = 0;  // of the owner's ranges, to be compared with the mirror's next one
-    bool has_digests = false;    // for the current block
+    std::size_t next_range = 0;  // index of the owner's range to compare with the mirror's next range
+    bool has_digests = false;    // the mirror has sent its digests for the current block
     std::vector<MessageDigest> digests = {};
   };
 
-  // Ends at `until` at the latest.
+  // The verification finishes at `until` at the latest, even if some mirrors have not answered.
   Verification(QueueRef queue, VerificationId number, Instant until) : queue_(queue), id_(number), deadline_(until) {}
 
   // Does one step. To be called at the end of a batch, after all changes of the queue were sent to its mirrors.
   // `replicator` is null if the queue has no mirrors.
   void run(const broker::QueueMessages& queue, const Replicator* replicator, Instant now,
            std::vector<OutboundReplication>& outbound, std::vector<broker::ChunkRequest>& loads);
-  // From a mirror. run() should be called soon afterwards.
+  // Handle the responses of a mirror. run() should be called soon afterwards.
   void on(NodeId from, const PositionsResponse& response);
   void on(NodeId from, DigestResponse& response);
   // A chunk that this verification requested was read. run() should be called soon afterwards.
@@ -85,9 +85,10 @@ class Verification {
   // ---- results, after is_finished() ----
   const std::vector<MirrorCheck>& checks() const { return checks_; }
   std::uint64_t message_count() const { return message_count_; }
-  // The owner's messages with a digest; without those that were removed meanwhile.
+  // The number of the owner's messages that were digested. Excludes messages removed during the verification.
   std::uint64_t compared_by_content() const { return compared_by_content_; }
-  // Digest of all positions and contents in compared_by_content(): equal for equal messages.
+  // A combined digest of the positions and contents of the messages counted by compared_by_content(). Equal sets of
+  // messages give equal values.
   std::uint64_t digest() const { return digest_; }
 
  private:
@@ -115,10 +116,10 @@ class Verification {
   std::uint64_t message_count_ = 0;
   std::uint64_t compared_by_content_ = 0;
   std::uint64_t digest_ = 0;
-  broker::PositionSet own_positions_;  // as of the start
-  std::vector<InMemory> in_memory_;    // messages in memory at the start without a digest yet; the next one is last
-  std::size_t range_index_ = 0;        // of own_positions_; ranges before it are complete
-  Position next_position_ = 0;         // in that range; positions before it are complete
+  broker::PositionSet own_positions_;  // the owner's positions when the verification started
+  std::vector<InMemory> in_memory_;    // in-memory messages at the start that are not digested yet; the next is last
+  std::size_t range_index_ = 0;        // the current range of own_positions_; earlier ranges are done
+  Position next_position_ = 0;         // the next position to digest in the current range
   std::optional<DigestScan> block_;
   std::vector<MirrorCheck> checks_;
 };

@@ -1,5 +1,5 @@
-// A shard's copy of the catalog. Applies commands and snapshots to it, and says what the shard has to do because of
-// them.
+// A shard's replica of the catalog. Applies commands and snapshots to the catalog, and returns the actions that the
+// shard must take as a result.
 #pragma once
 
 #include <cstdint>
@@ -24,17 +24,18 @@ namespace warren::shard {
 
 // ---- actions for the queues ----
 
-// The catalog is up to date for the first time.
+// Starts the shard's queues, because the catalog is up to date for the first time since the process started.
 struct StartQueues {};
-// The queue is new, or has another owner or other mirrors.
+// Makes the shard host the queue as the catalog says, because the queue is new or its owner or mirrors have changed.
 struct ReconcileQueue {
   QueueId queue;
 };
-// A mirror of this node that is not in sync becomes the owner. ReconcileQueue follows.
+// An out-of-sync mirror on this node is promoted to owner, so messages may be lost. A ReconcileQueue action follows.
 struct ReportUnsyncedPromotion {
   QueueId queue;
 };
-// Any queue may have another owner or other mirrors: those of the catalog, or those that this shard hosts.
+// Like ReconcileQueue, for many queues whose owner or mirrors may have changed: all queues in the catalog or, if
+// `hosted` is set, only the queues and mirrors that this shard hosts.
 struct ReconcileQueues {
   bool hosted = false;
 };
@@ -42,40 +43,42 @@ struct ReconcileQueues {
 struct DropQueue {
   QueueId queue;
 };
-// The cluster has removed this node. These queues of it stop, and their messages stay as copies.
+// The cluster has removed this node. The queues that it owned stop serving, but their messages are kept as replicas.
 struct KeepQueues {
   std::vector<broker::QueueDefinition> queues;
 };
 struct ApplyPolicies {
-  bool to_all = false;  // also to queues whose policy is the same: a ram node's manifest lacks most arguments
+  bool to_all = false;  // even to queues with an unchanged policy, as a ram node's manifest lacks most arguments
 };
-// Other nodes take over the queues of this one.
+// Transfers the queues that this node owns to other nodes, because this node is draining or refuses clients.
 struct TransferQueues {};
-// A snapshot has replaced the catalog, which was like this before.
+// A snapshot has replaced the catalog. The fields describe the old catalog, so that the shard can detect a change of
+// generation.
 struct CompareGenerations {
   broker::CatalogCounters former;
   Epoch last_epoch;
 };
-// The queue is not in the snapshot. A later entry may still declare it.
+// A queue of the old catalog is missing from the snapshot. It was deleted, or a later log entry will declare it.
 struct ReviewMissingQueue {
   QueueOwnership queue;
 };
-// The catalog knows that this node is up, and may have caught up with the generation that was discarded.
+// The catalog now lists this node as up. If a generation was discarded, the shard checks whether the new catalog has
+// reached that generation's last epoch, which ends the generation change (see QueueReconciler).
 struct CheckDiscardedGeneration {};
 
-// ---- actions for what other nodes have here ----
+// ---- actions for changes of peers ----
 
-// The node is down or unreachable, but may return. Queues that can do without it continue, and all else waits: nothing
-// on its way to or from the node is lost.
+// The node is down or unreachable, but may return. Queues that do not need the node continue, and everything else
+// waits: no batch in flight to or from the node is lost.
 struct AwaitPeer {
   NodeId node;
 };
-// Everything on its way to or from the node is lost.
+// Gives up on a peer: all batches in flight to or from that node are lost.
 struct DropPeer {
   broker::NodeLoss lost;
   bool reset_connection = false;  // the driver must reset the batch stream with the node
 };
-// A lost node is back, or its process has ended.
+// Ends the wait for an absent peer: either the node is back, or its process is known to have ended.
 struct ResolvePeer {
   broker::NodeLoss found;
 };
@@ -84,25 +87,27 @@ struct RestartPeer {
 };
 struct ChangeOwners {
   std::vector<broker::OwnerChanged> changes;
-  bool missed = false;  // this shard has not seen the commands
+  bool missed = false;  // the changes come from a snapshot, so intermediate owners are unknown
 };
 
 // ---- other actions ----
 
-// Sessions follow the partitions of their queues, and the shard flushes its routes to the sources of hand-overs.
+// Partitioned queues have changed. Sessions update their view of the partitions, and the shard sends RoutesFlushed to
+// each partition that is handing over slots.
 struct UpdatePartitions {
-  std::vector<QueueId> queues;  // their first partitions; some may be deleted
+  std::vector<QueueId> queues;  // the first partition of each queue; some of the queues may have been deleted
 };
 
-// Closes all connections, because this process does not serve.
+// Closes all client connections, because this process has stopped serving clients.
 struct CloseSessions {
   std::string reason;
 };
 // Closes the connections for which the catalog has a close_reason().
 struct ReviewSessions {};
-// Deletes the exclusive queues of this shard's sessions that have ended. A session deletes them itself, but if only a
-// discarded generation has committed that, they are back in the catalog, and no client could use or delete them.
-// Requires: the catalog lists this process, so the queues are not those of a former one.
+// Deletes the exclusive queues whose sessions on this shard have ended. A session normally deletes its own queues. But
+// if that deletion was committed only in a discarded generation, the queues reappear in the catalog, and no client
+// could use or delete them.
+// Requires: the catalog lists this process, so the queues do not belong to an earlier process of this node.
 struct DeleteAbandonedQueues {};
 struct WriteLog {
   LogLine line;
@@ -113,18 +118,18 @@ using CatalogAction =
                  CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, AwaitPeer, DropPeer, ResolvePeer,
                  RestartPeer, ChangeOwners, UpdatePartitions, CloseSessions, ReviewSessions, DeleteAbandonedQueues,
                  WriteLog, ReportUnsyncedPromotion>;
-// In the order in which the shard must take them, before it applies anything else.
+// The shard must execute these actions in order, before it applies another change to the catalog.
 using CatalogActions = std::vector<CatalogAction>;
 
 struct AppliedCommand {
-  Result<broker::CatalogChanges, broker::ClientError> changes;  // an error: the catalog is as it was
-  CatalogActions actions;                                       // none unless has_changed()
+  Result<broker::CatalogChanges, broker::ClientError> changes;  // on an error, the catalog is unchanged
+  CatalogActions actions;                                       // empty unless has_changed()
 
   bool has_changed() const { return changes.ok() && !changes->changes.empty(); }
 };
 
-// Knows whether the queues of this shard run, which is from when the catalog says that this process is up, because only
-// then is it up to date.
+// Holds the catalog, and tracks whether the shard's queues are running. The queues start once the catalog lists this
+// process as up, because only then is the catalog known to be up to date.
 //
 // A node that is removed from the cluster keeps its messages, although the catalog deletes its queues: the operator's
 // `reset` or `join_cluster` may still fail, and a forced recovery on a node that has missed the removal makes this one
@@ -136,19 +141,20 @@ class CatalogReplica {
 
   const broker::Catalog& catalog() const { return catalog_; }
   bool queues_run() const { return queues_run_; }
-  // Whether a snapshot lists another process of this node. Then the queues must rest although they run: this process
-  // may lack messages that the listed one had, and as their owner it would remove them from the mirrors.
+  // Whether the last snapshot lists an earlier process of this node instead of this one. If so, even started queues
+  // must process nothing: this process may lack messages that the earlier one held, and as owner it would remove those
+  // messages from the mirrors.
   bool lists_former_process() const { return lists_former_process_; }
   // Whether this node is up according to the catalog, and neither draining nor stopped by an operator.
   bool is_serving() const { return is_registered() && !refuses_clients_ && !catalog_.node(self_)->draining; }
-  // Whether this node would be serving if the other ones had not taken its silence for a failure.
+  // Whether this node would be serving, except that its peers have marked it as down because it was unresponsive.
   bool is_rejoining() const;
   bool refuses_clients() const { return refuses_clients_; }
   CatalogActions refuse_clients(bool on);
 
   // ---- start ----
 
-  // Fills the catalog with the stored definitions, if there are any. Returns what had to be repaired in them.
+  // Loads the stored definitions into the catalog, if there are any. Returns a report of the repairs that they needed.
   broker::RestoreReport restore(const ShardSettings& settings);
   // If this node founds a cluster, adds the first definitions and the node itself, unless they were restored. Calls
   // `on_applied` after each command. There are no actions, because the queues do not run yet.
@@ -159,19 +165,19 @@ class CatalogReplica {
   AppliedCommand apply(const broker::Command& command);
   // Begins a generation after a forced recovery. It cannot fail.
   AppliedCommand start_generation(const broker::Catalog::NewGeneration& generation);
-  // Whether the queues must start with the present catalog, because `next` belongs to another generation. A node that
-  // forced a recovery may restart before it follows another generation. Its queues then start as its own log left them,
-  // so that it finds the divergent messages.
+  // Returns whether the queues must start now, with the current catalog, because the snapshot `next` belongs to another
+  // generation; if so, marks them as running. This happens when a node forces a recovery and restarts before it adopts
+  // another generation. Its queues must start as its own log left them, so that the divergent messages can be found.
   bool start_before(const broker::CatalogImage& next);
   CatalogActions replace(const broker::CatalogImage& image);
-  // No actions: no change.
+  // Records which peers are unreachable, given up or ending. An empty result means that the shard need not react.
   CatalogActions set_absent(const cluster::AbsentPeers& absent);
 
   // Returns a copy of the catalog for other shards.
   std::shared_ptr<const broker::CatalogImage> image() const;
 
  private:
-  // The objects of the replaced catalog.
+  // The state of the catalog before a snapshot replaced it, for comparison with the snapshot.
   struct Former {
     std::vector<QueueOwnership> queues;
     std::vector<broker::NodeDefinition> nodes;
@@ -186,9 +192,10 @@ class CatalogReplica {
   Result<broker::CatalogChanges, broker::ClientError> apply_to_catalog(const broker::Command& command,
                                                                        CatalogActions& actions);
   KeepQueues own_queues() const;
-  // Must see all actions of a change of the catalog, because it takes out those that would drop kept messages.
+  // While this node is removed from the cluster, filters out the actions that would drop its kept messages. Must be
+  // called with the complete actions of every catalog change.
   void guard_kept_queues(CatalogActions& actions);
-  // `is_forced`: the changes are those of a forced recovery.
+  // Appends the actions that the applied changes require. `is_forced`: the changes come from a forced recovery.
   void react(const broker::CatalogChanges& applied, bool is_forced, CatalogActions& actions);
   void react_to_queue(const broker::Change& change, ChangeOwners& moves, CatalogActions& actions) const;
   void react_to_loss(NodeId node, bool is_forced, CatalogActions& actions) const;
@@ -201,7 +208,8 @@ class CatalogReplica {
   NodeId self_;
   std::uint64_t incarnation_;
   broker::Catalog catalog_;
-  // The queues of the catalog before it removed this node, until it lists this process as running again.
+  // The queues that the catalog contained before this node was removed from the cluster. Set until the catalog lists
+  // this process as running again.
   std::optional<std::vector<QueueOwnership>> kept_;
   bool queues_run_ = false;
   bool lists_former_process_ = false;

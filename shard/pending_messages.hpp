@@ -30,7 +30,7 @@ namespace warren::shard {
 // Batches from other shards that this one cannot process yet, by sender.
 class HeldBatches {
  public:
-  // Calls accept(from, batch), now or in a later release().
+  // Calls accept(from, batch) now if the batch can be processed. Otherwise holds the batch for a later release().
   template <class Accept>
   void receive(ShardAddress from, ShardBatch& batch, const broker::Catalog& catalog, const Accept& accept) {
     Ring<ShardBatch>& held = batches_[from];
@@ -39,7 +39,7 @@ class HeldBatches {
     else
       accept(from, batch);
   }
-  // Must be called when the catalog has changed.
+  // Calls accept(from, batch) for the held batches that can now be processed. Must be called after each catalog change.
   template <class Accept>
   void release(const broker::Catalog& catalog, const Accept& accept) {
     for (auto& [from, held] : batches_)
@@ -48,19 +48,19 @@ class HeldBatches {
         accept(from, batch);
       }
   }
-  // Everything from that node is lost.
+  // Discards all held batches from that node.
   void drop(NodeId node) {
     std::erase_if(batches_, [node](const auto& held) { return held.first.node == node; });
   }
 
-  // Grows when a snapshot replaces the node's catalog. Revisions of catalogs with different numbers cannot be compared,
-  // because those of another generation may be lower. release() must follow a change.
+  // A counter that increases whenever a snapshot replaces the node's catalog. Revisions are comparable only under the
+  // same catalog number, because another generation may have lower revisions. Call release() after setting it.
   std::uint64_t catalog_number() const { return catalog_number_; }
   void set_catalog_number(std::uint64_t number) { catalog_number_ = number; }
 
  private:
-  // A batch may refer to a newer catalog. And one of a node that is down or unreachable waits until that node is back:
-  // it may be given up instead, and then replies to it are dropped.
+  // A batch waits if it refers to a newer catalog than this shard's. A batch from a down or unreachable node waits
+  // until the node is back, because the node may be given up instead, and replies to it would then be dropped.
   bool must_wait(ShardAddress from, const ShardBatch& batch, const broker::Catalog& catalog) const {
     if (batch.catalog_number != 0 && batch.catalog_number != catalog_number_)
       return batch.catalog_number > catalog_number_;
@@ -73,9 +73,11 @@ class HeldBatches {
   std::uint64_t catalog_number_ = 1;
 };
 
-// Each list is in the order in which its messages were sent. Commands for queues are delivered list by list.
+// The undelivered messages between a shard's components. Each list is in sending order. The three lists of queue
+// commands are delivered one after the other.
 struct PendingMessages {
-  std::vector<broker::AddressedCommand> requeued_commands;  // held back during a transfer; older than the next two
+  // Released by a gate or resent; older than the next two lists.
+  std::vector<broker::AddressedCommand> requeued_commands;
   std::vector<broker::AddressedCommand> queue_commands;     // from other shards and nodes
   std::vector<broker::AddressedCommand> outgoing_commands;  // from sessions and internal publishers of this shard
   std::vector<broker::AddressedEvent> session_events;
@@ -89,7 +91,7 @@ struct PendingMessages {
   std::vector<broker::AddressedEvent> current_events;  // being delivered; a member, so that its memory is reused
   HeldBatches held_batches;
 
-  // Appends the messages of a batch. Those that this step produced earlier go first.
+  // Appends the messages of a received batch, behind those that are already pending.
   void add(NodeId from, ShardBatch& batch) {
     for (auto& message : batch.replication) inbound_replication.emplace_back(from, std::move(message));
     const auto append = [](auto& list, auto& more) {
@@ -119,8 +121,8 @@ struct PendingMessages {
 // Delivers queue commands within the work budget of a step.
 class CommandDelivery {
  public:
-  // A step ends after messages of this size, because all its records must fit into one batch of the WAL. Only publishes
-  // that have waited, as for an election, come near it.
+  // A step stops delivering after this many message bytes, because all its records must fit into one WAL batch. Only
+  // publishes that have piled up, for example during an election, come near this limit.
   static constexpr std::uint64_t kStepBytes = persist::kBatchPayloadBytesMax / 2;
   static_assert(kStepBytes + limits::kBodyBytesCeiling < persist::kBatchPayloadBytesMax);
 
@@ -130,9 +132,9 @@ class CommandDelivery {
     last_body_ = 0;
     interrupted_ = false;
   }
-  // Commands are left for the next step.
+  // Whether the budget ran out in this step, so that commands are left for the next step.
   bool interrupted() const { return interrupted_; }
-  // Gives the next list as much work as the last one.
+  // Renews the work budget, so that one long list of commands does not starve the next list.
   void refill(std::int64_t units) { budget_.refill(units); }
 
   // Calls deliver(commands) for each run of commands for the same queue, in order, until the budget is spent. The rest
@@ -168,7 +170,7 @@ class CommandDelivery {
   }
 
   WorkBudget budget_;
-  std::uint64_t message_bytes_ = 0;  // the properties and large bodies of this step
+  std::uint64_t message_bytes_ = 0;  // size of the properties and large bodies delivered in this step
   std::uintptr_t last_body_ = 0;     // Message::body_address() of the last large body
   bool interrupted_ = false;
   std::vector<broker::AddressedCommand> current_;  // a member, so that its memory is reused

@@ -35,31 +35,33 @@
 
 namespace warren::shard {
 
-// The event loop of its components. A step gives one input to them, and delivers what they send to each other until
-// nothing is left. The driver carries out the effects.
+// The event loop of a shard's components. Each step passes one input to the components, and then delivers their
+// messages to each other until none is left. The driver carries out the resulting effects.
 class Shard final : private CatalogFollower {
  public:
   explicit Shard(ShardSettings settings);
 
-  // Appends to `effects` and sets its wake_at_ms.
+  // Processes one input. Appends the resulting effects to `effects`, and sets its wake_at_ms.
   void step(ShardInput input, const Now& now, ShardEffects& effects);
-  // An input of the following steps, like the time: all large bodies of the process take this much memory, each counted
-  // once. Without it the shard assumes that its queues share none.
+  // Tells the shard how much memory all large message bodies of the process use, counting each shared body once. Later
+  // steps use this to decide on paging. Without this call, the shard assumes that its queues share no bodies.
   void set_large_body_bytes(std::size_t bytes) { queues_.paging().set_large_body_bytes(bytes); }
   // Aborts if the state breaks an invariant of the catalog, a queue or a mirror. It may be called between any two
   // steps, and has no effect on them. It visits all messages in memory, so optimised servers do not call it.
   void check_invariants();
 
-  // After Shutdown: whether the other nodes know of it or need not, and no client's work is left.
+  // After a Shutdown input: whether the shard may stop. That requires that no client work is left, that the store is up
+  // to date (or failing), and that the other nodes know of the shutdown or do not need to.
   bool can_stop(Instant now) const {
     const bool is_stored =
         (!wal_tracker_.has_direct_writes() && store_scheduler_.is_up_to_date()) || store_scheduler_.is_failing();
-    // Dead messages that wait for their turn may be in no queue any more.
+    // Dead messages that are waiting to be published may have left their queue already, so stopping would lose them.
     const bool are_queues_done = !queues_.has_later_work() || !may_queues_serve();
     return sessions_.idle() && !delivery_.interrupted() && are_queues_done && is_stored && control_->has_left(now);
   }
 
-  // The publishes without confirms that their queues may not have yet, and that would be lost with this process.
+  // The number of publishes without confirms that may not have reached their queues yet, and would be lost if this
+  // process ended now.
   std::uint64_t waiting_publishes() const;
 
   // For the driver and the tests.
@@ -81,7 +83,7 @@ class Shard final : private CatalogFollower {
   const std::vector<NodeId>& stalled_nodes() const { return shard_sender_.windows().stalled(); }
   // The alarms of this node (a set of broker::session::Alarm), as far as this shard knows.
   std::uint8_t own_alarms() const { return flow_.alarms().own(); }
-  // The alarms of all nodes that block publishers.
+  // The alarms that currently block publishers, raised by any node (a set of broker::session::Alarm).
   std::uint8_t blocking_alarms() const { return flow_.alarms().blocking(); }
 
  private:
@@ -98,7 +100,7 @@ class Shard final : private CatalogFollower {
   void on(WalHealth& input);
   void on(StoreJobDone& input);
   void on(ChunkReply& input);
-  // After a repair, if one was needed.
+  // Passes a chunk that was read from the store, and repaired if necessary, to its queue. Logs any lost messages.
   void deliver_chunk(const ChunkReply& reply);
   void on(RefuseClients& input) { follow(replica_.refuse_clients(input.on)); }
   void on(RunQuery& input) { queries_.start(input, catalog(), queues_, sessions_, now_); }
@@ -114,7 +116,8 @@ class Shard final : private CatalogFollower {
   // ---- the event loop (shard.cpp, shard_routing.cpp) ----
 
   bool route_all();
-  // The queues process nothing while this node may not be their owner any more.
+  // Whether the queues may process input. False before they have started, and while this node may have lost their
+  // ownership.
   bool may_queues_serve() const;
   void on_batch(ShardAddress from, ShardBatch& batch);
   auto accept_batches() {
@@ -125,11 +128,12 @@ class Shard final : private CatalogFollower {
   }
   void resume_deferred_consumer();
   void deliver_queue_commands();
-  // These require: all commands are for the same queue.
+  // The three functions below deliver commands to a local queue, forward them or hold them back. Requires: all commands
+  // are for the same queue.
   void deliver_outgoing(std::span<broker::AddressedCommand> commands);
   void deliver_or_forward(std::span<broker::AddressedCommand> commands);
   void deliver_behind_barriers(std::span<broker::AddressedCommand> commands);
-  // Returns whether there were any.
+  // Publishes pending client or node events to amq.rabbitmq.event. Returns whether there were any.
   bool publish_events();
   // Whether the InternalPublisher has waiting messages, and their queues can take more.
   bool may_publish_waiting() const;
@@ -138,7 +142,7 @@ class Shard final : private CatalogFollower {
   SessionRef address_of(broker::Service service) const {
     return {broker::session_id(service), settings_.identity.self, settings_.shard};
   }
-  // Publishes that a former owner has forwarded to this node will get no answer any more.
+  // Stops waiting for confirms of the publishes that former queue owners have forwarded to the node `owner`.
   void give_up_forwarded(NodeId owner);
   void store_history();
   void replay_divergent(bool may_publish);

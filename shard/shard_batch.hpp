@@ -20,19 +20,20 @@
 
 namespace warren::shard {
 
-// The nodes whose disks make no progress, this one included.
+// The nodes whose disks have failed or stalled. The lists may include this node.
 struct SickDisks {
-  std::vector<NodeId> failed;   // they have the alarm
-  std::vector<NodeId> stalled;  // they have not answered for some seconds, but may only be busy
+  std::vector<NodeId> failed;   // nodes with the disk failure alarm
+  std::vector<NodeId> stalled;  // nodes whose disk has not responded for some seconds, but may only be busy
   friend bool operator==(const SickDisks&, const SickDisks&) = default;
 };
 
-// Items of one kind keep their order. Catalog commands are applied first, because the rest may refer to what they
-// create.
+// The items within each list keep their order. The receiver applies the catalog commands first, because the other items
+// may refer to objects that those commands create.
 struct ShardBatch {
   ShardIndex from = 0;
   Revision catalog_revision;  // of the sender; a receiver with an older catalog keeps the batch until it has caught up
-  // Replaces the catalog before the commands are applied. Both are sent only within a node.
+  // If set, replaces the receiver's catalog before `catalog_commands` are applied. The image and the commands are sent
+  // only within a node.
   std::shared_ptr<const broker::CatalogImage> catalog_image;
   std::vector<broker::Command> catalog_commands;
   std::vector<mirror::ReplicationMessage> replication;  // only between nodes
@@ -41,19 +42,21 @@ struct ShardBatch {
   std::vector<broker::HistoryMessage> history;
   std::vector<broker::SessionMessage> session_messages;
   std::vector<broker::CatalogProposal> proposals;
-  std::int64_t publish_bytes = 0;  // of publishes, history, replication and bulk; returned as credit once processed
-  std::int64_t credit_bytes = 0;   // credit for publishes that the receiver of this batch has sent
-  bool catalog_applied = false;    // the sender has applied catalog commands, up to `catalog_revision`
+  // Flow-controlled bytes in this batch (publishes, history, replication and bulk), which the receiver returns as
+  // credit once it has processed them.
+  std::int64_t publish_bytes = 0;
+  std::int64_t credit_bytes = 0;  // credit returned to the receiver for bytes that it sent earlier
+  bool catalog_applied = false;   // the sender has applied catalog commands, up to `catalog_revision`
   // The alarms of the other nodes (a set of broker::session::Alarm), if they have changed. Only within a node.
   std::optional<std::uint8_t> peer_alarms = {};
-  // The running nodes without heartbeats, if they have changed. Only within a node.
+  // The running nodes from which no heartbeats arrive. Set only if the list has changed, and only within a node.
   std::optional<std::vector<NodeId>> unreachable = {};
-  // Set if they have changed. Only within a node.
+  // The peers that are unreachable, given up or ending. Set only if they have changed, and only within a node.
   std::optional<cluster::AbsentPeers> absent_peers = {};
-  // The disks that make no progress, if they have changed. Only within a node.
+  // The nodes with failed or stalled disks. Set only if they have changed, and only within a node.
   std::optional<SickDisks> sick_disks = {};
-  // Connections to vhosts with a limit: the sender's or, if the controller shard sends them, all but the receiver's.
-  // Only within a node.
+  // Client counts for enforcing connection and channel limits. An ordinary shard sends its own counts; the controller
+  // shard sends the total of all clients except the receiver's. Only within a node.
   std::optional<broker::session::ClientTotals> connections = {};
   // The sizes of the sender's queues, if they have changed. Only for the controller shard of the same node.
   std::optional<cluster::QueueSizes> queue_sizes = {};
@@ -63,7 +66,8 @@ struct ShardBatch {
   std::vector<std::string> replayed_keys = {};
   // HeldBatches::catalog_number() of the sender. Only within a node; zero between nodes.
   std::uint64_t catalog_number = 0;
-  // Between nodes: its encoding may have each large body once (kSharedBodies). False in a decoded batch.
+  // Between nodes: whether the encoder may write each large body only once per batch (kSharedBodies). Always false in a
+  // decoded batch.
   bool shares_bodies = false;
 
   bool empty() const {

@@ -43,7 +43,7 @@ struct ClientBytes {
   std::string_view bytes;
 };
 
-// The socket accepted all bytes of a WriteSocket. `emptied` is its output, for reuse.
+// The socket accepted all bytes of a WriteSocket. `emptied` returns that write's buffer for reuse.
 struct ClientBytesSent {
   SessionId session;
   std::size_t bytes = 0;
@@ -60,19 +60,20 @@ struct ClientDisconnected {
   SessionId session;
 };
 
-// A reply to a SessionRequest.
+// An authentication or authorization backend has replied to a SessionRequest.
 struct BackendReplied {
   SessionId session;
   access::RequestId id = 0;
   access::BackendReplyPtr reply;  // not null
 };
 
-// A session of another shard continues here, or is sent back. The driver has moved its socket, which is read.
+// A session arrives from another shard, or returns because that shard refused it. The driver has already moved the
+// socket to this shard, with reading enabled.
 struct SessionMoved {
   std::unique_ptr<broker::session::Session> session;
-  Revision revision;                      // of the catalog of its former shard
-  std::size_t former_shard_sessions = 0;  // without this one
-  bool is_returned = false;               // the shard that it wanted has sent it back
+  Revision revision;                      // catalog revision of the shard that the session left
+  std::size_t former_shard_sessions = 0;  // number of sessions that remain on that shard
+  bool is_returned = false;               // the target shard refused the session and sent it back
 };
 
 // A batch from another shard of this node.
@@ -99,7 +100,7 @@ struct ResourceUsage {
 // The node shuts down: the shard closes its clients and refuses new ones.
 struct Shutdown {};
 
-// WAL writes up to `write` are durable. `buffers` are empty ones for reuse.
+// WAL writes up to and including `write` are durable. `buffers` returns emptied write buffers for reuse.
 struct WalDurable {
   WriteNumber write = 0;
   std::vector<ByteBuffer> buffers = {};
@@ -111,13 +112,14 @@ struct WalSegmentStarted {
   std::uint64_t position = 0;  // LSN of the segment's start
 };
 
-// The WAL cannot be written, or can be written again.
+// Writing to the WAL has started to fail, or succeeds again.
 struct WalHealth {
   bool writable = true;
   std::string error = {};
 };
 
-// How the disk of this node responds. For the controller shard, at least with every heartbeat while that changes.
+// The measured responsiveness of this node's disk. For the controller shard; while the status is changing, it is sent
+// at least once per heartbeat.
 struct DiskMeasured {
   cluster::DiskStatus status;
 };
@@ -130,28 +132,28 @@ struct ControlReceived {
   std::string bytes;
 };
 
-// A batch from a shard of another node, or several that were joined (wire/received_batches.hpp). Batches from one shard
-// to one shard keep their order. Those of different senders do not, even if they are on the same node.
+// A batch from a shard of another node, or several batches joined into one (wire/received_batches.hpp). Batches between
+// the same two shards keep their order. Batches from different shards do not, even if those are on the same node.
 struct PeerBatchReceived {
   NodeId from;
   ShardBatch batch;
 };
 
-// The batch stream with that node was reset. For every shard. Batches that the shard has sent before this input may be
-// lost, and it gets nothing more of what that node has sent before its own PeerReset.
+// The batch stream with that node was reset. For every shard. Batches that the shard sent before this input may be
+// lost. The shard receives no further batches that the peer sent before the peer's own PeerReset.
 struct PeerReset {
   NodeId node;
   bool ended = true;  // the node's process has ended; false: it runs and still has its queues
 };
 
-// The connection to this process of another node was closed, and its port refuses the next one. The process has
-// probably ended. For the controller shard.
+// The connection to a peer was closed, and the peer's port refuses a new connection, so the process with this
+// incarnation has probably ended. For the controller shard.
 struct PortRefused {
   NodeId node;
   std::uint64_t incarnation = 0;
 };
 
-// This process of another node has connected. For the controller shard.
+// A peer's process, identified by its incarnation, has connected. For the controller shard.
 struct PeerConnected {
   NodeId node;
   std::uint64_t incarnation = 0;
@@ -173,7 +175,7 @@ struct AdminProposal {
   broker::Command command;
 };
 
-// Starts or stops serving clients. ShardEffects::serving follows once every shard and node knows.
+// Starts or stops serving clients. The shard sets ShardEffects::serving once every shard and node knows of the change.
 struct SetServing {
   bool on = true;
 };
@@ -199,7 +201,8 @@ struct RunQuery {
   manage::ShardQuery query;
 };
 
-// From clients of the registry and from operators. The shard responds with ShardEffects::registry_outputs.
+// Requests to the service registry, from its clients and from operators. The shard responds with
+// ShardEffects::registry_outputs.
 struct RegistryInputs {
   std::vector<registry::Input> inputs;
 };
@@ -221,13 +224,14 @@ struct WriteSocket {
   broker::session::Output output;
 };
 
-// Read from this socket, or stop reading. A new socket is read.
+// Start or stop reading from this socket. Reading is enabled for a new socket.
 struct SetReading {
   SessionId session;
   bool on = true;
 };
 
-// Close the socket when its writes are sent, or at once. Then report ClientDisconnected.
+// Close the socket after its pending writes are sent, or immediately if `at_once` is set. Then report
+// ClientDisconnected.
 struct CloseSocket {
   SessionId session;
   bool at_once = false;
@@ -258,13 +262,14 @@ struct SendToPeer {
   ShardBatch batch;
 };
 
-// Effects on one socket keep their order within their kind, and writes come before a close. The driver appends to the
-// WAL before it carries out anything else: what a client is sent must be in the WAL, though it may not be durable yet.
+// The I/O that the driver must perform after a step. Effects of one kind on one socket keep their order, and writes
+// come before a close. The driver appends to the WAL before anything else: whatever is sent to a client must be in the
+// WAL, though it may not be durable yet.
 struct ShardEffects {
   // At most one write, to append to the WAL. Its first persist::kBatchHeaderBytes are reserved for the batch header.
   // Writes are numbered from 1; the driver reports WalDurable.
   std::vector<SplicedBytes> wal_writes;
-  bool wal_needs_sync = true;               // false: nothing waits for that write, so its sync may be late
+  bool wal_needs_sync = true;               // false: nothing waits for the write, so its fsync may be deferred
   std::vector<StoreJob> jobs;               // at most one; the driver responds with StoreJobDone
   std::vector<broker::ChunkRequest> loads;  // the driver responds to each with ChunkReply
   std::uint64_t free_before_segment = 0;    // older WAL segments may be recycled; 0: no change
@@ -287,10 +292,11 @@ struct ShardEffects {
   LogLines log;
   std::string fatal_error;  // not empty: the driver must end the process at once; there are no other effects
   Instant wake_at_ms = kNever;
-  bool is_raft_unsynced = false;  // Raft's messages rely on WAL writes that are not synced, as on a ram node
+  bool is_raft_unsynced = false;  // Raft messages rely on WAL writes that are not fsynced, as on a ram node
 
-  // The driver must call this after appending, as long as the WAL has an error. Its last writes are then only in the
-  // memory of this process, so a restart would forget the votes and acks in them.
+  // Drops outgoing Raft messages that rely on unsynced WAL writes. The driver must call this after appending, for as
+  // long as the WAL is failing: the last writes then exist only in memory, so a restart would forget the votes and acks
+  // in them.
   void on_wal_failing() {
     std::erase_if(control_messages, [this](const auto& message) {
       return is_raft_unsynced && message.second.starts_with(static_cast<char>(ControlTag::raft_messages));

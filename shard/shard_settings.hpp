@@ -35,33 +35,35 @@ struct ShardSettings {
   cluster::ControllerSettings controller;
   registry::Settings registry;
   ShardIndex shard = 0;
-  ShardIndex shards = 1;            // of this node
-  bool has_shard_affinity = false;  // sessions move to their queues; the driver must carry out MoveSession
-  std::uint64_t seed = 0;           // for choices that need no secrecy
+  ShardIndex shards = 1;            // number of shards on this node
+  bool has_shard_affinity = false;  // sessions move to their queue's shard; the driver must handle MoveSession
+  std::uint64_t seed = 0;           // for random choices that need not be secret
   RandomKey secrets_key = {};       // for generated names and reply addresses; must differ between shards and starts
   broker::session::SessionSettings session;
   std::uint64_t memory_high_watermark_bytes = 0;  // zero: publishing is always blocked
   std::uint64_t disk_free_limit_bytes = 0;
-  std::uint64_t hot_bytes = 32 << 20;                // of ready messages in memory, while the node has enough of it
-  std::uint64_t incomplete_bytes = kUnlimitedBytes;  // of messages that clients have begun; see IncompleteMessages
-  std::uint64_t history_bytes = kUnlimitedBytes;     // of the whole node; see ExchangeHistory
+  std::uint64_t hot_bytes = 32 << 20;  // limit for ready messages in memory; divide_memory() may apply a lower one
+  std::uint64_t incomplete_bytes = kUnlimitedBytes;  // limit for partly received messages; see IncompleteMessages
+  std::uint64_t history_bytes = kUnlimitedBytes;     // limit for the whole node's ExchangeHistory
   std::int64_t bulk_window_bytes = limits::kBulkWindowBytes;  // see BulkWindow
   std::size_t peer_batch_bytes = limits::kPeerBatchBytes;     // see ShardSender
-  std::int64_t step_units = WorkBudget::kStepUnits;           // work per step; less makes clients take turns more often
+  // Work budget per step; a smaller one makes clients alternate more often.
+  std::int64_t step_units = WorkBudget::kStepUnits;
   // The initial catalog, the same on every shard: the stored image or, if there is none, the result of these commands.
   std::shared_ptr<const broker::CatalogImage> catalog_image;
   std::vector<broker::Command> initial_commands;
   StorageSettings storage;
-  std::set<QueueId> suspended_queues;          // see QueuePhase
-  bool keeps_history = true;                   // of counters, for rates
-  std::vector<broker::RecoveredQueue> queues;  // of this shard
-  std::vector<DivergentQueue> divergent;       // of this shard
+  std::set<QueueId> suspended_queues;          // queues that an operator has suspended; see QueuePhase
+  bool keeps_history = true;                   // keep past counter values, from which rates are computed
+  std::vector<broker::RecoveredQueue> queues;  // recovered contents of this shard's queues
+  std::vector<DivergentQueue> divergent;       // this shard's queues that may contain divergent messages
   RecoveredWal wal;
   cluster::RaftStateRecords raft_state;  // for the controller shard
   RecoveredBodies bodies;
 
-  // Divides the memory below the watermark that the process does not use for other things than messages, so that
-  // messages are paged out and publishers slowed down before the memory alarm must block them (decision 57).
+  // Derives the shard's memory limits from the high watermark, minus `other_bytes` that the process uses for things
+  // other than messages. The limits make the shard page out messages and slow down publishers before the memory alarm
+  // has to block them (decision 57).
   void divide_memory(std::uint64_t other_bytes) {
     constexpr std::uint64_t kPartBytesMin = 1 << 20;
     const std::uint64_t watermark = memory_high_watermark_bytes;
@@ -75,7 +77,8 @@ struct ShardSettings {
     incomplete_bytes = watermark == 0 ? kUnlimitedBytes : std::max(share / 4, 4 * kPartBytesMin);
     // Dropped history does not come back, so its limit does not follow the other uses of memory.
     if (watermark != 0) history_bytes = watermark / 16;
-    // Nor does a backlog take memory from the consumers that are needed to remove it.
+    // The limit for channels is also independent of other memory use, so that a backlog cannot lock out the consumers
+    // that would drain it.
     if (watermark != 0) session.vhost_channel_bytes_max = std::max(watermark / 4 / shards, 16 * kPartBytesMin);
   }
 };

@@ -13,49 +13,54 @@
 
 namespace warren::broker {
 
-// The detail of an error text; none if the value is valid.
+// The result of checking an argument: the detail for the error message, or none if the value is valid.
 using ArgumentError = std::optional<std::string>;
 
-// One bit for each type that clients can declare.
+// A bit set of queue types, with one bit for each type that clients can declare.
 using QueueTypeSet = std::uint8_t;
 constexpr QueueTypeSet set_of(QueueType type) { return static_cast<QueueTypeSet>(1u << static_cast<unsigned>(type)); }
 
-// The web interface shows this beside the field for an argument, and for the policy key of the same name without "x-".
+// The management UI shows this help beside the field for an argument, and for the policy key of the same name without
+// "x-".
 struct ArgumentHelp {
-  std::string_view value;  // "integer", "text" or "boolean", or the choices with spaces between them
+  std::string_view value;  // "integer", "text" or "boolean", or the allowed values separated by spaces
   std::string_view meaning;
 };
-inline constexpr std::string_view kNotNeeded = "Accepted for RabbitMQ's clients; Warren does not need it.";
+inline constexpr std::string_view kNotNeeded = "Accepted for compatibility with RabbitMQ; has no effect.";
 
-// Everything about one argument. Declarations, redeclarations, conversions and the web interface follow from the rows.
+// Describes one queue argument, as a row of the argument table. The table drives declarations, redeclarations, queue
+// type conversions and the management UI.
 struct ArgumentSpec {
   std::string_view name;
-  // `all` is the table with the value, because some arguments require others.
+  // Validates the value. `all` is the complete argument table, because some arguments require others.
   ArgumentError (*check)(const amqp::Value& value, const amqp::Table& all);
-  // Requires: the check has passed.
+  // Stores the value in the settings. Requires: `check` has accepted the value.
   void (*apply)(const amqp::Value& value, QueueSettings& settings);
   ArgumentHelp help;
   QueueTypeSet accepted_by = 0;
-  QueueTypeSet ignored_by = 0;  // treat it like an unknown argument; all remaining types refuse it
-  bool may_be_omitted = false;  // in a redeclaration: the node can add it, and clients cannot know of that
+  QueueTypeSet ignored_by = 0;  // types that ignore the argument; types in neither set refuse it
+  bool may_be_omitted = false;  // a redeclaration may omit it, since the node may have added it by default
   // For a non-negative integer that is out of range, RabbitMQ sends the error of `check` without "invalid arg ...".
   bool has_own_range_error = false;
 };
 
 inline constexpr std::string_view kQueueTypeArgument = "x-queue-type";
 inline constexpr std::string_view kClassicType = "classic";
-// Two features that every quorum queue of RabbitMQ 4 has. A node's settings can add them to new ones (QueueDefaults).
+// These two arguments enable a default delivery limit and message priorities, which every quorum queue has in RabbitMQ
+// 4. A node's settings can add them to new quorum queues (QueueDefaults).
 inline constexpr std::string_view kDefaultDeliveryLimitArgument = "x-default-delivery-limit";
 inline constexpr std::string_view kQuorumPriorityArgument = "x-quorum-max-priority";
 
-// Returns the rows of the arguments that a type accepts, in the order in which RabbitMQ checks and compares them.
-// Streams have further rows of their own. The effects for quorum queues require QueueSettings::quorum. Requires, like
-// the next function: clients can declare the type.
+// Returns the specs of the arguments that a queue type accepts, in the order in which RabbitMQ checks and compares
+// them. Streams define further specs of their own. For quorum queues, `apply` requires that QueueSettings::quorum is
+// set. Requires: clients can declare the type.
 std::vector<ArgumentSpec> accepted_arguments(QueueType type);
-// Returns the arguments that a type refuses, because they belong to other ones.
+// Returns the arguments that a queue type refuses because they belong to other types. Requires: clients can declare the
+// type.
 std::vector<std::string_view> refused_arguments(QueueType type);
 
-// Arguments that only tune classic or quorum queues. A conversion removes them, and clients may still declare them.
+// Arguments that only tune classic or quorum queues. Converting a queue to another type removes them, but clients may
+// still pass them when they redeclare the converted queue.
 inline constexpr std::string_view kTuningArguments[] = {
     "x-queue-mode",           "x-queue-version",       kMasterLocatorArgument,       "x-quorum-initial-group-size",
     "x-max-in-memory-length", "x-max-in-memory-bytes", kDefaultDeliveryLimitArgument};
@@ -63,17 +68,17 @@ inline constexpr std::string_view kTuningArguments[] = {
 // Checks the name of a queue type. Accepts types that only RabbitMQ supports, too.
 ArgumentError check_queue_type_name(const amqp::Value& value);
 
-// Accepts integers of any width.
+// Checks that the value is an integer, of any width.
 ArgumentError check_integer(const amqp::Value& value);
 
 ArgumentError check_bool(const amqp::Value& value);
 
-// Adds the effect of a policy to the settings from the arguments. The smaller limit counts; for other keys an argument
-// precedes the policy. Ignores unknown keys and invalid values.
+// Applies a policy on top of the settings derived from the queue's arguments. If both set a limit, the smaller one
+// wins; for other keys, the argument takes precedence. Ignores unknown keys and invalid values.
 void add_policy(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
-// Adds the rules of quorum queues: the policy's delivery limit or else the default one, and the policy's overflow.
-// Requires: add_policy() has run, if there is a policy; otherwise the table is empty.
+// Applies the policy settings that are specific to quorum queues: the delivery limit (or else the default limit) and
+// the overflow behavior. Requires: add_policy() has run, or there is no policy and `policy` is empty.
 void add_quorum_rules(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
 // Decides whether the queue keeps a message whose dead letter reaches no queue. `policy`: null if there is none.

@@ -14,7 +14,7 @@
 namespace warren::broker {
 
 // Checks the arguments of a declaration that would create a queue and returns their settings. Ignores unknown
-// arguments. Does not set `auto_delete` and `durable`. `default_type`: the vhost's.
+// arguments. Does not set `auto_delete` and `durable`. `default_type`: the vhost's default queue type.
 Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::string_view vhost,
                                                    const amqp::Table& arguments,
                                                    QueueType default_type = QueueType::classic);
@@ -23,20 +23,22 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
 std::optional<ClientError> check_new_queue(const QueueDefinition& wanted, std::string_view vhost);
 
 // Returns the settings of a declared queue under its effective policy (null: none). Arguments that would fail the
-// checks have no effect. After kLastEpochWithPositions the settings reject all publishes.
+// checks have no effect. Once the queue's epoch exceeds kLastEpochWithPositions, the settings make it reject all
+// publishes.
 QueueSettings settings_of(const QueueDefinition& definition, const amqp::Table* policy);
 
 // Returns an error if this version has no implementation of the queue's type. Such a queue can only be deleted.
 std::optional<ClientError> check_type_supported(const QueueDefinition& queue, std::string_view vhost);
 
 // Returns an error if declaring `wanted` is not equivalent to `existing`. `wanted.exclusive_owner` is the declaring
-// session if it asks for an exclusive queue, else none. `is_relaxed`: a quorum queue may be declared as a classic one.
+// session if it asks for an exclusive queue, else none. `is_relaxed`: an existing quorum queue may be redeclared as a
+// classic queue.
 std::optional<ClientError> check_equivalence(const QueueDefinition& existing, const QueueDefinition& wanted,
                                              std::string_view vhost, bool is_relaxed = false);
 
 struct ConsumerArguments {
   std::int32_t priority = 0;
-  bool cancel_on_failover = false;  // cancelled when the queue gets another owner
+  bool cancel_on_failover = false;  // the consumer is cancelled when the queue's owner changes
 };
 
 // Checks the arguments of basic.consume. Clamps priorities to 32 bits.

@@ -27,37 +27,40 @@
 
 namespace warren::broker {
 
-// A killed process forgets a message that has bypassed the WAL, but not the later records. One of them may remove the
-// original, if a client passes messages on from one queue to another. A client in confirm mode waits with that ack
-// until the store has the copy. One without confirms takes that risk only for a backlog, and a transaction never.
+// Returns when the published message may bypass the WAL and go directly to the store. A crash can lose such a message
+// while later WAL records survive. If a client moves messages between queues, one of those records may be its ack of
+// the original, so both would be lost. A client in confirm mode is safe, because it acks only after the confirm, when
+// the new message is stored. Without confirms, the risk is taken only for a queue with a backlog, and in a transaction
+// never.
 inline WalBypass wal_bypass_for(const Enqueue& publish) {
   if (publish.is_transactional) return WalBypass::never;
   return publish.wants_confirm() ? WalBypass::in_backlog_or_if_long : WalBypass::in_backlog;
 }
 
-// Collects the answers of one queue to the publishes of one batch, and turns them into few events: one covers a *run*
+// Collects one queue's confirms and nacks for the publishes of one batch, and coalesces them. Each event covers a *run*
 // of consecutive publishes of a channel with the same answer. If 7, 8 and 10 are accepted and 9 is rejected, the runs
 // are 7..8, 9 and 10. The runs of each channel keep the order of its publishes.
 class BatchConfirms {
  public:
-  // `is_recorded`: the queue has written a record of the message, for the WAL or for its mirrors. That record is only
-  // in a buffer until the batch ends, so the confirm must wait for it. Without a record there is nothing to wait for.
+  // Adds a confirm for the publish. `is_recorded`: the queue has written a record of the message, for the WAL or for
+  // its mirrors. That record is only buffered until the batch ends, so the confirm must wait until it is durable.
+  // Without a record, the confirm does not wait.
   void accept(const Enqueue& publish, bool is_recorded) {
     add(publish, is_recorded ? Answer::confirm_recorded : Answer::confirm);
   }
-  // Rejections wait for nothing: there is no message to lose.
+  // Adds a nack for the publish. A nack never waits for the WAL or mirrors, because there is no message to lose.
   void reject(const Enqueue& publish) { add(publish, Answer::reject); }
-  // Looks a numbered publish up in the table of senders. Returns true if it is new: the caller enqueues it, and calls
-  // accept() or reject(). Otherwise the publish is answered here, and must not be enqueued.
+  // Deduplicates a publish that the resender has numbered, using the sender table. Returns true if the publish is new:
+  // the caller enqueues it, and calls accept() or reject(). Otherwise it is answered here, and must not be enqueued.
   bool admit(const Enqueue& publish, SenderTable& senders, QueueRef queue, bool is_durable, QueueEffects& effects);
-  // Drops the answers for the sessions of that node, which are gone.
+  // Drops the collected confirms and nacks for the sessions of `node`, because those sessions no longer exist.
   void drop_node(NodeId node);
   // Appends the collected PublishConfirmed and PublishRejected events.
   void flush(QueueEffects& effects);
   std::size_t heap_bytes() const { return runs_.capacity() * sizeof(Run); }
 
  private:
-  // `confirm` leaves with the queue's other events, and `confirm_recorded` when the batch is durable.
+  // `confirm` is sent with the queue's other events, and `confirm_recorded` only when the batch is durable.
   enum class Answer : std::uint8_t { confirm, confirm_recorded, reject };
   struct Run {
     SessionRef session;
@@ -84,8 +87,8 @@ class BatchConfirms {
 };
 
 // Whether the confirms of a classic queue wait for a mirror (mirror::MirrorProgress). They must wait for every mirror
-// that the controller might make the owner, and this node learns of the controller's decisions late. So the mirrors
-// that count are more than the in-sync set that it knows.
+// that the controller might make the owner, and this node learns of the controller's decisions late. So confirms wait
+// for more mirrors than the locally known in-sync set.
 template <class Mirror>
 bool blocks_confirms(const Mirror& mirror) {
   return mirror.in_sync              // It may become the owner until the controller has committed its removal.
@@ -93,7 +96,8 @@ bool blocks_confirms(const Mirror& mirror) {
          || mirror.has_caught_up();  // Otherwise it would lack messages that are confirmed before it is proposed.
 }
 
-// Returns the last batch that is durable on every mirror that counts. `last_batch`: the last one that was sent.
+// Returns the last batch that is durable on every mirror for which blocks_confirms() is true. `last_batch`: the last
+// batch that was sent.
 template <class Mirrors>
 std::uint64_t durable_on_mirrors(const Mirrors& mirrors, std::uint64_t last_batch) {
   for (const auto& mirror : mirrors)
@@ -101,24 +105,24 @@ std::uint64_t durable_on_mirrors(const Mirrors& mirrors, std::uint64_t last_batc
   return last_batch;
 }
 
-// Confirms that wait for a sync of the WAL, for mirrors, or for both. Each has two numbers, and leaves when both are
-// reached: the WAL write and the replication batch that have its record. They leave in the order of their publishes, so
-// one that is ready still waits for those before it. The class also remembers which WAL writes are durable.
+// Confirms that wait for a WAL fsync, for mirrors, or for both. Each is released when both the WAL write and the
+// replication batch that contain its record are durable. Confirms are released in publish order, so a ready confirm
+// still waits for earlier ones. The class also tracks which WAL writes are durable.
 class PendingConfirms {
  public:
   struct Pending {
     std::uint64_t write = 0;  // the WAL write with the record; 0: none, the message is only on mirrors
     std::uint64_t batch = 0;  // the replication batch with the record; 0: none, the queue has no mirrors
-    Instant since = 0;        // when it began to wait
+    Instant since = 0;        // when the confirm began to wait
     AddressedEvent event;
   };
 
   bool empty() const { return pending_.empty(); }
-  // Requires: not empty. This holds for pop() too.
+  // front() returns the oldest pending confirm, and pop() removes it. Both require !empty().
   const Pending& front() const { return pending_.front(); }
   AddressedEvent pop() { return pending_.pop_front().event; }
 
-  // WAL writes up to this one are durable. An older number changes nothing.
+  // Records that all WAL writes up to `write` are durable. A lower number than before has no effect.
   void on_wal_durable(std::uint64_t write) { durable_write_ = std::max(durable_write_, write); }
   std::uint64_t durable_write() const { return durable_write_; }
 
@@ -127,8 +131,8 @@ class PendingConfirms {
     for (AddressedEvent& confirm : confirms) pending_.push_back({write, batch, now, std::move(confirm)});
     confirms.clear();
   }
-  // Sends the confirms that have nothing left to wait for. Returns the replication batch of the last one.
-  // `durable_batch`: the last one that enough mirrors have on disk; 0: the queue has no mirrors.
+  // Moves the confirms that no longer need to wait to `events`, and returns the replication batch of the last of them.
+  // `durable_batch`: the last batch that enough mirrors have on disk; 0 if the queue has no mirrors.
   std::uint64_t release(std::uint64_t durable_batch, std::vector<AddressedEvent>& events) {
     std::uint64_t released = 0;
     while (!pending_.empty()) {
@@ -140,17 +144,17 @@ class PendingConfirms {
     }
     return released;
   }
-  // Drops the confirms for sessions of that node.
+  // Drops the pending confirms for the sessions of `node`.
   void drop_node(NodeId node) {
     for (std::size_t left = pending_.size(); left > 0; --left)
       if (Pending one = pending_.pop_front(); one.event.to.node != node) pending_.push_back(std::move(one));
   }
-  // Whether only mirrors that are at `durable_batch` keep the first confirm waiting. While the local WAL is not synced
-  // either, they are not to blame. Requires: not empty.
+  // Whether the oldest confirm is delayed only by mirrors that have not got beyond `durable_batch`. False while the
+  // confirm also waits for the local fsync. Requires: not empty.
   bool waits_beyond(std::uint64_t durable_batch) const {
     return front().write <= durable_write_ && durable_batch < front().batch;
   }
-  // `released_batch`: the last result of release() that was not 0. `last_batch`: the last one that was sent.
+  // `released_batch`: the last result of release() that was not 0. `last_batch`: the last batch that was sent.
   void check_invariants(std::uint64_t released_batch, std::uint64_t last_batch) const;
 
  private:

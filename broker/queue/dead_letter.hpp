@@ -15,7 +15,7 @@
 
 namespace warren::broker {
 
-// Requires: they were checked when the message was published.
+// Decodes the message's AMQP properties. Requires: the properties were validated when the message was published.
 amqp::Properties properties_of(const Message& message);
 
 // Returns the keys by which the message was last routed, with CC and BCC.
@@ -41,16 +41,17 @@ std::set<std::string> cycle_queues(const Message& dead_letter);
 // must treat the letter as being in one.
 bool has_overlong_history(const Message& dead_letter);
 
-// Returns the message as if a client had published it again: its former deaths make no cycle.
+// Returns the message as if a client had republished it, so that cycle detection ignores its earlier x-death entries.
 MessageRef without_recent_deaths(MessageRef message);
 
-// A dead letter on its way back.
+// A dead letter that is being sent back (redriven) to the queue that dead-lettered it.
 struct RedrivenMessage {
-  std::string queue;   // where it died last
-  MessageRef message;  // with the exchange and routing key that it had there, and with its x-death history
+  std::string queue;   // the queue that dead-lettered the message most recently
+  MessageRef message;  // with its exchange and routing key from that queue, and its x-death history
 };
 
-// Returns none if the message has no x-death entry.
+// Prepares a dead letter for its return to the queue that dead-lettered it. Returns none if the message has no x-death
+// entry, or if it was not the broker that dead-lettered it.
 std::optional<RedrivenMessage> make_redriven(const Message& dead_letter);
 
 }  // namespace warren::broker

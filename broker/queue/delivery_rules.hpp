@@ -11,7 +11,8 @@
 
 namespace warren::broker {
 
-// Most queues have no rule, and no such object.
+// Owns the delivery rules of a FIFO queue, which make it behave as a quorum queue, a partition, or both. Most queues
+// have no rule, and do not allocate this object.
 class DeliveryRules {
  public:
   // The number of kinds of rules. A queue has at most one of each.
@@ -23,12 +24,12 @@ class DeliveryRules {
   // Requires: the messages outlive this.
   explicit DeliveryRules(FifoMessages& messages) : messages_(messages), held_back_(messages) {}
 
-  // Adds and removes rules to match the settings, and gives the settings to those that remain. `follows_owner`: the
-  // queue has just been created, and has had another owner or process before. Returns whether messages that were held
-  // back may be ready now.
+  // Adds and removes rules to match the settings, and passes the settings to the remaining rules. `follows_owner`: this
+  // queue object was just created to take over from another owner or an earlier process. Returns whether messages that
+  // were held back may be ready now.
   bool apply_settings(const QueueSettings& settings, bool follows_owner, const Now& now);
 
-  // In the order in which the queue must call them.
+  // The active rules, in the order in which the queue must call them.
   std::span<DeliveryRule* const> all() const { return {present_.data(), count_}; }
   const HeldBack& held_back() const { return held_back_; }
   std::size_t footprint_bytes() const;
@@ -37,7 +38,7 @@ class DeliveryRules {
   FifoMessages& messages_;
   HeldBack held_back_;                                         // outlives the rules, which refer to its groups
   std::array<std::unique_ptr<DeliveryRule>, kKinds> by_kind_;  // null: the queue has no rule of this kind
-  std::array<DeliveryRule*, kKinds> present_{};                // the first count_ are those of by_kind_ that exist
+  std::array<DeliveryRule*, kKinds> present_{};  // the non-null entries of by_kind_; the first count_ are valid
   std::size_t count_ = 0;
 };
 

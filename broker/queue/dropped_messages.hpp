@@ -11,7 +11,8 @@ namespace warren::broker {
 class DroppedMessages {
  public:
   bool empty() const { return levels_.empty(); }
-  // Keeps a large level for free_some(), and frees a small one at once.
+  // Takes the messages of one priority level. Frees them at once if they are few and small, and otherwise leaves them
+  // to free_some().
   void add(PriorityLevel level);
   // Frees messages until the budget is spent.
   void free_some(WorkBudget& work);

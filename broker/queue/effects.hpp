@@ -32,19 +32,19 @@ struct AddressedEvent {
 
 enum class DeathReason : std::uint8_t { rejected, expired, maxlen, delivery_limit };
 
-// Returns the reason for the removal of a dead message that gets no dead letter.
+// Returns the RemovalReason to record for a message that is dropped instead of dead-lettered.
 constexpr RemovalReason removal_reason(DeathReason reason) {
   constexpr RemovalReason kReasons[] = {RemovalReason::rejected, RemovalReason::expired, RemovalReason::length_limit,
                                         RemovalReason::delivery_limit};
   return kReasons[static_cast<std::size_t>(reason)];
 }
 
-// A queue delivers its dead messages to the dead-letter service of its own shard, which therefore needs no node and no
-// shard in its address. The number of the channel is the DeathReason. The queue gets an ack when all target queues have
-// confirmed the dead letter.
+// The session id of the dead-letter service. A queue delivers dead messages to the service on its own shard, so the
+// address needs no node or shard. The channel number encodes the DeathReason. The service acks a message when all
+// target queues have confirmed its dead letter.
 inline constexpr SessionId kDeadLetterSession = session_id(Service::dead_letters);
-// The channel on which that service publishes the dead letters that it does not repeat. It wants their confirms only to
-// count those that are lost.
+// The channel on which the dead-letter service publishes at-most-once dead letters, which it never retries. It requests
+// confirms for them only to count the lost ones.
 inline constexpr ChannelRef kAtMostOnceChannel{1, 2};
 
 // A message that the caller publishes to the queue's dead-letter exchange. A message that stays in the queue until its
@@ -55,24 +55,25 @@ struct DeadLetter {
   DeathReason reason = DeathReason::rejected;
 };
 
-// The queue wants to be deleted. It changes nothing itself: the caller proposes the deletion, and keeps publishes and
-// requests from the queue until it has the result.
+// A queue's request to be deleted. The queue changes nothing itself: the caller proposes the deletion to the
+// controller, and withholds publishes and requests from the queue until the result is known.
 struct DeletionRequest {
   QueueRef queue;
   DeletionCause cause = DeletionCause::request;
-  // The DeleteReply or CancelOk for the client that has caused this. The caller sends it when it has the result.
+  // The DeleteReply or CancelOk for the client that caused the deletion. The caller sends it once the result is known.
   std::optional<AddressedEvent> reply = {};
-  std::string user = {};   // who has requested it; empty: the broker itself
-  bool if_unused = false;  // the conditions of the client, which hold at present
+  std::string user = {};   // the user who requested the deletion; empty: the broker itself
+  bool if_unused = false;  // the client's if-unused and if-empty conditions, which currently hold
   bool if_empty = false;
 };
 
-// Whether most members of a queue are online. While they are not, the queue must neither hand out messages nor expire.
-// It gets end_batch() when they return. The majority also counts as lost until the queue has won its election, because
-// its messages may be outdated.
+// Whether a majority of a queue's members is online. Without one, the queue must neither deliver messages nor expire;
+// end_batch() is called when the majority returns. The majority also counts as lost until the queue has won its
+// election, because its messages may be outdated.
 enum class Majority : std::uint8_t { not_needed, online, lost };
 
-// Requires: the referenced objects outlive the call. The queue only appends to them.
+// The outputs of a queue's step, and the shard state that the queue depends on. Requires: the referenced objects
+// outlive the call. The queue only appends to them.
 struct QueueEffects {
   std::vector<AddressedEvent>& events;
   std::vector<DeadLetter>& dead_letters;
@@ -88,12 +89,12 @@ struct QueueEffects {
   WalRecordWriter* replication = nullptr;
   // The shard has too many unconfirmed dead letters, so the queue must not send more.
   bool dead_letters_full = false;
-  // Too many dead messages wait in memory, and those of this queue for a node that is far behind. So it must keep even
-  // those that need no confirm, because it can page them out.
+  // True if too many dead letters wait in the shard's memory, and this queue's are bound for a node that is far behind.
+  // The queue must then keep even its at-most-once dead letters, because the queue can page them out.
   bool dead_letters_held = false;
   Majority majority = Majority::not_needed;
   QueuePhase phase = QueuePhase::serving;
-  // How long the queue waits for a node that is silent.
+  // How long the queue waits for an unresponsive node.
   Instant wait_limit_ms = timeouts::kDefaultWaitLimit_ms;
   // Set by a queue that has dead letters to send as soon as the shard has room for them.
   bool has_blocked_dead_letters = false;
@@ -102,22 +103,23 @@ struct QueueEffects {
   // Counters of the queue and of all queues of the shard. Null: nothing is counted.
   MessageCounts* counts = nullptr;
   QueueHostCounts* host_counts = nullptr;
-  // The shard's, which must outlive the queue. Null: consumers have only their own window.
+  // The shard's reserve, from which consumers can enlarge their delivery windows. Must outlive the queue. Null:
+  // consumers have only their own window.
   WindowReserve* window_reserve = nullptr;
-  // The shard's. Null: no consumer is deferred.
+  // The shard's list of consumers whose deliveries are deferred. Null: no consumer is deferred.
   DeferredConsumers* deferred_consumers = nullptr;
-  // Only for end_batch(). Requires: not null for a partition.
+  // Receives the queue's catalog proposals. Only used by end_batch(). Requires: not null for a partition.
   const OwnerProposals* proposals = nullptr;
-  // The shard's. Requires: not null for a stream.
+  // The state that the shard's streams share. Requires: not null for a stream.
   StreamContext* streams = nullptr;
-  // The shard's. Null: removals are not recorded.
+  // The shard's recorder of messages that are removed without an ack. Null: removals are not recorded.
   RemovalRecorder* removals = nullptr;
-  // Only for tick(): the nodes that have no contact with this one, but whose processes may still run.
+  // Only for tick(): the nodes that are down or unreachable, but whose processes may still run.
   std::span<const NodeId> away_nodes = {};
   // Only for end_batch(): the nodes that the catalog lists as running.
   std::span<const NodeId> running_nodes = {};
 
-  // Agrees to a client's request. `ready`: the number of messages for its queue.delete-ok.
+  // Accepts a client's queue.delete by adding a DeletionRequest. `ready`: the message count for queue.delete-ok.
   void accept_deletion(QueueRef queue, const Delete& request, std::uint32_t ready) {
     const DeleteReply reply{queue, request.channel, DeleteReply::DeleteStatus::deleted, ready};
     deletions.push_back({queue, DeletionCause::request, AddressedEvent{request.session, reply}, request.user,
@@ -131,7 +133,7 @@ struct QueueEffects {
     if (host_counts != nullptr)
       ++host_counts->dead[static_cast<std::size_t>(strategy)][static_cast<std::size_t>(reason)];
   }
-  // Must accompany every removal of messages that no consumer has acked, unless they become dead letters.
+  // Must be called for every removal of messages that no consumer has acked, unless the messages are dead-lettered.
   void record_removal(RemovalReason reason, QueueId queue, std::uint64_t messages = 1) {
     if (removals != nullptr) removals->record(reason, queue, messages);
   }

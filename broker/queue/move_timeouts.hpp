@@ -1,4 +1,4 @@
-// The timeouts that take part when a queue moves to another node, and how they depend on each other.
+// The timeouts involved when a queue moves to another node, and how they depend on each other.
 //
 // They belong to five modules, but none can be changed alone. Each assertion below names what would go wrong.
 #pragma once
@@ -7,35 +7,36 @@
 
 namespace warren::broker::timeouts {
 
-// The *wait limit* (`cluster_publish_timeout`) is the only time after which a client of a queue that cannot serve is
-// refused (decision 33). The other timeouts here only decide who serves it.
+// The default *wait limit* (`cluster_publish_timeout`): how long clients wait for an unavailable queue before they are
+// refused (decision 33). No other timeout in this file refuses clients; those only decide which node serves them.
 inline constexpr Instant kDefaultWaitLimit_ms = 60'000;
 
 // ---- at the owner ----
 
 // How long a batch may take to become durable on a mirror before the owner proposes to take it out of the in-sync set.
 inline constexpr Instant kMirrorLag_ms = 5000;
-// Clients wait during a transfer, so a queue that has not moved after this time stays. Only the commit of a
-// slow controller is awaited for longer (mirror/owner_transfers).
+// The timeout for an ownership transfer, during which clients are blocked. A queue that has not moved by then stays on
+// its node. Only a transfer that waits for a slow controller's commit may take longer (mirror/owner_transfers).
 inline constexpr Instant kTransfer_ms = 2000;
-// A stopping node waits this long for its queues to move. The remaining ones wait for its return.
+// How long a stopping node waits for its queues to move. Queues that have not moved by then wait for the node's return.
 inline constexpr Instant kTransfersAtStop_ms = 2500;
 
 // ---- at the shards that send commands to the queue ----
 
-// A shard waits this long for the answer to a Barrier before it lets the commands of consumers pass, and sends the
-// Barrier again. That is far more than two hops take, and less than clients wait.
+// How long a shard waits for the answer to a Barrier before it releases the consumers' held commands and resends the
+// Barrier. This is far longer than two network hops take, and shorter than the clients' wait limit.
 inline constexpr Instant kBarrier_ms = 2000;
 
 // ---- at the new owner ----
 
-// How long a candidate waits for a member that is away, if the other ones may have lost writes in a crash
-// (`cluster_member_wait`). It covers nodes that are started together.
+// How long an election candidate waits for an unreachable member if the other members may have lost writes in a crash
+// (`cluster_member_wait`). It allows for nodes that are started together.
 inline constexpr Instant kDefaultMemberWait_ms = 2000;
-// A queue that has just arrived stays until this many seconds of the clock have begun, so for at least one less.
+// How long a queue that has just moved stays on its new node before it may move again. The start time is rounded down
+// to whole seconds, so the actual stay can be up to one second shorter.
 inline constexpr Instant kStayAfterMove_s = 3;
-// The interval at which a queue with auto-delete or x-expires looks for the nodes whose consumers it awaits, and asks
-// again for its deletion. It is longer than a node needs to count as unreachable again.
+// The interval at which a queue with auto-delete or x-expires checks the nodes whose consumers may still return, and
+// repeats its deletion request. It is longer than the time needed to detect that a node is unreachable again.
 inline constexpr Instant kAwaitConsumers_ms = 3000;
 
 static_assert(kMirrorLag_ms < kDefaultWaitLimit_ms, "one slow mirror would cause nacks, instead of losing its place");

@@ -5,17 +5,18 @@
 
 namespace warren::broker {
 
-// The first one that applies is the phase.
+// The state of a queue on its owner. If several phases apply, the first one in this list wins.
 enum class QueuePhase : std::uint8_t {
-  candidate,     // its election is open, so its messages may be outdated
-  suspended,     // an operator has started the node so, because serving the queue ends the process
-  deleting,      // it has proposed its deletion or a veto, and awaits the result
-  transferring,  // it comes to rest, so that a mirror can take over
-  no_majority,   // most of its members are down or unreachable
+  candidate,     // the queue's election is not decided, so its messages may be outdated
+  suspended,     // an operator suspended the queue at node startup, because serving it crashes the process
+  deleting,      // the queue has proposed its deletion, or a veto of a deletion, and awaits the result
+  transferring,  // the queue is quiescing, so that a mirror can take over
+  no_majority,   // a majority of the queue's members is not reachable
   serving,
 };
 
-// Whether the queue must neither change its messages by itself, as by their expiry, nor conclude anything from them.
+// Whether the queue is frozen in this phase: it must neither change its messages on its own (by expiring them, for
+// example) nor base any decision on them.
 constexpr bool is_at_rest(QueuePhase phase) {
   return phase == QueuePhase::candidate || phase == QueuePhase::suspended || phase == QueuePhase::transferring;
 }

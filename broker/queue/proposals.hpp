@@ -1,4 +1,4 @@
-// The way from a session, or from the owner of a queue, to the controller.
+// The catalog changes that a session, or the owner of a queue, proposes to the controller.
 #pragma once
 
 #include <string>
@@ -17,11 +17,12 @@ struct CatalogProposal {
   ChannelRef channel;
   Command command;
   std::string user = {};    // user who requested the change; empty: the broker itself
-  bool is_barrier = false;  // `command` is ignored; the reply says that all shards have what the sender has seen
+  bool is_barrier = false;  // ignore `command`, and reply once all shards have applied the current catalog
 };
 
-// Accepts only commands that name the owner's epoch. Queues, replicators, transfers and deletions have no other access
-// to the list of proposals, so they cannot propose something that would still take effect after a failover.
+// A restricted view of the proposal list that accepts only commands that name the owner's epoch. Queues, replicators,
+// transfers and deletions have no other access to the list, so they cannot propose something that would still take
+// effect after a failover.
 class OwnerProposals {
  public:
   // Requires: the list outlives this.

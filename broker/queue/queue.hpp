@@ -29,13 +29,14 @@ struct QueueStats {
   std::uint64_t unacked = 0;
   std::uint64_t consumers = 0;
   std::uint64_t ready_body_bytes = 0;
-  std::uint64_t footprint_bytes = 0;  // messages included; a message in several queues counts in each
+  std::uint64_t footprint_bytes = 0;  // memory use, including messages; a shared message counts in each queue
   // Part of `unacked`: messages that no client has, and that wait until their dead letters are confirmed.
   std::uint64_t unconfirmed_dead = 0;
-  std::int64_t overdue_ms = 0;  // of a delayed queue: for how long its first message has been due
+  std::int64_t overdue_ms = 0;  // delayed queue only: how long its first message has been due
 };
 
-// Where the messages of a queue are, and what they are.
+// Statistics on a queue's messages: how many are in memory, how large the unacked ones are, and how many are
+// persistent.
 struct MessageBreakdown {
   std::uint64_t ready_in_memory = 0;
   std::uint64_t unacked_in_memory = 0;
@@ -46,7 +47,7 @@ struct MessageBreakdown {
 // The state of a queue that operators can see besides its counts. The pointers are valid until the queue's next input.
 struct QueueDescription {
   const Message* next_message = nullptr;           // null: no message is ready, or the first one is paged out
-  bool can_deliver = false;                        // a consumer can receive now
+  bool can_deliver = false;                        // at least one consumer can receive a message now
   const QueueConsumer* active_consumer = nullptr;  // null unless the queue has a single active consumer
   const Partition* partition = nullptr;            // null unless the queue is a partition
   const StreamLog* stream_log = nullptr;           // null unless the queue is a stream
@@ -54,25 +55,25 @@ struct QueueDescription {
 
 // How long the ready messages of a queue have waited, and what limits them.
 struct WaitingMessages {
-  // Since the oldest one has arrived, even if it was delivered and requeued in between; 0: there is none. For a stream
-  // it is the oldest one that a reader has not got yet.
+  // The time since the oldest ready message arrived, even if it was delivered and requeued in between; 0 if there is
+  // none. For a stream, this refers to the oldest message that some consumer has not received yet.
   std::int64_t oldest_age_s = 0;
   // How many more messages of the usual size the length limits allow; none: no limit is in sight.
   std::optional<std::uint64_t> room = {};
-  bool drops_when_full = false;                   // otherwise it rejects publishes
-  std::optional<std::int64_t> expires_in_s = {};  // until the next message does; none: it has no time to live
+  bool drops_when_full = false;                   // false: a full queue rejects publishes
+  std::optional<std::int64_t> expires_in_s = {};  // until the next message expires; none: it has no TTL
   bool has_dead_letter_target = false;
-  bool are_held_back = false;  // no consumer could have any of them now, for example before their next retry
+  bool are_held_back = false;  // no ready message is deliverable now, for example because of a retry delay
 };
 
-// The caller passes the commands of a batch to step() in runs, then calls end_batch() once, and tick() when
-// next_deadline() has passed. A DeletionRequest results from end_batch(), a Delete or a Cancel, so the caller ends a
-// run after each of these two commands. No function is called once per message.
+// The interface of all queue types. The caller passes the commands of a batch to step() in one or more runs, then calls
+// end_batch() once, and tick() when next_deadline() has passed. A DeletionRequest results from end_batch(), a Delete or
+// a Cancel, so the caller ends a run after each of these two commands. No function is called once per message.
 class Queue {
  public:
   virtual ~Queue() = default;
 
-  // The queue may move from the commands.
+  // Processes a run of commands. The queue may move data out of `commands`.
   virtual void step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) = 0;
   // Sends confirms, delivers requeued messages, and requests the deletion of an unused queue. Requires: called after
   // each batch of commands.
@@ -94,10 +95,11 @@ class Queue {
   // The process of a node that was down has ended. Returns whether the queue was waiting for its consumers. Requires:
   // end_batch() follows.
   virtual bool on_node_ended(NodeId, const Now&) { return false; }
-  // The former owner had consumers on these nodes, which may subscribe again.
+  // Tells a new owner that the former owner had consumers on these nodes. They may subscribe again, so the queue does
+  // not count as unused yet.
   virtual void await_consumers(std::span<const NodeId>, const Now&) {}
-  // The answer to a StreamCommitted that this queue, or one of an earlier epoch, has sent. Requires: end_batch()
-  // follows.
+  // Returns a StreamCommitted event to the stream that sent it, in this or an earlier epoch, once the wait for the WAL
+  // and the members has ended. Requires: end_batch() follows.
   virtual void on_committed(const StreamCommitted&, const Now&) {}
 
   // ---- contents ----
@@ -114,17 +116,18 @@ class Queue {
   // The store has read a requested chunk. Messages are missing if it is corrupt. Returns the number of lost messages.
   virtual std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
                                         const Now& now, QueueEffects& effects) = 0;
-  // Visits the ready messages of a level behind a position. Returns false if the visitor has ended the visit.
+  // Visits the ready messages of a priority level whose positions follow `after`. Returns false if the visitor stopped
+  // early.
   virtual bool visit_ready(Level level, Position after, ReadyVisitor& visitor) const = 0;
-  // Removes those of these messages that are ready, as if they were acked, and returns their number. Requires: they are
-  // ascending, and end_batch() follows.
+  // Removes the listed messages that are still ready, as if they were acked, and returns how many it removed. Requires:
+  // `removals` is in ascending order, and end_batch() follows.
   virtual std::size_t remove_ready(Level level, std::span<const Removal> removals, const Now& now,
                                    QueueEffects& effects) = 0;
 
-  // Cheaper than stats().
+  // Returns only the message counts, which is cheaper than stats().
   virtual QueueDepth depth() const = 0;
   virtual QueueStats stats() const = 0;
-  // Visits each unacked message.
+  // Takes time proportional to the number of unacked messages, because it visits each of them.
   virtual MessageBreakdown breakdown() const = 0;
   virtual QueueDescription describe() const { return {}; }
   virtual WaitingMessages waiting(const Now&) const { return {}; }

@@ -33,15 +33,16 @@ using ConsumerId = Id<struct ConsumerKind, std::uint32_t>;
 // A consumer's number, assigned by its queue in ConsumeOk. The session uses it from then on.
 using ConsumerHandle = Id<struct ConsumerHandleKind, std::uint64_t>;
 
-// Several consumers of a channel may have the same message of a stream. So its deliveries and acks have a *receipt* in
-// the place of a position: the consumer's handle, which has 32 bits, and the number of its earlier deliveries.
+// Several consumers on one channel may receive the same stream message. So stream deliveries and acks carry a *receipt*
+// instead of a position: the consumer's handle (32 bits), and the number of earlier deliveries to that consumer.
 constexpr Position stream_receipt(ConsumerHandle handle, std::uint32_t number) { return handle.value << 32 | number; }
 constexpr ConsumerHandle handle_of_receipt(Position receipt) { return ConsumerHandle(receipt >> 32); }
 
 // ---- commands ----
 
-// The resender's publishes to one queue come from one *producer*, as in Kafka, and have consecutive sequences. To the
-// queue a producer is a channel of the resender, so confirms for it are collected and sent like those for a client.
+// Identifies a *producer*, as in Kafka: the consecutively numbered publishes that a shard's resender sends to one
+// queue, and resends after a failover. The queue treats a producer as a channel of the resender, so its confirms are
+// collected and sent like a client's.
 using ProducerId = std::uint32_t;
 constexpr ChannelRef channel_of(ProducerId producer) { return {producer, 0}; }
 constexpr ProducerId producer_of(ChannelRef channel) { return channel.serial; }
@@ -51,18 +52,18 @@ struct Enqueue {
   SessionRef publisher;
   ChannelRef channel;
   std::uint64_t sequence = 0;     // 0: no confirm is wanted
-  bool redelivered = false;       // a client may have received it from another queue
-  bool is_migrated = false;       // from another broker: it is rejected rather than displace a newer message
-  bool is_transactional = false;  // the acks of its transaction follow it without waiting for its confirm
-  // The rest is for numbered publishes.
-  bool starts = false;      // the resender has an answer to all earlier ones of the producer
+  bool redelivered = false;       // a client may already have received the message from another queue
+  bool is_migrated = false;       // migrated from another broker; rejected rather than displace a newer message
+  bool is_transactional = false;  // part of a transaction, whose acks do not wait for this publish's confirm
+  // The remaining fields apply only to publishes that the resender has numbered (is_numbered()).
+  bool starts = false;      // all earlier publishes of this producer have been answered
   bool is_awaited = false;  // a client waits for the confirm
   bool is_refused = false;  // the owner's shard wants the queue to reject it; not sent between nodes
-  bool is_late = false;     // it was sent to a former epoch; set by the owner's shard, like `is_refused`
-  Epoch repeats_from = {};  // the epoch in which it was sent first; none: this is the first time
+  bool is_late = false;     // addressed to a former epoch; set by the owner's shard, not sent between nodes
+  Epoch repeats_from = {};  // for a resend, the epoch of the first attempt; otherwise none
 
   bool is_numbered() const { return publisher.id == session_id(Service::resender); }
-  // Whether the original publisher gets the answer.
+  // Whether the original publisher expects a confirm or nack for this message.
   bool wants_confirm() const { return is_numbered() ? is_awaited : sequence != 0; }
 };
 
@@ -103,11 +104,11 @@ enum class AckOutcome : std::uint8_t {
   undelivered,  // never reached the client: marked only if a later message was delivered meanwhile
 };
 
-// Why messages are requeued. Only quorum queues get it.
+// Why messages are requeued. Sessions report the cause only to quorum queues.
 enum class RequeueCause : std::uint8_t {
-  nack,  // or basic.recover
+  nack,  // basic.nack or basic.recover
   reject,
-  channel_end,  // the range may include messages of other channels
+  channel_end,  // the channel has closed; the range may include messages of other channels
 };
 
 // Applies an outcome to the unacked messages of the channel at positions first..last.
@@ -131,7 +132,7 @@ struct Reclaim {
   std::vector<PositionRange> ranges = {};  // ascending
 };
 
-// Enlarges a consumer's window after this number of bytes was written to its socket.
+// Returns `bytes` to a consumer's flow control window, after that many bytes were written to the consumer's socket.
 struct WindowUpdate {
   ConsumerHandle handle;
   std::int64_t bytes = 0;
@@ -142,7 +143,7 @@ struct WindowUpdate {
 struct Pause {
   ConsumerHandle handle;
   bool paused = true;
-  std::uint32_t after = 0;  // ready messages to deliver at most before the pause begins
+  std::uint32_t after = 0;  // the maximum number of ready messages to deliver before the pause begins
 };
 
 // Asks for the number of messages and consumers. The reply is InspectReply. `declared` is true for a (re)declaration,
@@ -161,13 +162,13 @@ struct Purge {
 };
 
 // Asks the owner to delete the queue. The reply is DeleteReply, which comes when the controller has a result. A
-// partition only agrees to the deletion, which the session proposes when all have (decision 71).
+// partition only agrees to the deletion, and the session proposes it once all partitions have agreed (decision 71).
 struct Delete {
   SessionRef session;
   ChannelRef channel;
   bool if_unused = false;
   bool if_empty = false;
-  std::string user = {};  // of the session, for the event queue.deleted
+  std::string user = {};  // the session's user, for the queue.deleted event
 };
 
 // Identifies a consumer in all partitions of its queue. Zero: none.
@@ -179,33 +180,37 @@ inline ConsumerIdentity consumer_identity(const SessionRef& session, ChannelRef 
   return hash_text(tag, place) | 1;
 }
 
-// Makes the consumer the active one of a partition, if `expected` still is. The reply is ActiveConsumer.
+// Makes the consumer the partition's active consumer, if `expected` is still the active one (compare-and-swap). The
+// reply is ActiveConsumer.
 struct PartitionClaim {
   SessionRef session;
   ChannelRef channel;
   ConsumerId consumer;
   ConsumerIdentity expected = 0;
-  // Not zero: instead, the consumer confirms this ActiveConsumer::activation, and has returned what it will return.
+  // If not zero, this command is not a claim. The consumer acknowledges the ActiveConsumer::activation with this
+  // number, and has finished requeuing the messages that it is going to requeue.
   std::uint32_t confirmed = 0;
 };
 
-// Follows the last publish that a shard has sent to this partition by a slot map older than `version`.
+// Tells a partition that the sending shard has sent its last publish that was routed by a slot map older than
+// `version`.
 struct RoutesFlushed {
   NodeId node;
   ShardIndex shard = 0;
-  ShardIndex shards = 0;  // of that node
+  ShardIndex shards = 0;  // the number of shards on `node`
   std::uint64_t version = 0;
 };
 
-// Follows the last Reclaim that the sessions of a shard have sent to a quorum queue in its new epoch.
+// Tells the new owner of a quorum queue that the sessions of the sending shard have sent all their Reclaim commands.
 struct ReclaimsSent {
   NodeId node;
   ShardIndex shard = 0;
-  ShardIndex shards = 0;  // of that node
+  ShardIndex shards = 0;  // the number of shards on `node`
 };
 
-// Travels behind a shard's earlier commands to a queue that has moved, on the same route. The reply is BarrierPassed.
-// It changes nothing in the queue (shard/routing/order_barriers.hpp).
+// A marker that a shard sends to a queue that has moved, on the same route as its earlier commands. The reply,
+// BarrierPassed, proves that those commands have arrived. It changes nothing in the queue
+// (shard/routing/order_barriers.hpp).
 struct Barrier {
   SessionRef session;
 };
@@ -227,31 +232,32 @@ inline bool valid_across_epochs(const QueueCommand& command) {
 
 // ---- events ----
 
-// Bytes of its consumer's window that a delivery uses.
+// The number of bytes that a delivery of this message takes from the consumer's flow control window.
 inline std::int64_t delivery_window_bytes(const Message& message) {
   return static_cast<std::int64_t>(message.body_bytes()) + limits::kDeliveryOverheadBytes;
 }
 
-// Bytes of a credit or buffer of this node that a waiting publish uses.
+// The number of bytes that a waiting publish is charged against a publisher's credit or a buffer on this node.
 inline std::int64_t waiting_publish_bytes(const Message& message) {
   return delivery_window_bytes(message) + std::ssize(message.properties());
 }
 
-// Both ends must agree on delivery_window_bytes(), which has no properties in version 0.4.0. Long ones thus have a
-// window of their own, which any WindowUpdate opens again, and the session sends one soon after each such delivery.
+// Whether the message's properties are long enough to need separate flow control. Queue and session must agree on
+// delivery_window_bytes(), which excludes properties as in version 0.4.0. So long properties count against a separate
+// window. Any WindowUpdate reopens that window, and the session sends one soon after each such delivery.
 inline bool has_long_properties(const Message& message) {
   return message.properties().size() > limits::kShortPropertiesBytesMax;
 }
 
-// The work that each queue of a fanout may spend on its copy of the message for the WAL and for other nodes, in units
-// of WorkBudget. It limits a step to about 10 MB of such copies; after that, flow control can stop the publisher. A
-// large message is not copied.
+// The WorkBudget units to charge for each queue of a fanout, for copying the message to the WAL and to other nodes.
+// This limits a step to about 10 MB of such copies, after which flow control can stop the publisher. A large message
+// costs nothing, because it is not copied.
 inline std::uint64_t copy_units(const Message& message) {
   constexpr std::size_t kBytesPerUnit = 32;
   return message.is_large() ? 0 : message.footprint_bytes() / kBytesPerUnit;
 }
 
-// The header in which the session writes the counter of a delivery.
+// Selects the message header, if any, into which the session writes Delivery::counter.
 enum class CounterKind : std::uint8_t { none, delivery_count, stream_offset };
 
 struct Delivery {
@@ -279,24 +285,24 @@ struct PublishRejected {
   std::uint64_t last = 0;
 };
 
-// Some numbered publishes of this producer will get no answer unless they are sent again: the queue has moved, or an
-// earlier one is missing. The resender does that when it learns of the new owner or the lost connection.
+// Some numbered publishes of this producer will get no answer unless they are resent: the queue has moved, or an
+// earlier publish is missing. The resender resends them when it learns of the new owner or the lost connection.
 struct ResendRequested {
   ProducerId producer = 0;
 };
 
-// A stream's message to itself, which waits like a confirm for the WAL and the members (stream/commits.hpp). It never
-// leaves its shard.
+// An event that a stream sends to itself to learn when its writes are committed. Like a confirm, it waits for the WAL
+// and the members (stream/commits.hpp). It never leaves the shard.
 struct StreamCommitted {
   QueueId stream;
   std::uint64_t ticket = 0;
-  bool is_committed = true;  // false: the wait was given up, and the outcome is unknown
+  bool is_committed = true;  // false: the wait was abandoned, and the outcome is unknown
 };
 
 // The queue has processed every command before the Barrier.
 struct BarrierPassed {
   QueueRef queue;
-  bool gone = false;  // instead, the Barrier has not reached the queue: it is deleted, or its owner is unreachable
+  bool gone = false;  // the Barrier did not reach the queue, which is deleted or whose owner is unreachable
 };
 
 struct ConsumeOk {
@@ -304,7 +310,7 @@ struct ConsumeOk {
   ChannelRef channel;
   ConsumerId consumer;
   ConsumerHandle handle;
-  std::optional<std::uint64_t> offset = {};  // where the consumer of a stream starts, unless it has named a time
+  std::optional<std::uint64_t> offset = {};  // a stream consumer's start offset, unless it asked for a timestamp
 };
 
 struct ConsumeRefused {
@@ -356,13 +362,13 @@ struct DeleteReply {
     not_empty,
     failed,  // the controller has not committed the deletion
     gone,    // the request has not reached the queue: it was deleted before, or its owner is unreachable
-    agreed,  // the queue is a partition, and will keep the conditions true until it has vetoed the deletion
+    agreed,  // the queue is a partition and agrees; it vetoes the deletion if the conditions stop holding
   };
   QueueRef queue;
   ChannelRef channel;
   DeleteStatus status = DeleteStatus::deleted;
   std::uint32_t ready = 0;
-  std::string failure = {};  // why it has failed, for the client
+  std::string failure = {};  // why the deletion failed, for the client
 };
 
 // The consumer is paused. All earlier deliveries to it precede this event.
@@ -379,15 +385,15 @@ struct ConsumerCancelled {
   ConsumerId consumer;
 };
 
-// A partition names its active consumer to a new consumer, and to all when it changes. All deliveries of the former one
-// precede this event.
+// Announces a partition's active consumer: to each new consumer, and to all consumers when it changes. All deliveries
+// to the previous active consumer precede this event.
 struct ActiveConsumer {
   QueueRef queue;
   ChannelRef channel;
   ConsumerId consumer;
   ConsumerIdentity active = 0;
   std::uint32_t activation = 0;  // counts the changes of the active consumer
-  NodeId active_node = {};       // to which that consumer is connected; none if there is no active one
+  NodeId active_node = {};       // the node that the active consumer is connected to; none if there is none
 };
 
 using QueueEvent = std::variant<Delivery, PublishConfirmed, PublishRejected, ConsumeOk, ConsumeRefused, CancelOk,

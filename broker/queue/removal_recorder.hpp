@@ -1,7 +1,7 @@
-// The one place that learns of every message that a shard removes without a consumer's ack.
+// The single place that records every message that a shard removes without a consumer's ack.
 //
-// It counts all of them for the metrics. Removals that no user has asked for are also remembered for some minutes, by
-// queue and reason, so that the log and doctor can name the queue.
+// All such removals are counted for the metrics. Removals that no user asked for are also remembered for some minutes,
+// by queue and reason, so that the log and the `doctor` command can name the queue.
 #pragma once
 
 #include <cstddef>
@@ -26,19 +26,19 @@ struct QueueInVhost {
   std::string_view vhost = {};
 };
 
-// The recent removals from one queue for one reason that no user has asked for.
+// An incident of unrequested message loss: the recent removals from one queue for one reason.
 struct RemovalIncident {
   RemovalReason reason = RemovalReason::damaged;
-  bool is_kept = false;  // the queue keeps the messages instead, and tries again; then none are counted
-  QueueId queue = {};    // none: the sum of the queues beyond kQueuesPerReasonMax
+  bool is_kept = false;  // the queue keeps the messages and retries instead; `messages` stays 0
+  QueueId queue = {};    // none: this incident sums up the queues beyond kQueuesPerReasonMax
   std::string vhost = {};
-  std::string subject = {};    // "queue 'q' in vhost '/'"; it outlasts the queue
-  std::uint64_t messages = 0;  // since the incident began
+  std::string subject = {};    // "queue 'q' in vhost '/'"; still available after the queue is deleted
+  std::uint64_t messages = 0;  // the number of messages removed since the incident began
 
-  std::uint64_t logged_messages = 0;  // the part of `messages` that the log has
-  bool is_logged = false;             // nothing has happened since the last line
-  Instant next_line_at = 0;           // no line is written earlier
-  Instant ends_at = kNever;           // kNever: something has happened in this step
+  std::uint64_t logged_messages = 0;  // how many of `messages` have been reported in the log
+  bool is_logged = false;             // nothing has happened since the last log line
+  Instant next_line_at = 0;           // the earliest time for the next log line
+  Instant ends_at = kNever;           // when the incident is forgotten; kNever: it was updated in this step
 };
 
 // Returns what has happened to `messages` messages of the incident, as a clause that follows its subject.
@@ -47,14 +47,15 @@ std::string describe(const RemovalIncident& incident, std::uint64_t messages);
 class RemovalRecorder {
  public:
   static constexpr std::size_t kQueuesPerReasonMax = 10;
-  // The least time between two lines of one incident.
+  // The minimum time between two log lines about the same incident.
   static constexpr Instant kLineInterval_ms = 60'000;
   // An incident ends this long after its last removal.
   static constexpr Instant kRemembered_ms = 300'000;
-  // A queue that keeps messages tries again every few seconds, so after this time the cause is repaired.
+  // An incident with `is_kept` ends this long after its last report. The queue retries every few seconds, so this much
+  // silence means that the cause is fixed.
   static constexpr Instant kKeptRemembered_ms = 10'000;
 
-  // `catalog`: the shard's Catalog, which this layer cannot name. Requires: it outlives this.
+  // `catalog`: the shard's Catalog, a type that this layer may not include. Requires: the catalog outlives this.
   explicit RemovalRecorder(const auto& catalog)
       : find_queue_([&catalog](QueueId id) -> QueueInVhost {
           const QueueDefinition* queue = catalog.queue(id);
@@ -62,19 +63,19 @@ class RemovalRecorder {
           return {queue, catalog.vhost(queue->vhost)->name};
         }) {}
 
-  // Messages of this queue are gone. A reason that no user has asked for is reported even with no messages, because
-  // their number may be unknown.
+  // Records that messages were removed from the queue. A removal that no user asked for is reported even if `messages`
+  // is 0, because the number may be unknown.
   void record(RemovalReason reason, QueueId queue, std::uint64_t messages = 1) {
     counts_.add(reason, messages);
     if (!is_requested(reason)) report(reason, false, queue, messages);
   }
-  // Likewise for a queue that the catalog may not have. Requires: no user has asked for the reason.
+  // Records a removal from a queue that may no longer be in the catalog. Requires: is_requested(reason) is false.
   void record(RemovalReason reason, const QueueDefinition& queue, std::string_view vhost, std::uint64_t messages);
-  // The queue keeps a message that another one would have removed for this reason.
+  // Records that the queue keeps a message and will retry, instead of removing it for this reason.
   void record_kept(RemovalReason reason, QueueId queue) { report(reason, true, queue, 0); }
 
-  // Appends the lines that are due, and forgets old incidents. Must follow each record within the same step of the
-  // shard, and be called at the deadline.
+  // Appends the log lines that are due, and forgets old incidents. Must be called in the same shard step as any
+  // record() or record_kept(), and at deadline().
   void end_step(Instant now, LogLines& log) {
     if (now >= deadline_) update(now, log);
   }
@@ -85,7 +86,7 @@ class RemovalRecorder {
 
  private:
   void report(RemovalReason reason, bool is_kept, QueueId queue, std::uint64_t messages);
-  // Returns the incident, which has no subject if it is new.
+  // Adds the messages to the matching incident and returns it. A newly created incident may still lack its subject.
   RemovalIncident& add_to_incident(RemovalReason reason, bool is_kept, QueueId queue, std::uint64_t messages);
   void update(Instant now, LogLines& log);
 

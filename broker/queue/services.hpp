@@ -11,21 +11,22 @@
 
 namespace warren::broker {
 
-// Nodes exchange the ids that follow from these values, so they never change.
+// The internal components that act like a session. Their session ids derive from these values and are sent between
+// nodes, so the values must never change.
 enum class Service : std::uint8_t {
-  divergent_replay = 0,  // publishes the messages again that a discarded generation has accepted
+  divergent_replay = 0,  // republishes the messages accepted on the losing side of a split brain
   order_barriers = 1,    // keeps commands in order while their queue moves
-  dead_letters = 2,      // publishes dead messages, and delayed ones that are due
+  dead_letters = 2,      // publishes dead letters, and delayed messages that are due
   message_jobs = 3,      // moves messages between queues for an operator
   resender = 4,          // numbers the publishes of clients, and sends them again after a failover (decision 58)
   stream_commits = 5,    // receives the StreamCommitted events of the shard's own streams
 };
 inline constexpr Service kLastService = Service::stream_commits;
 
-// Services count down from the highest id, and the sessions of clients up from the lowest.
+// Returns a service's session id. Service ids count down from the highest id, and client sessions up from the lowest.
 constexpr SessionId session_id(Service service) { return SessionId(~static_cast<std::uint64_t>(service)); }
 
-// None: the id is that of a client's session, or none.
+// Returns the service with this session id, or none if the id is empty or belongs to a client's session.
 constexpr std::optional<Service> service_of(SessionId id) {
   return id < session_id(kLastService) ? std::nullopt : std::optional(static_cast<Service>(~id.value));
 }

@@ -24,41 +24,41 @@ enum class Overflow : std::uint8_t { drop_head, reject_publish, reject_publish_d
 // The destination of dead letters.
 struct DeadLetterTarget {
   std::string exchange;                         // "": the default exchange
-  std::optional<std::string> routing_key = {};  // none: the keys of the message
-  bool is_mandatory = false;  // a message whose dead letter reaches no queue stays, and is tried again
+  std::optional<std::string> routing_key = {};  // none: the message keeps its routing keys
+  bool is_mandatory = false;                    // if a dead letter reaches no queue, the message stays and is retried
 };
 
-// The delay of a returned message: min_ms times its delivery count, at most max_ms.
+// The delay before a requeued message is redelivered: min_ms times its delivery count, at most max_ms.
 struct DelayedRetry {
-  bool after_failure = false;  // basic.reject, or the end of the channel
-  bool after_return = false;   // basic.nack or basic.recover
+  bool after_failure = false;  // delay after basic.reject, or when the channel closes
+  bool after_return = false;   // delay after basic.nack or basic.recover
   std::int64_t min_ms = 0;
-  std::int64_t max_ms = 0;  // below min_ms: the delay does not grow
+  std::int64_t max_ms = 0;  // if less than min_ms, the delay is always min_ms
 };
 
 // The settings that only quorum queues have.
 struct QuorumSettings {
-  std::int64_t delivery_limit = -1;  // returns that a message survives; negative: any number
+  std::int64_t delivery_limit = -1;  // how often a message may be requeued; negative: unlimited
   DelayedRetry retry = {};
 };
 
-// The place of a partition in its queue.
+// What a partition knows about its place in the partitioned queue.
 struct PartitionRole {
   std::string queue_name;
   PartitionNumber number = 0;
   std::shared_ptr<const SlotMap> slots;  // never null
-  std::uint64_t incarnation = 0;         // of the owner's process
-  std::vector<NodeId> nodes = {};        // that may have publishers
-  PartitionNumber count = 1;             // of the partitions in use
+  std::uint64_t incarnation = 0;         // the incarnation of the owner's process
+  std::vector<NodeId> nodes = {};        // the nodes that may have publishers
+  PartitionNumber count = 1;             // the number of partitions in use
   NodeId owner = {};
 };
 
 struct QueueSettings {
   std::optional<std::int64_t> message_ttl_ms = {};
   std::optional<std::int64_t> expires_ms = {};
-  std::optional<std::int64_t> max_length = {};        // ready messages
-  std::optional<std::int64_t> max_length_bytes = {};  // bodies of ready messages
-  std::optional<std::int64_t> max_age_ms = {};        // of the messages of a stream
+  std::optional<std::int64_t> max_length = {};        // limits the number of ready messages
+  std::optional<std::int64_t> max_length_bytes = {};  // limits the total body size of ready messages
+  std::optional<std::int64_t> max_age_ms = {};        // how long a stream retains its messages
   std::optional<std::int64_t> segment_bytes = {};     // limits the size of the chunks of a stream
   std::optional<std::uint8_t> max_priority = {};      // none: no priorities; otherwise at least 1
   std::optional<DeadLetterTarget> dead_letter = {};
@@ -67,9 +67,9 @@ struct QueueSettings {
   bool single_active_consumer = false;
   bool auto_delete = false;  // from the declaration, not from arguments
   bool durable = false;      // durable and not exclusive: persistent messages survive a restart
-  bool has_members = false;  // see QueueDefinition
+  bool has_members = false;  // replicated to a fixed set of members, by majority; see QueueDefinition
   std::shared_ptr<const PartitionRole> partition = {};  // null: the queue is not partitioned
-  std::optional<QuorumSettings> quorum = {};            // none: another type
+  std::optional<QuorumSettings> quorum = {};            // none: not a quorum queue
 
   // The number of priority levels.
   std::size_t levels() const { return max_priority ? std::size_t{*max_priority} + 1 : 1; }

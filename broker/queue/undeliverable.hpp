@@ -1,4 +1,4 @@
-// Handles messages whose receiver no longer exists.
+// Handles commands and events whose receiver no longer exists.
 #pragma once
 
 #include <vector>
@@ -15,11 +15,13 @@ void reply_undeliverable(QueueEvent& event, SessionRef receiver, std::vector<Add
 // Answers a command for a deleted queue. Publishes count as confirmed, as for every deleted queue.
 void reply_undeliverable(QueueRef queue, QueueCommand& command, std::vector<AddressedEvent>& session_events);
 
-// Does the same if the queue's owner cannot be reached, but rejects publishes.
+// Answers a command for a queue whose owner is unreachable. Publishes are nacked; other commands are answered as for a
+// deleted queue.
 void reply_unreachable(QueueRef queue, QueueCommand& command, std::vector<AddressedEvent>& session_events);
 
-// Rejects a publish whose queue cannot serve, and records the loss if its publisher will not learn of it. Returns false
-// for a numbered one: that is only marked, and must still go to the queue, which has to see every number.
+// Nacks a publish whose queue is unavailable, or records the loss if the publisher does not use confirms. Returns false
+// for a publish that the resender has numbered: it is only marked as refused, and the caller must still pass it to the
+// queue, which has to see every sequence number.
 bool refuse_publish(QueueId queue, Enqueue& publish, std::vector<AddressedEvent>& session_events,
                     RemovalRecorder& removals);
 

@@ -16,7 +16,7 @@
 
 namespace warren::cluster {
 
-// Valid during one step.
+// A read-only view of the controller's state, given to each component. Valid during one step.
 struct ClusterView {
   const NodeIdentity& identity;
   const NetsplitHandling& handling;
@@ -29,24 +29,25 @@ struct ClusterView {
   const Outages& outages;
   const PeerStatuses& peer_statuses;
   const LocalProposals& proposals;
-  ProposalSeq announcement = 0;  // the proposal that announces this node
+  ProposalSeq announcement = 0;  // this node's latest NodeUp proposal
 
   const DefinitionLimits& definition_limits;
 
-  bool is_disc_alive = false;  // definitions can be committed, as far as Raft knows
+  bool is_disc_alive = false;  // a disc voter is alive, which Raft requires to commit definitions
 
   bool has_peers = false;      // the cluster has other nodes
   bool is_recovering = false;  // a forced recovery has begun
 
   // This node's state.
-  bool is_serving = true;  // an operator wants it to serve clients
+  bool is_serving = true;  // the operator has not stopped the broker with stop_app
   bool is_shutting_down = false;
   bool is_paused = false;
 
   const broker::NodeDefinition* self() const { return catalog.node(identity.self); }
-  // The catalog knows this process, not only a former one of this node.
+  // Whether the catalog lists this node's current process (incarnation), rather than an earlier one.
   bool has_registered() const { return self() != nullptr && self()->incarnation == identity.incarnation; }
-  // Whether the catalog has all kinds of definitions. That of a restarted ram node has only nodes and queues at first.
+  // Whether this node's catalog contains all definitions. After a restart, a ram node knows only nodes and queues until
+  // it has registered.
   bool has_definitions() const { return identity.kind == broker::NodeKind::disc || has_registered(); }
   std::string name_of(NodeId node) const;
 
@@ -55,19 +56,20 @@ struct ClusterView {
   bool is_only_member() const { return raft.configuration.members().size() == 1; }
   // Whether the node is this one or reachable, so that it counts towards a majority.
   bool reaches(NodeId node) const;
-  // Whether the last known process of the node has begun to stop in order.
+  // Whether the node's last known process has begun a graceful shutdown.
   bool is_stopping(NodeId node) const;
   // Whether any majority of the voters could start this cluster again, if all of them stopped now: at least three are
   // disc nodes, and all are listed as running.
   bool may_stop_together() const;
-  // Whether they do stop now. They then leave the catalog and the Raft group as they are (decision 54).
+  // Whether all voters are shutting down together. If so, none of them resigns from the Raft group or changes the
+  // catalog (decision 54).
   bool stops_together() const;
   bool has_live_disc_member() const;
   bool is_majority_reachable() const;
-  // Whether the node is unreachable, and may be only paused or cut off: nothing suggests that its process has ended,
-  // and the wait limit has not passed.
+  // Whether the node is unreachable but still worth waiting for, because it may only be paused or cut off: nothing
+  // suggests that its process has ended, and the wait limit has not passed.
   bool awaits(NodeId node) const;
-  // Whether a majority and a disc member are reachable or awaited.
+  // Whether a majority of the voters, including a disc node, is reachable or may still return (see awaits()).
   bool may_regain_quorum() const;
 };
 

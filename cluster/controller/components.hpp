@@ -16,20 +16,21 @@
 
 namespace warren::cluster {
 
-// A component knows no other one. It reads their state in the view, and the Dispatcher carries out its effects.
+// The components of the controller. They never call each other: each reads the others' state through ClusterView, and
+// the Dispatcher carries out its effects.
 struct Components {
-  // For the requirements see Controller.
+  // The requirements are those of the Controller constructor.
   Components(const NodeIdentity& self, const ControllerSettings& settings, const broker::Catalog& replicated,
              StoredRaftState stored, const raft::SnapshotBytes& snapshot, std::uint64_t seed, Instant now);
-  // `raft_driver` refers to `identity`.
+  // Not copyable, because `raft_driver` holds a reference to `identity`.
   Components(const Components&) = delete;
 
-  // Valid until the next step of a component.
+  // Returns a view of all components' state, valid until the next step of any component.
   ClusterView view() const;
   // Whether the cluster has other nodes.
   bool has_peers() const { return membership.has_peers(catalog, identity.self); }
 
-  NodeIdentity identity;  // only its kind changes: to disc, with a forced recovery
+  NodeIdentity identity;  // constant, except that a forced recovery changes its kind to disc
   const NetsplitHandling handling;
   const DefinitionLimits definition_limits;
   const broker::Catalog& catalog;

@@ -18,7 +18,7 @@
 
 namespace warren::cluster {
 
-// Encoded with raft::encode.
+// A Raft message, encoded with raft::encode.
 struct EncodedRaftMessage {
   static constexpr ControlTag kTag = ControlTag::raft_messages;
   std::string message;
@@ -35,7 +35,7 @@ struct Heartbeat {
   std::vector<NodeId> unreachable;
   NodeStatus status = {};
   std::vector<NodeId> silent = {};  // see FailureDetector::silent_peers
-  std::vector<NodeId> peers = {};   // all nodes that the sender watches; empty: the same as the receiver
+  std::vector<NodeId> peers = {};   // the nodes that the sender monitors; empty: the same nodes as the receiver
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -46,7 +46,8 @@ struct Heartbeat {
   }
 };
 
-// The sender is alive but blocked by its disk, so it does not report other nodes.
+// Sent instead of a Heartbeat while the sender is blocked by its disk. It shows that the sender is alive, but says
+// nothing about other nodes.
 struct KeepAlive {
   static constexpr ControlTag kTag = ControlTag::sign_of_life;
   DiskStatus disk = {};
@@ -57,7 +58,7 @@ struct KeepAlive {
   }
 };
 
-// Commands for the leader, from another node.
+// A command that a follower forwards to the Raft leader.
 struct ForwardedProposal {
   ProposalSeq seq = 0;
   raft::EntryType type = raft::EntryType::none;
@@ -73,7 +74,7 @@ struct ForwardedProposal {
 struct ForwardProposals {
   static constexpr ControlTag kTag = ControlTag::forward_proposals;
   std::vector<ForwardedProposal> proposals;
-  std::uint64_t incarnation = 0;  // of the sender's process; each process numbers its proposals from 1
+  std::uint64_t incarnation = 0;  // identifies the sender's process; each process numbers its proposals from 1
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -99,7 +100,7 @@ struct ForwardResult {
 struct ForwardResults {
   static constexpr ControlTag kTag = ControlTag::forward_results;
   std::vector<ForwardResult> results;
-  std::uint64_t incarnation = 0;  // of the process that made the proposals
+  std::uint64_t incarnation = 0;  // identifies the process that made the proposals
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -108,7 +109,8 @@ struct ForwardResults {
   }
 };
 
-// The sender belongs to the cluster but is not a member of the Raft group, at least not under its current member id.
+// Asks the leader to add the sender to the Raft group. The sender belongs to the cluster, but is not yet a voter under
+// its current member id.
 struct MembershipRequest {
   static constexpr ControlTag kTag = ControlTag::membership_request;
   raft::MemberId member_id = 0;
@@ -121,7 +123,8 @@ struct MembershipRequest {
   }
 };
 
-// The sender's log has another generation than the receiver's.
+// Tells the receiver the generation of the sender's Raft log when the two may differ, so that the node with the losing
+// generation follows the other.
 struct GenerationNotice {
   static constexpr ControlTag kTag = ControlTag::generation_notice;
   LogGeneration generation;
@@ -143,8 +146,8 @@ struct AppliedNotice {
   }
 };
 
-// The nodes of the cluster, for a node that requests membership. It may not know the leader, and a node ignores peers
-// that it does not know.
+// The nodes of the cluster, sent to a node that requests membership. That node may not have heard of the current
+// leader, and would ignore messages from a peer that it does not know.
 struct NodeList {
   static constexpr ControlTag kTag = ControlTag::node_list;
   std::vector<NodeInfo> nodes;

@@ -1,5 +1,6 @@
-// One node's part in the Raft group that replicates the catalog, as its shard sees it. The controller turns each call
-// into inputs of the components that decide. No I/O: the shard applies what is committed and reports back.
+// One node's part in the Raft group that replicates the catalog, and the interface that the hosting shard uses. The
+// controller turns each call into inputs for its components. No I/O: the shard applies committed entries and reports
+// back.
 #pragma once
 
 #include <cstdint>
@@ -17,8 +18,8 @@ namespace warren::cluster {
 
 class Controller {
  public:
-  // Requires: the catalog outlives the controller. It matches the stored applied state, or is a founder's initial
-  // catalog. `snapshot` is that state as an encoded ControllerSnapshot.
+  // Requires: `catalog` outlives the controller, and matches the applied state in `stored` or is a founder's initial
+  // catalog. `snapshot` is the same state as an encoded ControllerSnapshot.
   Controller(const NodeIdentity& identity, const ControllerSettings& settings, const broker::Catalog& catalog,
              StoredRaftState stored, const raft::SnapshotBytes& snapshot, std::uint64_t seed, Instant now);
 
@@ -33,10 +34,10 @@ class Controller {
   void on_persisted(std::uint64_t sequence, Instant now);
   // The catalog's list of nodes, or the state of one of them, has changed.
   void on_nodes_changed(Instant now);
-  // The catalog lists that node as running. This counts as a sign of life, because the node's own messages may arrive
-  // later.
+  // Call it when the catalog marks node `from` as running. This counts as a sign of life, because the node's own
+  // messages may arrive later.
   void on_node_up(NodeId from, Instant now);
-  // The catalog has removed this node.
+  // Call it when the catalog has removed `node`, which may be this node or a peer.
   void on_node_removed(const broker::NodeDefinition& node);
   // A policy was set or cleared.
   void on_policies_changed(Instant now) { parts_.placement.on_policies_changed(now); }
@@ -46,14 +47,14 @@ class Controller {
   void on_process_connected(NodeId node, std::uint64_t incarnation, Instant now);
   // Starts or stops serving clients.
   void set_serving(bool on, Instant now);
-  // This node's alarms (a set of broker::session::Alarm).
+  // Sets this node's alarms (a set of broker::session::Alarm), which heartbeats report to the other nodes.
   void set_alarms(std::uint8_t alarms) { parts_.liveness.set_alarms(alarms); }
   void set_disk_status(DiskStatus disk) { parts_.liveness.set_disk_status(disk); }
   void set_space(SpaceStatus space) { parts_.liveness.set_space(std::move(space)); }
-  // Whether this node's disk has divergent messages that it has not republished yet.
+  // Sets whether this node still has divergent messages (from a split brain) on disk to republish.
   void set_replaying(bool on) { parts_.liveness.set_replaying(on); }
   void set_listeners(std::vector<ListenerInfo> listeners) { parts_.liveness.set_listeners(std::move(listeners)); }
-  // This node's client connections by vhost.
+  // Sets this node's client connection counts by vhost and user, which heartbeats report to the other nodes.
   void set_connections(broker::session::ClientTotals counts) { parts_.liveness.set_connections(std::move(counts)); }
   void report_epochs(Epoch up_to) { parts_.announcements.report_epochs(up_to); }
   void on_stall(Instant now);
@@ -66,49 +67,52 @@ class Controller {
 
   // ---- committed items ----
 
-  // The items that follow those of take_effects(). A follower that is behind gets them one at a time, so that the
-  // caller can leave the rest to a later tick().
+  // Returns further committed items, after those from take_effects(). A lagging follower gets them one at a time, so
+  // that the caller can leave the rest to a later tick().
   std::vector<CommittedItem> take_committed(Instant now) { return dispatcher_.take_committed(now); }
   // Call it before applying a committed command. Returns false if the command was applied before. Only this call marks
   // the proposal as applied, so that the stored ids always match the stored catalog.
   bool begin_apply(const CommittedCommand& item, Instant now);
   void on_noop(const CommittedNoop& item);
   void on_applied(const CommittedCommand& item, bool changed, std::optional<broker::ClientError> error, Instant now);
-  // All committed items so far are applied, up to `index`.
+  // Call it when all committed items taken so far are applied; `index` is the last one.
   void on_batch_applied(raft::Index index, Instant now);
-  // The catalog and the ids of applied proposals were replaced by this snapshot.
+  // Call it after this snapshot has replaced the catalog. Restores the ids of applied proposals from `content`.
   void on_snapshot_installed(const raft::Snapshot& snapshot, ControllerSnapshot content, Instant now);
   // Raft wants a snapshot: call on_snapshot_taken with the state after the entry at `index`.
   bool wants_snapshot() const { return parts_.raft_driver.wants_snapshot(); }
-  // While this is on, no node is added to the Raft group, because Raft's snapshot and log lack changes of the catalog.
+  // While `on` is true, no node is added to the Raft group. Set it while the catalog contains changes that are in
+  // neither Raft's snapshot nor its log, because a new member would miss them.
   void hold_new_members(bool on) { parts_.membership.hold_requests(on); }
   void on_snapshot_taken(raft::Index index, raft::SnapshotBytes snapshot, Instant now);
 
   // ---- forced recovery (decision 17) ----
 
-  // This node must continue without the other members. It treats its whole log as committed and emits it. When that
-  // is applied and the catalog has a new generation, call start_generation with the resulting snapshot.
+  // Whether this node has begun to continue without the other members, and has emitted its whole log as committed. Once
+  // that log is applied and the catalog has a new generation, call start_generation() with the resulting snapshot.
   bool wants_forced_recovery() const { return parts_.recovery.is_pending(); }
   bool is_recovery_by_operator() const { return parts_.recovery.is_by_operator(); }
-  // Nodes that the catalog lists as running. They are no part of this node's new generation until they follow it.
+  // The peers that the catalog lists as running. A forced recovery excludes them from this node's new generation until
+  // they discard their log and follow it.
   std::vector<NodeId> excluded_nodes() const { return cluster::excluded_nodes(peers()); }
   void start_generation(raft::SnapshotBytes snapshot, Instant now) {
     dispatcher_.start_generation(std::move(snapshot), now);
   }
-  // An operator confirms that the other members will not return with their state. A ram node becomes a disc node.
+  // Starts a forced recovery at the request of an operator, who confirms that the other members will not return with
+  // their state. A ram node becomes a disc node.
   void force_recovery(Instant now);
   const LogGeneration& generation() const { return parts_.recovery.generation(); }
 
   // ---- state ----
 
-  // Valid until the next input.
+  // Returns a view of the cluster state, valid until the next input.
   ClusterView view() const { return parts_.view(); }
   const raft::Status& status() const { return parts_.raft_driver.status(); }
   bool skips_sync(const raft::Persist& persist) const { return parts_.raft_driver.skips_sync(persist); }
   // This node is the whole cluster, and no other node is joining or leaving.
   bool is_alone() const { return is_only_member() && !parts_.has_peers(); }
-  // Whether the command may be applied at once, without a log entry: no other node and no restart needs it, and no
-  // earlier proposal is pending.
+  // Whether the command may be applied at once, without a Raft log entry: this node is the whole cluster, the command's
+  // effect need not survive a restart, and no earlier proposal is pending.
   bool may_skip_log(const broker::Command& command) const;
   bool is_only_member() const { return parts_.raft_driver.is_only_member(); }
   // All other nodes of the cluster that this node knows.
@@ -120,7 +124,7 @@ class Controller {
   std::uint8_t peer_alarms() const { return parts_.liveness.peer_alarms(parts_.catalog); }
   std::vector<NodeId> failed_disks() const { return parts_.liveness.failed_disks(parts_.catalog); }
   broker::session::ClientTotals peer_connections() const { return parts_.liveness.peer_connections(parts_.catalog); }
-  // Why entries of this type cannot be committed at present; none: they can.
+  // The error that prevents entries of this type from being committed now; nullopt if they can be committed.
   std::optional<broker::ClientError> rejection_reason(raft::EntryType type = kDefinitions) const {
     return parts_.proposals.rejection_reason(type, view());
   }
@@ -128,7 +132,7 @@ class Controller {
   bool serves() const { return parts_.announcements.serves(); }
   // All reachable nodes know that this node runs, or the wait for them has timed out.
   bool is_announced() const { return !parts_.proposals.pending().contains(parts_.announcements.last()); }
-  // After a stall, this node does not know yet whether other nodes have replaced it.
+  // Whether this process has just been stalled, and does not know yet whether other nodes have taken over its queues.
   bool may_be_replaced(Instant now) const {
     return parts_.announcements.may_be_replaced(parts_.proposals.pending(), now);
   }
@@ -144,7 +148,8 @@ class Controller {
   bool is_decommissioning() const;
   const PlacementSettings& placement_settings() const { return parts_.placement.settings(); }
 
-  // Replicated state that is stored with the applied index.
+  // applied_proposals(), removed_nodes() and applied_configuration() are replicated state that the caller must store
+  // together with the applied index.
   const std::vector<AppliedProposals>& applied_proposals() const { return parts_.proposals.applied(); }
   const std::vector<NodeInfo>& removed_nodes() const { return parts_.membership.removed_nodes(); }
   const raft::Configuration& applied_configuration() const { return parts_.raft_driver.applied_configuration(); }
@@ -152,7 +157,7 @@ class Controller {
  private:
   Components parts_;
   Dispatcher dispatcher_;
-  bool was_decommissioned_ = false;  // this process has applied the removal of its node
+  bool was_decommissioned_ = false;  // this process has applied its own node's removal at the end of a decommission
 };
 
 }  // namespace warren::cluster

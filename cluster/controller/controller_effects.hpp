@@ -28,7 +28,7 @@ struct CommittedCommand {
 // A committed entry without a catalog command. The shard confirms it with Controller::on_noop.
 struct CommittedNoop {
   raft::LogId log_id;
-  std::optional<raft::Configuration> configuration = {};  // in force from here on
+  std::optional<raft::Configuration> configuration = {};  // set if the entry changes the Raft configuration
 };
 // The shard replaces the catalog with this snapshot, then calls Controller::on_snapshot_installed.
 struct CommittedSnapshot {
@@ -43,13 +43,13 @@ struct AdminRequest {
   std::string user;
   broker::Command command;
 };
-// Changes of the registry, which the controller does not read.
+// A batch of service registry changes to replicate. The batch is opaque to the controller.
 struct RegistryRequest {
   AdminRequestId id = 0;
-  bool is_definition = false;  // needs a disc node
+  bool is_definition = false;  // committing the batch requires a live disc node
   std::string batch;
 };
-// The result of either request.
+// The result of an AdminRequest or a RegistryRequest.
 struct AdminReply {
   AdminRequestId request_id = 0;
   std::optional<broker::ClientError> error;
@@ -64,17 +64,17 @@ struct ControllerEffects {
   std::vector<std::pair<NodeId, std::string>> control_messages;  // control messages and their receivers
   LogLines log_lines;
   std::vector<NodeEvent> node_events;
-  bool peers_changed = false;  // call peers() again
+  bool peers_changed = false;  // the result of Controller::peers may have changed
   // Set when another Raft log replaces this node's log. The stored state of the old log must be erased before
   // `raft_writes` is written.
   std::optional<LogGeneration> new_generation;
 
   bool empty() const;
-  // Adds later effects.
+  // Appends the effects of a later step to these.
   void append(ControllerEffects&& later);
 };
 
-// A change that the controller proposes by itself: no client and no operator waits for it.
+// A catalog change that the controller proposes on its own initiative; no client or operator waits for the result.
 struct OwnCommand {
   broker::Command command;
   NodeId marks_down = {};  // the command marks this other node as down
@@ -85,17 +85,17 @@ struct FollowGeneration {
   LogGeneration generation;
 };
 
-// The id of the proposal that this is the result of.
+// Returns the id of the proposal that `result` belongs to.
 inline raft::ProposalId id_of(const raft::ProposalResult& result) {
   return std::visit([](const auto& any) { return any.proposal_id; }, result);
 }
 
 // The effects of one step of a component. The dispatcher carries them out before it takes the next step.
 struct StepEffects {
-  // `last` is the number of this node's last proposal.
+  // `last` is the sequence number of this node's latest proposal.
   explicit StepEffects(ProposalSeq last) : last_proposal(last) {}
 
-  // Returns the number of the proposal.
+  // Queues the command to be proposed, and returns the sequence number that the proposal will get.
   ProposalSeq propose(OwnCommand own);
   void send(NodeId to, const ControlMessage& message) { output.control_messages.emplace_back(to, encode(message)); }
 
@@ -103,9 +103,9 @@ struct StepEffects {
   ProposalSeq last_proposal;
   std::vector<OwnCommand> commands;  // to be proposed
   std::vector<raft::Input> raft_inputs;
-  std::vector<ProposalSeq> applied;   // this node's proposals that the catalog has now
-  bool updates_soon = false;          // the next update of the controller is due at once
-  bool changes_reachability = false;  // this node reaches other nodes than before
+  std::vector<ProposalSeq> applied;   // this node's proposals that were just applied to the catalog
+  bool updates_soon = false;          // run the controller's next periodic update immediately
+  bool changes_reachability = false;  // the set of reachable nodes has changed
   bool ends_pause = false;            // this node may serve clients again
   bool forces_recovery = false;       // this node continues without the other members
   bool commits_log = false;           // this node treats its whole log as committed

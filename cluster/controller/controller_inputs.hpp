@@ -1,4 +1,4 @@
-// Inputs that several components of the controller take. Each component's header has its own ones.
+// Inputs shared by several components of the controller. An input for just one component is in that component's header.
 #pragma once
 
 #include "base/ids.hpp"
@@ -12,10 +12,10 @@ struct Received {
   Message message;
 };
 
-// Periodic, and soon after an event that may have changed something.
+// Lets a component re-evaluate its state. Sent periodically, and soon after any event that may affect it.
 struct Update {};
 
-// The process ends in order.
+// This process has begun a graceful shutdown.
 struct ProcessStops {};
 
 // The catalog's list of nodes, or the state of one of them, has changed.
@@ -24,12 +24,12 @@ struct NodesChanged {};
 // The configuration of the Raft group has changed.
 struct GroupChanged {};
 
-// This node reaches other nodes than before.
+// The set of nodes that this node can reach has changed.
 struct ReachabilityChanged {};
 
 // After a forced recovery another Raft log replaces this node's log.
 struct LogReplaced {
-  bool is_dropped = false;  // entries of the old log may be missing in the new one, even applied ones
+  bool is_dropped = false;  // the old log was discarded, so the new one may lack even applied entries
 };
 
 }  // namespace warren::cluster

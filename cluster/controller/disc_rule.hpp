@@ -1,5 +1,5 @@
-// How nodes take part in the controller's Raft group. Only disc nodes keep the log on disk, so changes of definitions
-// need a live one. Topology, which is what follows from the start and the end of nodes, does not.
+// How nodes take part in the controller's Raft group. Only disc nodes keep the log on disk, so changing definitions
+// requires a live disc node. Topology changes, which result from nodes starting and stopping, do not.
 #pragma once
 
 #include "broker/definitions/definitions.hpp"

@@ -10,10 +10,10 @@
 
 namespace warren::cluster {
 
-// The effects of a step are carried out before the function that began it returns.
+// Routes inputs to the controller's components. Each call carries out all effects of its steps before it returns.
 class Dispatcher {
  public:
-  // Takes the first steps. Requires: the components outlive this.
+  // Runs the components' initial steps. Requires: `parts` outlives the dispatcher.
   Dispatcher(Components& parts, Instant now);
 
   template <class Component, class Input>
@@ -31,12 +31,12 @@ class Dispatcher {
 
   // When tick() updates the components next.
   Instant next_update_at() const { return next_update_at_; }
-  // The effects that are for the shard.
+  // Returns and clears the accumulated effects that the shard must carry out.
   ControllerEffects take_effects() { return std::exchange(effects_, {}); }
   bool has_effects() const { return !effects_.empty(); }
-  // Takes only the committed items. If there are none, it asks Raft for the next one.
+  // Returns and clears only the committed items. If none are queued, asks Raft for the next one.
   std::vector<CommittedItem> take_committed(Instant now);
-  // The committed entries up to this one are in the catalog.
+  // Call it when the committed entries up to `index` are applied to the catalog.
   void on_batch_applied(raft::Index index, Instant now);
 
  private:

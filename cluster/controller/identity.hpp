@@ -28,19 +28,21 @@ struct NodeIdentity {
   std::uint64_t generation = 1;   // generation of the Raft log; chosen by the founder
   std::uint64_t incarnation = 1;  // unique for every process; not zero
   std::uint64_t boot_id = 1;      // boot id of the operating system
-  // This node founds the cluster, unless its disk has a log already.
+  // Whether this node founds a new cluster, unless its disk already contains a Raft log.
   bool bootstraps = true;
-  // Members that are known before the catalog has arrived.
+  // The members that this node knows before it has received the catalog.
   std::vector<broker::NodeDefinition> known_nodes;
   // Whether the node serves clients from the start, or only after start_app.
   bool serves = true;
-  FeatureLevel feature_level = kFeatureLevel;  // of this process
-  // It founded the cluster while seeds did not answer, and they may have one already (decision 35).
+  FeatureLevel feature_level = kFeatureLevel;  // the feature level that this process supports
+  // Whether this node founded its cluster while some seeds did not answer. Those seeds may already have a cluster
+  // (decision 35).
   bool is_provisional = false;
-  std::string zone = {};  // of this process; see broker::NodeDefinition
-  // A former process has asked the cluster to remove this node, and has ended before it had a new identity.
+  std::string zone = {};  // the zone that this process was started with; see broker::NodeDefinition
+  // Whether an earlier process of this node asked the cluster to remove the node, and ended before it had stored a new
+  // identity.
   bool may_have_left = false;
-  WallMs started_at_ms = 0;  // of this process
+  WallMs started_at_ms = 0;  // wall-clock time at which this process started
 };
 
 struct ControllerSettings {
@@ -57,7 +59,7 @@ struct ControllerSettings {
   DefinitionLimits definition_limits = {};
   PlacementSettings placement = {};
 
-  // Raft's settings of a node of this kind.
+  // Returns the Raft settings for a node of this kind.
   raft::RaftSettings raft_of(broker::NodeKind kind) const {
     raft::RaftSettings settings = raft;
     settings.storage = log_storage(kind);
@@ -78,7 +80,7 @@ SeedAddress parse_seed(std::string_view text);
 // The host part of a node name; localhost if there is none.
 std::string host_of_node(std::string_view name);
 
-// Reading also accepts "disk".
+// Convert a node kind to and from its name. Parsing also accepts "disk" for "disc".
 std::string_view node_kind_text(broker::NodeKind kind);
 bool parse_node_kind(std::string_view text, broker::NodeKind& kind);
 

@@ -1,4 +1,4 @@
-// A catalog command or a batch of the registry in the Raft log, with the id of its proposal.
+// The payload of a Raft log entry: a catalog command or a batch of service registry changes, with its proposal's id.
 #pragma once
 
 #include <cstdint>
@@ -15,13 +15,13 @@ using ProposalSeq = std::uint64_t;
 
 struct LogCommand {
   NodeId proposer;
-  std::uint64_t incarnation = 0;  // of the proposer's process
+  std::uint64_t incarnation = 0;  // identifies the proposer's process
   ProposalSeq seq = 0;
-  bool transient = false;           // everything it creates disappears with its node, so a single node does not sync it
+  bool transient = false;           // affects only what disappears with its node, so a single node skips the fsync
   std::string user;                 // the user who requested it; empty: the broker
   std::string command;              // encoded with broker::encode
-  ProposalSeq lowest_pending = 0;   // the proposer has the results of all lower numbers
-  std::string registry_batch = {};  // in place of `command`
+  ProposalSeq lowest_pending = 0;   // the proposer has received the results of all proposals below this number
+  std::string registry_batch = {};  // service registry changes; set instead of `command`
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {

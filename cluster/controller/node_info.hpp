@@ -1,4 +1,4 @@
-// The address of a node, for nodes whose catalog may not have it.
+// A node's identity and address, in a form that can be sent to nodes whose catalog may not list it.
 #pragma once
 
 #include "broker/definitions/definitions.hpp"

@@ -24,7 +24,7 @@ class RaftDriver {
   // Requires: `identity` outlives this. `snapshot` is the stored applied state as an encoded ControllerSnapshot.
   RaftDriver(const NodeIdentity& identity, const raft::RaftSettings& settings, StoredRaftState& stored,
              const raft::SnapshotBytes& snapshot, std::uint64_t seed, Instant now);
-  // The first write of a founder; none: this node does not found the cluster.
+  // The initial Raft state that a founding node must persist; nullopt if this node does not found the cluster.
   std::optional<raft::Persist> founding_write() const;
 
   RaftReports step(raft::Input input, Instant now, StepEffects& effects);
@@ -34,14 +34,14 @@ class RaftDriver {
   const raft::Status& status() const { return status_; }
   const raft::Log& log() const { return raft_->log(); }
   bool is_only_member() const { return status_.configuration.members().size() == 1; }
-  // Whether this write counts before it is synced: it needs no sync, or this is the only member and the entries are
-  // transient.
+  // Whether this write may be confirmed without an fsync: either it asks for none, or this node is the only member and
+  // all of the entries are transient.
   bool skips_sync(const raft::Persist& persist) const;
 
   // The log has grown: Raft needs a snapshot of the state after the last applied entry.
   bool wants_snapshot() const { return wants_snapshot_; }
 
-  // The configuration in force at the last entry that the catalog has.
+  // The Raft configuration in force at the last entry applied to the catalog.
   const raft::Configuration& applied_configuration() const { return applied_configuration_; }
   void set_applied_configuration(raft::Configuration applied) { applied_configuration_ = std::move(applied); }
 
@@ -50,10 +50,10 @@ class RaftDriver {
   std::uint64_t seed() const { return seed_; }
   // Treats the whole log as committed and emits what is not applied yet. start_log() must follow.
   void commit_log(std::vector<CommittedItem>& committed);
-  // Starts another log with this node as its only member, after the entries of the present one. Returns its first
-  // write. Requires: the identity is that of a disc node by now.
+  // Starts a new log generation that continues after the current log's entries, with this node as its only member.
+  // Returns the new log's first write. Requires: the identity's kind has been changed to disc.
   raft::Persist start_log(std::uint64_t generation, raft::SnapshotBytes snapshot, Instant now);
-  // Drops the log. The other nodes admit this one again.
+  // Discards the log in order to follow `generation`. This node starts empty, and the other nodes must add it again.
   void drop_log(std::uint64_t generation, Instant now);
 
  private:
@@ -65,13 +65,13 @@ class RaftDriver {
   std::uint64_t seed_;
   std::optional<raft::Raft> raft_;
   raft::Status status_;
-  raft::Index timed_entry_ = 0;  // zero: none
+  raft::Index timed_entry_ = 0;  // the entry whose commit latency is being measured; zero: none
   Instant timed_since_ = 0;
   raft::Configuration applied_configuration_;
   Instant deadline_ = kNever;
   bool is_founder_;
   bool wants_snapshot_ = false;
-  bool has_emitted_log_ = false;  // by commit_log()
+  bool has_emitted_log_ = false;  // commit_log() has emitted the whole log as committed
 };
 
 }  // namespace warren::cluster

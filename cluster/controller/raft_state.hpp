@@ -40,7 +40,7 @@ struct RejectedProposal {
 struct AppliedProposals {
   NodeId node;
   std::uint64_t incarnation = 0;
-  ProposalSeq applied_up_to = 0;               // all up to this number are applied or obsolete
+  ProposalSeq applied_up_to = 0;               // all proposals up to this number are applied or obsolete
   std::uint64_t previous_incarnation = 0;      // incarnation of the previous process: its proposals are obsolete
   std::vector<ProposalSeq> out_of_order = {};  // applied numbers above `applied_up_to`, sorted
   // Applied proposals that the catalog rejected, and whose proposer may still wait for the result.
@@ -59,7 +59,8 @@ struct AppliedProposals {
 
 class ProposalDedup {
  public:
-  // Applied proposals of one node above a missing one. Beyond this limit the missing one becomes obsolete.
+  // How many proposals of one node are remembered as applied after a gap. Beyond this limit, the missing proposal
+  // counts as obsolete and is never applied.
   static constexpr std::size_t kOutOfOrderMax = 4096;
   static constexpr std::size_t kRejectedMax = 256;
 
@@ -92,7 +93,7 @@ class RemovedNodes {
   std::vector<NodeInfo> nodes_;  // in order of removal
 };
 
-// Describes the stored catalog.
+// The Raft position of the stored catalog, and the replicated state that is stored with it.
 struct AppliedState {
   raft::LogId log_id;
   raft::Configuration configuration;  // in force at `log_id`
@@ -108,7 +109,7 @@ struct LogGeneration {
   std::uint64_t id = 0;
   std::vector<std::uint64_t> ancestors;   // oldest first; at most kAncestorsMax
   std::string recovered_by = {};          // name of the node that forced the recovery
-  std::uint64_t operator_recoveries = 0;  // how many of it and its ancestors began with force_boot
+  std::uint64_t operator_recoveries = 0;  // how many of this generation and its ancestors began with force_boot
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -140,7 +141,7 @@ broker::DefinitionWrite entry_write(const raft::Entry& entry);
 broker::DefinitionWrite entry_erase(raft::Index index);
 broker::DefinitionWrite applied_write(const AppliedState& applied);
 broker::DefinitionWrite generation_write(const LogGeneration& generation);
-// Erases the state of a dropped log.
+// Returns the writes that erase a discarded log: its hard state, its applied state and the given range of entries.
 std::vector<broker::DefinitionWrite> raft_state_erases(raft::Index entries_from, raft::Index entries_to);
 
 // The replicated state that members send each other as a Raft snapshot.
@@ -149,7 +150,7 @@ struct ControllerSnapshot {
   std::vector<AppliedProposals> applied_proposals;
   std::string catalog;  // broker::catalog_snapshot
   std::vector<NodeInfo> removed_nodes = {};
-  std::vector<std::string> registry = {};  // its records; the last field
+  std::vector<std::string> registry = {};  // the service registry's records; must remain the last field
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -160,7 +161,7 @@ struct ControllerSnapshot {
   }
 };
 std::string encode(const ControllerSnapshot& snapshot);
-// Adds to an encoded snapshot.
+// Appends one service registry record to an already encoded ControllerSnapshot.
 void append_registry_record(std::string& snapshot, std::string_view record);
 bool decode(std::string_view bytes, ControllerSnapshot& snapshot);
 

@@ -19,10 +19,10 @@ struct ClusterSearchSettings {
   broker::NodeKind kind = broker::NodeKind::disc;
   std::uint16_t cluster_port = 0;
   SeedSource source = SeedSource::list;
-  std::vector<std::string> seeds = {};  // of a list, as configured
+  std::vector<std::string> seeds = {};  // the configured seed nodes, if `source` is `list`
   std::uint64_t incarnation = 0;        // unique for every process; not zero
   std::uint64_t started_at = 0;         // microseconds since 1970
-  std::uint64_t generation = 0;         // of the cluster that this node may found; random, not zero
+  std::uint64_t generation = 0;         // for the new cluster, should this node found one; random, not zero
   FeatureLevel feature_level = kFeatureLevel;
 };
 
@@ -30,7 +30,8 @@ struct ClusterSearchSettings {
 struct ClusterSearchEffects {
   LogLines log;
   std::vector<RpcCall> calls;  // answered with on_result()
-  // The search has ended, with this identity or with an error for the operator. Do not call step() again.
+  // The search is over once `identity` (success) or `error` (a message for the operator) is set. Do not call step()
+  // again after that.
   std::optional<NodeIdentity> identity;
   std::string error;
 };
@@ -42,10 +43,10 @@ class ClusterSearch {
 
   ClusterSearch(const ClusterSearchSettings& settings, Instant now);
 
-  // The present local nodes, or the present addresses from DNS.
+  // Replaces the seeds with the nodes currently found on this host, or with the current addresses from DNS.
   void set_seeds(const std::vector<std::string>& seeds, Instant now) { formation_.set_seeds(seeds, now); }
-  // The operator ends the wait. The node joins without its former data if it waits for that, and otherwise founds a
-  // cluster without the missing seeds.
+  // Ends the wait at an operator's request (`force_boot`). A node that is waiting for its lost data joins without it;
+  // any other node founds a cluster without the missing seeds.
   void force_bootstrap();
   void step(Instant now, ClusterSearchEffects& effects);
   void on_result(const RpcResult& result, Instant now, ClusterSearchEffects& effects);
@@ -76,9 +77,9 @@ class ClusterSearch {
   std::map<std::uint64_t, PendingCall> pending_calls_;
   std::uint64_t last_call_ = 0;
   bool is_joining_ = false;
-  Instant rejected_since_ = kNever;  // by a cluster
-  std::string needed_data_;          // why the cluster wants the former data of this node; empty: it has not said so
-  bool gives_up_data_ = false;       // an operator has decided that
+  Instant rejected_since_ = kNever;  // when a cluster first rejected this node's request to join
+  std::string needed_data_;     // why the cluster refuses this node without its former data; empty: it has not refused
+  bool gives_up_data_ = false;  // an operator has decided that this node joins without its former data
   std::string logged_status_;
   Instant log_at_;
 };

@@ -16,7 +16,8 @@ namespace warren::cluster {
 struct JoinCluster {
   std::string member;
   broker::NodeKind kind = broker::NodeKind::disc;
-  // Accept the loss of durable queues that exist only here; otherwise: MembershipErrorKind::would_lose.
+  // Accept the loss of durable queues that exist only on this node. If false and such queues exist, the command fails
+  // with MembershipErrorKind::would_lose.
   bool accept_loss = false;
 };
 struct Reset {
@@ -38,9 +39,9 @@ struct StopApp {};
 
 using MembershipCommand = std::variant<JoinCluster, Reset, ChangeNodeType, ForgetNode, StartApp, StopApp>;
 
-// Scripts see these names, most of which are RabbitMQ's.
+// Why a membership command failed. Scripts depend on these names, most of which are RabbitMQ's.
 enum class MembershipErrorKind : std::uint8_t {
-  failed,  // the message has the reason
+  failed,  // any other failure; MembershipFailure::message gives the reason
   busy,    // another change is running
   app_running,
   with_itself,
@@ -70,13 +71,13 @@ struct MembershipFailure {
   std::vector<QueueName> queues = {};  // would_lose: the durable queues that exist only on `node`
 };
 
-// A string is a text for people after a success.
+// The result of a membership command. A string means success, with a message for the operator.
 using MembershipReply = std::variant<Done, std::string, MembershipFailure>;
 
 // Returns the error with RabbitMQ's text. Requires: `kind` is neither `failed` nor `would_lose`.
 MembershipFailure membership_error(MembershipErrorKind kind, std::string_view node = {});
 MembershipFailure queues_would_be_lost(std::string_view node, std::vector<QueueName> queues);
-// Empty for `failed`.
+// The error name that scripts see; empty for `failed`.
 std::string_view name_of(MembershipErrorKind kind);
 
 }  // namespace warren::cluster

@@ -32,35 +32,38 @@ struct FormationSettings {
 struct FormationDecision {
   enum class Action : std::uint8_t { wait, bootstrap, join, fail };
   Action action = Action::wait;
-  std::string seed = {};  // to join
-  // The cluster has a member with this node's name that has run before: its last incarnation. Zero: there is none.
+  std::string seed = {};  // for `join`: the seed whose cluster to join
+  // If the cluster already has a member with this node's name that has run before: that member's last incarnation.
+  // Otherwise zero.
   std::uint64_t lost_incarnation = 0;
   std::string error = {};  // error message, if the action is `fail`
-  // Ask these for their cluster, and report each result with on_response() or on_failure().
+  // The driver must ask these seeds for their cluster, and report each result with on_response() or on_failure().
   std::vector<std::string> seeds_to_query = {};
-  bool is_provisional = false;  // bootstrap: a node that has not answered may have a cluster already
+  bool is_provisional = false;  // for `bootstrap`: a seed that has not answered may already have a cluster
 };
 
 class Formation {
  public:
-  // Nodes on the same host that start at the same time have found each other by then.
+  // The time allowed for nodes that start together on the same host to discover each other.
   static constexpr Instant kLocalDiscovery_ms = 250;
-  // Without most other seeds the first one bootstraps only after this time, so that their cluster can answer first.
+  // If most seeds have not answered, the first seed waits this long before it bootstraps a cluster, so that an existing
+  // cluster has a chance to answer.
   static constexpr Instant kAloneAfter_ms = 3000;
   static constexpr Instant kPollInterval_ms = 100;
   static constexpr Instant kRetryInterval_ms = 250;
-  // An answer expires after this time.
+  // A seed counts as missing again when its last response is this old.
   static constexpr Instant kResponseValidFor_ms = 3000;
 
   Formation(FormationSettings settings, Instant now);
 
-  // The seeds in their order: "NAME@HOST" with or without ":PORT", or "HOST:PORT". Local nodes: the other ones.
+  // Sets the seeds, in configured order: "NAME@HOST" with or without ":PORT", or "HOST:PORT". With SeedSource::local,
+  // pass the other nodes on this host.
   void set_seeds(const std::vector<std::string>& seeds, Instant now);
   void on_response(const std::string& seed, const FormationResponse& answer, Instant now);
   void on_failure(const std::string& seed, PeerError why, Instant now);
   // The operator lets this node bootstrap a cluster without the missing seeds.
   void force_bootstrap() { bootstrap_forced_ = true; }
-  // Call it after every input, and at least every kPollInterval_ms.
+  // Returns what this node should do now. Call it after every input, and at least every kPollInterval_ms.
   FormationDecision decide(Instant now);
 
   // A seed has answered as a member of a cluster.
@@ -89,15 +92,15 @@ class Formation {
   bool is_oldest_local_node(Instant now) const;
   bool is_founder(Instant now) const;
   bool has_waited(Instant now) const;
-  // A present seed that names another first seed; null: none does.
+  // Returns a responding seed whose configuration names a different first seed than this node's, or null.
   const std::string* find_dissenter(Instant now) const;
   void on_own_address(const std::string& seed);
 
   FormationResponse self_;
   const SeedSource source_;
-  Instant seeds_since_;              // the last change of the seeds; for local nodes, the start
+  Instant seeds_since_;              // when the seed list last changed; for SeedSource::local, the start time
   std::set<std::string> seeds_;      // node names without ports
-  std::set<std::string> own_seeds_;  // the name of this node, and addresses at which it has answered itself
+  std::set<std::string> own_seeds_;  // this node's name, and the seed addresses that turned out to be its own
   std::map<std::string, Peer> peers_;
   std::string configuration_error_;
   bool has_found_cluster_ = false;  // a seed has answered as a member, so this node must not bootstrap another one
@@ -106,12 +109,13 @@ class Formation {
 
 // Returns the configured text that identifies a seed: a node name loses its port.
 std::string seed_name(std::string_view configured);
-// Returns an error text if the seed names a node, and the response comes from another one; otherwise it is empty. While
-// a seed does not run, any node of its host may have its port.
+// Returns an error message if `seed` is a node name and a different node responded; otherwise an empty string. While a
+// seed is not running, any other node on its host may be using its port.
 std::string wrong_responder_text(std::string_view seed, const FormationResponse& response);
 
-// The seeds of a pod of a StatefulSet, such as "rabbit@mq-2.nodes": its siblings from the ordinal `first` on, at least
-// `count` and up to itself. Empty if the first label of its host does not end with such an ordinal.
+// Derives the seed list from the name of a node in a Kubernetes StatefulSet, such as "rabbit@mq-2.nodes". The list
+// contains the pods from ordinal `first` up to this pod, and at least `count` pods. It is empty if the first label of
+// the host name does not end with an ordinal of at least `first`.
 std::vector<std::string> stateful_set_seeds(std::string_view node, std::uint32_t first, std::uint32_t count);
 
 }  // namespace warren::cluster

@@ -11,12 +11,13 @@
 
 namespace warren::cluster {
 
-// Asks a node for its cluster. From a member it asks whether the other node lists it as a member, too. Fields 1 and 2
-// were those of a vote on the founder, as was field 6 of the response.
+// Asks a node which cluster it belongs to. If the sender is already in a cluster, this also asks whether the receiver
+// lists the sender as a member. Fields 1 and 2, and field 6 of the response, are retired: they were used to elect the
+// founder.
 struct FormationRequest {
   static constexpr RpcTag kTag = RpcTag::formation_request;
-  std::string name = {};         // of the sender
-  std::uint64_t generation = 0;  // of a sender that is a member
+  std::string name = {};         // the sender's node name
+  std::uint64_t generation = 0;  // identifies the sender's cluster; zero: the sender has none yet
   std::uint32_t node_id = 0;     // the sender's id in that cluster
 
   template <class Self, class Visitor>
@@ -27,28 +28,29 @@ struct FormationRequest {
   }
 };
 
-// The state of the asking node in the cluster of the answering node.
+// The membership status of the node that sent a FormationRequest, as seen by the responding node's cluster.
 enum class MemberState : std::uint8_t {
-  unknown,  // not known: the answering node is new, behind, or without a majority
+  unknown,  // the responder is new, out of date, or without a majority
   member,
   removed,        // was a member and has been removed
   other_cluster,  // the answering node belongs to another cluster
-  lost_data,      // a new node with the name of a member that has run before
+  lost_data,      // the sender is a new node with the name of a member that has run before
 };
 
 struct FormationResponse {
   static constexpr RpcTag kTag = RpcTag::formation_response;
   std::string name = {};
-  std::uint64_t incarnation = 0;  // incarnation of the process
+  std::uint64_t incarnation = 0;  // identifies the responding process
   bool is_forming = false;        // not yet a member of a cluster
   std::uint64_t started_at = 0;   // microseconds since 1970
-  std::string seeds = {};         // of a new node: sorted and joined
+  std::string seeds = {};         // if `is_forming`: the responder's seeds, sorted and comma-separated
   MemberState membership = MemberState::unknown;
-  // If the asking node has lost its data: incarnation of the last process that had them, according to the cluster.
+  // If `membership` is `lost_data`: the incarnation of the last process that ran under the requester's name, according
+  // to the cluster.
   std::uint64_t lost_incarnation = 0;
-  std::string first_seed = {};     // of a new node, in the order of its configuration
-  bool is_unused_founder = false;  // of a member: see MembershipView
-  bool is_only_member = false;     // of its cluster
+  std::string first_seed = {};     // if `is_forming`: the first seed in the responder's configuration
+  bool is_unused_founder = false;  // the responder's cluster is new and unused (see MembershipView)
+  bool is_only_member = false;     // the responder is the only node in its cluster
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -69,9 +71,9 @@ struct FormationResponse {
 struct RejoinRequest {
   static constexpr RpcTag kTag = RpcTag::rejoin_request;
   std::string name = {};
-  // As in the FormationResponse. A member with another last process is not replaced.
+  // Copied from FormationResponse. The member is replaced only if this is still its last incarnation.
   std::uint64_t lost_incarnation = 0;
-  bool is_forced = false;  // an operator has given up the data, even if it has the only copy of a queue
+  bool is_forced = false;  // an operator accepts the data loss, even of the only replica of a queue
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -85,7 +87,7 @@ struct RejoinResponse {
   std::string error = {};  // error text; empty: the node may join
   // Names the data that only the lost disk had, and how to proceed. May be empty.
   std::string lost_data_warning = {};
-  bool needs_data = false;  // the error lasts until the node has its data again, or an operator gives that up
+  bool needs_data = false;  // the error persists until the node's data is restored or an operator accepts its loss
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {

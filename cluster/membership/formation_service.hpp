@@ -20,7 +20,7 @@ struct FormationServiceEffects {
     std::string response;
   };
   std::vector<Reply> replies;
-  // Answered with on_proposal_result().
+  // A catalog command to propose. The driver reports the outcome with on_proposal_result().
   struct Proposal {
     std::uint64_t rpc_id = 0;
     broker::Command command;
@@ -49,7 +49,7 @@ class FormationService {
               FormationServiceEffects& effects);
 
   const NodeIdentity self_;
-  std::map<std::uint64_t, Rejoin> pending_rejoins_;  // by RPC
+  std::map<std::uint64_t, Rejoin> pending_rejoins_;  // by `rpc_id`
 };
 
 }  // namespace warren::cluster

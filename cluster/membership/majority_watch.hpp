@@ -9,10 +9,11 @@ namespace warren::cluster {
 
 class MajorityWatch {
  public:
-  // Elections, restarts and forced recoveries take less time, so they are not reported.
+  // A loss of the majority is reported only after this time. Elections, restarts and forced recoveries take less, so
+  // they cause no report.
   static constexpr Instant kReportAfter_ms = 1500;
 
-  // Shorter losses of the majority are ignored: in a cluster of two, the remaining node may still force a recovery.
+  // is_lost() ignores shorter losses of the majority: in a two-node cluster, the survivor may still force a recovery.
   static constexpr Instant kLostAfter_ms = 800;
 
   enum class Change : unsigned char { none, lost, regained };

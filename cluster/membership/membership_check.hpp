@@ -1,5 +1,5 @@
-// Warns the operator when the cluster has no majority, and when it is not the cluster that the configuration names.
-// Finds out when the cluster has removed this node. Sends the list of members to unreachable ones. No I/O.
+// Warns the operator when the cluster has no majority, or when a configured seed node belongs to a different cluster.
+// Detects that the cluster has removed this node, and sends the member list to unreachable members. No I/O.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ struct MembershipCheckEffects {
   LogLines log;
   std::vector<RpcCall> calls;           // answered with on_result()
   std::vector<std::string> removed_by;  // nodes that say that the cluster has removed this node
-  bool has_found_cluster = false;       // of a seed; this node's provisional one should give way to it
+  bool has_found_cluster = false;  // a seed has a cluster, which this node should join instead of its provisional one
 };
 
 class MembershipCheck {
@@ -29,10 +29,10 @@ class MembershipCheck {
   // The driver calls step() at this interval.
   static constexpr Instant kInterval_ms = 200;
 
-  // `seeds`: as in the configuration.
+  // `seeds`: the seed nodes as written in the configuration.
   MembershipCheck(NodeIdentity self, std::vector<std::string> seeds);
 
-  // Replaces the seeds, when DNS has other ones.
+  // Replaces the seeds; call it when DNS returns different addresses.
   void set_seeds(std::vector<std::string> seeds);
   void step(const MembershipView& view, Instant now, MembershipCheckEffects& effects);
   void on_result(const RpcResult& result, const MembershipView& view, MembershipCheckEffects& effects);
@@ -58,11 +58,11 @@ class MembershipCheck {
   const NodeIdentity self_;
   std::vector<std::string> seeds_;         // nodes that are not known to be in this node's cluster
   std::vector<std::string> logged_seeds_;  // unreachable seeds that were logged
-  std::set<std::string> seeds_elsewhere_;  // those of seeds_ that are in another cluster
+  std::set<std::string> seeds_elsewhere_;  // the subset of `seeds_` that belongs to another cluster
   std::map<std::uint64_t, PendingCall> pending_calls_;
   std::uint64_t last_call_ = 0;
   unsigned steps_ = 0;
-  unsigned steps_without_leader_ = 0;  // in a row
+  unsigned steps_without_leader_ = 0;  // consecutive steps without a Raft leader
   MajorityWatch majority_;
 };
 

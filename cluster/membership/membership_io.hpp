@@ -1,4 +1,4 @@
-// Inputs and effects that the state machines of this folder share: RPCs, and the identity that the data directory has.
+// Inputs and effects shared by the membership state machines: RPCs, and the node identity stored in the data directory.
 #pragma once
 
 #include <cstdint>
@@ -30,11 +30,12 @@ struct StoredIdentity {
   // The data belongs to a former identity and must be deleted before recovery.
   bool erase_data = false;
 
-  // The node has given up its provisional cluster: after its data, the identity is deleted too.
+  // Whether the node has abandoned the cluster that it founded provisionally. Its data is erased first, and then the
+  // identity too.
   bool is_given_up() const { return erase_data && identity.is_provisional; }
 };
 
-// Asks another node whether its cluster lists this one as a member.
+// Builds the request that asks another node whether its cluster lists this node as a member.
 FormationRequest status_request(const NodeIdentity& self);
 // Returns the identity of a node that founds a cluster. `generation`: random, not zero.
 NodeIdentity founder_identity(std::string name, std::uint64_t generation);

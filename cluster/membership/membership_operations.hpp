@@ -1,4 +1,4 @@
-// Operators' commands that change to which cluster this node belongs, and the removal of other members. No I/O.
+// Runs the operator commands that move this node into or out of a cluster, or remove other members. No I/O.
 #pragma once
 
 #include <cstdint>
@@ -20,23 +20,25 @@ struct OperatorRequest {
   std::uint64_t request = 0;
   MembershipCommand command;
 };
-// The broker serves clients now, or does not. Also follows each MembershipEffects::set_serving.
+// The broker has started or stopped serving clients. The driver also sends this in response to every
+// MembershipEffects::set_serving.
 struct ServingChanged {
   bool on = false;
 };
-// The driver sends this a few times a second.
+// A periodic input, a few times a second, that completes or times out requests waiting for the broker to start.
 struct CheckWaiting {
   Instant now = 0;
 };
 struct IdentityStored {
-  std::string error = {};  // empty: it is durable
+  std::string error = {};  // empty: the identity is durable
 };
 // Another node says that the cluster has removed this node.
 struct RemovedFromCluster {
   std::string according_to;
 };
 
-// A seed has a cluster. An unused founder deletes its data and starts again as a new node.
+// A seed node belongs to another cluster. If this node has founded a cluster that is still unused, it deletes its data
+// and restarts as a new node.
 struct ClusterFound {};
 
 using MembershipInput = std::variant<OperatorRequest, ServingChanged, CheckWaiting, RpcResult, IdentityStored,
@@ -48,7 +50,7 @@ struct OperatorReply {
   std::uint64_t request = 0;
   MembershipReply reply;
 };
-// The reply to the request is the outcome of this command.
+// A catalog command to propose for an operator's request. The command's outcome is the reply to the request.
 struct OperatorProposal {
   std::uint64_t request = 0;
   broker::Command command;
@@ -56,12 +58,12 @@ struct OperatorProposal {
 
 // Effects, in the order in which the driver carries them out.
 struct MembershipEffects {
-  std::optional<bool> may_have_left;    // store it in the present identity
+  std::optional<bool> may_have_left;    // new value to store for NodeIdentity::may_have_left
   std::optional<StoredIdentity> store;  // answered with IdentityStored
-  bool restart = false;                 // with the stored identity; operators then reach the new process only
-  std::string removed_by = {};          // end the process: the cluster has removed this node, according to that one
-  bool is_decommissioned = false;       // log that the cluster has removed this node, as an operator wanted
-  bool has_left = false;                // log that this node is in no cluster, because a change was not finished
+  bool restart = false;                 // restart with the stored identity; this process takes no more commands
+  std::string removed_by = {};          // if set, exit: the named node reports that the cluster has removed this node
+  bool is_decommissioned = false;       // log that the cluster has removed this node to complete its decommission
+  bool has_left = false;                // log that an unfinished change has left this node without a cluster
   std::optional<bool> set_serving;      // answered with ServingChanged
   bool force_recovery = false;
   std::vector<OperatorProposal> proposals;
@@ -69,19 +71,19 @@ struct MembershipEffects {
   std::vector<OperatorReply> replies;
 };
 
-// Runs one change of membership at a time. Each step can be repeated after an error or a crash: the former cluster
-// confirms that the node has left it before another one adds it, and the node gives up its data last.
+// Runs one membership change at a time. Each step can be repeated after an error or a crash: the old cluster confirms
+// that the node has left before the new cluster adds it, and the node deletes its data last.
 class MembershipOperations {
  public:
   // start_app fails after this time without a majority. The broker still starts when the majority is back.
   static constexpr Instant kStartWithoutMajority_ms = 30'000;
 
-  // `generation`: of the cluster that this node founds when it is reset; random.
+  // `generation`: a random id for the new cluster that this node founds if it is reset.
   MembershipOperations(NodeIdentity self, std::uint64_t generation)
       : self_(std::move(self)), generation_(generation), may_have_left_(self_.may_have_left) {}
 
   void step(const MembershipInput& input, const MembershipView& view, MembershipEffects& effects);
-  // Whether the cluster has removed this node at the end of its decommission. Its broker is stopped then.
+  // Whether the cluster has removed this node at the end of its decommission. The node then serves no clients.
   bool is_decommissioned() const { return is_decommissioned_; }
 
  private:
@@ -90,20 +92,21 @@ class MembershipOperations {
     std::uint64_t request = 0;
     std::string cluster = {};  // a member of the cluster to join; empty: the node founds one
     broker::NodeKind kind = broker::NodeKind::disc;
-    bool accepts_loss = false;  // of this node's queues
+    bool accepts_loss = false;  // the operator accepts the loss of this node's queues
     Step step = Step::checking;
     std::uint64_t call = 0;              // the pending RPC
     broker::NodeDefinition peer = {};    // the member that is asked to remove this node
-    bool is_peer_running = true;         // that member
-    std::vector<NodeId> elsewhere = {};  // members that are in other clusters by now
-    bool is_returning = false;           // joins the cluster that it leaves
-    bool was_serving = false;            // the broker starts again afterwards
-    bool gives_way = false;              // to the cluster of a seed; no operator waits
+    bool is_peer_running = true;         // whether `peer` is running and reachable
+    std::vector<NodeId> elsewhere = {};  // former peers that have since moved to other clusters
+    bool is_returning = false;           // the node rejoins the cluster that it leaves, to change its node type
+    bool was_serving = false;            // the broker was serving clients, and resumes after the change
+    bool gives_way = false;              // the node abandons its unused cluster for a seed's; no operator is waiting
   };
-  // Requests that wait for the broker. A request for the opposite state ends them, so all wait for the same one.
+  // The start_app or stop_app requests that wait for the broker to reach that state. A request for the opposite state
+  // cancels them, so all of them wait for the same state.
   struct Waiting {
     bool is_for_start = false;
-    bool ends_maintenance = false;  // the broker was stopped before this start
+    bool ends_maintenance = false;  // the broker was stopped, so starting it also ends maintenance mode
     Instant no_majority_since = kNever;
     std::vector<std::uint64_t> requests = {};
   };
@@ -122,7 +125,8 @@ class MembershipOperations {
   void run(std::uint64_t request, const ForgetNode& command, const MembershipView& view, MembershipEffects&);
   void run(std::uint64_t request, const StartApp&, const MembershipView& view, MembershipEffects& effects);
   void run(std::uint64_t request, const StopApp&, const MembershipView&, MembershipEffects& effects);
-  // Whether the operation was rejected because it would destroy queues of this node.
+  // If the operation would destroy queues on this node and `accept_loss` is false, replies with an error and returns
+  // true.
   bool rejects_queue_loss(std::uint64_t request, bool accept_loss, const MembershipView& view,
                           MembershipEffects&) const;
 
@@ -148,7 +152,7 @@ class MembershipOperations {
   std::uint64_t last_call_ = 0;
   Waiting waiting_;
   bool may_have_left_;  // this node has asked its cluster to remove it, and was not rejected; equal to the stored flag
-  bool has_asked_to_leave_ = false;  // this process has
+  bool has_asked_to_leave_ = false;  // this process, rather than an earlier one, has sent a LeaveRequest
   bool has_reported_leaving_ = false;
   bool is_decommissioned_ = false;
 };

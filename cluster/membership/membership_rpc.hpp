@@ -1,4 +1,5 @@
-// RPCs that need only the other node's address: join its cluster, leave it, list its objects, send it the members.
+// RPCs that need only the other node's address: joining or leaving its cluster, listing its objects, and sending it the
+// member list.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +15,7 @@
 
 namespace warren::cluster {
 
-// The sender wants to join and drops its own data.
+// Asks the receiver to add the sender to its cluster. The sender then discards its own data.
 struct JoinRequest {
   static constexpr RpcTag kTag = RpcTag::join_request;
   std::string name;
@@ -74,7 +75,7 @@ struct LeaveResponse {
   }
 };
 
-// Lists objects of all shards of the node. The contents are encoded by manage/core/shard_query.
+// Asks a node to list objects from all of its shards. manage/core/shard_query encodes the query and the result.
 struct QueryRequest {
   static constexpr RpcTag kTag = RpcTag::query_request;
   std::string line;
@@ -94,10 +95,11 @@ struct QueryResponse {
   }
 };
 
-// The members of a cluster, for one that was away: all members that it knows may have left. The response is empty.
+// The cluster's current members, sent to an unreachable member: all the members that it knows may have left while it
+// was away. The response is empty.
 struct MemberList {
   static constexpr RpcTag kTag = RpcTag::member_list;
-  std::uint64_t generation = 0;  // of the cluster, see NodeIdentity
+  std::uint64_t generation = 0;  // identifies the cluster; see NodeIdentity
   std::vector<NodeInfo> nodes;
 
   template <class Self, class Visitor>

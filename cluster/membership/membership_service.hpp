@@ -16,13 +16,13 @@
 
 namespace warren::cluster {
 
-// `rpc_id` is the driver's number of the RPC.
+// The response to another node's RPC. `rpc_id` is the id that the driver gave the request.
 struct RpcReply {
   std::uint64_t rpc_id = 0;
   std::string response;
 };
 
-// Requires: the catalog outlives it.
+// Handles other nodes' join, leave and member list RPCs. Requires: the catalog outlives the service.
 class MembershipService {
  public:
   MembershipService(const NodeIdentity& identity, const broker::Catalog& catalog)
@@ -31,10 +31,10 @@ class MembershipService {
   // Handles a request. Joining and leaving change the catalog, so their replies come later. `serves`: this node serves
   // clients. Returns the change to propose, if any.
   std::optional<AdminRequest> on_request(std::uint64_t rpc_id, std::string_view request, bool serves);
-  // Handles the result of a request that this service made. Returns false for other requests.
+  // Handles the result of an AdminRequest that on_request() returned. Returns false if the reply is for someone else.
   bool on_admin_reply(const AdminReply& answer);
   std::vector<RpcReply> take_replies() { return std::exchange(replies_, {}); }
-  // The members of this cluster that other nodes have sent.
+  // Returns and clears the latest member list that another node of this cluster has sent.
   std::vector<NodeInfo> take_members() { return std::exchange(members_, {}); }
   // Replies to leaving nodes once the Raft group has removed them, or after a timeout.
   void check_leaving(const raft::Configuration& group, Instant now);
@@ -48,7 +48,7 @@ class MembershipService {
   struct PendingLeave {
     std::uint64_t rpc_id = 0;
     NodeId node;
-    Instant deadline = kNever;  // set by the first check
+    Instant deadline = kNever;  // set by the next check_leaving()
   };
 
   std::optional<AdminRequest> on(std::uint64_t rpc_id, const JoinRequest& request, bool serves);

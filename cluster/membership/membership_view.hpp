@@ -1,4 +1,4 @@
-// The cluster as this node knows it. Operations on members are checked against it, and operators see it as status.
+// The cluster as this node knows it. Membership commands are validated against this view, and status output shows it.
 #pragma once
 
 #include <string>
@@ -10,11 +10,12 @@
 
 namespace warren::cluster {
 
-// Valid during one call. Requires: the constructor's references outlive it.
+// A short-lived, read-only view of cluster membership, valid during one call. Requires: the constructor's arguments
+// outlive it.
 class MembershipView {
  public:
-  // `is_untouched`: this process has founded its cluster, and no client or operator has used it. So all that it has
-  // comes from its configuration.
+  // `is_untouched`: this process founded its cluster, and no client or operator has used it, so all of its definitions
+  // come from its configuration.
   MembershipView(const NodeIdentity& self, const broker::Catalog& catalog, const Controller& controller,
                  bool is_untouched = false)
       : self_(self), catalog_(catalog), controller_(controller), is_untouched_(is_untouched) {}
@@ -23,29 +24,32 @@ class MembershipView {
   const broker::Catalog& catalog() const { return catalog_; }
   const Controller& controller() const { return controller_; }
 
-  // A forced recovery may have changed it since the start.
+  // This node's current kind. It can differ from `self().kind`, because a forced recovery turns a ram node into a disc
+  // node.
   broker::NodeKind kind() const { return controller_.view().identity.kind; }
-  // The broker runs, and the cluster knows it.
+  // Whether this node accepts clients, and the catalog lists its current process as running.
   bool is_app_running() const;
   bool is_clustered() const { return !controller_.peers().empty(); }
   bool is_only_disc_node() const;
-  // This node has founded its cluster provisionally, no other node has ever joined, and it is untouched or has no
-  // definitions beyond one user and one vhost. It loses nothing if it joins another cluster.
+  // Whether this node can abandon its cluster for another without losing anything: it founded the cluster
+  // provisionally, no other node has ever joined, and it is untouched or has no definitions beyond one user and one
+  // vhost.
   bool is_unused_founder() const;
-  // This node has the current list of members.
+  // Whether this node's member list can be trusted: the node is running, knows a leader and reaches a majority.
   bool is_up_to_date() const;
   // Returns a running and reachable member other than this node, or null.
   const broker::NodeDefinition* find_running_peer() const;
   std::vector<NodeId> unreachable_peers() const;
   std::vector<QueueName> durable_queues_of(NodeId node) const;
 
-  // The reachable node on which a forced recovery loses least: the disc node with the most current log, or without one
-  // such a ram node. Of equal ones this node. Null: none has the definitions.
+  // The reachable node on which a forced recovery loses the least: the disc node with the most current log or, if no
+  // disc node is reachable, the most current ram node. This node wins a tie. Null if no reachable node holds the
+  // definitions.
   const broker::NodeDefinition* most_current_node() const;
   // Returns why this node must not force a recovery, as a sentence; empty: it may.
   std::string force_boot_refusal() const;
 
-  // Returns the missing nodes as part of a sentence; empty: a majority of the cluster is reachable.
+  // Describes the unreachable nodes, as part of a sentence. Empty if a majority of the cluster is reachable.
   std::string no_majority() const;
   // Returns why the broker does not run yet, as part of a sentence; empty: it runs, or an operator has stopped it.
   std::string waits_for() const;

@@ -1,10 +1,11 @@
-// A member that was restored from a backup has old copies of its mirrored queues (decision 49).
+// A member that was restored from a backup holds stale replicas of its mirrored queues (decision 49).
 //
-// The catalog may still list it as their owner or as in sync, for example after a power loss of all nodes. It must give
-// up these roles before it serves, or its copies would replace newer ones. A mirror that is not in sync may have newer
-// messages or none at all, so an operator or the policy must choose between it and the backup.
+// The catalog may still list the member as their owner or as an in-sync mirror, for example after a power loss on all
+// nodes. The member must give up these roles before it serves clients, or its stale replicas would replace newer ones.
+// An unsynchronized mirror may hold newer messages or none at all, so an operator or the policy must choose between
+// that mirror and the backup.
 //
-// Queues with members need none of this: their elections treat the restored copies as damaged.
+// Queues with members (such as quorum queues) need none of this: their elections treat restored replicas as damaged.
 #pragma once
 
 #include <string>
@@ -15,14 +16,17 @@
 namespace warren::cluster {
 
 struct RoleHandover {
-  std::vector<broker::Command> commands;  // the next ones; repeating them does no harm
-  bool is_complete = true;                // false without commands: a queue is undecided, or its mirrors are down
-  const broker::QueueDefinition* undecided = nullptr;  // one of the queues without an in-sync mirror; in the catalog
+  std::vector<broker::Command> commands;  // the next commands to propose; repeating them is harmless
+  // No role is left to hand over. If false while `commands` is empty, a queue is undecided or its mirrors are down.
+  bool is_complete = true;
+  // A queue without an in-sync mirror, which needs an operator's decision. Points into the catalog.
+  const broker::QueueDefinition* undecided = nullptr;
 };
 
-// Requires: the catalog is up to date.
+// Returns the commands by which the restored node `self` gives up its roles as owner and in-sync mirror. Requires: the
+// catalog is up to date.
 RoleHandover hand_over_roles(const broker::Catalog& catalog, NodeId self);
-// Returns the end of the sentence "the node waits for".
+// Describes what blocks the handover, as the end of the sentence "the node waits for ...".
 std::string restored_member_waits_for(const broker::Catalog& catalog, const RoleHandover& handover);
 
 }  // namespace warren::cluster

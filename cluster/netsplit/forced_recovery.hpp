@@ -11,17 +11,18 @@
 
 namespace warren::cluster {
 
-// Whether nodes with the other generation follow this one. All nodes must give the same answer without any exchange, or
-// they would keep dropping each other's log. The first rule that applies decides:
+// Whether generation `one` wins over `other`, so that the nodes in `other` must discard their log and follow `one`. All
+// nodes must reach the same answer without communicating, or they would keep discarding each other's log. The first
+// rule that applies decides:
 //
 //   1. A generation takes precedence over its ancestors.
-//   2. The one that operators have chosen more often wins. Queues with members are suspended in the other one, so only
-//      there can they have confirmed messages.
-//   3. The one whose founder has the first name wins, and then the lower id.
+//   2. The generation with more operator-forced recoveries wins. Queues with members (such as quorum queues) are
+//      suspended in the other generation, so only the winner can have confirmed messages for them.
+//   3. The generation whose founder's name sorts first wins, and then the one with the lower id.
 bool takes_precedence(const LogGeneration& one, const LogGeneration& other);
 
-// This node must continue alone: an operator has run `force_boot`, it has lost its only peer, or it has committed
-// entries that the other nodes have forgotten.
+// Starts a forced recovery, in which this node continues alone: an operator has run `force_boot`, the node has lost its
+// only peer, or it holds committed entries that the other nodes have lost.
 struct BeginRecovery {
   bool is_by_operator = false;
 };
@@ -32,24 +33,24 @@ struct AnnounceGeneration {
   const std::vector<broker::NodeDefinition>& peers;
 };
 
-// A node has sent a message of another generation.
+// A node has sent a message that belongs to a different generation of the Raft log than this node's.
 struct OtherGenerationSeen {
   NodeId from;
 };
 
-// Decides when this node begins a generation, and which of two generations it follows. It only asks for these steps
-// through StepEffects; the controller carries them out. A recovery has four:
+// Decides when this node begins a new generation of the Raft log, and which of two generations it follows. The class
+// only requests actions through StepEffects; the controller carries them out. A recovery has four steps:
 //
-//   1. An Update finds that it is due (`forces_recovery`), or an operator asks for it.
-//   2. BeginRecovery has the whole log applied as if it were committed (`commits_log`). is_pending() is true meanwhile.
+//   1. An Update finds that a recovery is due (`forces_recovery`), or an operator requests one.
+//   2. BeginRecovery applies the whole log as if it were committed (`commits_log`). is_pending() is true meanwhile.
 //   3. start_generation() gives the log a new id.
-//   4. on_durable() allows other nodes to learn of it.
+//   4. on_durable() allows the new generation to be announced to other nodes.
 //
-// When a node of another generation is met, the two exchange a GenerationNotice, and the loser drops its log
+// When two nodes of different generations meet, they exchange a GenerationNotice, and the loser discards its log
 // (`follows`).
 class ForcedRecovery {
  public:
-  // `applied`: the last entry that a former process of this node has applied.
+  // `applied`: the last log entry that this node applied before the current process started.
   ForcedRecovery(LogGeneration generation, raft::LogId applied)
       : generation_(std::move(generation)), applied_at_start_(applied) {}
 
@@ -60,13 +61,13 @@ class ForcedRecovery {
   void step(const AnnounceGeneration& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const OtherGenerationSeen& input, const ClusterView& view, Instant now, StepEffects& effects);
 
-  // The catalog has all entries of the log. Begins the new generation.
+  // Begins the new generation. Call it once all entries of the log are applied to the catalog.
   void start_generation(const NodeIdentity& identity, std::uint64_t seed);
-  // The first write of the new generation is durable.
+  // Call it when the first write of the new generation is durable. Only then is the generation announced to peers.
   void on_durable() { is_durable_ = true; }
 
-  // Whether a recovery has begun: the whole log is emitted as committed. When it is applied, start_generation() must
-  // follow.
+  // Whether a forced recovery is in progress, with the whole log emitted as committed. Once that log is applied, the
+  // caller must call start_generation().
   bool is_pending() const { return is_pending_; }
   bool is_by_operator() const { return is_by_operator_; }
   const LogGeneration& generation() const { return generation_; }
@@ -75,16 +76,17 @@ class ForcedRecovery {
   void send_generation(NodeId to, StepEffects& effects) const;
 
   LogGeneration generation_;
-  // The entry that has_forgotten_entry() looks for on the other nodes. Zero once the log has continued, or is another
-  // one.
+  // The last entry applied before this process started; has_forgotten_entry() checks whether other nodes have lost it.
+  // Zero once a later entry is applied or the log is replaced.
   raft::LogId applied_at_start_;
   bool is_durable_ = true;  // the generation is on this disk; only then may peers follow it
   bool is_pending_ = false;
-  bool is_by_operator_ = false;      // of the last recovery
-  Instant isolated_since_ = kNever;  // since when the other node of a cluster of two is unreachable
+  bool is_by_operator_ = false;      // an operator requested the last recovery
+  Instant isolated_since_ = kNever;  // in a two-node cluster: when the other node became unreachable
 };
 
-// Nodes that the catalog lists as running. They are no part of this node's new generation until they follow it.
+// Returns the peers that the catalog lists as running. A forced recovery excludes them from this node's new generation
+// until they discard their log and follow it.
 std::vector<NodeId> excluded_nodes(const std::vector<broker::NodeDefinition>& peers);
 
 }  // namespace warren::cluster

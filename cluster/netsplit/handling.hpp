@@ -8,9 +8,9 @@
 
 namespace warren::cluster {
 
-// The modes say when a node stops serving its clients. In none of them does a minority of three or more nodes continue
-// as a cluster of its own (decision 19).
-// - automatic: a node never pauses. One of two nodes continues alone (docs/internals/two-node-split.md).
+// When a node pauses, that is, stops serving its clients, during a netsplit. In a cluster of three or more nodes, no
+// mode lets a minority continue as a cluster of its own (decision 19).
+// - automatic: a node never pauses. In a two-node cluster, a node continues alone (docs/internals/two-node-split.md).
 // - pause_minority: a node pauses unless it reaches more than half of the nodes.
 // - pause_if_all_down: a node pauses if it reaches none of the listed nodes.
 enum class NetsplitMode : std::uint8_t { automatic, pause_minority, pause_if_all_down };
@@ -20,7 +20,7 @@ struct NetsplitHandling {
   std::vector<std::string> preferred = {};  // for pause_if_all_down: a node that reaches one of these does not pause
 };
 
-// By their names in rabbitmq.conf.
+// Convert a mode to and from its name in rabbitmq.conf.
 std::string_view netsplit_mode_text(NetsplitMode mode);
 bool parse_netsplit_mode(std::string_view text, NetsplitMode& mode);
 // Whether the text names a mode of RabbitMQ in which a minority continues. Warren reads these as `auto`.

@@ -10,13 +10,14 @@
 
 namespace warren::cluster {
 
-// Periodic: compares the nodes that this one reaches with those that its peers reach.
+// A periodic input: compare the nodes that this node can reach with the nodes that its peers can reach.
 struct CheckNetsplits {
   const std::vector<broker::NodeDefinition>& peers;  // all other nodes of the cluster
 };
 
-// A paused node closes its client connections and proposes that it is down, so that its mirrored queues get other
-// owners. It stays a voter. PauseRule says when; this class makes the changes, and writes the log lines and events.
+// Pauses and resumes this node as PauseRule decides, and writes the log lines and events about netsplits. A paused node
+// closes its client connections and proposes to be marked as down, so that its mirrored queues fail over. It remains a
+// Raft voter.
 class NetsplitHandler {
  public:
   explicit NetsplitHandler(const DetectorSettings& settings) : pause_rule_(settings) {}
@@ -24,14 +25,15 @@ class NetsplitHandler {
   void step(const CheckNetsplits& input, const ClusterView& view, Instant now, StepEffects& effects);
 
   bool is_paused() const { return is_paused_; }
-  // The proposal `pause_` deletes the exclusive queues of this node's clients. A client that connected before it is
-  // applied would lose its new queue, so clients are refused until then.
+  // Whether new clients are refused: while this node is paused, and until the proposal that announces the pause is
+  // applied. That proposal deletes the node's exclusive queues, so a client that connected earlier would lose its
+  // queue.
   bool refuses_clients(const LocalProposals& proposals) const { return is_paused_ || proposals.is_unapplied(pause_); }
 
  private:
   struct ReportedNetsplit {
     Instant since = kNever;
-    bool is_reported = false;  // in the log
+    bool is_reported = false;  // the netsplit has been logged
   };
 
   void report_partials(const NetsplitSurvey& survey, const ClusterView& view, Instant now, StepEffects& effects);

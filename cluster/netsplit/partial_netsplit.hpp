@@ -33,7 +33,8 @@ struct NetsplitSurvey {
   std::vector<PartialNetsplit> partials;
 };
 
-// In the order of the members. A node that no other node reaches is down and not included.
+// Returns the members that this node cannot reach although a third node can, in the order of `members`. A member that
+// no node reaches is simply down, and is not included.
 std::vector<PartialNetsplit> find_partial_netsplits(NodeId self, const std::vector<MemberView>& members,
                                                     const FailureDetector& detector);
 

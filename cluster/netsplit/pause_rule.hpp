@@ -9,16 +9,17 @@
 
 namespace warren::cluster {
 
-// Only the rule, as a function of which members this node reaches over time. NetsplitHandler acts on the result.
+// Decides whether this node should pause, from which members it can reach over time. NetsplitHandler acts on the
+// result.
 class PauseRule {
  public:
-  // The required peers must be reachable for this time before clients may return, so that a connection that comes and
-  // goes does not let them in only to close them again.
+  // A paused node resumes only after the required peers have been reachable for this long, so that a flapping link does
+  // not admit clients only to disconnect them again.
   static constexpr Instant kReachableFor_ms = 300;
 
   explicit PauseRule(const DetectorSettings& settings = {}) : partial_for_ms_(partial_for_ms(settings)) {}
 
-  // Returns whether this node should be paused now. `partial`: it is one end of a partial netsplit.
+  // Returns whether this node should be paused now. `partial`: this node is one end of a partial netsplit.
   bool update(const NetsplitHandling& handling, const std::vector<MemberView>& members, bool partial, Instant now);
 
  private:
@@ -26,11 +27,11 @@ class PauseRule {
 
   Instant partial_for_ms_;
   bool paused_ = false;
-  // The pause is for a partial netsplit. The node reaches a majority then, so that cannot be the condition to resume;
-  // it resumes only when all members are back.
+  // Set if a partial netsplit caused the pause. The node still reaches a majority in that case, so it resumes only when
+  // all members are reachable again.
   bool until_all_reachable_ = false;
   Instant partial_since_ = kNever;    // kNever: there is no partial netsplit
-  Instant reachable_since_ = kNever;  // since when a paused node reaches the required members
+  Instant reachable_since_ = kNever;  // when the paused node regained contact with the required members
 };
 
 }  // namespace warren::cluster

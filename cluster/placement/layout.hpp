@@ -1,7 +1,7 @@
-// The input of the planner: where the copies of all queues are, as plain values.
+// The planner's input: which nodes hold the replicas of each queue, as plain values.
 //
-// It is a copy of parts of the catalog, so that planning can take several steps, or run on another thread. The catalog
-// may change meanwhile. That is safe, because it checks each move again when that begins.
+// A Layout is a copy of parts of the catalog, so that planning can take several steps or run on another thread. The
+// catalog may change meanwhile. That is safe, because the catalog validates each move again when the move begins.
 #pragma once
 
 #include <array>
@@ -26,23 +26,23 @@ using NodeIndex = std::size_t;
 inline constexpr NodeIndex kNoNode = std::numeric_limits<NodeIndex>::max();
 using NodeSet = std::bitset<limits::kNodesMax>;
 
-// A node that is no witness.
+// A node that can hold queues, that is, any node except a witness.
 struct LayoutNode {
   NodeId id;
-  NodeIndex zone = 0;  // the first node of its zone
-  bool runs = false;   // and is reachable
-  // It runs, is healthy, and is neither draining nor decommissioning. Only the shares of such nodes are compared.
+  NodeIndex zone = 0;  // identifies the node's zone by the index of the first node in that zone
+  bool runs = false;   // the node is running and reachable
+  // The node is running, healthy, and neither draining nor decommissioning. Load is balanced only among such nodes.
   bool takes_part = false;
-  bool takes_copies = false;  // implies `takes_part`
-  bool takes_owners = false;  // of copies that it has; implies `takes_part`
+  bool takes_copies = false;  // may receive new replicas; implies `takes_part`
+  bool takes_owners = false;  // may become the owner of queues that it already replicates; implies `takes_part`
   bool is_decommissioning = false;
-  bool is_lost = false;    // it has been down for so long that its members are replaced
-  bool is_needed = false;  // by a queue, as the catalog is now (broker::needs_node); only if `is_decommissioning`
-  // For further copies on its disk, beside those that are arriving.
+  bool is_lost = false;    // down for so long that its queue replicas are replaced on other nodes
+  bool is_needed = false;  // some queue still needs the node (broker::needs_node); set only if `is_decommissioning`
+  // Disk space available for new replicas, after subtracting the replicas that are being copied to the node.
   std::uint64_t room_bytes = std::numeric_limits<std::uint64_t>::max();
 };
 
-// Copies of different kinds cost different work, so each kind is spread by itself.
+// Replicas of different kinds of queues cause different amounts of work, so the planner balances each kind separately.
 enum class QueueKind : std::uint8_t { with_members, mirrored, single };
 inline constexpr std::size_t kQueueKinds = 3;
 
@@ -53,45 +53,47 @@ struct LayoutQueue {
   broker::QueueType type = broker::QueueType::classic;
   QueueKind kind = QueueKind::single;
   NodeIndex owner = 0;
-  NodeSet copies = {};            // with that of the owner
-  std::size_t wanted_copies = 0;  // it gets more if it has fewer
-  QueueId partition_of = {};      // none: it is no partition, or a retired one
-  bool has_fixed_nodes = false;   // see broker::has_fixed_nodes
+  NodeSet copies = {};            // the nodes that hold a replica, including the owner
+  std::size_t wanted_copies = 0;  // the planner adds replicas until there are this many
+  QueueId partition_of = {};      // the partitioned queue; none if this is not a partition, or a retired one
+  bool has_fixed_nodes = false;   // a policy dictates the replica nodes (broker::has_fixed_nodes)
   bool is_temporary = false;      // transient and without mirrors: it moves only if its node must be emptied
-  bool is_available = false;      // its owner runs, and a majority of its members
+  bool is_available = false;      // the owner is running and, for a queue with members, so is a majority
   bool is_moving = false;         // see is_moving(); the next move must wait
   bool is_blocked = false;        // a change of its members waits for a node that is down
-  bool is_selected = false;       // it counts for the shares that are made even, and may move for them
-  std::uint64_t bytes = 0;        // of one copy, about
+  bool is_selected = false;       // the queue counts toward the balance, and may be moved to improve it
+  std::uint64_t bytes = 0;        // estimated size of one replica
 };
 
 struct Layout {
   std::vector<LayoutNode> nodes;
-  // Without exclusive queues. In the order in which they are chosen: by kind, and large ones last.
+  // All queues except exclusive ones, in the order in which the planner considers them: by kind, and large queues last.
   std::vector<LayoutQueue> queues;
-  bool keeps_copies = true;  // only owners change to make the shares even
+  bool keeps_copies = true;  // balance only by changing owners, without moving replicas
 };
 
-// The facts that the catalog does not have, and what the planner shall do.
+// What the planner is asked to do, and the facts that it needs beyond the catalog.
 struct LayoutRequest {
   std::vector<NodeId> unreachable = {};
-  std::vector<NodeId> without_new_copies = {};  // for example, because they have an alarm
+  std::vector<NodeId> without_new_copies = {};  // nodes that must get no new replicas, for example due to an alarm
   std::vector<NodeId> without_new_owners = {};
   std::vector<NodeId> lost = {};
-  NodeId decommissioned = {};         // counts as decommissioning, to see what that would do
+  NodeId decommissioned = {};         // treat this node as decommissioning, for a dry run
   std::size_t target_group_size = 0;  // see PlacementSettings
 
-  bool restores_members = false;  // of all queues; a rebalance that moves copies restores those of its own
-  bool evens_owners = false;      // of queues with members; ignored with `rebalance`
+  // Add missing members to all queues. Even if this is false, a rebalance that moves replicas does so for the queues in
+  // its scope.
+  bool restores_members = false;
+  bool evens_owners = false;  // balance the owners of queues with members; ignored if `rebalance` is set
   std::optional<broker::RebalanceScope> rebalance = {};
-  std::vector<QueueId> large_queues = {};    // see broker::RebalanceDefinition
-  std::map<NodeId, SpaceStatus> space = {};  // a node that is missing has unlimited room and empty queues
+  std::vector<QueueId> large_queues = {};    // moved only as a last resort (broker::RebalanceDefinition)
+  std::map<NodeId, SpaceStatus> space = {};  // disk space by node; an unlisted node has unlimited room and empty queues
 };
 
-// Whether copies or the owner of the queue are changing, and no node that this needs is down.
+// Whether a change of the queue's replicas or owner is in progress, and is not blocked by a node that is down.
 bool is_moving(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
 
-// The node that gets messages because of a change in progress; none: no node does.
+// The node to which the queue's messages are being copied for a change in progress; none if there is no such node.
 NodeId receiving_node(const broker::QueueDefinition& queue);
 
 // The number of members that the planner gives a queue, if there are enough nodes. The policy key `target-group-size`
@@ -99,20 +101,20 @@ NodeId receiving_node(const broker::QueueDefinition& queue);
 std::size_t target_members(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                            std::size_t target_group_size);
 
-// Reads a Layout in steps. Queues that are declared meanwhile are left out.
+// Builds a Layout from the catalog incrementally. Queues that are declared meanwhile are left out.
 class LayoutReader {
  public:
   LayoutReader(const broker::Catalog& catalog, LayoutRequest request);
 
-  // Returns whether it has read everything.
+  // Reads queues until the work budget is spent. Returns whether the layout is complete.
   bool read_some(const broker::Catalog& catalog, WorkBudget& work);
-  // Requires: it has read everything.
+  // Returns the layout. Requires: read_some() has returned true.
   Layout take();
 
  private:
   void read_node(const broker::Catalog& catalog, const broker::NodeDefinition& node);
   void read_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
-  // Sets the copies and the owner. Returns false if the owner is no node of the layout.
+  // Sets `read.copies` and `read.owner`. Returns false if the owner is not in the layout, or no replica would remain.
   bool read_places(const broker::QueueDefinition& queue, LayoutQueue& read) const;
   bool is_selected(const broker::Catalog& catalog, const broker::QueueDefinition& queue) const;
   NodeIndex index_of(NodeId node) const;
@@ -120,7 +122,7 @@ class LayoutReader {
   LayoutRequest request_;
   std::optional<Regex> vhost_pattern_;  // none: every name matches
   std::optional<Regex> queue_pattern_;
-  std::vector<QueueId> unread_;  // the next one is the last
+  std::vector<QueueId> unread_;  // queues still to be read, in reverse order
   Layout layout_;
   std::array<std::vector<LayoutQueue>, kQueueKinds> by_kind_;
 };

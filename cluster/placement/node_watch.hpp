@@ -1,5 +1,5 @@
-// Remembers since when each node has been as it is. The catalog has no times, and the planner must not react to what
-// lasts only a moment. Every node watches, so that a new leader knows as much as the former one.
+// Tracks how long each node has been in its current state. The catalog stores no timestamps, and the planner must not
+// react to short-lived changes. Every node tracks this, so that a new leader knows as much as the previous one.
 #pragma once
 
 #include <cstdint>
@@ -17,29 +17,32 @@ class NodeWatch {
  public:
   explicit NodeWatch(const PlacementSettings& settings) : settings_(settings) {}
 
-  // Returns whether a node has changed since the last call. `own`: the status of this node.
+  // Records the current state of all nodes, and returns whether any has changed since the last call. `own`: the status
+  // of this node.
   bool observe(const ClusterView& view, const NodeStatus& own, Instant now);
-  // The node's disk has filled while it got copies. It gets none for a while, or it would fill again at once.
+  // Keeps new replicas off the node for a while. Call it when incoming replicas have filled the node's disk, which
+  // would otherwise fill up again at once.
   void avoid(NodeId node, Instant now);
 
-  // A copy of this size has arrived. It counts against the node's room until the node has surely measured that again.
+  // Records that a replica of this size was copied to the node. The size is subtracted from the node's reported free
+  // space until the node has had time to measure its disk again.
   void on_arrived(NodeId node, std::uint64_t bytes, Instant now);
 
-  // Returns what the planner shall do now, by the requests in the catalog and by the settings.
+  // Returns what the planner should do now, based on operators' requests in the catalog and on the settings.
   LayoutRequest request(const broker::Catalog& catalog, Instant now) const;
-  // The next time at which request() changes although no node does; kNever: none.
+  // The next time at which the result of request() changes only because a waiting period ends; kNever if there is none.
   Instant next_change(Instant now) const;
 
-  // Whether the sizes of the queues that this node owns are known.
+  // Whether the node reports the sizes of the queues that it owns.
   bool reports_sizes(NodeId node) const { return nodes_.contains(node) && nodes_.at(node).space.is_measured; }
-  // These two require that observe() has seen the node.
+  // Requires: observe() has seen the node.
   bool has_disk_alarm(NodeId node) const;
-  // Whether it has divergent messages that it has not republished yet.
+  // Whether the node has divergent messages (from a split brain) left to republish. Requires: observe() has seen it.
   bool is_replaying(NodeId node) const { return nodes_.at(node).state.is_replaying; }
 
  private:
   struct State {
-    bool runs = false;  // and is reachable
+    bool runs = false;  // the node is running and reachable
     bool is_healthy = false;
     bool is_draining = false;
     bool is_decommissioning = false;
@@ -54,14 +57,16 @@ class NodeWatch {
     Instant since = 0;
     Instant avoided_until = 0;
     SpaceStatus space = {};
-    std::uint64_t arrived_bytes = 0;  // see on_arrived(); they count until `measured_at`
+    std::uint64_t arrived_bytes = 0;  // see on_arrived(); subtracted from the free space until `measured_at`
     Instant measured_at = 0;
   };
 
   bool is_lost(const Watched& node, Instant now) const;
-  // Whether the cluster is in the middle of an upgrade, or short of memory or disk space. Copying would add to that.
+  // Whether the cluster is in the middle of an upgrade, or short of memory or disk space. Automatic moves are suspended
+  // then, because copying queues would add load.
   bool is_strained() const;
-  // Whether the node is away or sick, but is expected to take its share again.
+  // Whether the node is down or unhealthy, but for so short a time that it is expected to take its share of queues
+  // again.
   bool is_awaited(const Watched& node, Instant now) const;
 
   PlacementSettings settings_;

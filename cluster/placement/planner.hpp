@@ -1,9 +1,9 @@
-// Chooses the moves that give every queue its copies, and every node its share (docs/internals/placement.md). It is a
-// pure function of a Layout, which is computed in counted steps.
+// Chooses the moves that give every queue its replicas, and every node an even share (docs/internals/placement.md). The
+// plan is a pure function of a Layout, and is computed in steps of bounded work.
 //
-// The planner has *aims*, in a fixed order. A move must bring one aim closer, and may set back only later ones. The
-// distance from an aim is a sum of squares of counts, which cannot fall for ever. So planning ends, and a layout
-// for which it has ended stays as it is.
+// The planner has *aims*, in a fixed order of priority. A move must bring one aim closer, and may set back only aims of
+// lower priority. The distance from an aim is a sum of squared counts, which cannot decrease forever. So planning
+// terminates, and planning again on the result moves nothing.
 //
 // Example: A, B and C own 4, 4 and 1 queues without mirrors. The sum of squares is 33. Moving one from A to C makes it
 // 29, and one from B to C then 27. A move between counts that differ by one changes nothing, so that is the end.
@@ -22,17 +22,17 @@
 
 namespace warren::cluster {
 
-// The most important one comes first.
+// The planner's goals, in descending order of priority.
 enum class Aim : std::uint8_t {
-  decommission,    // a node that is being decommissioned has no copies
-  lost_member,     // no member is on a node that has been down for long
+  decommission,    // a node that is being decommissioned holds no replicas
+  lost_member,     // no queue member is on a node that has been down for a long time
   missing_member,  // a queue has its wanted number of members
-  zones,           // the copies of a queue are in different zones
+  zones,           // the replicas of a queue are in different zones
   partitions,      // nodes own equally many partitions of each queue
-  copies_of_kind,  // nodes have equally many copies of each QueueKind
-  copies,          // and of all kinds together
+  copies_of_kind,  // nodes hold equally many replicas of each QueueKind
+  copies,          // nodes hold equally many replicas in total
   owners_of_kind,  // nodes own equally many queues of each QueueKind
-  owners,          // and of all kinds together
+  owners,          // nodes own equally many queues in total
 };
 
 // A few words for operators: why a queue moves.
@@ -40,93 +40,94 @@ std::string_view describe(Aim aim);
 
 struct PlannedMove {
   QueueId queue;
-  std::uint64_t mirrors_version = 0;  // of the layout as it was read
+  std::uint64_t mirrors_version = 0;  // the queue's version when the layout was read, to detect a stale plan
   broker::QueueMove move;
-  bool adds_copy = false;  // `move.to` must catch up first
+  bool adds_copy = false;  // `move.to` holds no replica yet, and must catch up first
   Aim aim = Aim::decommission;
-  std::uint64_t bytes = 0;  // of that copy, about
+  std::uint64_t bytes = 0;  // estimated size of one replica of the queue
 };
 
-// Plans one *wave*: moves for the most important aim that needs any, at most one per queue. The next wave is planned
-// from the result.
+// Plans one *wave*: a set of moves, at most one per queue, for the highest-priority aim that can be improved. The next
+// wave is planned from the resulting layout.
 class Planner {
  public:
   explicit Planner(Layout layout);
 
-  // Returns whether the wave is complete.
+  // Plans until the work budget is spent. Returns whether the wave is complete.
   bool plan_some(WorkBudget& work);
-  // These two require that. The wave is empty if no aim can be brought closer now.
+  // The planned moves; empty if no aim can be improved now. wave() and layout() require that plan_some() has returned
+  // true.
   const std::vector<PlannedMove>& wave() const { return wave_; }
-  const Layout& layout() const { return layout_; }  // after the wave
-  // The nodes that would have got a copy of some queue if their disks had room for it.
+  const Layout& layout() const { return layout_; }  // as it will be after the wave
+  // The nodes that would have received a replica if their disks had room for it.
   const NodeSet& nodes_without_room() const { return without_room_; }
 
  private:
   // A number for each node.
   using Counts = std::array<std::int32_t, limits::kNodesMax>;
 
-  // A move within the layout; the fields are those of broker::QueueMove.
+  // A possible move, with nodes as layout indexes. The fields mean the same as in broker::QueueMove.
   struct Candidate {
     NodeIndex to = kNoNode;
     NodeIndex from = kNoNode;
     bool takes_over = false;
   };
-  // For each aim from Aim::zones on: half of the amount by which a move lowers its sum of squares.
+  // How much a move improves each aim from Aim::zones on: half the decrease in that aim's sum of squares.
   using Gains = std::array<std::int32_t, 6>;
 
-  // One visit of all queues.
+  // One scan over all queues, looking for moves that improve one aim.
   struct Pass {
     Aim aim;
-    // Moves only from nodes above the mean to nodes below it. Without that, a node would give queues away that it
-    // must get back later. Zones or policies may allow no such move, so a pass without the condition follows.
+    // Allow only moves from nodes above the mean to nodes below it. Otherwise a node could give away queues that it
+    // must get back later. Zones or policies may rule out all such moves, so a pass without this restriction follows.
     bool is_direct = false;
   };
   static const Pass kPasses[];
 
   void count(const LayoutQueue& queue, std::int32_t amount);
-  // The only rule for the destination of a new copy, whatever the aim is.
+  // Whether the node may receive a new replica of the queue. All aims use this one check.
   bool may_get_copy(const LayoutQueue& queue, NodeIndex node);
   void carry_out(LayoutQueue& queue, Candidate candidate, Aim aim);
 
-  // ---- the first three aims ----
+  // ---- repairs: decommission, lost members and missing members ----
 
   void repair(LayoutQueue& queue);
   std::optional<Candidate> evacuation(const LayoutQueue& queue, NodeIndex from);
-  // The node for a new copy, which replaces that on `from` if that is a node.
+  // The best node for a new replica, or kNoNode. The new replica replaces the one on `from`, unless that is kNoNode.
   NodeIndex best_destination(const LayoutQueue& queue, NodeIndex from);
   NodeIndex best_successor(const LayoutQueue& queue) const;
 
-  // ---- the other aims ----
+  // ---- balancing: the remaining aims ----
 
   void improve(LayoutQueue& queue, Pass pass);
   Gains gains_of(const LayoutQueue& queue, Candidate candidate) const;
   bool is_direct(const LayoutQueue& queue, Candidate candidate, Aim aim) const;
 
-  // The copies of the queue in the zone of the node, without that on `except`.
+  // The number of the queue's replicas in the zone of `node`, not counting the replica on `except`.
   std::int32_t copies_in_zone(const LayoutQueue& queue, NodeIndex node, NodeIndex except) const;
-  // The partitions of the same queue that the node owns.
+  // How many partitions of the partitioned queue that `queue` belongs to are owned by `node`.
   std::int32_t partitions_on(const LayoutQueue& queue, NodeIndex node) const;
 
   Layout layout_;
   std::vector<PlannedMove> wave_;
   NodeSet without_room_;
   std::size_t counted_ = 0;  // queues that the counts below include
-  std::size_t pass_ = 0;     // in kPasses
-  std::size_t visited_ = 0;  // queues in that pass
+  std::size_t pass_ = 0;     // index of the current pass in kPasses
+  std::size_t visited_ = 0;  // queues visited in the current pass
 
-  // These count all queues.
+  // Replicas, owned queues and owned partitions per node, counting all queues.
   Counts every_copy_ = {};
   Counts every_owner_ = {};
   std::map<QueueId, Counts> partitions_;
-  // These count only selected queues.
+  // Replicas and owned queues per node, counting only queues with LayoutQueue::is_selected.
   std::array<Counts, kQueueKinds> copies_of_kind_ = {};
   Counts copies_ = {};
   std::array<Counts, kQueueKinds> owners_of_kind_ = {};
   Counts owners_ = {};
 };
 
-// Plans wave after wave until one is empty, and leaves the layout as it would be then. It is not done in steps, so a
-// large layout needs a thread of its own.
+// Plans wave after wave until one is empty. Returns all moves, and updates `layout` to the final result. The call is
+// not incremental, so a large layout needs a thread of its own.
 std::vector<PlannedMove> plan_to_the_end(Layout& layout);
 
 }  // namespace warren::cluster

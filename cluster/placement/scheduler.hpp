@@ -1,11 +1,11 @@
 // Runs the planner on the leader, and proposes its moves a few at a time (docs/internals/placement.md).
 //
-// A *round* reads the layout and plans one wave. The moves of the wave then begin as their destinations have room. When
-// all have begun, the next round follows. A round that finds nothing to do ends a rebalance, or removes a
+// A *round* reads the layout and plans one wave (batch) of moves. Each move begins when its destination has capacity
+// for it. When all have begun, the next round follows. A round that finds nothing to do ends a rebalance, or removes a
 // decommissioned node.
 //
-// It proposes only what an operator may, and the catalog checks each proposal when it is applied. All that must outlast
-// a crash is in the catalog, so a new leader just begins with a round.
+// The scheduler proposes only commands that an operator could issue too, and the catalog validates each one when it is
+// applied. All state that must survive a crash is in the catalog, so a new leader simply starts a new round.
 #pragma once
 
 #include <algorithm>
@@ -21,7 +21,7 @@
 
 namespace warren::cluster {
 
-// Periodic.
+// A periodic input that lets MoveScheduler plan and begin moves of queue replicas.
 struct PlaceCopies {
   const NodeStatus& own_status;
 };
@@ -31,35 +31,36 @@ class MoveScheduler {
   explicit MoveScheduler(const PlacementSettings& settings) : settings_(settings), watch_(settings) {}
 
   void step(const PlaceCopies& input, const ClusterView& view, Instant now, StepEffects& effects);
-  // A policy may want more members now.
+  // Schedules a planning round, because a changed policy may require more members for some queues.
   void on_policies_changed(Instant now) { plan_by(now + settings_.trigger_interval_ms); }
 
-  // Whether a change of the catalog may let further moves begin.
+  // Whether moves are in progress or waiting. If so, a catalog change may allow further moves to begin.
   bool has_moves() const { return !moving_.empty() || !waiting_.empty(); }
   const PlacementSettings& settings() const { return settings_; }
 
  private:
-  // Reading and planning take several steps if there are many queues. Exactly one of the two is set.
+  // A planning round in progress. Reading the layout and planning take several steps if there are many queues. Exactly
+  // one of `reader` and `planner` is set.
   struct Round {
     std::optional<LayoutReader> reader = {};
     std::optional<Planner> planner = {};
-    Revision rebalance = {};  // RebalanceDefinition::begun_at, if this round plans for it
+    Revision rebalance = {};  // RebalanceDefinition::begun_at of the rebalance that this round plans, if any
   };
 
   struct Moving {
-    ProposalSeq proposal = 0;  // that has begun or cancelled the move; zero: not one of this leader
-    NodeId copy_to = {};       // none: it adds no copy, or this leader has not begun it
-    std::uint64_t bytes = 0;   // of that copy
+    ProposalSeq proposal = 0;  // the proposal that began or canceled the move; zero: not made by this leader
+    NodeId copy_to = {};       // gets a new replica; none if no replica is added or this leader did not begin the move
+    std::uint64_t bytes = 0;   // estimated size of the new replica
   };
 
   void plan_by(Instant time) { next_round_at_ = std::min(next_round_at_, time); }
-  // Drops the plan, which is outdated. Moves that have begun continue.
+  // Discards an outdated plan. Moves that have already begun continue.
   void drop_plan();
   void continue_round(const ClusterView& view, Instant now, StepEffects& effects);
   void end_round(const ClusterView& view, Instant now, StepEffects& effects);
   void report_lack_of_room(const Planner& planner, const ClusterView& view, StepEffects& effects);
   void review_moves(const ClusterView& view, Instant now, StepEffects& effects);
-  // The part of a copy of this size that counts against the limit of its destination.
+  // How much of a replica of this size counts against the limit on bytes being copied to one node at a time.
   std::uint64_t arrival_bytes(const broker::QueueDefinition& queue, std::uint64_t bytes) const;
   void begin_moves(const ClusterView& view, StepEffects& effects);
   // Drains and then removes a node that no queue needs any more.
@@ -69,16 +70,16 @@ class MoveScheduler {
   PlacementSettings settings_;
   NodeWatch watch_;
   Instant next_round_at_ = kNever;
-  Revision rebalance_;  // RebalanceDefinition::begun_at of the one that ran in the last step; none: none did
-  bool leads_ = false;  // in the last step
+  Revision rebalance_;  // RebalanceDefinition::begun_at of the rebalance running in the last step, if any
+  bool leads_ = false;  // this node was the leader and able to plan in the last step
 
-  // The rest is empty unless this node leads.
+  // The remaining fields are used only while this node is the leader.
   std::optional<Round> round_;
   std::deque<PlannedMove> waiting_;   // the moves of the last wave that have not been proposed yet
   std::map<QueueId, Moving> moving_;  // the queues that are moving or about to
-  std::set<NodeId> without_room_;     // in the last round
+  std::set<NodeId> without_room_;     // nodes that lacked disk space for a replica in the last round
   ProposalSeq last_proposal_ = 0;
-  std::map<NodeId, Instant> removable_at_;  // decommissioned nodes whose clients are leaving
+  std::map<NodeId, Instant> removable_at_;  // when each drained, decommissioned node may be removed
 };
 
 }  // namespace warren::cluster

@@ -16,7 +16,7 @@ struct Member {
   MemberKind kind = MemberKind::none;
   bool voter = false;  // otherwise a learner, which gets all entries but does not vote
   MemberId member_id = 0;
-  bool has_resigned = false;  // a learner that was a voter, until it is promoted again
+  bool has_resigned = false;  // a former voter that resigned; cleared when it is promoted again
   friend bool operator==(const Member&, const Member&) = default;
 
   template <class Self, class Visitor>
@@ -35,7 +35,7 @@ struct MembershipChange {
     promote,  // a learner becomes a voter
     rejoin,   // a member that lost its state becomes a learner under a new member id
     remove,
-    resign  // a voter other than the leader becomes a learner under its member id
+    resign  // a voter other than the leader becomes a learner, and keeps its member id
   };
   Op op = Op::add;
   NodeId member;
@@ -49,7 +49,7 @@ enum class MembershipError : std::uint8_t {
   already_voter,
   too_many_members,
   last_voter,
-  last_required_voter,  // the commit rule needs at least one
+  last_required_voter,  // the CommitRule needs at least one voter of its required kind
   same_member_id,       // a rejoin needs a new member id
   invalid_kind,
   not_a_voter,
@@ -64,15 +64,15 @@ class Configuration {
   const std::vector<Member>& members() const { return members_; }  // sorted by id
   const Member* find(NodeId id) const;
   bool is_voter(NodeId id, MemberId member_id) const;
-  // Without voters it cannot be reached: it is one more than there are.
+  // The number of voters that form a quorum. With no voters it is 1, so an empty configuration never has a quorum.
   std::size_t majority() const { return voter_count() / 2 + 1; }
   std::size_t voter_count() const;
   std::size_t voter_count(MemberKind kind) const;
   bool has_resigned(NodeId id) const;
   bool has_resigned_members() const;
 
-  // This configuration after one change, which adds or removes at most one voter. The last voter of the required kind
-  // stays.
+  // Returns this configuration with one change applied, which adds or removes at most one voter. Fails if the change
+  // would remove the last voter, or the last voter of the `required` kind (except by a rejoin).
   Result<Configuration, MembershipError> with_change(const MembershipChange& change,
                                                      MemberKind required = MemberKind::none) const;
 
@@ -84,12 +84,13 @@ class Configuration {
   std::vector<Member> members_;
 };
 
-// Command of a configuration entry. Decoding checks the number, order and kinds of the members.
+// Encode and decode the payload of a configuration entry. Decoding validates the number, order and kinds of the
+// members.
 std::string encode(const Configuration& configuration);
 bool decode(std::string_view bytes, Configuration& configuration);
 
-// The configurations of a log: the one at its base and those of its entries. The last one is in force, committed or
-// not.
+// The configurations in a log: the one at the log's base, and one for each configuration entry. The latest is in force,
+// whether it is committed or not.
 class ConfigurationHistory {
  public:
   explicit ConfigurationHistory(Configuration base, Index base_index = 0);

@@ -17,8 +17,9 @@ struct OutboundMessage {
   RaftMessage message;
 };
 
-// Must be persisted atomically and in order of the numbers, then confirmed with `Persisted`. Volatile members only
-// write `state`, and sync only the final one and the first one after it.
+// A write to stable storage. The driver must perform each write atomically and in `sequence` order, then confirm it
+// with `Persisted`. Volatile members (whose log is in memory) write only `state`, and fsync only the final write before
+// an orderly stop and the first write after the restart.
 struct Persist {
   std::uint64_t sequence = 0;
   bool sync = false;
@@ -28,8 +29,8 @@ struct Persist {
   std::vector<Entry> entries;
 };
 
-// Committed entries for the state machine, in log order. It also gets no-op and configuration entries, to know the
-// last applied index.
+// A committed entry for the state machine, in log order. No-op and configuration entries are included, so that the
+// state machine knows the last applied index.
 struct Apply {
   Entry entry;
 };
@@ -40,8 +41,8 @@ struct RestoreSnapshot {
 using StateMachineInput = std::variant<Apply, RestoreSnapshot>;
 
 enum class ProposalError : std::uint8_t {
-  not_leader,          // send it to the leader that the status names
-  no_required_member,  // no member is alive that the commit rule requires
+  not_leader,          // send the proposal to Status::leader instead
+  no_required_member,  // no member of the kind that the CommitRule requires is alive
   transferring_leadership,
   overloaded,                 // the log is full or too many proposals are pending
   too_large,                  // a limit of limits.hpp is exceeded
@@ -50,11 +51,11 @@ enum class ProposalError : std::uint8_t {
   not_allowed,                // see `membership_error`
 };
 
-struct ProposalCommitted {  // committed, and the commit rule is met
+struct ProposalCommitted {  // the entry is committed, and the CommitRule is satisfied
   ProposalId proposal_id = 0;
   Index index = 0;
 };
-struct ProposalRejected {  // will never be applied
+struct ProposalRejected {  // the proposal will never be applied
   ProposalId proposal_id = 0;
   ProposalError reason = ProposalError::not_leader;
   std::optional<MembershipError> membership_error;
@@ -84,7 +85,7 @@ struct Effects {
   std::vector<StateMachineInput> state_machine_inputs;
   std::vector<ProposalResult> proposal_results;
   std::vector<RaftEvent> events;
-  Instant wake_at = kNever;  // latest time of the next Tick; from the last step
+  Instant wake_at = kNever;  // the driver must send a Tick by this time; each step overwrites it
 };
 
 }  // namespace warren::raft

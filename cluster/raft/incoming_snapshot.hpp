@@ -11,12 +11,12 @@ namespace warren::raft {
 
 class IncomingSnapshot {
  public:
-  // Adds a part if it is the next one. The first part of another snapshot replaces this one. Returns false for an
-  // invalid configuration.
+  // Appends the part if it is the next one expected. A part of a different snapshot discards what was collected so far.
+  // Returns false if the part's configuration is invalid.
   bool add(const InstallSnapshot& part);
-  std::size_t received() const { return bytes_.size(); }  // contiguous, from the first byte on
+  std::size_t received() const { return bytes_.size(); }  // bytes received so far, without gaps
   bool is_complete() const { return bytes_.size() >= total_; }
-  // Returns the complete snapshot, and becomes empty.
+  // Returns the complete snapshot, and resets this object.
   Snapshot take();
 
  private:

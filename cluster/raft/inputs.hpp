@@ -24,31 +24,32 @@ struct Tick {};
 
 struct Proposal {
   ProposalId proposal_id = 0;
-  EntryType type = EntryType::none;  // one of the commands
+  EntryType type = EntryType::none;  // `command` or `guarded_command`
   std::string command;               // at most limits::kCommandBytesMax
 };
 
-// Proposals in one input are sent in one message. At most limits::kProposalsMax.
+// A batch of at most limits::kProposalsMax proposals, which the leader replicates together.
 struct Propose {
   std::vector<Proposal> proposals;
 };
 
-// All `Persist` effects up to this number are done: synced, or only written for volatile members.
+// All `Persist` effects up to this sequence number are complete: fsynced, or just written if they needed no fsync.
 struct Persisted {
   std::uint64_t sequence = 0;
 };
 
-// Whether this node knows of a live member of the kind that the commit rule requires.
+// Tells Raft whether a member of the kind that the CommitRule requires is alive. While none is, guarded commands are
+// rejected.
 struct RequiredMemberAlive {
   bool alive = false;
 };
 
-// The process of that member is known to have ended. If it was the leader, the election needs no timeout.
+// The process of `member` is known to have ended. If it was the leader, an election starts without the usual timeout.
 struct MemberEnded {
   NodeId member;
 };
 
-// The commit rule applies.
+// Proposes a membership change. Like a guarded command, the change is subject to the CommitRule.
 struct ChangeMembership {
   ProposalId proposal_id = 0;
   MembershipChange change;
@@ -67,9 +68,10 @@ struct SnapshotTaken {
   SnapshotBytes bytes;
 };
 
-// The process of a volatile member ends. It syncs its state, and from then on neither votes nor acknowledges entries.
+// Orderly shutdown of a volatile member (one whose log is in memory). The member fsyncs its HardState, and from then on
+// neither votes nor acknowledges entries.
 struct Stop {
-  bool stores_tail = false;  // also store the entries after the last guarded command: no disk may have them
+  bool stores_tail = false;  // also store the entries after the last guarded command, which may be on no disk
 };
 
 using Input = std::variant<Receive, Tick, Propose, Persisted, RequiredMemberAlive, ChangeMembership, TransferLeadership,

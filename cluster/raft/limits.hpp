@@ -16,7 +16,8 @@ inline constexpr std::size_t kAppendEntriesMax = 4096;
 
 // Unacknowledged AppendEntries messages per member.
 inline constexpr std::size_t kAppendsInFlightMax = 32;
-// How far committed entries are sent beyond that window, to a member whose disk may hang. It keeps them in memory.
+// How many bytes of committed entries the leader sends to a member beyond the kAppendsInFlightMax window. A member
+// whose disk hangs acknowledges nothing, but can still keep these entries in memory and apply them.
 inline constexpr std::size_t kBytesBeyondWindowMax = 1 << 20;
 
 // Size of a snapshot, and of the part that one message carries.

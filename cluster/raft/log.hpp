@@ -21,7 +21,7 @@ class Log {
   LogId last() const { return entries_.size() == compacted_ ? base_ : entries_.back().id; }
   std::size_t bytes() const { return bytes_; }
 
-  // The term of an entry or of the base; none outside of the log.
+  // The term of the entry at `index`, which may be the base; nullopt if the index is outside the log.
   std::optional<Term> term_at(Index index) const;
   bool contains(LogId id) const { return term_at(id.index) == id.term; }
   // Requires: base().index < index <= last_index().
@@ -30,10 +30,11 @@ class Log {
   // Returns the last entry up to `index` whose term is not above `term`: no later entry can match the other log.
   LogId find_conflict_by_term(Index index, Term term) const;
 
-  // Entries from `first` on within the limits, but at least one if there is any. Requires: first > base().index.
+  // Returns the entries from `first` on that fit the limits, but at least one if any exists. Requires: first >
+  // base().index.
   std::vector<Entry> slice(Index first, std::size_t bytes_max, std::size_t count_max) const;
 
-  // The last entries, back to the last guarded command and within the limits of one message.
+  // Returns the entries after the last guarded command, or as many of the latest ones as fit in one message.
   LogTail unguarded_tail() const;
 
   // Requires: the entry follows the last one.
@@ -50,8 +51,8 @@ class Log {
 
   LogId base_;
   std::deque<Entry> entries_;
-  // The number of entries at the front that have left the log. Freeing a long log at once would stall the node, so
-  // later calls of append() do it.
+  // The number of compacted entries that are still at the front of `entries_`. Freeing a long log at once would stall
+  // the node, so later calls of append() free them gradually.
   std::size_t compacted_ = 0;
   std::size_t bytes_ = 0;
 };

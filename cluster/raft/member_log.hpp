@@ -1,4 +1,4 @@
-// A member's log with its snapshot and its configurations, and what of them is not persisted yet.
+// A member's log with its snapshot and configurations. Tracks which changes have not been persisted yet.
 #pragma once
 
 #include <optional>
@@ -13,7 +13,8 @@ namespace warren::raft {
 
 class MemberLog {
  public:
-  // As read from disk; entries that the snapshot covers are dropped. Requires: no gap after the snapshot.
+  // Takes the state read from disk, and drops the entries that the snapshot covers. Requires: no gap after the
+  // snapshot.
   MemberLog(Snapshot snapshot, std::vector<Entry> entries);
 
   const Log& entries() const { return entries_; }
@@ -21,22 +22,24 @@ class MemberLog {
   // The snapshot before the first entry. It may be neither durable nor applied yet.
   const Snapshot& snapshot() const { return snapshot_; }
 
-  // A configuration is in force from here on (thesis, 4.1). Requires: it is valid, and the entry follows the last one.
+  // A configuration entry takes effect as soon as it is appended (Raft thesis, 4.1). Requires: the entry directly
+  // follows the last one, and its configuration, if any, is valid.
   void append(Entry entry);
   void truncate_after(Index index);
-  // Replaces the snapshot, and all entries but the `trailing` ones before it, or fewer long ones. Requires: the log has
-  // the entry `index`.
+  // Stores a new snapshot taken at `index`, and drops the entries that it covers except the last `trailing` (fewer if
+  // they are large). Requires: the log contains the entry at `index`.
   void compact(Index index, SnapshotBytes bytes, Index trailing);
-  // Whether the state machine should take a snapshot. True once, until the request ends.
+  // Whether the state machine should take a snapshot now. After returning true, it returns false until
+  // end_snapshot_request() or install() is called.
   bool request_snapshot(Index applied, Index every_entries);
   void end_snapshot_request() { snapshot_requested_ = false; }
   // Replaces the whole log with a received snapshot.
   void install(Snapshot snapshot);
 
   bool has_changes() const { return unsaved_from_ || snapshot_unsaved_; }
-  // Adds the changes since the last call.
+  // Moves the unpersisted changes since the last call into `persist`.
   void take_changes(Persist& persist);
-  // The changes are not persisted, because this member's log is in memory.
+  // Discards the unpersisted changes; for a member that keeps its log only in memory.
   void drop_changes();
 
  private:
@@ -49,7 +52,7 @@ class MemberLog {
   bool snapshot_unsaved_ = false;
   bool snapshot_requested_ = false;
   Index counted_up_to_ = 0;
-  std::size_t applied_bytes_ = 0;  // of the commands between the snapshot and `counted_up_to_`
+  std::size_t applied_bytes_ = 0;  // total size of the commands between the snapshot and `counted_up_to_`
 };
 
 }  // namespace warren::raft

@@ -15,10 +15,10 @@ namespace warren::raft {
 
 struct MessageHeader {
   NodeId from;
-  std::uint64_t generation = 0;  // generation of the log; a member drops messages of another one
+  std::uint64_t generation = 0;  // generation of the sender's log; a receiver in another generation drops the message
   Term term = 0;
-  std::uint64_t incarnation = 0;  // of the sending process
-  MemberId member_id = 0;         // member id that the sender has or requests
+  std::uint64_t incarnation = 0;  // identifies the sending process
+  MemberId member_id = 0;         // the sender's member id, or the one under which it asks to join
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -34,9 +34,9 @@ struct MessageHeader {
 struct VoteRequest {
   static constexpr RaftMessageTag kTag = RaftMessageTag::vote_request;
   bool pre_vote = false;
-  bool leadership_transfer = false;  // the old leader asked for this election: voters do not protect it
+  bool leadership_transfer = false;  // the old leader requested this election, so vote even though it is alive
   LogId last;
-  Index commit = 0;  // all that the sender knows to be committed
+  Index commit = 0;  // the sender's commit index
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -51,7 +51,7 @@ struct VoteResponse {
   static constexpr RaftMessageTag kTag = RaftMessageTag::vote_response;
   bool pre_vote = false;
   bool granted = false;
-  // With a refused pre-vote: entries that the candidate lacks, from a member that cannot campaign itself.
+  // Sent with a refused pre-vote by a member that cannot campaign itself: the entries that the candidate lacks.
   LogTail tail = {};
 
   template <class Self, class Visitor>
@@ -98,7 +98,7 @@ struct AppendResponse {
 struct InstallSnapshot {
   static constexpr RaftMessageTag kTag = RaftMessageTag::install_snapshot;
   LogId last;                 // the last entry that the snapshot covers
-  std::string configuration;  // in force at `last`
+  std::string configuration;  // the encoded configuration in force at `last`
   std::uint64_t total = 0;    // bytes of the snapshot
   std::uint64_t offset = 0;
   std::string bytes;
@@ -116,7 +116,7 @@ struct InstallSnapshot {
 struct SnapshotResponse {
   static constexpr RaftMessageTag kTag = RaftMessageTag::snapshot_response;
   Index index = 0;
-  std::uint64_t received = 0;  // contiguous, from the first byte on
+  std::uint64_t received = 0;  // bytes of the snapshot received so far, without gaps
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -125,7 +125,8 @@ struct SnapshotResponse {
   }
 };
 
-// Entries after `prev_log`. They and `prev_log` are committed, as the sender knows. It need not be the leader.
+// Entries after `prev_log` that the sender knows to be committed, as is `prev_log` itself. The sender need not be the
+// leader: this lets members catch up while there is none.
 struct CommittedEntries {
   static constexpr RaftMessageTag kTag = RaftMessageTag::committed_entries;
   LogId prev_log;

@@ -9,7 +9,8 @@
 
 namespace warren::raft {
 
-// Numbers the writes, keeps messages until earlier writes are durable, and knows the last durable log entry.
+// Assigns sequence numbers to writes, holds each message until the preceding writes are durable, and tracks the last
+// durable log index.
 class Outbox {
  public:
   explicit Outbox(Index durable) : durable_index_(durable) {}
@@ -17,8 +18,8 @@ class Outbox {
   // Keeps the message until all writes up to the end of this step are durable.
   void add(OutboundMessage letter) { step_messages_.push_back(std::move(letter)); }
 
-  // Ends a step and returns the number of its last write. With `persists` the step has a write, which makes the log
-  // durable up to `last`.
+  // Ends a Raft step and returns the sequence number of the latest write. `persists`: the step issues a new write,
+  // which will make the log durable up to index `last`.
   std::uint64_t end_step(bool persists, Index last);
   // All writes up to this number are durable.
   void on_persisted(std::uint64_t sequence);
@@ -30,7 +31,7 @@ class Outbox {
   Index durable_index() const { return durable_index_; }
   // The entries after `index` were deleted: they no longer count as durable.
   void on_truncated(Index index);
-  // A snapshot replaced the log: no entry of it is durable.
+  // A snapshot has replaced the log, so no entry counts as durable until the next write completes.
   void on_log_replaced() { on_truncated(0); }
 
  private:
@@ -42,7 +43,7 @@ class Outbox {
     std::uint64_t sequence;
     Index last;
   };
-  std::vector<OutboundMessage> step_messages_;  // of this step
+  std::vector<OutboundMessage> step_messages_;  // added during the current step
   std::deque<HeldMessage> held_messages_;
   std::deque<PendingWrite> pending_writes_;
   std::uint64_t last_write_ = 0;

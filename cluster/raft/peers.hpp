@@ -1,4 +1,4 @@
-// The leader's view of what each member has stored, and what a quorum has.
+// The leader's view of what each member has stored, and of what a quorum has stored.
 #pragma once
 
 #include <map>
@@ -13,7 +13,7 @@ namespace warren::raft {
 
 struct Peer {
   Progress progress;
-  Snapshot outgoing_snapshot;  // set while this member is sent a snapshot
+  Snapshot outgoing_snapshot;  // set while a snapshot is being sent to this member
 };
 
 class Peers {
@@ -26,22 +26,22 @@ class Peers {
   // Adds and removes peers to match the configuration. `next` is the first entry to send to new ones.
   void sync(const Configuration& configuration, Index next);
   void clear();
-  // Every response shows that the member is alive, and under which member id. Returns a request to rejoin once for
-  // each new member id.
+  // Records that the responding member is alive, and its member id. If that id differs from the one in the
+  // configuration, returns a rejoin request, once for each new id.
   std::optional<RejoinRequested> on_response(const MessageHeader& header, const Configuration& configuration,
                                              Index next);
-  // The leader itself has stored its log up to here.
+  // Records that the leader's own log is durable up to `index`.
   void on_self_stored(Index index) { stored_ = index; }
 
-  // The last entry that the member is known to have under its current member id.
+  // The last index that the member is known to have stored under its current member id.
   Index match_index(const Member& member) const;
-  // The highest index that a majority of the voters has.
+  // The highest index that a majority of the voters has stored.
   Index quorum_index(const Configuration& configuration) const;
   // The highest index that may be committed according to the history's last configuration.
   Index commit_index(const ConfigurationHistory& history, Index commit) const;
-  // The highest index that a voter of the required kind has.
+  // The highest index stored by any voter of the kind that the CommitRule requires.
   Index required_index(const Configuration& configuration) const;
-  // Whether a majority of the voters has the entry.
+  // Whether a majority of the voters has stored the entry at `index`.
   bool has_quorum(const Configuration& configuration, Index index) const {
     return quorum_index(configuration) >= index;
   }

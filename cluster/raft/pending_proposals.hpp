@@ -16,9 +16,10 @@ class PendingProposals {
     (guarded ? guarded_ : others_).push_back({proposal_id, index});
   }
   std::size_t size() const { return guarded_.size() + others_.size(); }
-  // Entries up to `commit` are committed; those up to `stored` also meet the commit rule.
+  // Adds a ProposalCommitted result for each proposal up to `commit`. A guarded proposal must also be at or below
+  // `stored`, the index up to which the CommitRule is satisfied.
   void acknowledge(Index commit, Index stored, std::vector<ProposalResult>& results);
-  // Leadership was lost: the entries may still be committed.
+  // Adds a ProposalUnknown result for every proposal: leadership was lost, but the entries may still be committed.
   void abandon(std::vector<ProposalResult>& results);
 
  private:

@@ -11,17 +11,19 @@
 
 namespace warren::raft {
 
-// Must survive a restart. It is all that a volatile member stores.
+// The Raft state that must survive a restart. A volatile member (one whose log is in memory) stores nothing else.
 struct HardState {
   Term term = 0;
   NodeId vote;                // candidate that got the vote in `term`
-  LogId last_acked;           // volatile: last acknowledged entry
-  std::uint64_t boot_id = 0;  // volatile: boot id of the operating system that wrote this
-  MemberId member_id = 0;     // member id that this node has or requests
-  bool promoted = false;      // a committed or stored configuration made it a voter under this id
-  // Volatile: the process has synced this as its last write, so it is valid after a reboot, too.
+  LogId last_acked;           // volatile members: the last acknowledged entry
+  std::uint64_t boot_id = 0;  // volatile members: the operating system's boot id at the time of writing
+  MemberId member_id = 0;     // this node's member id, or the one under which it asks to join
+  bool promoted = false;      // a committed or stored configuration made this node a voter under `member_id`
+  // Volatile members only: this state was fsynced as the last write of an orderly stop, so it is valid even after a
+  // reboot.
   bool is_final = false;
-  // Volatile: the end of the log of a process that has stopped, until the log has these entries again.
+  // Volatile members only: the last log entries, saved at an orderly stop. Kept after the restart until the in-memory
+  // log contains these entries again.
   LogTail tail = {};
   friend bool operator==(const HardState&, const HardState&) = default;
 
@@ -40,7 +42,7 @@ struct HardState {
   }
 };
 
-// The state machine's state after the entry `last`. The bytes are stored separately.
+// The state machine's state after applying the entry `last`. The bytes are stored separately.
 struct Snapshot {
   LogId last;
   Configuration configuration;  // in force at `last`
@@ -48,7 +50,7 @@ struct Snapshot {
   std::size_t size() const { return bytes ? bytes->size() : 0; }
 };
 
-// Keys of the records. Entries are sorted by index.
+// Storage keys of Raft's records. Entry keys sort by index.
 std::string record_key(RaftStateTag tag);
 std::string entry_key(Index index);
 

@@ -26,8 +26,8 @@ class Progress {
   std::uint64_t incarnation() const { return incarnation_; }
   MemberId member_id() const { return member_id_; }
 
-  // Handles a response. If it comes from another process or member id than before, resets the progress to `next` and
-  // returns true.
+  // Records a response from the member. If its incarnation or member id has changed, resets the progress to start at
+  // `next` and returns true.
   bool on_response(std::uint64_t incarnation, MemberId member_id, Index next);
   // Returns whether the member has responded since the last call.
   bool take_active();
@@ -35,11 +35,12 @@ class Progress {
   bool can_send() const;
   // Entries up to `last` were sent. In `probe` and `snapshot` nothing more is sent until the response.
   void on_sent(Index last);
-  // The last entry that was sent, within the window or beyond it.
+  // The index of the last entry sent, including entries sent beyond the in-flight window.
   Index last_sent() const { return std::max(last_sent_, next_ - 1); }
-  // Size of the entries that were sent beyond the window since the last acknowledgement.
+  // Size of the entries sent beyond the in-flight window since the member last acknowledged new entries.
   std::size_t bytes_beyond_window() const { return bytes_beyond_window_; }
-  // Entries up to `last` were sent although can_send() is false. They are sent again when it is true.
+  // Records that entries up to `last` were sent although can_send() is false. They are sent again once the window
+  // reopens.
   void on_sent_beyond_window(Index last, std::size_t bytes);
   // The member has all entries up to `index`. Returns whether `match` has grown.
   bool on_match(Index index);
@@ -51,10 +52,10 @@ class Progress {
   void start_snapshot(Index index);
   Index snapshot_index() const { return snapshot_index_; }
   std::size_t snapshot_offset() const { return snapshot_offset_; }
-  // Call it with every heartbeat. If no byte was acknowledged since the last one, the next response repeats the last
-  // part.
+  // Call it with every heartbeat during a snapshot transfer. If the member has acknowledged no bytes since the previous
+  // heartbeat, its next response causes the last part to be sent again.
   void on_snapshot_heartbeat();
-  // The member has this number of bytes of the snapshot. Returns whether to send the next part.
+  // Records that the member has received `bytes` bytes of the snapshot. Returns whether to send the next part.
   bool on_snapshot_response(std::size_t bytes);
 
  private:
@@ -62,7 +63,7 @@ class Progress {
   Index match_ = 0;
   Index next_ = 0;
   std::deque<Index> in_flight_;  // last index of each unacknowledged AppendEntries
-  Index last_sent_ = 0;          // 0: nothing since the last rejection
+  Index last_sent_ = 0;          // 0: nothing was sent since the last rejection
   std::size_t bytes_beyond_window_ = 0;
   bool paused_ = false;
   bool active_ = false;

@@ -31,13 +31,14 @@ struct InitialState {
   std::uint64_t boot_id = 0;      // boot id of the operating system
   std::uint64_t seed = 0;
   std::optional<HardState> state;
-  // As read from disk. Volatile members have only the founding snapshot, and only at the first start.
+  // The snapshot read from disk. A volatile member has only the founding snapshot, and only at its first start.
   Snapshot snapshot;
   std::vector<Entry> entries;  // requires: no gap, neither between entries nor after the snapshot
   Index applied = 0;           // index of the last entry that the state machine has applied
-  // The lowest term of a campaign before this process has known a leader. Members that are all put back to old
-  // snapshots would otherwise use terms again, and two different entries could have one id. If this value follows a
-  // clock, their log outranks the one that they have forgotten, and a member with that one notices the difference.
+  // The lowest term in which this process may campaign until it has seen a leader. If all members were restored from
+  // old disk snapshots, they would otherwise reuse terms, and two different entries could get the same id. If this
+  // value is derived from a clock, the restored members' new log outranks the log that they lost, and a member that
+  // still holds the lost log detects the divergence.
   Term first_term = 0;
 };
 
@@ -45,7 +46,7 @@ struct Status {
   Role role = Role::follower;
   Term term = 0;
   NodeId leader;
-  MemberId member_id = 0;  // member id of this node, for the change that adds it
+  MemberId member_id = 0;  // this node's member id, needed for the membership change that adds it
   bool promoted = false;
   Index commit = 0;
   Index applied = 0;
@@ -53,8 +54,8 @@ struct Status {
   Index snapshot = 0;
   Configuration configuration;
   bool transferring_leadership = false;
-  std::int64_t commit_latency_ms = 0;  // of the last entry that the driver has timed
-  bool has_stopped = false;            // the state that Stop wrote is durable
+  std::int64_t commit_latency_ms = 0;  // commit latency of the last entry that the driver sampled
+  bool has_stopped = false;            // the final state written for the Stop input is durable
   // The leader's log contradicts entries that are committed here, so this member does not follow it. That cannot
   // happen unless other members have lost what they had stored.
   bool has_diverged = false;
@@ -79,7 +80,7 @@ class Raft {
   const Snapshot& snapshot() const { return log_.snapshot(); }
 
  private:
-  struct Transfer {  // of leadership
+  struct Transfer {  // a leadership transfer
     NodeId to;       // none: no transfer is in progress
     ProposalId proposal_id = 0;
     Instant ends_at = kNever;
@@ -158,11 +159,12 @@ class Raft {
   void handle(const MessageHeader& header, InstallSnapshot& piece);
   void handle(const MessageHeader& header, SnapshotResponse& response);
 
-  const MessageHeader header_;  // of the messages that this process sends, without the term
+  const MessageHeader header_;  // header for outgoing messages, without the term
   const RaftSettings settings_;
   Rng rng_;
 
-  // Persistent state: the current one, and the last one sent to the driver.
+  // Persistent state. `state_` is the current HardState, and `persisted_state_` the last one given to the driver to
+  // write.
   HardState state_;
   std::optional<HardState> persisted_state_;
   MemberLog log_;
@@ -176,22 +178,22 @@ class Raft {
   Index commit_ = 0;
   Index applied_ = 0;
   bool required_member_alive_ = false;
-  Term diverged_in_ = 0;  // the last term whose leader has contradicted a committed entry
+  Term diverged_in_ = 0;  // the last term whose leader contradicted an entry committed here
   Term first_term_ = 0;   // see InitialState; 0 once a leader is known
   IncomingSnapshot incoming_snapshot_;
 
   // Candidate and leader state.
-  std::map<NodeId, bool> votes_;  // of the current election: whether each voter that has responded granted it
+  std::map<NodeId, bool> votes_;  // by voter that has responded in the current election: whether it granted its vote
   Peers peers_;
   PendingProposals pending_proposals_;
   Transfer transfer_;
 
   Instant election_at_ = kNever;
-  Instant hurry_until_ = 0;  // the leader has ended; until then a pre-vote is repeated soon
+  Instant hurry_until_ = 0;  // after the leader's process has ended, pre-votes are retried quickly until this time
   Instant heartbeat_at_ = kNever;
   Instant quorum_check_at_ = kNever;
 
-  // Valid during a step.
+  // `now_` and `effects_` are valid only during step().
   Instant now_ = 0;
   Effects* effects_ = nullptr;
 };

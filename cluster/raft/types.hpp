@@ -29,10 +29,11 @@ struct LogId {
   }
 };
 
-// A property of a member that the group's user defines. Raft only compares it with the one that a CommitRule names.
+// An application-defined class of members, such as disc nodes. Raft only compares it with CommitRule::required.
 enum class MemberKind : std::uint8_t { none, last = 255 };
 
-// A volatile member keeps the log in memory, and on disk only the id of the last entry that it acknowledged.
+// Where a member keeps its log. A member with `memory` is called *volatile*: of its log, it writes only the id of the
+// last acknowledged entry to disk.
 enum class LogStorage : std::uint8_t { disk, memory };
 
 // Raft itself writes no-ops and configurations. A CommitRule applies to configurations and guarded commands.
@@ -53,7 +54,7 @@ struct Entry {
   }
 };
 
-// Consecutive entries of a log, up to its end or a limit of one message.
+// Consecutive log entries, up to the end of the log or as many as fit in one message.
 struct LogTail {
   LogId prev_log = {};  // the entry before the first one
   std::vector<Entry> entries = {};
@@ -62,7 +63,7 @@ struct LogTail {
 
 enum class Role : std::uint8_t { follower, pre_candidate, candidate, leader };
 
-// Immutable, therefore shared.
+// The contents of a snapshot. They are immutable, so they are shared instead of copied.
 using SnapshotBytes = std::shared_ptr<const std::string>;
 
 }  // namespace warren::raft

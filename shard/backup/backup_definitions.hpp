@@ -1,4 +1,5 @@
-// The definitions of a backup of the cluster: those of a cluster of one node that has not started yet (decision 49).
+// Builds the definitions of a cluster backup. They describe a single-node cluster that has not started yet (decision
+// 49).
 #pragma once
 
 #include <cstdint>
@@ -13,34 +14,37 @@
 
 namespace warren::shard {
 
-// A durable queue or partition, where the running cluster has it.
+// A durable queue or partition, with the nodes that hold it in the running cluster.
 struct PlacedQueue {
   WantedQueue wanted;
   NodeId owner;
   std::vector<NodeId> in_sync;
-  QueueId whole;      // the same for all partitions of a queue
-  std::string vhost;  // printable, like the name
+  QueueId whole;      // the id of the whole queue, shared by all its partitions
+  std::string vhost;  // `vhost` and `name` are converted to printable text
   std::string name;
   broker::QueueType type = broker::QueueType::classic;
-  std::vector<broker::UnmergedCopy> last_copies = {};  // these may have messages that damage has taken from the owner
+  // Replicas that may still hold messages that the owner has lost to disk damage.
+  std::vector<broker::UnmergedCopy> last_copies = {};
 
-  // Names it for an operator, such as "queue 'orders' in vhost '/'".
+  // Names the queue for an operator, such as "queue 'orders' in vhost '/'".
   std::string text() const;
 };
 
 struct BackupDefinitions {
-  std::vector<broker::DefinitionWrite> writes;  // for the store of the backup
+  std::vector<broker::DefinitionWrite> writes;  // the records to write to the backup's store
   std::map<QueueId, PlacedQueue> queues;
 };
 
-// Makes the founder of a new cluster the owner of the queue, in a new epoch and without other copies.
+// Changes the definition so that the first node of a new cluster owns the queue, in a new epoch and without replicas.
 void reduce_to_single_node(broker::QueueDefinition& queue);
 
-// Leaves out the nodes, and the queues that do not survive a restart with their bindings. The node that starts with the
-// result adds itself. Requires: `records` are from all_definition_writes().
+// Converts the catalog's records into the definitions of a backup. Omits the nodes, and the queues that do not survive
+// a restart together with their bindings. A node that starts from the backup adds itself. Requires: `records` come from
+// all_definition_writes().
 BackupDefinitions backup_definitions(std::vector<broker::DefinitionWrite> records);
 
-// A table for operators, with a row for each queue; partitions count together. `counts`: messages by queue.
+// Returns a text table for operators, with one row per queue; the partitions of a queue are summed. `counts`: the
+// number of messages in each queue.
 std::string queue_table(const BackupDefinitions& definitions, const std::map<QueueId, std::uint64_t>& counts);
 
 }  // namespace warren::shard

@@ -1,7 +1,7 @@
 // Reads the queues of a running node from its store and WALs, for a backup of the cluster (decision 49).
 //
-// This is recovery with one difference: a removal counts only if it precedes the *mark* of its WAL. So a queue has each
-// message that was in it at any time between the mark and the *cut*.
+// This works like recovery, between two points in each WAL: the *mark* and the later *cut*. A removal counts only if it
+// precedes the mark, so the result contains every message that was in its queue at any time between mark and cut.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@
 
 namespace warren::shard {
 
-// Two ends of batches in the WAL of a shard.
+// The mark and the cut of a backup in one shard's WAL. Each LSN is the end of a WAL batch.
 struct WalWindow {
   std::uint64_t mark_lsn = 0;
   std::uint64_t cut_lsn = 0;
@@ -28,13 +28,14 @@ struct CutQueue {
 };
 
 struct CutQueues {
-  std::vector<CutQueue> queues;  // without those that never had a record
+  std::vector<CutQueue> queues;  // omits queues that have no record on disk
   std::vector<MissingQueue> missing;
 };
 
-// Reads no chunk. `windows`: by shard.
-// Requires: the store has committed nothing since before the marks, and the WALs in the folder end at their cuts.
-// Errors: the disk cannot be read; IoErrorKind::corrupt after any damage, because it is unknown whose records it took.
+// Rebuilds the wanted queues from the store and the WALs, without reading the contents of chunks. `windows` is indexed
+// by shard.
+// Requires: the store has committed nothing since before the marks, and the WALs in `wals` end at their cuts.
+// Errors: the disk cannot be read; IoErrorKind::corrupt for any damage, because the affected queues are unknown.
 Result<CutQueues, persist::IoError> read_cut(persist::Folder& wals, persist::Store& store,
                                              std::span<const WalWindow> windows, std::span<const WantedQueue> wanted);
 

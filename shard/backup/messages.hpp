@@ -13,15 +13,15 @@
 
 namespace warren::shard {
 
-// The size of an RPC bounds its lists of queues.
+// Lists of queues need no limit of their own, because the maximum RPC size bounds them.
 inline constexpr std::size_t kBackupQueuesMax = std::numeric_limits<std::uint32_t>::max();
 
-// A queue or partition as the definitions of the backup have it.
+// A queue or partition that the backup requests from its owner, as described by the backup's definitions.
 struct WantedQueue {
   QueueRef ref;
-  std::uint16_t levels = 0;  // of priority
+  std::uint16_t levels = 0;  // the number of priority levels
   bool is_stream = false;
-  std::uint32_t slots_digest = 0;  // see digest_of()
+  std::uint32_t slots_digest = 0;  // checksum of the slot map; see digest_of()
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -33,10 +33,10 @@ struct WantedQueue {
   }
 };
 
-// A queue that its owner cannot give.
+// A queue that its owner cannot supply for the backup.
 struct MissingQueue {
   QueueId id;
-  std::string reason;  // a clause for the operator
+  std::string reason;  // why, as a clause of the error message for the operator
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -45,20 +45,20 @@ struct MissingQueue {
   }
 };
 
-// In the order in which a node gets them.
+// The steps of a backup, in the order in which a queue owner receives them.
 enum class BackupStep : std::uint8_t {
-  mark,  // pauses the store, and notes the ends of the WALs: later removals do not count
-  cut,   // reads the wanted queues up to the present ends of the WALs, and lets the store continue
-  read,  // returns the next piece of their records (record_stream.hpp)
-  end,   // forgets the backup; may come at any time
+  mark,  // pauses store commits and records where the WALs end; the backup ignores later removals
+  cut,   // reads the wanted queues up to the current ends of the WALs, and resumes store commits
+  read,  // returns the next piece of the queues' records (record_stream.hpp)
+  end,   // discards the state of the backup; may arrive at any time
 };
 
 struct BackupRequest {
   static constexpr RpcTag kTag = RpcTag::backup_request;
   NodeId writer;              // the node that writes the backup
-  std::uint64_t attempt = 0;  // a random number, the same in all steps
+  std::uint64_t attempt = 0;  // a random id, shared by all steps of one backup attempt
   BackupStep step = BackupStep::mark;
-  std::vector<WantedQueue> queues = {};  // only for the cut
+  std::vector<WantedQueue> queues = {};  // set only for BackupStep::cut
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -71,10 +71,11 @@ struct BackupRequest {
 
 struct BackupResponse {
   static constexpr RpcTag kTag = RpcTag::backup_response;
-  std::string error = {};  // why the node can give none of its queues; empty: the step is done
+  std::string error = {};  // why the node can supply none of its queues; empty if the step succeeded
   std::vector<MissingQueue> missing = {};
-  bool is_damaged = false;              // damage is the cause, so another attempt would fail too
-  bool has_divergent_messages = false;  // they are in no queue until they are published again
+  bool is_damaged = false;  // the failure is due to damaged data, so a retry would fail too
+  // The node holds divergent messages, which are in no queue until they are republished.
+  bool has_divergent_messages = false;
   std::string piece = {};
   bool is_last_piece = false;
 

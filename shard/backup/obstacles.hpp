@@ -1,4 +1,4 @@
-// Collects what a backup lacks and why, for the operator.
+// Collects the queues that are missing from a backup, and the reasons, to report them to the operator.
 #pragma once
 
 #include <cstddef>
@@ -12,10 +12,10 @@ namespace warren::shard {
 
 class Obstacles {
  public:
-  // A reason lists at most this many queues, and counts the rest.
+  // The report names at most this many queues per reason, and only counts the rest.
   static constexpr std::size_t kNamedMax = 1000;
 
-  // `reason` is a clause. This one concerns the backup as a whole.
+  // Adds a reason, worded as a clause. The overload without a queue is for a problem of the backup as a whole.
   void add(const std::string& reason) { queues_[reason]; }
   void add(const std::string& reason, const PlacedQueue& queue) {
     queues_[reason].insert(queue.text());
@@ -23,18 +23,18 @@ class Obstacles {
   }
   // Adds the reasons and the queues of another attempt.
   void merge(const Obstacles& other);
-  // Another attempt would fail too.
+  // Marks the failure as permanent: retrying the backup would fail too.
   void set_lasting() { is_lasting_ = true; }
 
   bool empty() const { return queues_.empty(); }
   bool is_lasting() const { return is_lasting_; }
-  // The queues and partitions that the reasons name.
+  // The queues and partitions that were added with a reason.
   const std::set<QueueId>& queue_ids() const { return ids_; }
-  // A line for each reason, followed by a line for each of its queues. Each line begins with a line feed.
+  // Formats one line per reason, followed by one line per affected queue. Each line begins with a line feed.
   std::string text() const;
 
  private:
-  std::map<std::string, std::set<std::string>> queues_;  // by reason; the partitions of a queue have one name
+  std::map<std::string, std::set<std::string>> queues_;  // queue names by reason; partitions share their queue's name
   std::set<QueueId> ids_;
   bool is_lasting_ = false;
 };

@@ -17,14 +17,14 @@
 
 namespace warren::shard {
 
-// Appends the puts of the batch.
+// Appends each put operation of `batch` to the stream as a record.
 void append_records(ByteBuffer& stream, const persist::StoreBatch& batch);
 
-// Reads one stream. It keeps at most one incomplete record, and allocates only for bytes that have arrived.
+// Parses one record stream. Buffers at most one incomplete record, and allocates only for bytes that have arrived.
 class RecordStreamReader {
  public:
-  // Adds the records that the piece completes to the batch. The error is a clause that says what is invalid; the batch
-  // and the reader must be dropped then.
+  // Parses the next piece of the stream, and adds each completed record to `batch`. The error is a clause that says
+  // what is invalid; the caller must then discard the batch and this reader.
   Result<Done, std::string> read(std::string_view piece, bool is_last, persist::StoreBatch& batch);
   // The number of messages in the records so far, by queue.
   const std::map<QueueId, std::uint64_t>& counts() const { return counts_; }

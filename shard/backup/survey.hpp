@@ -1,4 +1,4 @@
-// Decides whether the copy on this node may stand for its queue in a backup of the cluster (decision 49).
+// Decides whether this node's replica of a queue is authoritative, so that a cluster backup may use it (decision 49).
 #pragma once
 
 #include <cstdint>
@@ -19,10 +19,11 @@ enum class QueueRole : std::uint8_t { none, candidate, owner };
 struct SurveyedQueue {
   Epoch epoch;
   QueueRole role = QueueRole::none;
-  std::shared_ptr<const broker::SlotMap> slots = {};  // null: it is no partition
+  std::shared_ptr<const broker::SlotMap> slots = {};  // null if the queue is not a partition
 };
 
-// The durable queues of the cluster as a node or one of its shards knows them. Any thread may read it.
+// The epoch of each durable queue and this node's role for it, as seen by one shard or, after merge(), the whole node.
+// Any thread may read a Survey.
 struct Survey {
   std::map<QueueId, SurveyedQueue> queues = {};
   bool has_divergent_messages = false;
@@ -31,13 +32,13 @@ struct Survey {
   void merge(Survey other);
 };
 
-// Surveys the queues that belong to the shard `index` of `count`. Takes time in proportion to all queues.
+// Surveys the queues assigned to shard `index` out of `count` shards. Takes time linear in the number of all queues.
 Survey survey_shard(const Shard& shard, ShardIndex index, ShardIndex count);
 
 // A checksum by which nodes compare slot maps. Zero for null.
 std::uint32_t digest_of(const broker::SlotMap* slots);
 
-// Returns why the backup cannot take the queue from this node, as a clause. Empty: it can.
+// Returns a clause that explains why the backup cannot take the queue from this node, or an empty string if it can.
 std::string_view why_missing(const WantedQueue& wanted, const Survey& at_mark, const Survey& at_cut);
 
 }  // namespace warren::shard

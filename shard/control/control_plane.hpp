@@ -1,14 +1,14 @@
-// The control plane of a node: runs the controller and the registry, and gives their results to all shards.
+// The control plane of a node: runs the controller and the registry, and distributes their results to all shards.
 //
-// A change of the catalog passes through it like this:
+// A change of the catalog passes through the control plane like this:
 //   1. A shard proposes a command, and the controller replicates it in the Raft log.
 //   2. When the entry is committed, run() applies it to the catalog of shard 0, and ControllerHost stores the changed
 //      definitions together with the index of the entry.
 //   3. The command goes to the other shards, which apply it to their copies and report that.
 //   4. When all have reported, the proposer gets its reply (HeldReplies). It may then use any connection to this node.
 //
-// The other direction is the state of other nodes, which the controller learns from heartbeats: alarms, failed disks,
-// reachability, and numbers of clients. share_node_states() passes each change on.
+// The control plane also distributes the state of other nodes, which the controller learns from heartbeats: alarms,
+// failed disks, reachability and client counts. share_node_states() passes each change on to the shards.
 #pragma once
 
 #include <map>
@@ -66,7 +66,7 @@ class ControlPlane final : public ControlPort {
 
   void on(ControlReceived& input);
   void on(DiskMeasured& input);
-  // All other inputs concern only the host.
+  // Forwards every input without an overload of its own to ControllerHost.
   template <class Input>
   void on(Input& input) {
     host_.on(input, now_ms());
@@ -76,29 +76,31 @@ class ControlPlane final : public ControlPort {
   void watch_disks();
   void probe_disk();
   void share_clients();
-  // These two return whether they have done anything.
+  // apply_controller_effects() and run_registry() each return whether they did any work.
   bool apply_controller_effects();
   bool run_registry();
 
   // ---- changes of the catalog (catalog_changes.cpp) ----
 
-  // Applies a transient command of a node that is alone, without the log (decision 46).
+  // Applies a command without writing it to the Raft log. Only for commands whose effects do not survive a restart, on
+  // a single-node cluster (decision 46).
   void apply_unlogged(broker::CatalogProposal proposal);
-  // Applies these items, and further committed ones while the work of a step lasts.
+  // Applies `items`, then further committed Raft entries until the step's work budget is spent.
   void apply_committed(std::vector<cluster::CommittedItem> items);
   void apply(const cluster::CommittedNoop& item) { host_.on_noop(item); }
   void apply(cluster::CommittedCommand& item);
   void apply(const cluster::CommittedSnapshot& item);
-  // Carries out a forced recovery. From here on this node's log has entries that no other log has.
+  // Performs a forced recovery, which starts a new generation of the Raft log. From then on, this node's log contains
+  // entries that no other log does.
   void start_generation();
-  // Stores the changes, and reports those of nodes to the controller.
+  // Writes committed catalog changes to disk, and notifies the controller of those that affect nodes or policies.
   void record_committed(const broker::CatalogChanges& changes);
-  // Gives the changes to the log, the timeline and the histories of exchanges. `user` has requested them through this
-  // node, which therefore publishes their events; none: another node does.
+  // Passes catalog changes to the server log, the timeline and the exchange histories. `user` is set if the changes
+  // were requested through this node, which then also publishes their events; otherwise another node does.
   void publish(const broker::CatalogChanges& changes, const std::optional<std::string>& user);
 
   ShardParts shard_;
-  std::map<ShardIndex, cluster::QueueSizes> sizes_of_shards_;  // of the other ones
+  std::map<ShardIndex, cluster::QueueSizes> sizes_of_shards_;  // last reported by each other shard
   ControllerHost host_;
   Instant last_step_ms_ = 0;
   Instant next_probe_at_ms_ = 0;

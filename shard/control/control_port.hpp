@@ -1,4 +1,4 @@
-// The way from a shard to the control plane of its node.
+// The interface through which a shard reaches the control plane of its node.
 //
 // A node has one control plane: the controller with its Raft log, the registry, and the decisions about other nodes. It
 // runs on the thread of shard 0, but Shard does not know which shard it is. It calls a ControlPort, of which there
@@ -10,7 +10,7 @@
 //                 other nodes               v      |
 //   other shards   Shard --ControlPort--> ControlProxy
 //
-// Both change their shard in the same way: through its components (ShardParts), and through CatalogFollower.
+// ControlPlane and ControlProxy both act on their shard through its components (ShardParts) and CatalogFollower.
 #pragma once
 
 #include <cstdint>
@@ -46,24 +46,25 @@ using ControlInput = std::variant<ControlReceived, PortRefused, PeerConnected, R
 // Makes the queues and sessions of a shard follow its copy of the catalog. Shard implements it.
 class CatalogFollower {
  public:
-  // Carries out what a change of the catalog requires.
+  // Updates the shard's queues and sessions as a catalog change requires.
   virtual void follow(const CatalogActions& actions) = 0;
-  // Replaces the catalog with a snapshot. `divergent`: the queues of this shard that may have divergent messages then.
+  // Replaces the catalog with a snapshot. `divergent`: the queues of this shard that may hold messages accepted only in
+  // the generation that the snapshot discards.
   virtual void replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent) = 0;
-  // Returns whether they are other ones than the shard has known.
+  // Tells the shard which peers are unreachable or considered failed. Returns whether that differs from before.
   virtual bool set_absent_peers(const cluster::AbsentPeers& absent) = 0;
-  // Processes the batches that have waited for a newer catalog.
+  // Processes the batches from other shards that were held back until this shard's catalog caught up with the sender's.
   virtual void release_held_batches() = 0;
 
  protected:
   ~CatalogFollower() = default;
 };
 
-// The components of the shard that a port uses. Requires: they outlive the port. They need not be constructed before
-// it.
+// The shard components that a ControlPort uses. Requires: they outlive the port. They may be constructed after the
+// port.
 struct ShardParts {
   ShardSettings& settings;
-  const Now& now;  // of the present step
+  const Now& now;  // the time of the current step
   Rng& rng;
   CatalogReplica& replica;
   CatalogFollower& follower;
@@ -76,7 +77,8 @@ struct ShardParts {
   FlowControl& flow;
 };
 
-// Functions with a default concern only the control plane itself, so the proxy has nothing to do for them.
+// A shard's interface to the control plane. Functions with a default implementation matter only on shard 0, which runs
+// the control plane; the proxy on the other shards does not override them.
 class ControlPort {
  public:
   virtual ~ControlPort() = default;
@@ -86,57 +88,63 @@ class ControlPort {
 
   // ---- requests of the shard ----
 
-  // The answer goes to the session that the proposal names.
+  // Proposes a catalog change. The reply goes to the session named in the proposal.
   virtual void propose(broker::CatalogProposal proposal) = 0;
-  // Keeps a message for the later bindings of an exchange of the type x-recent-history.
+  // Stores a message in the history of an x-recent-history exchange, for bindings that are created later.
   virtual void store_history(broker::HistoryMessage message) = 0;
-  // The clients of this shard that count against a limit have changed.
+  // Reports this shard's new counts of the clients that are subject to a limit.
   virtual void report_clients(broker::session::ClientTotals totals) = 0;
-  // After each measurement of the node's disk: the sizes of this shard's queues, and the room for further copies.
+  // Reports the sizes of this shard's queues and the disk space available for new replicas. Called after each
+  // measurement of the node's disk.
   virtual void report_space(cluster::QueueSizes sizes, std::uint64_t room_bytes) = 0;
-  // The divergent messages with these keys have been replayed, so their records may be erased.
+  // Reports that divergent messages have been republished, so that the DivergentQueue records with these keys may be
+  // erased.
   virtual void report_replayed(std::vector<std::string> keys) = 0;
-  // Logs an event that every shard notices, once for the node.
+  // Logs a warning about an event that every shard notices. Only shard 0 writes it, so it appears once per node.
   virtual void warn_once(std::string) {}
 
   // ---- inputs of the shard ----
 
-  // Takes the parts of a batch from another shard of this node that go to or come from the control plane.
+  // Handles the parts of a batch from another local shard that are addressed to, or sent by, the control plane.
   virtual void on_batch(ShardBatch& batch) = 0;
   virtual void on_input(ControlInput) {}
-  // Precedes the timers of the shard.
+  // Called on each tick, before the shard runs its own timers.
   virtual void on_tick() {}
   virtual void on_shutdown() {}
   virtual void on_wal_durable() {}
-  // The WAL or the store may have begun or ceased to fail. The alarms of the shard say so already.
+  // Called when WAL or store writes may have started or stopped failing. The shard's alarms are already updated.
   virtual void on_storage_health() {}
   virtual void on_alarms_changed(Alarms::Change) {}
-  // The catalog is up to date for the first time, and the queues are about to start.
+  // Called when the catalog is up to date for the first time, just before the queues start.
   virtual void on_queues_starting() {}
-  // The batches to and from this node must start afresh on all shards.
+  // Resets the batch stream to and from the given peer, on all shards of this node.
   virtual void reset_connection(NodeId) {}
 
   // ---- the phases of a step, in this order ----
 
   virtual void begin_step() {}
   virtual void after_input() {}
-  // Applies committed entries and runs the registry. Returns whether it has done anything; then the shard delivers the
-  // resulting messages, and calls it again.
+  // Applies committed entries and runs the registry. Returns whether it did any work; if so, the shard delivers the
+  // resulting messages and calls run() again.
   virtual bool run() { return false; }
-  // Returns true, and reports the reason in the effects, if the process must end at once. The shard then adds nothing.
+  // Returns true, and puts the reason into the effects, if the process must exit immediately. The shard then adds no
+  // other effects.
   virtual bool report_fatal_error(ShardEffects&) const { return false; }
   virtual void end_step(ShardEffects&) {}
   virtual Instant deadline() const { return kNever; }
 
   // ---- state ----
 
-  // Whether the cluster may have given this node's queues to other nodes without its knowledge. They must rest then.
+  // Whether the cluster may have reassigned this node's queues to other nodes without this node knowing. If so, the
+  // queues must pause.
   virtual bool may_have_lost_queues() const { return false; }
-  // After on_shutdown(): whether the other nodes know of the stop, or need not.
+  // After on_shutdown(): whether the process may exit, because the other nodes know that this node is stopping or there
+  // is no need to wait for them any longer.
   virtual bool has_left(Instant) const { return true; }
   // Whether the driver has been asked to accept clients.
   virtual bool is_serving() const { return false; }
-  // Null before the first step, too.
+  // The node's controller and registry. Both are null on shards other than 0; controller() is also null before the
+  // first step.
   virtual const cluster::Controller* controller() const { return nullptr; }
   virtual const RegistryHost* registry() const { return nullptr; }
 };

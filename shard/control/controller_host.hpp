@@ -26,8 +26,9 @@
 
 namespace warren::shard {
 
-// ControlPlane applies committed items to the catalog, and reports them here, because the stored definitions must match
-// the stored index. Requires: the constructor's arguments outlive this.
+// Hosts the Raft controller and persists its log and the definitions. ControlPlane applies committed items to the
+// catalog and reports each one to this class, because the stored definitions must match the stored log index. Requires:
+// the constructor's arguments outlive this object.
 class ControllerHost {
  public:
   ControllerHost(const ShardSettings& settings, const broker::Catalog& catalog, WalTracker& wal_tracker)
@@ -70,14 +71,15 @@ class ControllerHost {
 
   // ---- effects ----
 
-  // Takes the controller's effects, and writes its log to the WAL.
+  // Returns the controller's pending effects, after writing the Raft log changes among them to the WAL.
   cluster::ControllerEffects take_effects(Instant now);
-  // WAL writes are durable.
+  // Call after a WAL fsync. Tells the controller which of its Raft writes are now durable.
   void on_wal_durable(Instant now);
 
   // ---- committed items, in order ----
 
-  // The catalog has this entry, or will have it before the next call.
+  // Records `id` as the last applied log entry. The caller has applied the entry to the catalog, or will before the
+  // next call.
   void advance_applied(raft::LogId id, bool is_transient = false);
   void on_noop(const cluster::CommittedNoop& item) {
     advance_applied(item.log_id);
@@ -86,49 +88,50 @@ class ControllerHost {
   void apply_registry_batch(const cluster::CommittedCommand& item, Instant now);
   // Stores the definitions that a command has changed.
   void write_changes(const broker::CatalogChanges& applied);
-  // Stores those of a command without a log entry. Nothing waits for their sync.
+  // Stores the definitions changed by a command that bypassed the Raft log. Nothing waits for their fsync.
   void write_unlogged_changes(const broker::CatalogChanges& applied);
-  // Decodes a snapshot. If this version cannot, halts and returns false.
+  // Decodes a snapshot. If this version of Warren cannot decode it, calls halt() and returns false.
   bool read_snapshot(const raft::Snapshot& snapshot, cluster::ControllerSnapshot& content, broker::CatalogImage& image,
                      registry::RegistryStore& store);
-  // The catalog was replaced with this snapshot.
+  // Call after this snapshot has replaced the catalog.
   void on_snapshot_applied(const raft::Snapshot& snapshot, cluster::ControllerSnapshot content, Instant now);
-  // This version cannot decode `what`, which the cluster has committed at that index. The node must stop: its catalog
-  // would differ from that of its peers.
+  // Sets fatal_error() because this version cannot decode `what`, which the cluster committed at log index `index`. The
+  // node must stop, or its catalog would differ from that of its peers.
   void halt(std::string_view what, raft::Index index);
   // Why the node must stop; empty: it may continue.
   const std::string& fatal_error() const { return fatal_error_; }
-  // The catalog's list of nodes, or the state of one of them, has changed.
+  // Records that a node was added or removed, or changed its state, in the catalog. take_nodes_changed() returns and
+  // clears the flag.
   void on_nodes_changed() { nodes_changed_ = true; }
   bool take_nodes_changed() { return std::exchange(nodes_changed_, false); }
-  // All committed items were applied.
+  // Call after applying a batch of committed items. Stores the applied log index and reports it to the controller.
   void on_batch_applied(Instant now);
 
   // ---- definitions ----
 
-  // The catalog was restored from the disk: logs and stores the repairs.
+  // Call after restoring the catalog from disk. Logs and stores the repairs listed in `report`.
   void on_catalog_restored(const broker::RestoreReport& report, LogLines& log);
-  // The catalog is up to date for the first time.
+  // Call when the catalog is up to date for the first time. A ram node then starts to update its queue manifest.
   void on_catalog_ready();
-  // This node has started a generation of the catalog. A ram node is a disc node from now on.
+  // Call when a forced recovery on this node has started a new generation. Turns a ram node into a disc node.
   void on_generation_started();
   raft::SnapshotBytes snapshot() const;
-  // Gives Raft a snapshot if it wants one, or if a new node needs changes that the log lacks. Requires: all committed
-  // items are applied.
+  // Takes a snapshot if Raft asks for one, or if a new node needs changes that bypassed the log. Requires: all
+  // committed items are applied.
   void take_due_snapshot(Instant now);
 
   // ---- divergent messages ----
 
-  // The image is about to replace the catalog. Returns the queues that may have divergent messages then. Their records
-  // are durable no later than the image.
+  // Call just before `next` replaces the catalog. Returns the queues that may then hold divergent messages. Their
+  // DivergentQueue records become durable no later than `next`.
   std::vector<DivergentQueue> take_divergent(const broker::CatalogImage& next);
-  // Erases the records with these keys.
+  // Erases the stored DivergentQueue records with these keys, once their messages have been republished.
   void erase_divergent(const std::vector<std::string>& keys);
 
   // ---- the end of a step ----
 
   void collect_effects(Instant now, ShardEffects& effects);
-  // Tells the driver when the node begins or ends to serve clients, or to refuse them.
+  // Tells the driver when the node starts or stops serving clients, and when it starts or stops refusing them.
   void announce(bool serves, bool refuses, ShardEffects& effects);
   bool has_announced_serving() const { return announced_.serves.value_or(false); }
 
@@ -142,24 +145,24 @@ class ControllerHost {
   struct Announced {
     std::optional<bool> serves;
     bool refuses = false;
-    bool has_peers = false;  // the driver has the present list of them
+    bool has_peers = false;  // the driver has received the current list of peers
   };
 
   struct SlowSnapshot {
     broker::SnapshotBuilder builder;
-    // These are set when the builder has read everything.
+    // `index`, `content` and `registry` are set when the builder has read the whole catalog.
     raft::Index index = 0;
     cluster::ControllerSnapshot content = {};
-    std::vector<registry::SharedRecord> registry = {};  // not yet in `bytes`
+    std::vector<registry::SharedRecord> registry = {};  // records not yet appended to `bytes`
     std::string bytes = {};                             // set when the builder has written everything
   };
 
   bool keeps_definitions() const { return settings_.identity.kind == broker::NodeKind::disc || has_become_disc_node_; }
-  // A ram node that starts receives old log entries first. Until it has caught up, its disk keeps the former manifest,
-  // which has the queues of the messages on the disk.
+  // Whether catalog changes are written to disk now. A starting ram node first receives old log entries. Until it has
+  // caught up, it keeps its previous manifest, which lists the queues whose messages are on its disk.
   bool stores_definitions() const { return settings_.storage.enabled && (keeps_definitions() || catalog_ready_); }
   bool new_member_needs_snapshot() const;
-  // The snapshot of a large catalog or registry takes several steps.
+  // Does the next part of building a snapshot. A large catalog or registry takes several steps.
   void continue_snapshot(Instant now);
   void finish_snapshot(raft::Index index, raft::SnapshotBytes bytes, Instant now);
   void erase_raft_state(const cluster::LogGeneration& generation);
@@ -170,7 +173,8 @@ class ControllerHost {
   void write_applied(const broker::DefinitionWrite& write);
   void write_all_definitions(const broker::CatalogImage& image, const registry::RegistryStore& store,
                              raft::Index index);
-  // Returns those of a disc node's writes that this node makes.
+  // Given the writes that a disc node would make, returns those that this node makes: a ram node stores only its queue
+  // manifest.
   std::vector<broker::DefinitionWrite> select_writes(std::vector<broker::DefinitionWrite> writes);
   void write(std::vector<broker::DefinitionWrite> writes);
   void write_registry(const RegistryHost::Writes& writes);
@@ -182,20 +186,22 @@ class ControllerHost {
   std::optional<cluster::Controller> controller_;
   std::optional<cluster::MembershipService> membership_service_;
   Ring<PendingPersist> pending_persists_;
-  WriteNumber unsynced_write_ = 0;         // writes up to it may have counted before they were durable
-  std::optional<QueueManifest> manifest_;  // of a node that is no disc node
+  WriteNumber unsynced_write_ = 0;         // the last WAL write that was reported to Raft as persisted before its fsync
+  std::optional<QueueManifest> manifest_;  // only on a ram node or witness
   // The definitions on disk and their log index, if a received snapshot is stored but not applied yet.
   std::optional<std::vector<broker::DefinitionWrite>> pending_snapshot_;
   raft::Index pending_snapshot_index_ = 0;
   std::optional<SlowSnapshot> slow_snapshot_;
-  std::map<std::string, DivergentQueue> divergent_;  // by key; stored for snapshots that are not applied yet
-  std::set<std::string> unreplayed_;                 // the keys of all such records on the disk
-  raft::Index last_stored_index_ = 0;                // log entries up to this one may be on disk
+  // By key; the records stored for snapshots that are not applied yet.
+  std::map<std::string, DivergentQueue> divergent_;
+  std::set<std::string> unreplayed_;   // the keys of all DivergentQueue records on disk
+  raft::Index last_stored_index_ = 0;  // log entries up to this one may be on disk
   raft::LogId applied_;
-  raft::Index unlogged_after_ = 0;  // changes that neither log nor snapshot has follow this entry; 0: none
+  // The log entry after which there are changes that are in neither the log nor a snapshot; 0: none.
+  raft::Index unlogged_after_ = 0;
   bool has_become_disc_node_ = false;
   bool catalog_ready_ = false;
-  bool applies_transient_ = false;  // the last command of this batch is transient
+  bool applies_transient_ = false;  // the last applied command changes nothing that survives a restart
   bool nodes_changed_ = false;
   std::string fatal_error_;
   Announced announced_;

@@ -1,5 +1,5 @@
-// Holds back replies to catalog changes until every shard of the node has applied the change, because a client may then
-// use another connection.
+// Holds back the reply to a catalog change until every shard of the node has applied the change, because the client may
+// rely on the change on another connection as soon as it has the reply.
 #pragma once
 
 #include <algorithm>
@@ -16,17 +16,18 @@ class HeldReplies {
  public:
   explicit HeldReplies(ShardIndex shards) : applied_(shards) {}
 
-  // Every shard starts with this revision of the catalog.
+  // Sets the catalog revision with which every shard starts.
   void start(Revision revision) { std::ranges::fill(applied_, revision); }
-  // This shard has this revision now.
+  // Records that the calling shard, `self`, has applied the catalog up to `revision`.
   void on_applied(ShardIndex self, Revision revision) { applied_[self] = revision; }
-  // Another shard reports its revision.
+  // Records the catalog revision that another shard reports as applied.
   void on_report(ShardIndex from, Revision revision) { applied_[from] = std::max(applied_[from], revision); }
-  // The revision that all shards have.
+  // The highest catalog revision that all shards have applied.
   Revision applied_everywhere() const { return std::ranges::min(applied_); }
 
   void hold(Revision revision, broker::SessionMessage reply) { held_.push_back({revision, std::move(reply)}); }
-  // Another generation replaces the catalog. Its revisions may be lower, so replies wait for `revision` at most.
+  // Caps the revision for which held replies wait. Needed when the catalog of another generation replaces the current
+  // one, because its revisions may be lower.
   void limit(Revision revision) {
     for (std::size_t i = 0; i < held_.size(); ++i) held_[i].revision = std::min(held_[i].revision, revision);
   }

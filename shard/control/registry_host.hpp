@@ -1,4 +1,5 @@
-// Runs the registry on the controller shard: gives it the log and the state of the cluster, and carries its proposals.
+// Runs the service registry on shard 0: feeds it committed log entries and the cluster's state, and submits its
+// proposals to the controller.
 #pragma once
 
 #include <string>
@@ -18,12 +19,12 @@ class RegistryHost {
  public:
   using Writes = std::vector<broker::DefinitionWrite>;
 
-  // The state of the shard.
+  // The state of the shard that step() needs.
   struct Conditions {
     Now now;
     bool is_serving = false;
     bool has_alarm = false;
-    EventPublisher* events = nullptr;  // null: events are left out, because clients' publishes go first
+    EventPublisher* events = nullptr;  // null: drop events, because client publishes take priority
     LogLines* log = nullptr;           // null: nothing is logged
   };
 
@@ -36,15 +37,15 @@ class RegistryHost {
   // Requires: recovery has found no undecodable record.
   void restore(const cluster::RaftStateRecords& records);
 
-  // ---- inputs; the last two return whether it is for the registry ----
+  // ---- inputs; on_control() and on_admin_reply() return whether the input was for the registry ----
 
   void on(RegistryInputs& inputs);
   bool on_control(std::string_view bytes, Instant now);
   bool on_admin_reply(const cluster::AdminReply& reply);
 
-  // ---- committed items; they return the changes for the disk ----
+  // ---- committed items; the returned Writes must be stored on disk ----
 
-  // `commands`: those of the batch.
+  // Applies a committed registry batch, and returns the writes to store. `commands`: the batch's decoded commands.
   Writes apply(const cluster::LogCommand& logged, const registry::Batch& batch,
                std::vector<registry::Command> commands);
   Writes on_catalog_changed(const broker::CatalogChanges& applied);
@@ -56,7 +57,7 @@ class RegistryHost {
 
   Instant deadline() const { return deadline_; }
   void tick(Instant now) { is_due_ |= now >= deadline_; }
-  // Whether step() must follow. Other inputs of the shard do not pay for the registry's work.
+  // Whether step() must be called. The shard skips it otherwise, so that unrelated inputs cost no registry work.
   bool is_due() const { return is_due_; }
   void step(const Conditions& conditions, cluster::Controller& controller);
   void collect_effects(ShardEffects& effects);
@@ -64,7 +65,8 @@ class RegistryHost {
  private:
   registry::Connection process() const { return {identity_.self, identity_.incarnation}; }
   Writes take_changes(bool are_own);
-  // `leader`: none if this node reaches no leader with a majority.
+  // Forwards the heartbeats of registered instances to the Raft leader, through other nodes if necessary. `leader`:
+  // none if this node cannot reach a leader with a majority.
   void send_beats(std::vector<registry::RecordId> beats, NodeId leader, const cluster::Controller& controller);
 
   const cluster::NodeIdentity& identity_;
@@ -73,8 +75,9 @@ class RegistryHost {
   registry::Registry registry_;
   Instant deadline_ = kNever;
   bool is_due_ = true;
-  std::vector<registry::Event> events_;            // of this node's batches
-  std::vector<registry::RecordId> relayed_beats_;  // of other nodes, for the leader; at most BeatReports::kReportedMax
+  std::vector<registry::Event> events_;  // events to publish, from batches that this node proposed
+  // Heartbeats from other nodes, to relay to the leader; at most BeatReports::kReportedMax.
+  std::vector<registry::RecordId> relayed_beats_;
   std::vector<registry::Output> outputs_;
   std::vector<std::pair<NodeId, std::string>> control_messages_;
 };

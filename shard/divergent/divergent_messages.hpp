@@ -1,10 +1,10 @@
 // Keeps the divergent messages of one shard apart from their queues until they are republished
 // (docs/internals/two-node-split.md, step 4).
 //
-// They keep the id of their queue and their positions, and with them their WAL records and chunks, so setting them
-// aside writes nothing and cannot fail half-way. The price is that the queue or its mirror may be on this shard at the
-// same time, under the same id. It must leave the *reserved* positions alone: a removal of one of them in the WAL would
-// remove the divergent message at the next recovery.
+// Divergent messages keep their queue id and positions, and thus their WAL records and chunks, so setting them aside
+// writes nothing and cannot fail halfway. However, the queue or its mirror may be on this shard at the same time, under
+// the same id. It must not use the *reserved* positions: a WAL record that removes one of them would remove the
+// divergent message at the next recovery.
 #pragma once
 
 #include <cstdint>
@@ -30,31 +30,32 @@ struct HeldMessages {
   DivergentQueue queue;
   mirror::Mirror messages;
   broker::PagedMessages paged{messages};
-  broker::PositionSet reserved;                                    // includes all positions that `messages` ever had
-  std::uint64_t count = 0;                                         // of `messages`
+  broker::PositionSet reserved;                                    // covers every position that `messages` ever held
+  std::uint64_t count = 0;                                         // the number of messages in `messages`
   manage::ReplayObstacle obstacle = manage::ReplayObstacle::none;  // why the replay waits, for `doctor`
 };
 
-// Only holds the messages; DivergentReplay republishes them. A queue may have several entries, one for each generation
-// that was discarded.
+// Stores a shard's divergent messages, which only a discarded Raft generation accepted; DivergentReplay republishes
+// them. A queue may have several entries, one for each discarded generation.
 class DivergentMessages {
  public:
-  // Requires: the lists outlive this.
+  // Requires: `paging` outlives this object.
   explicit DivergentMessages(broker::PagingLists& paging) : paging_(paging) {}
 
-  // Takes the divergent messages of a queue. The result is valid until erase().
+  // Takes ownership of the divergent messages of a queue. The returned reference is valid until erase().
   HeldMessages& add(DivergentQueue queue, const broker::QueueSettings& settings, broker::QueueContents contents);
-  // Removes messages for good. Requires: `held` has all of them.
+  // Permanently removes the messages at `positions`. Requires: `held` contains all of them.
   void remove(HeldMessages& held, const broker::PositionSet& positions, const Now& now,
               mirror::MirrorHostEffects effects);
-  // Requires: it has no messages.
+  // Destroys the entry. Requires: `held` contains no messages.
   void erase(HeldMessages& held);
 
-  // The positions of this queue that neither the queue nor its mirror may add or remove.
+  // The positions that belong to divergent messages of `queue`. Neither the queue nor its mirror may add or remove a
+  // message at these positions.
   broker::PositionSet reserved(QueueId queue) const;
-  // Whether the stored record with the key of `queue` is needed for messages here.
+  // Whether an entry held here still depends on the stored DivergentQueue record with the key `queue.key`.
   bool needs_record(const DivergentQueue& queue) const;
-  // The number of all messages.
+  // The total number of divergent messages, over all queues.
   std::uint64_t count() const { return count_; }
 
   // Calls visit(PagedMessages&) for the messages of this queue, once for each generation that was discarded.
@@ -73,7 +74,8 @@ class DivergentMessages {
   std::uint64_t count_ = 0;
 };
 
-// Move the divergent messages out of the contents of a queue. No chunk has messages of two epochs.
+// Both overloads move the divergent messages out of a queue's contents and return them. Chunks move as a whole, because
+// no chunk contains messages of two epochs.
 broker::QueueContents take_divergent(broker::QueueContents& contents, const DivergentQueue& queue);
 broker::RecoveredQueue take_divergent(broker::RecoveredQueue& recovered, const DivergentQueue& queue);
 

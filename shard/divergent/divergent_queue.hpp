@@ -1,10 +1,10 @@
 // Says which messages of a queue are *divergent*: this node accepted them under a generation that it has discarded, so
 // the winning generation cannot have them (docs/internals/two-node-split.md, step 4).
 //
-// The messages are named by their epochs, in which the winning generation accepts none. So nothing has to be copied or
-// marked: they stay where they are on the disk, and recovery can separate them from the queue's other messages. The
-// record is stored together with the catalog that replaces the discarded one, and erased when the messages are
-// republished.
+// The messages are identified by their epochs, in which the winning generation accepts no messages. So nothing has to
+// be copied or marked: they stay where they are on disk, and recovery can separate them from the queue's other
+// messages. The DivergentQueue record is stored together with the catalog that replaces the discarded one, and erased
+// when the messages have been republished.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,9 @@
 
 namespace warren::shard {
 
-// The epochs above `after` and up to `last` that a log with this offset assigns. With 1, 135 and the offset 2, these
-// are 3, 69 and 135; 68 lies between, but belongs to another generation.
+// The queue epochs in (`after`, `last`] that one Raft generation assigns. `offset` selects the generation's share of
+// the epoch numbers: for after = 1, last = 135 and offset = 2, the span contains 3, 69 and 135, but not 68, which
+// belongs to another generation.
 struct EpochSpan {
   Epoch after;
   Epoch last;
@@ -39,21 +40,22 @@ struct EpochSpan {
 
 struct DivergentQueue {
   std::string vhost;
-  broker::QueueDefinition definition;  // as the discarded generation had it, but see find_divergent_queues()
-  Epoch last_epoch = {};               // of that generation
-  std::vector<EpochSpan> epochs = {};  // the divergent ones
+  broker::QueueDefinition definition;  // from the discarded generation; find_divergent_queues() may change the owner
+  Epoch last_epoch = {};               // the last epoch of the discarded generation
+  std::vector<EpochSpan> epochs = {};  // the epochs whose messages are divergent
   bool is_new = false;                 // the winning generation never had the queue, so all its messages are divergent
-  // In the catalog's table. Records that differ have different keys, so a later one never replaces an earlier one.
+  // The key of this record in the store's catalog table. Records with different contents have different keys, so a
+  // later record never overwrites an earlier one.
   std::string key = {};
 
   bool is_divergent(Position position) const;
 };
 
-// Returns the queues of which `self` may have divergent messages when `next` replaces `former`; none if both catalogs
-// are of the same generation. If `next` lacks the owner of a queue, that node will never republish, and `self` takes
-// its place in the definition.
-// `stored_epoch`: the highest epoch of a message that recovery has found. After a power loss the stored catalog may not
-// have reached it.
+// Returns the queues for which node `self` may hold divergent messages when the catalog `next` replaces `former`; none
+// if both belong to the same generation. If a queue's owner is not in `next`, it will never republish, so `self`
+// becomes the owner in the returned definition.
+// `stored_epoch`: the highest epoch of any message that recovery found. After a power loss, the stored catalog may lag
+// behind this epoch.
 std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::CatalogImage& next,
                                                   NodeId self, Epoch stored_epoch);
 

@@ -1,9 +1,9 @@
-// Republishes divergent messages to the queue that has the name of theirs, and removes each one when it is confirmed
-// (docs/internals/two-node-split.md, step 5).
+// Republishes divergent messages to the queue that now has the name of their original queue, and removes each message
+// once it is confirmed (docs/internals/two-node-split.md, step 5).
 //
-// Their publishers have got a confirm, so nothing but the deletion of that queue, or damage on the disk, drops a
-// message: a replay waits for as long as the owner is away or rejects messages. Every message is flagged as
-// redelivered, because the discarded generation may have delivered it, and an earlier attempt may have arrived.
+// The original publishers have received confirms, so a message is dropped only if the target queue is deleted or the
+// disk is damaged: a replay waits for as long as the owner is unavailable or rejects messages. Every message is flagged
+// as redelivered, because the discarded generation may have delivered it, and an earlier attempt may have arrived.
 #pragma once
 
 #include <cstdint>
@@ -25,16 +25,16 @@
 
 namespace warren::shard {
 
-// Acts like a client with publisher confirms, with one channel for each queue. So the winning queue counts, limits and
-// replicates the messages like any other ones. The shard calls step() at deadline(), and passes the replies for
-// Service::divergent_replay to on_reply().
+// Republishes divergent messages like a client with publisher confirms, using one channel per queue. The target queue
+// therefore counts, limits and replicates them like any other messages. The shard calls step() at deadline(), and
+// passes the replies for Service::divergent_replay to on_reply().
 class DivergentReplay {
  public:
-  // Reports since the last take_results().
+  // The log lines and outcomes collected since the last take_results().
   struct Results {
     std::vector<std::string> log;
     std::vector<cluster::DivergentReplayed> finished;
-    std::vector<std::string> obsolete_keys;  // of stored DivergentQueue records that recovery does not need any more
+    std::vector<std::string> obsolete_keys;  // keys of stored DivergentQueue records that recovery no longer needs
   };
 
   // Requires: the references outlive this.
@@ -48,29 +48,30 @@ class DivergentReplay {
   // Begins to republish messages that were just added to the DivergentMessages. If there are none, `held` is erased at
   // once.
   void add(HeldMessages& held, const Now& now, const HostEffects& effects);
-  // Another generation has replaced the catalog: a queue that is missing now was not necessarily deleted.
+  // Call when the catalog of another generation has replaced the current one. A target queue that is missing afterward
+  // was not necessarily deleted.
   void on_generation_changed();
-  // The catalog has a new or changed queue. A replay that waits for its name continues at once, because a queue with a
-  // short x-expires would be gone again before the next attempt.
+  // Call when a queue is created or changed. A replay that waits for a queue of this name resumes immediately, because
+  // a queue with a short x-expires would be gone again before the next attempt.
   void on_queue_changed(const broker::QueueDefinition& queue);
   bool idle() const { return replays_.empty(); }
   // When step() has work, or kNever.
   Instant deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
   // Continues a limited number of the replays that are due. Appends their publishes to `commands`.
   void step(const Now& now, std::vector<broker::AddressedCommand>& commands, const HostEffects& effects);
-  // A requested chunk, possibly corrupt.
+  // Receives the messages of a chunk that the replay requested. Some may be missing if the chunk is corrupt.
   void on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages);
-  // A queue has confirmed or rejected messages.
+  // Handles a target queue's confirm or rejection of republished messages.
   void on_reply(const broker::QueueEvent& event, Instant now);
-  // `durable_write`: WAL writes up to it are durable.
+  // Whether take_results() has anything to return. `durable_write`: the number of the last durable WAL write.
   bool has_results(std::uint64_t durable_write) const {
     return !results_.log.empty() || (!obsolete_.empty() && obsolete_.front().write <= durable_write);
   }
   Results take_results(std::uint64_t durable_write);
 
  private:
-  // The replay of one queue. Each message of `held` is in exactly one of four places, and a publish has its position as
-  // its tag:
+  // The replay of one queue. The tag of each publish is the message's position. Each message of `held` is in exactly
+  // one of four places:
   //
   //   unsent -> publisher -> settled
   //               |   ^
@@ -79,33 +80,36 @@ class DivergentReplay {
   struct QueueReplay {
     HeldMessages& held;
     ConfirmedPublisher publisher;
-    std::deque<broker::PositionRange> unsent = {};                 // also has unreadable messages that were removed
-    std::map<Position, ConfirmedPublisher::Publish> repeats = {};  // rejected or unanswered; sent first
+    // Not published yet; may still list unreadable messages that were removed.
+    std::deque<broker::PositionRange> unsent = {};
+    std::map<Position, ConfirmedPublisher::Publish> repeats = {};  // rejected or unanswered; resent before `unsent`
     std::vector<broker::PositionRange> settled = {};               // confirmed or unreadable, and not removed yet
     std::map<Position, broker::MessageRef> loaded = {};            // unsent messages of the chunks that were read
     std::optional<broker::ChunkKey> reading = {};
-    // The queue that was last found under the name. If it is set and the name is missing, that queue was deleted.
+    // The id of the queue last found under the target name. If it is set and the name no longer exists, that queue was
+    // deleted.
     QueueId target = {};
-    std::size_t window = 0;           // limit of unconfirmed messages; 1 after a rejection, and grows with each confirm
-    Instant retry_at = 0;             // nothing is published before this time, after a rejection
-    Instant rejected_since = kNever;  // the first rejection after the last confirm
-    Instant due_at = kNever;          // its entry in due_
+    std::size_t window = 0;  // limit on unconfirmed messages; 1 after a rejection, then grows with each confirm
+    Instant retry_at = 0;    // nothing is published before this time, after a rejection
+    Instant rejected_since = kNever;  // the time of the first rejection since the last confirm
+    Instant due_at = kNever;          // the time under which this replay is listed in due_
     cluster::DivergentReplayed result = {};
   };
-  // A stored DivergentQueue record that is obsolete once the removal of its messages is durable. If it were erased
-  // earlier, a crash would bring the messages back without the record that sets them apart.
+  // A stored DivergentQueue record that may be erased once the WAL write that removes its messages is durable. If it
+  // were erased earlier, a crash would restore the messages without the record that marks them as divergent.
   struct ObsoleteRecord {
     std::string key;
     std::uint64_t write = 0;
   };
 
-  // These return when the replay is due again.
+  // step(), on_missing_target() and publish() each return the time at which the replay is next due.
   Instant step(QueueReplay& replay, const Now& now, std::vector<broker::AddressedCommand>& commands,
                const HostEffects& effects);
   Instant on_missing_target(QueueReplay& replay, const Now& now, const HostEffects& effects);
   Instant publish(QueueReplay& replay, const broker::QueueDefinition& queue, Instant now,
                   std::vector<broker::AddressedCommand>& commands, std::vector<broker::ChunkRequest>& loads);
-  // Returns nothing if all messages are sent, or the next one must be read first.
+  // Returns the next message to publish. Returns nothing if all are sent, or if the next one must first be read from
+  // disk.
   static std::optional<ConfirmedPublisher::Publish> take_next(QueueReplay& replay,
                                                               std::vector<broker::ChunkRequest>& loads);
   void on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPublishes ended, Instant now);

@@ -11,7 +11,8 @@
 
 namespace warren::shard {
 
-// Without a binding of the event exchange an event costs one look-up. Requires: catalog and publisher outlive it.
+// Publishes broker events to the event exchange. While that exchange has no binding, an event costs only one lookup.
+// Requires: the catalog and the publisher outlive this object.
 class EventPublisher {
  public:
   EventPublisher(const broker::Catalog& catalog, InternalPublisher& publisher)

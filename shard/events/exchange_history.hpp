@@ -17,8 +17,9 @@
 
 namespace warren::shard {
 
-// It runs on the controller's shard, which orders publishes and new bindings. Keeps the last messages of each exchange,
-// up to the size of its type and to limits::kHistoryBytesMax. Requires: the constructor's arguments outlive it.
+// Stores the last messages of each x-recent-history exchange, up to the exchange's history length and
+// limits::kHistoryBytesMax. Runs on shard 0, which puts publishes and new bindings into one order. Requires: the
+// constructor's arguments outlive this object.
 //
 // No consumer removes these messages, and they cannot be paged out, so all histories together have a limit too. Beyond
 // it, the vhost with the most bytes loses its oldest messages. One tenant therefore cannot displace smaller ones.
@@ -28,29 +29,32 @@ class ExchangeHistory {
                   std::vector<broker::AddressedCommand>& queue_commands)
       : catalog_(catalog), publisher_(publisher), queue_commands_(queue_commands) {}
 
-  // Sets the limit for the footprints of all messages, and drops what exceeds it. At first there is none.
+  // Sets the memory limit for all histories together, and drops the messages that exceed it. Initially there is no
+  // limit.
   void set_limit(std::size_t bytes_max);
-  // Drops the message if its exchange was deleted.
+  // Appends a message to its exchange's history. Drops the message if the exchange was deleted.
   void add(broker::HistoryMessage memory);
 
-  // Sends the history of an exchange to its new bindings, oldest message first, and deletes it with the exchange.
+  // Replays an exchange's history, oldest message first, to each new binding in `applied`, and deletes the histories of
+  // deleted exchanges.
   void apply_changes(const broker::CatalogChanges& applied);
-  // Deletes the histories of exchanges that the catalog lacks. Must be called after a snapshot has replaced it.
+  // Deletes the histories of exchanges that no longer exist. Must be called after a snapshot has replaced the catalog.
   void drop_deleted();
 
  private:
   struct Tenant {
-    std::list<ExchangeId> exchanges;  // that have a history; the one whose last message is the oldest comes first
-    std::size_t bytes = 0;            // of their histories
+    std::list<ExchangeId> exchanges;  // the exchanges with a history, least recently published to first
+    std::size_t bytes = 0;            // the total size of the vhost's histories
   };
   struct History {
     Ring<broker::MessageRef> messages;  // not empty
     std::size_t bytes = 0;
     VhostId vhost;
-    std::list<ExchangeId>::iterator place;  // in Tenant::exchanges
+    std::list<ExchangeId>::iterator place;  // the exchange's entry in Tenant::exchanges
   };
 
-  // Also erases the history and the tenant if they are empty then. Requires: the exchange has a history.
+  // Drops the oldest message of the exchange's history, and erases the history and its Tenant if they become empty.
+  // Requires: the exchange has a history.
   void drop_oldest(ExchangeId exchange);
   void drop(ExchangeId exchange);
   void enforce_limit();
@@ -62,8 +66,8 @@ class ExchangeHistory {
   InternalPublisher& publisher_;
   std::vector<broker::AddressedCommand>& queue_commands_;
   FlatMap<ExchangeId, History> histories_;
-  std::map<VhostId, Tenant> tenants_;  // that have a history
-  std::size_t bytes_ = 0;              // of all tenants; at most bytes_max_
+  std::map<VhostId, Tenant> tenants_;  // the vhosts with at least one history
+  std::size_t bytes_ = 0;              // the total size of all histories; at most bytes_max_
   std::size_t bytes_max_ = std::numeric_limits<std::size_t>::max();
 };
 

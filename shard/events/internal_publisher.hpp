@@ -1,7 +1,7 @@
-// Publishes messages of the broker itself: without a session, confirms or returns.
+// Publishes messages that the broker itself generates, without a session, confirms or returns.
 //
-// One command can cause thousands of them, and each may have a long route to thousands of queues. So a step has a
-// budget. Beyond it the messages wait in one line per vhost, which keeps their order, and the lines take turns.
+// One command can generate thousands of messages, and each may take a long route to thousands of queues. So each step
+// has a work budget. When it is spent, messages wait in one FIFO per vhost, and the vhosts are served round-robin.
 #pragma once
 
 #include <cstddef>
@@ -24,13 +24,14 @@ class InternalPublisher {
                     std::vector<broker::AddressedCommand>& queue_commands, std::vector<broker::HistoryMessage>& history)
       : catalog_(catalog), router_(router), rng_(rng), queue_commands_(queue_commands), history_messages_(history) {}
 
-  // Sets the limit for the footprints of the waiting messages. Beyond it, the vhosts with the most lose new ones.
+  // Sets the memory limit for waiting messages. Above it, new messages are dropped for vhosts that hold at least an
+  // average share.
   void set_limit(std::size_t bytes_max) { bytes_max_ = bytes_max; }
-  // Gives the step its budget. Before the first call there is no limit.
+  // Refills the work budget for a new step. Before the first call, work is unlimited.
   void begin_step() { work_.refill(kUnitsPerStep); }
 
-  // Routes like a client's message, by the keys that the message had last, but also accepts internal exchanges.
-  // Requires: an exchange of the catalog.
+  // Routes the message like a client's publish, using the keys by which it was last routed, but also accepts internal
+  // exchanges. Requires: `exchange` is in the catalog.
   void publish(const broker::Exchange& exchange, broker::MessageRef message);
   bool has_waiting() const { return !lines_.empty(); }
   // Continues with the waiting messages of the next vhost. Requires: has_waiting().
@@ -45,10 +46,10 @@ class InternalPublisher {
   };
   struct Line {
     Ring<Publish> waiting;         // not empty
-    broker::ResumableRoute route;  // of the first one
+    broker::ResumableRoute route;  // the routing progress of waiting.front()
   };
 
-  // Returns false if the budget is spent first.
+  // Routes and enqueues one message. Returns false if the work budget runs out first; `route` keeps the progress.
   bool try_publish(const Publish& publish, broker::ResumableRoute& route);
 
   const broker::Catalog& catalog_;

@@ -23,7 +23,7 @@ class InternalPublishers {
         history_(catalog, publisher_, pending.outgoing_commands),
         events_(catalog, publisher_) {}
 
-  // The histories may take this much memory, and so may the messages that wait for the publisher.
+  // Sets the memory limit for the exchange histories and, separately, for the messages waiting in InternalPublisher.
   void set_limit(std::size_t bytes_max) {
     history_.set_limit(bytes_max);
     publisher_.set_limit(bytes_max);
@@ -34,21 +34,22 @@ class InternalPublishers {
   ExchangeHistory& history() { return history_; }
   EventPublisher& events() { return events_; }
 
-  // Node events wait until the queues of this node run. The log has those that are left out.
+  // Buffers a node event until this node's queues are running. Events beyond kNodeEventsMax are dropped, and appear
+  // only in the server log.
   void add(cluster::NodeEvent event) {
     if (node_events_.size() < kNodeEventsMax) node_events_.push_back(std::move(event));
   }
-  // Publishes the node events. The node that detects an event publishes it, so that no majority is needed. `busy`:
-  // clients' publishes go first. Then rejected definitions are left out, which may be frequent while a queue is
-  // unreachable. Returns whether there were any.
+  // Publishes the buffered node events, and returns whether there were any. The node that detects an event publishes
+  // it, so no majority is needed. `busy`: client publishes take priority, so DefinitionRejected events are dropped;
+  // they can be frequent while a queue is unreachable.
   bool publish_node_events(std::string_view self, const Now& now, bool busy) {
     if (node_events_.empty()) return false;
     for (const cluster::NodeEvent& event : std::exchange(node_events_, {}))
       if (!busy || !std::holds_alternative<cluster::DefinitionRejected>(event)) events_.emit(event, self, now);
     return true;
   }
-  // Publishes the events, and clears the list. `busy`: they are left out, because clients can cause any number of them.
-  // Returns whether there were any.
+  // Publishes and clears `events`, and returns whether there were any. If `busy`, the events are dropped instead,
+  // because clients can cause any number of them.
   bool publish_client_events(std::vector<broker::session::ClientEvent>& events, const Now& now, bool busy) {
     if (events.empty()) return false;
     for (broker::session::ClientEvent& event : std::exchange(events, {}))

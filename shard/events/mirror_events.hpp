@@ -1,4 +1,4 @@
-// Changes of a queue's owner and mirrors, and of the nodes that have them, as events and as log lines.
+// Describes changes of a queue's owner and mirrors, and of the state of nodes, as events and as log lines.
 #pragma once
 
 #include <string>
@@ -17,14 +17,14 @@ struct MirrorEvent {
 };
 
 std::vector<MirrorEvent> mirror_events(const broker::OwnerChanged& change);
-// `change` has the former state, `queue` the current one.
+// Returns the events for a change of a queue's mirrors. `change` holds the previous state, `queue` the current one.
 std::vector<MirrorEvent> mirror_events(const broker::MirrorsChanged& change, const broker::QueueDefinition& queue);
 
-// Log lines for the changes of one command, up to a limit.
+// Returns a limited number of log lines about the owner and mirror changes that one catalog command made.
 std::vector<std::string> mirror_log_lines(const broker::Catalog& catalog, const broker::CatalogChanges& applied);
 
-// Returns the lines for the changes of one command, up to a limit. `self`: this node, which does not report itself. The
-// words about other nodes are RabbitMQ's.
+// Returns a limited number of log lines about the node and queue changes that one catalog command made. Nodes going up
+// or down are reported in RabbitMQ's wording, except for this node, `self`.
 LogLines change_log_lines(const broker::Catalog& catalog, const broker::CatalogChanges& applied, NodeId self);
 
 }  // namespace warren::shard

@@ -15,11 +15,12 @@ class Timeline {
  public:
   static constexpr std::size_t kEntriesMax = 200;
 
-  // Requires: the catalog has these changes.
+  // Records the failures and failovers among the changes. Requires: `applied` is already applied to `catalog`.
   void add(const broker::Catalog& catalog, const broker::CatalogChanges& applied, const Now& now);
   void add(const cluster::NodeEvent& event, const Now& now);
 
-  // "time" in milliseconds since 1970, and "text". The sort keys put the newest first.
+  // Returns one row per entry, with the columns "time" (milliseconds since 1970) and "text". The sort keys put the
+  // newest entry first.
   manage::Rows rows() const;
 
  private:

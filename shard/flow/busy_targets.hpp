@@ -7,7 +7,8 @@
 
 namespace warren::shard {
 
-// Returns whether a queue is *busy*: a publish to it needs a node that is far behind. Empty if no queue is.
+// A predicate that tells whether a queue is *busy*, meaning that a publish to it needs a node that is far behind. The
+// function object is empty if no queue is busy.
 using BusyTargets = std::function<bool(QueueId)>;
 
 }  // namespace warren::shard

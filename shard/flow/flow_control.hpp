@@ -19,9 +19,9 @@
 
 namespace warren::shard {
 
-// All publishers wait during an alarm and while the shard is congested. A single publisher waits while a destination to
-// which it has published is full, or while the disk of a queue that has to store its message has failed, or is
-// stalled and has no credit left. Consumers never wait.
+// Applies backpressure to publishers. All publishers wait during an alarm and while the shard is congested. An
+// individual publisher waits while a destination that it has published to is full. It also waits while the disk that
+// must store its message has failed, or is stalled and has used up its byte allowance. Consumers never wait.
 class FlowControl {
  public:
   // The components of the shard. Requires: they outlive this.
@@ -41,15 +41,18 @@ class FlowControl {
 
   explicit FlowControl(const Parts& parts) : parts_(parts) {}
 
-  // Whether publishers must wait for the disk.
+  // Whether all publishers must wait, because the WAL or paging cannot keep up.
   bool is_congested() const;
-  // Whether work that multiplies messages must wait, because the disk or the queues of this node are far behind.
+  // Whether work that multiplies messages, such as dead-lettering, must wait because this node's disk or queues are far
+  // behind.
   bool is_overwhelmed() const;
-  // The queues for which such work must wait, because another node is far behind. Valid as long as this.
+  // Returns a predicate for the queues that dead letters must wait for, because those queues need a node that is far
+  // behind. The predicate is valid as long as this object.
   BusyTargets busy_targets() const;
-  // Call when a congestion may have begun or ended, or a window may have got room.
+  // Pauses or resumes publishers as needed. Call when congestion may have begun or ended, or a full window may have
+  // room again.
   void check_paused_publishers();
-  // Call when a destination has got room.
+  // Resumes the paused publishers whose destinations are no longer full. Call when a destination has room again.
   void resume_publishers();
   // Stops reading the publisher if it has no credit left for the queue, or if the queue is on this node and the window
   // to one of its mirrors is full.
@@ -58,27 +61,29 @@ class FlowControl {
   // Resumes the publishers that wait for the window to this node, because their messages may go elsewhere by now. Those
   // that still need the node are paused again by their next publish.
   void on_peer_absent(NodeId node);
-  // Notifies the publishers that have long waited for credit. Call at the deadline of the sessions.
+  // Sends connection.blocked to publishers that have waited long for credit. Call at SessionHost::deadline().
   void report_waits();
 
-  // Takes over what the controller knows of the disks. update_alarms() must follow.
+  // Sets the failed and stalled disks, as reported by the controller. update_alarms() must follow.
   void set_sick_disks(const SickDisks& disks);
   bool has_sick_disks() const { return !failed_disks_.empty() || !stalled_disks_.empty(); }
-  // Blocks the publishers of this shard whose messages must wait for a sick disk.
+  // Blocks this shard's publishers whose messages in `commands` must wait for a failed or stalled disk.
   void block_for_disks(std::span<const broker::AddressedCommand> commands);
-  // Call when queues have new owners or were deleted.
+  // Unblocks the publishers that no longer wait for a failed or stalled disk. Call when queues have new owners or were
+  // deleted.
   void unblock_for_disks();
-  // Whether the mirrors here should refuse batches. See mirror::MirrorEffects.
+  // Whether the WAL is so far behind that this shard's mirrors should refuse replication batches. See
+  // mirror::MirrorEffects.
   bool is_disk_behind() const;
 
-  // Tells sessions and queues of nodes that have stalled or recovered, and returns the former. Call in every step,
-  // before anything is sent.
+  // Tells sessions and queues which nodes have stalled or recovered, and returns the newly stalled nodes. Call in every
+  // step, before anything is sent.
   std::vector<NodeId> update_stalled_nodes(Instant now);
-  // Rejects a publish that would wait for a stalled node, and returns whether it did. A numbered one is only
-  // marked, because its queue must see every number.
+  // Rejects a publish that would wait for a stalled node, and returns whether it did. A publish that the Resender has
+  // numbered is only marked as refused, because its queue must see every number.
   bool reject_if_stalled(broker::AddressedCommand& addressed);
 
-  // update_alarms() must follow a change.
+  // After changing the alarms through this reference, call update_alarms().
   Alarms& alarms() { return alarms_; }
   const Alarms& alarms() const { return alarms_; }
   // Blocks or resumes publishers, and reports the alarms that have changed to the control plane.
@@ -93,9 +98,9 @@ class FlowControl {
 
   Parts parts_;
   Alarms alarms_;
-  std::vector<NodeId> failed_elsewhere_;            // see set_sick_disks()
-  std::vector<NodeId> failed_disks_;                // those, and this node while it has the alarm
-  std::map<NodeId, std::size_t> stalled_disks_;     // with the bytes that this shard has published to each since
+  std::vector<NodeId> failed_elsewhere_;  // nodes with a failed disk, as reported to set_sick_disks()
+  std::vector<NodeId> failed_disks_;      // other nodes with a failed disk, and this node during its own disk alarm
+  std::map<NodeId, std::size_t> stalled_disks_;     // bytes published to each node since its disk stalled
   std::map<SessionId, std::set<QueueId>> blocked_;  // publishers, and the queues for which they wait
 };
 

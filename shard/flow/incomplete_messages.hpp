@@ -1,4 +1,4 @@
-// Limits the memory of messages that clients have begun to send, without a deadlock (decision 57).
+// Limits the memory of partly received messages without causing a deadlock (decision 57).
 #pragma once
 
 #include <cstddef>
@@ -13,21 +13,23 @@
 
 namespace warren::shard {
 
-// Sessions with large incomplete messages are not read during an alarm. Nor are they while all incomplete messages of
-// the shard exceed their limit, if their vhost has more than an equal share of that. These vhosts then take *turns*,
-// each with its largest session, which is read so that it completes its messages. It is closed if it takes too much, or
-// is too slow while others wait.
+// The shard stops reading a session with large incomplete messages during an alarm. It also stops while its incomplete
+// messages exceed their total limit and the session's vhost uses more than an equal share of that limit. Such vhosts
+// then take *turns*: one vhost's largest session is read, so that it can complete its messages. That session is closed
+// if it uses too much memory, or sends too slowly while others wait.
 class IncompleteMessages {
  public:
-  // A session with no more is always read. A step that completes a large message leaves less.
+  // A session with at most this many incomplete bytes is always read. After a step that completes a large message, the
+  // session is below this size.
   static constexpr std::uint64_t kSmallBytes = 512 << 10;
-  // While others wait, the session with the turn must receive this much in this time.
+  // While other sessions wait, the session whose turn it is must receive kProgressBytesMin in every kProgressTime_ms,
+  // or it is closed.
   static constexpr std::uint64_t kProgressBytesMin = 5 << 20;
   static constexpr Instant kProgressTime_ms = 5000;
 
   struct Conditions {
-    std::uint64_t limit_bytes = 0;        // of all sessions; one turn may take twice as much, or one message
-    std::uint64_t message_bytes_max = 0;  // of a body
+    std::uint64_t limit_bytes = 0;        // for all sessions together; one turn may use twice this, or one message
+    std::uint64_t message_bytes_max = 0;  // maximum size of a message body
     bool has_alarm = false;               // an alarm blocks publishers
     bool operator==(const Conditions&) const = default;
   };
@@ -37,10 +39,10 @@ class IncompleteMessages {
     Kind kind = Kind::hold;
   };
 
-  // The incomplete messages of the session have this size now. 0 forgets the session, and returns whether it was held.
-  // The vhost matters only when the session had no bytes.
+  // Sets the current size of the session's incomplete messages; zero forgets the session. Returns true if it forgets a
+  // session that was held, which the caller must then resume. `vhost` is used only if the previous size was zero.
   bool set_bytes(SessionId session, VhostId vhost, std::uint64_t bytes);
-  // Call after changes, and at deadline(). Sessions that must be closed are forgotten.
+  // Returns the sessions to hold, resume or close, and forgets those to close. Call after changes, and at deadline().
   std::vector<Decision> decide(const Conditions& conditions, Instant now);
   Instant deadline() const { return turn_ ? turn_->deadline : kNever; }
 
@@ -52,28 +54,29 @@ class IncompleteMessages {
   };
   struct Turn {
     SessionId session;
-    std::uint64_t taken_bytes = 0;    // those at its start, and all that have arrived since
+    std::uint64_t taken_bytes = 0;    // incomplete bytes at the start of the turn, plus all received since
     std::uint64_t checked_bytes = 0;  // taken_bytes when the deadline was set
-    Instant deadline = kNever;        // never: no session waits
+    Instant deadline = kNever;        // next progress check; kNever if no other session waits
   };
 
   bool is_over_limit() const { return shares_.total_bytes() > conditions_.limit_bytes; }
   bool is_over_share(const Holder& holder) const {
     return shares_.exceeds_equal_share(holder.vhost, conditions_.limit_bytes);
   }
-  // Requires: is_over_limit().
+  // Picks the session for the next turn: the largest one of the next vhost that exceeds its share. Requires:
+  // is_over_limit().
   SessionId next_for_turn() const;
   void check_turn(Instant now, std::vector<Decision>& decisions);
   void close(SessionId session, Decision::Kind kind, std::vector<Decision>& decisions);
   void update_holds(std::vector<Decision>& decisions);
 
   FlatMap<SessionId, Holder> holders_;
-  VhostShares shares_;  // of holders_
+  VhostShares shares_;  // bytes of holders_, by vhost
   VhostId last_turn_;
-  std::size_t held_count_ = 0;  // of holders_
+  std::size_t held_count_ = 0;  // number of holders_ with is_held
   std::optional<Turn> turn_;    // its session is in holders_
-  Conditions conditions_;       // of the last decision
-  bool has_changed_ = false;    // since the last decision
+  Conditions conditions_;       // as passed to the last decide()
+  bool has_changed_ = false;    // set_bytes() was called since the last decide()
 };
 
 }  // namespace warren::shard

@@ -11,11 +11,11 @@ namespace warren::shard {
 
 class MessageInspector {
  public:
-  // Takes a query of the kinds `browsing` to `jobs`. Queues of other shards give no row.
+  // Starts a query of kind `browsing`, `job_start`, `job_cancel` or `jobs`. Queues of other shards produce no row.
   void start(const RunQuery& input, const broker::Catalog& catalog, const QueueHost& queues, const Now& now);
-  // Continues for about 0.3 ms each with browsing and with jobs. end_batch of the queues must follow.
+  // Continues the browse queries and the jobs, for about 0.3 ms each. QueueHost::end_batch() must follow.
   void step(const JobContext& context);
-  // Takes a chunk that a scan has requested. A corrupt one has no messages.
+  // Passes a chunk from the store to the scan that requested it. A corrupt chunk contains no messages.
   void on_chunk_loaded(const ChunkReply& read, const QueueHost& queues);
   void on_reply(const broker::QueueEvent& event);
   // The time when step() is due, which may have passed; or kNever.
@@ -37,7 +37,7 @@ class MessageInspector {
 
   std::uint64_t next_id(const Now& now);
   void start_browsing(const RunQuery& input, const broker::Queue& queue, const Now& now);
-  // Returns the result when there is one.
+  // Continues one browse query. Returns its result once the query has finished.
   static std::optional<JsonMap> step(Browsing& browsing, const JobContext& context, WorkBudget& work);
   JsonMap start_job(const manage::ShardQuery& query, std::string_view name, const broker::Queue& queue, const Now& now);
   JsonMap cancel_job(QueueId queue, std::string_view name);
@@ -45,7 +45,7 @@ class MessageInspector {
 
   std::list<Browsing> browsings_;
   std::list<MessageJob> running_;
-  std::list<MessageJob> ended_;  // the newest last; a queue has one job in both lists
+  std::list<MessageJob> ended_;  // newest last; a queue has at most one job in running_ and ended_ together
   std::vector<QueryResult> results_;
   std::uint64_t last_id_ = 0;
 };

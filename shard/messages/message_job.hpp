@@ -15,11 +15,11 @@
 
 namespace warren::shard {
 
-// The shard during one step.
+// The parts of the shard that a job uses during one step.
 struct JobContext {
   const broker::Catalog& catalog;
   QueueHost& queues;
-  SessionRef publisher;  // gets the confirms
+  SessionRef publisher;  // the address to which destination queues send their confirms
   const Now& now;
   bool is_congested;  // publishers must wait
   HostEffects effects;
@@ -27,8 +27,8 @@ struct JobContext {
 
 class MessageJob {
  public:
-  // `id` is that of its scan. Its lower half names the job's channel. The job ends when `user` loses a permission that
-  // it needs; empty: an operator on a node's host.
+  // `id` also identifies the job's scan, and its lower 32 bits are the job's channel. The job ends when `user` loses a
+  // permission that the job needs. An empty `user` stands for an operator on a node's host.
   MessageJob(std::uint64_t id, const broker::Queue& queue, manage::MessageQuery query, std::string user, Instant now);
 
   // Removes the confirmed messages and begins the next batch. Requires: is_running().
@@ -47,14 +47,14 @@ class MessageJob {
   bool is_running() const { return scan_.has_value(); }
   // Requires: is_running().
   broker::MessageScan& scan() { return *scan_; }
-  // The row of list_message_jobs.
+  // Returns the job's row in the output of list_message_jobs.
   JsonMap cells(std::string_view queue_name) const;
 
  private:
   struct Selected {
     broker::Level level = 0;
     broker::Removal removal;
-    QueueId destination;  // none: purged
+    QueueId destination;  // unset if the message is purged
     bool is_confirmed = false;
   };
 
@@ -74,14 +74,14 @@ class MessageJob {
   std::vector<Selected> batch_;
   ConfirmedPublisher publisher_;  // tags are indexes of batch_, which is kept until nothing is unconfirmed
   Instant stepped_ms_ = 0;
-  std::int64_t next_batch_us_;  // by the rate
+  std::int64_t next_batch_us_;  // earliest start of the next batch under the rate limit
   std::uint64_t total_;         // ready messages at the start
   std::uint64_t scanned_ = 0;
   std::uint64_t done_ = 0;
   std::uint64_t skipped_ = 0;   // expired messages, and dead letters without an origin
-  std::uint64_t repeated_ = 0;  // left the queue in another way while their copy was unconfirmed
+  std::uint64_t repeated_ = 0;  // messages consumed or dropped while their copy was unconfirmed
   std::string error_;
-  bool is_held_ = false;  // by the gate of the queue, in the last step
+  bool is_held_ = false;  // the queue's gate made the job wait in the last step
   bool is_cancelled_ = false;
 };
 

@@ -1,4 +1,4 @@
-// Publishes messages of the broker itself to queues with confirms, and reports how each publish has ended.
+// Publishes the broker's own messages, such as dead letters, with publisher confirms, and reports each outcome.
 #pragma once
 
 #include <cstddef>
@@ -23,12 +23,12 @@ class ConfirmedPublisher {
   struct Publish {
     broker::MessageRef message;
     bool redelivered = false;
-    std::uint64_t tag = 0;  // means something only to the caller
+    std::uint64_t tag = 0;  // opaque; lets the caller identify the publish
   };
   enum class Outcome : std::uint8_t {
     confirmed,
-    rejected,  // a queue with mirrors may have stored the message nevertheless
-    unknown,   // the queue may have the message
+    rejected,  // nacked, although a mirrored queue may have stored the message anyway
+    unknown,   // the reply may be lost, so the queue may or may not have stored the message
   };
   struct EndedPublish {
     Publish publish;  // ready to be repeated: marked as redelivered if the outcome is unknown
@@ -44,23 +44,25 @@ class ConfirmedPublisher {
   // Appends the publish to `commands`. The queue replies to `session`, whose events must be given to on_reply().
   void publish(SessionRef session, const broker::QueueDefinition& queue, Publish publish, Instant now,
                std::vector<broker::AddressedCommand>& commands);
-  // Likewise, for a caller that will not repeat it: the EndedPublish has no message, so none is kept in memory.
+  // Like publish(), for a caller that will not retry. The message is not kept in memory, so the EndedPublish contains
+  // no message.
   void publish_once(SessionRef session, const broker::QueueDefinition& queue, Publish publish, Instant now,
                     std::vector<broker::AddressedCommand>& commands);
-  // Ignores all events but confirms and rejections on this channel.
+  // Returns the publishes that the event confirms or rejects. Ignores other events, and events for other channels.
   EndedPublishes on_reply(const broker::QueueEvent& event);
 
   // ---- publishes whose reply may be lost; their outcome is unknown ----
 
-  // Takes the publishes that were sent at that time or earlier.
+  // Ends and returns the unconfirmed publishes that were sent at `time` or earlier.
   EndedPublishes take_sent_until(Instant time);
-  // Takes the publishes whose owner cannot be reached.
+  // Ends and returns the unconfirmed publishes whose queue owner is unavailable.
   EndedPublishes take_unreachable(const broker::Catalog& catalog);
-  // Messages from and to that node were lost.
+  // Traffic to and from the node was lost. Ends and returns the unconfirmed publishes that went to or through the node.
   EndedPublishes on_peer_reset(NodeId node);
-  // The node will not answer the publishes that former owners of its queues have forwarded to it.
+  // Ends and returns the publishes that former queue owners may have forwarded to the node, which will not answer them.
   EndedPublishes on_forwarded_lost(NodeId node);
-  // Queues have new owners or epochs. `missed`: it is unknown what happened to the former owners since.
+  // Queues have new owners or epochs. Ends and returns the publishes to them that no former owner will forward.
+  // `missed`: the changes come from a snapshot, so the fate of the former owners is unknown.
   EndedPublishes on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed,
                                   const broker::Catalog& catalog, NodeId self);
 
@@ -74,7 +76,7 @@ class ConfirmedPublisher {
     QueueId queue;
     Instant sent_at = 0;  // does not decrease with the sequence number
     NodeId owner;
-    NodeId former_owner = {};  // set if the queue has moved once since; then either of them may reply
+    NodeId former_owner = {};  // set if the queue has moved once since the publish; either owner may then reply
   };
 
   static EndedPublish end(SentPublish& sent, Outcome outcome);

@@ -1,15 +1,16 @@
-// Makes dead messages wait for their turn when publishing them all at once would multiply too much (decision 57).
+// Paces dead-lettering, so that its fan-out cannot overload the shard (decision 57).
 //
-// A message that dies in 1,000 queues is 1,000 dead letters, and the dead-letter exchange may route each of them to
-// 1,000 queues. No publisher could be stopped for that. So a step has an allowance, from which each letter pays for its
-// copies. When that is spent, the dead messages wait here in one line per queue, and the lines take turns.
+// A message that dies in 1,000 queues becomes 1,000 dead letters, and the dead-letter exchange may route each of them
+// to 1,000 queues. There is no publisher to apply backpressure to. So each step has a byte allowance, which is charged
+// for every routed copy. Once the allowance is spent, dead messages wait here in one FIFO *line* per source queue, and
+// the lines are served round-robin. A line is *light* up to kLightBytesMax, and *heavy* above that.
 //
-// The search for a route can take long too. A line whose first message has not found its route at once is *slow*, and
-// leaves those turns. Each step continues one slow route. For that the vhosts take turns, each with its oldest slow
-// line.
+// Routing can take long too. If the first message of a line cannot be routed in one attempt, the line becomes *slow*
+// and leaves the round-robin. Each step continues routing for one slow line; the vhosts alternate, each with its oldest
+// slow line.
 //
-// A heavy line whose first message has a busy target is *held* until that has room. So a slow or paused node holds up
-// only the lines that need it.
+// A heavy line whose first message goes to a busy queue (see BusyTargets) is *held* until that queue is no longer busy.
+// So a slow or paused node delays only the lines that need it.
 //
 // Invariants:
 // - The dead messages of a queue leave in their order.
@@ -45,7 +46,7 @@ class DeadLetterLines {
     // keeps the message until the dead letter is confirmed.
     std::variant<broker::DeadLetter, broker::Delivery> event;
     VhostId vhost;
-    std::shared_ptr<const DeadLetterSource> source;  // as of its death; not null for a DeadLetter
+    std::shared_ptr<const DeadLetterSource> source;  // the queue when the message died; never null for a DeadLetter
 
     QueueId queue() const;
     const broker::MessageRef& message() const;
@@ -57,54 +58,63 @@ class DeadLetterLines {
     bool shares_bodies = false;  // the cluster has the feature kSharedBodies
     BusyTargets is_busy = {};
   };
-  // Gives the step its allowance, and releases the held lines whose targets have room.
+  // Renews the allowance for a new step, and releases the held lines whose target queues are no longer busy.
   void begin_step(const Conditions& conditions);
 
-  // Returns whether the message may be published now. If not, it must be added.
+  // Returns whether the dead message may be published immediately. If not, the caller must queue it with add().
   bool may_pass(const Dead& dead) const;
   void add(Dead dead);
-  // Returns the next one whose turn it is; none: the allowance is spent, or no line may advance.
+  // Removes and returns the next dead message to publish. Returns nothing if the step's allowance is spent, or no line
+  // may advance.
   std::optional<Dead> take_next();
-  // An attempt to publish this message has spent these units on its route, and sent it to this many queues.
+  // Charges a publish attempt to the step's allowance. Routing the message took `route_units` of work, and it was sent
+  // to `queues` queues.
   void pay(const broker::MessageRef& message, std::int64_t route_units, std::size_t queues);
 
   bool has_line(QueueId source) const { return lines_.contains(source); }
-  // Whether a line may advance in the next step, unless the conditions change.
+  // Whether some waiting dead message can be processed in the next step, unless the conditions change.
   bool has_turns() const { return has_quick_turns() || has_slow_turns(); }
   // Whether take_next() or begin_slow_turn() would return something.
   bool has_work() const { return (has_quick_turns() && !is_spent()) || (has_slow_turns() && !had_slow_turn_); }
-  // Whether the waiting DeadLetters that have died before already take more than `bytes_max`, without their large
-  // bodies, and this vhost must give way. No client has published them, so no alarm stops their growth.
+  // Whether the waiting DeadLetters that were already dead-lettered before exceed `bytes_max` (not counting large
+  // bodies), and this vhost holds at least an average share of them. No client publishes such messages, so no alarm
+  // stops their growth.
   bool is_overflowing(VhostId vhost, std::size_t bytes_max) const { return repeated_.must_give_way(vhost, bytes_max); }
 
-  // Whether too much waits, and the queues of this vhost should keep their further dead messages, and read none.
+  // Whether too many bytes of dead messages are waiting. If so, the queues of this vhost should keep any further dead
+  // messages, and not read any from the store.
   bool is_full(VhostId vhost) const { return waiting_.must_give_way(vhost, kWaitingBytesMax); }
 
   // ---- held lines ----
 
-  // The targets for which this message, which has its turn, must wait. Null: it waits for none.
+  // Returns the predicate for the busy queues that this message must wait for. Null: the message need not wait, because
+  // no queue is busy or its line is light.
   const BusyTargets* busy_targets_for(const Dead& dead) const;
-  // Puts a message that has had its turn to the front of its line, which is held while the target is busy.
+  // Returns a message to the front of its line after a publish attempt, and holds the line while `target` is busy.
   void hold(Dead dead, QueueId target);
-  // False while the line of this queue is held, and it or its vhost has too much.
+  // Whether the queue may add more dead messages. False while its line is held and either the line or its vhost exceeds
+  // its byte limit.
   bool has_room(QueueId source) const;
 
   // ---- slow lines ----
 
-  // Puts a message that has passed, or had its turn, to the front of its line, which becomes slow.
+  // Returns a message whose routing did not finish in one attempt to the front of its line, and marks the line as slow.
   void put_back(Dead dead);
-  // Valid until the lines change.
+  // The first message of a slow line, with its unfinished routing. The references are valid until the lines change.
   struct SlowTurn {
     const Dead& dead;
     broker::ResumableRoute& route;
   };
-  // None: this step has had its slow turn, or no slow line may advance.
+  // Picks the slow line whose routing continues in this step. Returns nothing if this step has already picked one, or
+  // no slow line may advance.
   std::optional<SlowTurn> begin_slow_turn();
-  // The message of that turn has found its route. Takes it out, and its line takes the usual turns again.
+  // Call when routing has finished for the message from begin_slow_turn(). Removes and returns that message; its line
+  // rejoins the round-robin.
   Dead end_slow_route();
-  // After a turn that has not found the route. Publishers are faster than slow lines, which would hold the memory alarm
-  // for hours. So while these have more than `bytes_max` of DeadLetters and the vhost of that turn must give way, this
-  // takes the newest ones away from it.
+  // Call when routing has not finished for the message from begin_slow_turn(). Removes and returns the newest
+  // DeadLetters of that message's vhost, for the caller to drop, while slow lines hold more than `bytes_max` of
+  // DeadLetters and the vhost holds at least an average share. Publishers outpace slow lines, which could otherwise
+  // keep the memory alarm raised for hours.
   std::vector<Dead> take_slow_surplus(std::size_t bytes_max);
 
   void check_invariants() const;
@@ -123,14 +133,14 @@ class DeadLetterLines {
     enum class State : std::uint8_t { quick, slow, held };
 
     Ring<Dead> dead;                 // not empty
-    std::size_t bytes = 0;           // their footprints
-    std::size_t released_bytes = 0;  // of the DeadLetters among them
+    std::size_t bytes = 0;           // memory footprint of the messages in `dead`
+    std::size_t released_bytes = 0;  // memory used by the DeadLetters in `dead`, which have left their queue
     State state = State::quick;
   };
   using Lines = std::map<QueueId, Line>;
   struct SlowLines {
     Ring<QueueId> sources;         // not empty
-    broker::ResumableRoute route;  // of the first message of the first one
+    broker::ResumableRoute route;  // routing progress of the first message in the first line
   };
 
   bool is_spent() const { return spent_bytes_ >= conditions_.allowance_bytes || spent_units_ >= kUnitsPerStep; }
@@ -145,13 +155,13 @@ class DeadLetterLines {
   Conditions conditions_;
   std::size_t spent_bytes_ = 0;                 // in this step
   std::int64_t spent_units_ = 0;                // in this step
-  bool has_paid_body_ = false;                  // a letter of this step had a large body
-  std::weak_ptr<const SharedBytes> last_body_;  // the last of those
+  bool has_paid_body_ = false;                  // a dead letter with a large body was charged in this step
+  std::weak_ptr<const SharedBytes> last_body_;  // the large body that was charged last in this step
   Lines lines_;
-  std::set<QueueId> light_;  // each key of lines_ is in one of the four
+  std::set<QueueId> light_;  // each key of lines_ is in exactly one of light_, heavy_, slow_ and held_
   std::set<QueueId> heavy_;
   std::map<VhostId, SlowLines> slow_;
-  std::map<QueueId, std::vector<QueueId>> held_;  // by the target for which they wait
+  std::map<QueueId, std::vector<QueueId>> held_;  // source queues of held lines, by the busy queue that they wait for
   QueueId last_turn_;
   VhostId last_slow_turn_;
   bool had_slow_turn_ = false;  // in this step

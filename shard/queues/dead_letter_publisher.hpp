@@ -26,72 +26,76 @@
 
 namespace warren::shard {
 
-// Output of the publisher: dead letters, acks and exchange history; and the limits of one call.
+// The outputs of one DeadLetterPublisher call (dead letters, acks and exchange history), and the limits for that call.
 struct DeadLetterEffects {
   std::vector<broker::AddressedCommand>& queue_commands;
   std::vector<broker::HistoryMessage>& history;
-  broker::ResumableRoute& route;  // new, or that of the last attempt with the same dead message
-  WorkBudget& work;               // for the route
-  // Dead letters that die again have used up their memory. Those that would multiply once more count as a cycle.
+  broker::ResumableRoute& route;  // fresh, or left by the previous attempt for the same dead message
+  WorkBudget& work;               // budget for routing
+  // Set if repeatedly dead-lettered messages have exceeded their memory limit. Such a message is then dropped as a
+  // cycle if it would go to more than one queue.
   bool is_overflowing = false;
-  const BusyTargets* is_busy = nullptr;  // the letter waits for these targets; null: for none
+  const BusyTargets* is_busy = nullptr;  // tells which target queues the dead letter must wait for; null: none
 };
 
 // The result of an attempt to publish a dead letter. Unless it is done, nothing has happened yet.
 struct DeadLetterAttempt {
   enum class Outcome : std::uint8_t {
     done,
-    searching,  // the work was spent before the route was found
+    searching,  // the work budget ran out before routing finished
     held,
   };
 
   Outcome outcome = Outcome::done;
-  QueueId busy_target = {};  // for which it is held
+  QueueId busy_target = {};  // if the outcome is `held`, the busy queue that the dead letter waits for
 };
 
-// The session of kDeadLetterSession. A dead letter whose source queue keeps the message is published until every
-// durable target queue has confirmed it; then the message is acked. A target queue that rejects dead letters, or whose
-// owner is down, gets them later. If a confirm may be lost, the dead letter is published again and marked as
-// redelivered.
+// Acts as the session kDeadLetterSession, which consumes dead messages. With at-least-once dead-lettering, the source
+// queue keeps the message while this class republishes it until every durable target queue has confirmed it; then the
+// message is acked. A target queue that rejects dead letters, or whose owner is down, receives them later. If a confirm
+// may be lost, the dead letter is published again and marked as redelivered.
 //
-// A due message is treated alike, but all its target queues must confirm. Only some of them wait here for queues that
-// refuse them. The rest go back to their delayed queue as retries, so that it can continue (shard/delayed).
+// A due message of a delayed queue is handled the same way, but all its target queues must confirm. Only a limited
+// amount of rejected due messages waits here. The rest return to their delayed queue as retries, so that the delayed
+// queue can continue (shard/delayed).
 class DeadLetterPublisher {
  public:
   // Requires: the references outlive this.
   DeadLetterPublisher(const broker::Catalog& catalog, broker::Router& router, broker::RemovalRecorder& removals)
       : catalog_(catalog), router_(router), removals_(removals) {}
 
-  // Target queues confirm to `self`. Sequence numbers start after `last_sequence`, because those of a former process
-  // must not be used again.
+  // Target queues send their confirms to `self`. Sequence numbers start after `last_sequence`, because the numbers of
+  // an earlier process must not be reused.
   void start(SessionRef self, std::uint64_t last_sequence) {
     self_ = self;
     publisher_ = ConfirmedPublisher(kChannel, last_sequence);
     once_publisher_ = ConfirmedPublisher(broker::kAtMostOnceChannel, last_sequence);
   }
 
-  // Publishes a dead letter once. If a target queue does not confirm it, it counts as removed.
+  // Publishes a dead letter without retries. If a target queue does not confirm it, the message is recorded as removed.
   DeadLetterAttempt publish_at_most_once(const broker::DeadLetter& letter, const DeadLetterSource& source,
                                          const Now& now, Rng& rng, DeadLetterEffects effects);
-  // Publishes the dead letter of a message that stays in its queue until this acks it. Null: the queue has no
-  // dead-letter exchange any more, or is a delayed queue.
+  // Publishes the dead letter of a message that stays in its queue until this publisher acks it. `source` is null if
+  // the queue no longer has a dead-letter exchange, or is a delayed queue.
   DeadLetterAttempt publish_at_least_once(const broker::Delivery& dead, const DeadLetterSource* source, const Now& now,
                                           Rng& rng, DeadLetterEffects effects);
 
   // A target queue has confirmed or rejected dead letters.
   void on_reply(const broker::QueueEvent& event, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
-  // Confirms from that node may be lost.
+  // The batch stream with the node was reset, so its confirms may be lost. Schedules the affected at-least-once dead
+  // letters for republishing.
   void on_peer_reset(NodeId node, Instant now);
-  // The node has restarted. Dead letters that former owners of its queues forwarded to its last process may be lost.
+  // Dead letters that former queue owners forwarded to the node may be lost, for example because the node has
+  // restarted. Schedules the at-least-once ones for republishing.
   void on_forwarded_lost(NodeId node, Instant now);
-  // Queues have new owners, or the same owner in a new epoch. Source queues send again what is not confirmed. `missed`:
-  // it is unknown what happened to the former owners since.
+  // Queues have new owners, or the same owner in a new epoch. A source queue that has moved resends its unconfirmed
+  // dead messages itself. `missed`: the changes come from a snapshot, so the fate of the former owners is unknown.
   void on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed, Instant now);
 
-  // Publishes waiting dead letters. Must be called at the deadline.
+  // Publishes the waiting dead letters whose retry is due. Must be called at deadline().
   void publish_due(Instant now, std::vector<broker::AddressedCommand>& queue_commands);
   Instant deadline() const { return retries_.empty() ? next_due_ : 0; }
-  // Whether the queues of this vhost must not send more, because too much is unconfirmed.
+  // Whether the queues of this vhost must stop sending dead messages, because too many bytes are unconfirmed.
   bool is_full(VhostId vhost) const { return bytes_.must_give_way(vhost, kBytesMax); }
   std::size_t unconfirmed() const { return letters_.size(); }
 
@@ -102,47 +106,47 @@ class DeadLetterPublisher {
 
   struct Due {
     std::int64_t waited_ms = 0;         // see DueMessage
-    std::vector<QueueId> refused = {};  // the queues for its retry; empty if it is kept
-    bool is_kept = false;               // may wait in backlogs, and counts in kept_weight_
-    bool is_repeated = false;           // one of `refused` may have it
+    std::vector<QueueId> refused = {};  // target queues that refused the message and get a retry; empty if is_kept
+    bool is_kept = false;               // waits here in backlogs_ instead of being retried; counts in kept_weight_
+    bool is_repeated = false;           // a queue in `refused` may have stored the message already
   };
   struct Letter {
     QueueRef source;
     Position position = 0;
     broker::ChannelRef channel;
     broker::MessageRef message = {};
-    VhostId vhost = {};             // of a dead letter
-    std::uint32_t unconfirmed = 0;  // target queues
-    bool source_moved = false;      // the source queue sends it again itself
-    bool incomplete = false;        // some target queue did not get it, because it was abandoned
-    std::optional<Due> due = {};    // none: a dead letter
+    VhostId vhost = {};             // not set for a due message
+    std::uint32_t unconfirmed = 0;  // number of target queues that have not confirmed yet
+    bool source_moved = false;      // the source queue has a new epoch, and resends the message itself
+    bool incomplete = false;        // publishing to some target was abandoned, so the message must not be acked
+    std::optional<Due> due = {};    // set for a due message, empty for a dead letter
   };
-  // Dead letters for a target queue that has rejected some, or from which a confirm may be lost. Lasts until a confirm
-  // comes and nothing waits.
+  // The dead letters that wait for one target queue, after that queue has rejected some or a confirm may have been
+  // lost. The backlog is removed when a confirm arrives and no letter is waiting.
   struct Backlog {
-    std::map<LetterId, bool> deferred = {};  // whether it may have been published before
-    Instant due = kNever;                    // the next one is sent then; not kNever while something waits
+    std::map<LetterId, bool> deferred = {};  // value: whether the letter may have been published before
+    Instant due = kNever;                    // when to send the next letter; never kNever while letters are waiting
     Instant delay = 0;
   };
 
   // Where a dead letter goes.
   struct Route {
     broker::MessageRef message = {};                          // the dead letter; null: there is no such exchange
-    std::vector<const broker::QueueDefinition*> queues = {};  // that get it
+    std::vector<const broker::QueueDefinition*> queues = {};  // the queues that receive the dead letter
     std::size_t cycles = 0;                                   // further queues that match, but would close a cycle
-    std::vector<ExchangeId> histories = {};                   // the exchanges that keep it
+    std::vector<ExchangeId> histories = {};                   // exchanges that record it in their history
   };
 
-  // None: the work is spent.
+  // Builds and routes the dead letter. Returns nothing if the work budget runs out first.
   std::optional<Route> route(const broker::DeadLetter& letter, const DeadLetterSource& source, const Now& now, Rng& rng,
                              DeadLetterEffects effects);
-  // Decides whether the letter leaves now, and if so, adds it to the histories.
+  // Decides whether the routed letter can be published now, and if so, adds it to the exchange histories.
   static DeadLetterAttempt begin_publish(const std::optional<Route>& found, const DeadLetterEffects& effects);
   void publish_routed(const broker::Delivery& dead, const DeadLetterSource& from, const Route& found, const Now& now,
                       DeadLetterEffects effects);
   // Whether the source queue must keep a message whose dead letter reaches no queue.
   bool must_keep(QueueId source, const broker::DeadLetterTarget& target) const;
-  // Records the copies of a dead letter that no queue gets.
+  // Records a removal if the dead letter is unroutable, or for each of its copies that is dropped to break a cycle.
   void record_undelivered(QueueId source, const Route& route);
   void record_unconfirmed(const ConfirmedPublisher::EndedPublishes& ended);
   void send(LetterId id, const broker::QueueDefinition& target, bool repeated, Instant now,
@@ -162,9 +166,11 @@ class DeadLetterPublisher {
                                     Rng& rng, DeadLetterEffects effects);
   std::optional<Route> route(const broker::DueMessage& due, const broker::Exchange& exchange, Rng& rng,
                              DeadLetterEffects effects);
-  // Returns false if the letter must wait in the backlog of the target instead.
+  // Notes that `target` has not accepted a due message, which will be retried through its delayed queue. Returns false
+  // if the letter must wait in the target's backlog instead.
   bool leave_to_retry(QueueId target, LetterId id, bool repeated);
-  // Requires: no target is unconfirmed, and some have refused.
+  // Schedules the return of a due message to its delayed queue, for a retry. Requires: all target queues have answered,
+  // and some have refused the message.
   void schedule_retry(LetterId id);
   void send_retries(Instant now, std::vector<broker::AddressedCommand>& queue_commands);
 
@@ -178,8 +184,8 @@ class DeadLetterPublisher {
   std::map<LetterId, Letter> letters_;
   std::map<QueueId, Backlog> backlogs_;
   VhostShares bytes_;              // footprints of the dead letters in letters_; delayed queues have their own windows
-  std::size_t kept_weight_ = 0;    // at most kRefusedWeightMax
-  std::vector<LetterId> retries_;  // for the next publish_due()
+  std::size_t kept_weight_ = 0;    // total due_weight() of the kept due messages; at most kRefusedWeightMax
+  std::vector<LetterId> retries_;  // due messages that the next publish_due() returns to their delayed queues
   Instant next_due_ = kNever;
 };
 

@@ -8,7 +8,7 @@
 
 namespace warren::shard {
 
-// It outlives the queue, which may move away or be deleted while its dead messages wait (DeadLetterLines).
+// Outlives the queue that it describes, which may move or be deleted while its dead messages wait in DeadLetterLines.
 struct DeadLetterSource {
   VhostId vhost;
   std::string queue_name;

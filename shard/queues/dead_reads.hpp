@@ -1,4 +1,4 @@
-// Lets queues take turns to read the chunks that only expiry, a length limit or dead-lettering needs.
+// Limits how many queues at a time read paged-out chunks only to expire, drop or dead-letter their messages.
 #pragma once
 
 #include <cstddef>
@@ -10,19 +10,19 @@
 
 namespace warren::shard {
 
-// No consumer's credit limits these reads. Without turns, a thousand queues whose first messages expire together would
-// read a thousand chunks at once.
+// Schedules the store reads for dead messages round-robin, because no consumer's credit limits them. Otherwise, a
+// thousand queues whose first messages expire together would read a thousand chunks at once.
 class DeadReads {
  public:
   static constexpr std::size_t kReadingQueuesMax = 4;
 
   void request_turn(QueueId queue) { waiting_.add(queue); }
-  // None: none waits, or too many are reading.
+  // Returns the next queue that may read. Returns nothing if no queue is waiting, or too many are already reading.
   std::optional<QueueId> take_turn() {
     if (waiting_.empty() || reading_.size() >= kReadingQueuesMax) return std::nullopt;
     return waiting_.take();
   }
-  // The queue has used its turn. end_read() must follow.
+  // Records that the queue has started a read. end_read() must follow.
   void begin_read(QueueId queue) { reading_.insert(queue); }
   void end_read(QueueId queue) { reading_.erase(queue); }
 

@@ -18,34 +18,38 @@
 
 namespace warren::shard {
 
-// The state of an owner that does not know yet that it has every confirmed message.
+// The election state of a new queue owner, which does not know yet whether its replica contains every confirmed
+// message.
 struct Candidate {
   explicit Candidate(Instant now) : election(now) {}
 
   Instant deadline() const { return merge ? std::min(merge->deadline(), resumes_at) : election.deadline(); }
-  // The next win begins another one, for the messages that are still missing.
+  // Cancels a running merge. The next time the election is won, a new merge fetches the messages that are still
+  // missing.
   void cancel_merge() {
     if (merge) sources.clear();
     merge.reset();
   }
 
   mirror::Election election;
-  std::optional<mirror::Merge> merge;        // while there is one, the election rests
-  Instant resumes_at = kNever;               // of a merge whose batch has to wait
-  std::vector<mirror::MergeSource> sources;  // of that merge, or else of the last one, which is complete
-  std::uint64_t merged_count = 0;            // the messages that the complete merges have added
+  std::optional<mirror::Merge> merge;        // fetches missing messages from other replicas; pauses the election
+  Instant resumes_at = kNever;               // when a paused merge tries again to apply its batch
+  std::vector<mirror::MergeSource> sources;  // of the running merge, or else of the last completed merge
+  std::uint64_t merged_count = 0;            // number of messages that completed merges have added
 };
 
 struct LocalQueue {
   LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings, const Now& now);
   void set_dead_letter_target(const broker::QueueDefinition& definition,
                               const std::optional<broker::DeadLetterTarget>& target);
-  // `contested`: see EpochHistory.
+  // Loads recovered or inherited contents into the queue. For `contested`, see EpochHistory.
   void load(broker::QueueContents contents, Epoch contested);
 
-  // Returns whether end_batch has work.
+  // Passes a mirror's reply to the part of the queue that awaits it, such as the election or the replicator. Returns
+  // whether QueueHost::end_batch() has work to do for the queue.
   bool on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, const Now& now);
-  // The copy is now the one that counts, as of this batch of its epoch.
+  // Marks this replica as verified and authoritative as of `batch` in the current epoch. A durable queue also writes
+  // the new stamp to the WAL.
   void take_stamp(std::uint64_t batch, broker::WalRecordWriter& wal);
 
   QueueRef ref;
@@ -55,13 +59,14 @@ struct LocalQueue {
   std::shared_ptr<const DeadLetterSource> dead_letters;  // null: dead messages are dropped
   std::unique_ptr<mirror::Replicator> replicator;        // null: it has no mirrors
   std::unique_ptr<Candidate> candidate;                  // null: the election is over, or none was needed
-  std::unique_ptr<mirror::CopyRelease> release;          // null: it is a candidate, or has no retained copies
-  std::unique_ptr<mirror::Verification> verification;    // null: none
+  std::unique_ptr<mirror::CopyRelease> release;          // null during the election, or if no replica is retained
+  std::unique_ptr<mirror::Verification> verification;    // comparison with the mirrors; null if there is none
   std::unique_ptr<broker::QueueTraffic> traffic;         // null: no message yet
-  Instant transfer_retry_ms = kNever;                    // when to try again to move to the owner that a policy wants
-  Instant scheduled_ms = kNever;  // of its timer; after end_batch, no deadline of its parts is earlier
-  // During the election, the state from before this epoch. Afterwards the stamp has the replicator's last batch. It is
-  // zero if the queue was never replicated.
+  Instant transfer_retry_ms = kNever;                    // when to retry the transfer to the preferred owner
+  // When the queue's timer fires; after end_batch(), none of the queue's deadlines is earlier.
+  Instant scheduled_ms = kNever;
+  // The stamp and trust level of this replica. During the election they date from before this epoch; afterwards the
+  // stamp follows the replicator's last batch. The stamp is zero if the queue was never replicated.
   broker::CopyState copy;
   Position copied_end = 0;
   std::uint64_t counted_bytes = 0;  // see QueueSizeTracker
@@ -69,13 +74,13 @@ struct LocalQueue {
   std::uint32_t seen_changes = 0;   // see QueueSweep::changes_after()
   broker::StatsInterval last_used = 0;
   bool dirty = false;           // has had input in this batch, and is in QueueHost::dirty_
-  bool lacks_settings = false;  // until it has those of its definition and policy, it must do nothing
+  bool lacks_settings = false;  // the queue must stay idle until its definition and policy are applied
   bool is_pending = false;      // is in QueueHost::pending_; set by end_batch if its replicator holds confirms
   bool is_resized = false;      // is in QueueHost::resized_
   bool has_members;
-  // When the queue is deleted, the catalog no longer says these.
+  // Copied from the definition, because the catalog no longer contains it when the queue's deletion is processed.
   bool is_exclusive;
-  bool is_durable;  // it writes to the WAL
+  bool is_durable;  // the queue writes to the WAL
 };
 
 }  // namespace warren::shard

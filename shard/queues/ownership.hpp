@@ -9,7 +9,8 @@
 
 namespace warren::shard {
 
-// A queue as one catalog has it. The name is included because another log may have given the same id to another queue.
+// A queue's identity and owner in one catalog. The name is included because another generation may have assigned the
+// same id to a different queue.
 struct QueueOwnership {
   QueueRef queue;
   NodeId owner;
@@ -21,15 +22,16 @@ struct QueueOwnership {
 QueueOwnership queue_ownership(const broker::QueueDefinition& queue, const broker::Catalog& catalog);
 std::vector<QueueOwnership> ownership_of(const broker::Catalog& catalog);
 
-// Returns the same queue in another catalog, or null.
+// Returns the queue in the catalog `now` with the same id, vhost and name as `before`, or null.
 const broker::QueueDefinition* same_queue(const QueueOwnership& before, const broker::Catalog& now);
 
-// Returns the queues that exist in both, but with another epoch.
+// Returns an owner change for each queue in `before` that still exists in `now`, but with a different epoch.
 std::vector<broker::OwnerChanged> owner_changes(const std::vector<QueueOwnership>& before, const broker::Catalog& now);
 
-// Returns a durable queue with a copy on `self` which proves that `next` has another history: it never had this queue,
-// or has not reached its epoch. Raft cannot see that if the leader has compacted the entries that differ. Null: there
-// is none, or `next` is of another generation. Requires: `next` is from a later entry of the log than `former`.
+// Detects that the snapshot `next` comes from a different history than `former`, which Raft cannot see if the leader
+// has compacted the differing entries. Returns a durable queue with a replica on `self` as proof: `next` never
+// contained the queue, or has not reached its epoch. Returns null if there is no such queue, or `next` belongs to
+// another generation. Requires: `next` is from a later log entry than `former`.
 const broker::QueueDefinition* find_disowned_queue(const broker::Catalog& former, const broker::CatalogImage& next,
                                                    NodeId self);
 

@@ -45,29 +45,30 @@ class QueueDeletions {
       : catalog_(catalog), self_{{}, self, shard} {}
 
   bool empty() const { return running_.empty() && agreements_.empty(); }
-  // Whether the queue is deleting or deleted, or waits for its veto.
+  // Whether the queue is in the state *deleting* or *deleted*, or waits for the result of its veto.
   bool contains(QueueId queue) const { return running_.contains(queue); }
   bool is_in_doubt(QueueId queue) const { return contains(queue) && running_.find(queue)->is_in_doubt; }
 
-  // Proposes the deletion, unless one is running. In both cases the request's reply waits for the result. A partition
-  // agrees instead, and replies at once.
+  // Proposes the queue's deletion to the controller, unless one is already in progress. Either way, the reply to the
+  // request waits for the result. A partition only agrees to the deletion, and replies immediately.
   void start(broker::DeletionRequest request, DeletionEffects effects);
-  // Whether the queue has agreed to a deletion, and one of the commands would break a condition of it.
+  // Whether the partition has agreed to a deletion, and one of the commands would violate its if-empty or if-unused
+  // condition.
   bool needs_veto(QueueId queue, std::span<const broker::AddressedCommand> commands);
-  // Proposes the veto. Requires: needs_veto().
+  // Proposes a veto against the deletion to which the partition had agreed. Requires: needs_veto().
   void veto(QueueRef queue, DeletionEffects effects);
   void on_result(const broker::DeletionResult& result, DeletionEffects effects);
 
-  // The catalog has dropped the queue, which had this many messages. Returns the cause of this shard's own proposal;
-  // without one, another node has made a request.
+  // Call when the catalog has dropped the queue, which contained `messages` messages. Returns the cause of the deletion
+  // that this shard proposed, or DeletionCause::request if this shard proposed none.
   broker::DeletionCause on_deleted(QueueId queue, std::uint64_t messages);
-  // A snapshot lacks the queue. It does not show whether this shard's proposal has deleted the queue, or a request that
-  // came first, so on_deleted() will neither log nor return the cause of that proposal.
+  // Call when the queue is missing from a snapshot. The snapshot does not show whether this shard's proposal or an
+  // earlier request deleted the queue, so on_deleted() will neither log nor return the proposal's cause.
   void forget_cause(QueueId queue);
-  // The catalog has this epoch for the queue. A deletion of another one cannot be applied any more, and sessions repeat
-  // their requests.
+  // Call with the queue's current epoch in the catalog. Forgets a deletion from another epoch, which can no longer be
+  // applied; sessions repeat their requests.
   void on_epoch(QueueRef queue);
-  // The node's sessions count their requests to this queue as lost.
+  // Drops the pending replies to the node's sessions, which consider their requests to this queue lost after the reset.
   void on_peer_reset(QueueId queue, NodeId node);
 
   LogLines take_log() { return std::exchange(log_, {}); }
@@ -78,25 +79,26 @@ class QueueDeletions {
     broker::DeletionCause cause = broker::DeletionCause::request;
     std::string log_text = {};                         // empty: a client has requested it, or the queue is transient
     std::vector<broker::AddressedEvent> replies = {};  // DeleteReply and CancelOk
-    bool is_in_doubt = false;                          // then `replies` is empty
+    bool is_in_doubt = false;  // the controller does not know the outcome; `replies` is then empty
   };
 
   // The promise of a partition to keep the conditions of a deletion true.
   struct Agreement {
     QueueRef queue;
-    std::uint64_t vetoes = 0;  // of the queue when it was given; it has ended if the catalog has another number
+    std::uint64_t vetoes = 0;  // the queue's veto count at the time; the agreement ends when that count changes
     bool if_unused = false;
     bool if_empty = false;
   };
 
   void agree(broker::DeletionRequest request, const broker::QueueDefinition& first, DeletionEffects effects);
-  // Partition 0 of the queue; null: the queue is gone, or no partition.
+  // Returns partition 0 of the partitioned queue that `queue` belongs to. Null if `queue` is gone or is not a
+  // partition.
   const broker::QueueDefinition* first_partition(QueueId queue) const;
 
   const broker::Catalog& catalog_;
   SessionRef self_;  // this node and shard
   FlatMap<QueueId, Deletion> running_;
-  FlatMap<QueueId, Agreement> agreements_;  // may have ended
+  FlatMap<QueueId, Agreement> agreements_;  // may include agreements that have already ended
   LogLines log_;
 };
 

@@ -4,9 +4,9 @@
 // refused only when it has not served for the wait limit. queue_gate.cpp has the table for all phases and inputs.
 //
 // Invariants:
-// - The commands of a queue leave the gate in the order in which they came, and before all later ones.
-// - The publishes here are bounded: numbered ones by the credit of their senders (Resender), the rest by kHeldBytesMax.
-//   A channel has one request at a time.
+// - A queue's commands leave the gate in arrival order, and before all later commands.
+// - Held publishes are bounded: numbered publishes by their senders' credit (Resender), the rest by kHeldBytesMax.
+//   Other requests are bounded because a channel sends only one at a time.
 #pragma once
 
 #include <cstdint>
@@ -25,15 +25,15 @@ namespace warren::shard {
 
 // Requires: the referenced objects outlive the call.
 struct GateEffects {
-  std::vector<broker::AddressedCommand>& requeued_commands;  // were held; to be delivered again before all others
+  std::vector<broker::AddressedCommand>& requeued_commands;  // released commands, to be delivered before all others
   std::vector<broker::AddressedEvent>& events;               // the answers to refused commands
 };
 
-// One for all queues of a shard. A serving queue has no state here.
+// One gate serves all queues of a shard. It keeps no state for a queue that is serving.
 class QueueGate {
  public:
-  // The unnumbered publishes that all queues together may hold, in waiting_publish_bytes(). Further ones are refused,
-  // except during a transfer, which has a short time limit.
+  // The limit for held publishes without a Resender number, across all queues, in waiting_publish_bytes(). Further
+  // publishes are refused, except during a transfer, which has a short timeout.
   static constexpr std::int64_t kHeldBytesMax = 16 << 20;
 
   enum class Verdict : std::uint8_t { run, hold, refuse };
@@ -43,32 +43,36 @@ class QueueGate {
       : wait_limit_ms_(wait_limit_ms), removals_(removals) {}
 
   Instant wait_limit_ms() const { return wait_limit_ms_; }
-  // Whether the queue gets every input at once. Then no other function needs to be called for it.
+  // Whether all inputs pass straight to the queue. If so, no other function of the gate needs to be called for the
+  // queue.
   bool is_open(QueueId queue, broker::QueuePhase phase) const {
     return phase == broker::QueuePhase::serving && !waits_.contains(queue);
   }
 
-  // Holds or answers the commands that the queue must not get now, and returns the rest. update() must follow.
+  // Holds or refuses the commands that the queue cannot process in this phase, and returns the rest. update() must
+  // follow.
   std::span<broker::AddressedCommand> admit(QueueId queue, broker::QueuePhase phase,
                                             std::span<broker::AddressedCommand> commands, Instant now,
                                             GateEffects effects);
-  // Returns whether the queue may get messages from the store now, and otherwise holds them. update() must follow.
+  // Returns whether the queue may receive this chunk from the store now. If not, holds the chunk. update() must follow.
   bool admit(broker::QueuePhase phase, const ChunkReply& chunk, Instant now);
-  // For a step of an operator's job, which removes messages. The job asks again by itself.
+  // Decides whether an operator's job may remove messages from the queue now. The gate stores nothing for a held job,
+  // which must ask again.
   Verdict admit_job(QueueId queue, broker::QueuePhase phase) const;
 
-  // Releases what the queue holds if its phase is another one, or its wait is over. `must_refuse`: it is over before
-  // the limit. Requires, like end(): no list of commands is being delivered, whose rest would overtake the released
-  // ones.
+  // Releases the queue's held inputs if its phase has changed or its wait limit has expired. `must_refuse` ends the
+  // wait early. Requires, like end(): no list of commands is being delivered, because the rest of that list would
+  // overtake the released commands.
   void update(QueueId queue, broker::QueuePhase phase, bool must_refuse, Instant now, GateEffects effects);
-  // The epoch of the queue ends on this shard: releases everything.
+  // Releases all held inputs of the queue, because its epoch ends on this shard.
   void end(QueueId queue, GateEffects effects);
-  // Drops the commands that the node's sessions count as lost, and will send again unless its process has ended.
+  // Drops the held commands that the node's sessions consider lost after a reset. The node sends them again, unless its
+  // process has ended.
   void on_peer_reset(QueueId queue, NodeId node, bool has_ended);
   // Returns the released chunks, which must be delivered again.
   std::vector<ChunkReply> take_released_chunks() { return std::exchange(released_chunks_, {}); }
 
-  // Whether the queue's wait is over, although it does not serve.
+  // Whether the queue still is not serving and its wait has ended, so that inputs are no longer held for it.
   bool refuses(QueueId queue) const;
   // When update() is due for the queue.
   Instant deadline(QueueId queue) const;
@@ -78,14 +82,15 @@ class QueueGate {
   // A queue that is not serving, or was not at its last update().
   struct Wait {
     broker::QueuePhase phase = broker::QueuePhase::serving;  // in which the commands were held
-    Instant ends_at = kNever;                                // kNever: it is over
+    Instant ends_at = kNever;                                // when the wait ends; kNever: it has already ended
     std::vector<broker::AddressedCommand> commands = {};
     std::vector<ChunkReply> chunks = {};  // at most those that the queue has requested
   };
 
   Wait& wait_of(QueueId queue, broker::QueuePhase phase, Instant now);
   Verdict verdict_for(const broker::QueueCommand& command, broker::QueuePhase phase, const Wait& wait) const;
-  // Returns false if the command must still go to the queue.
+  // Answers the command with a refusal. Returns false if the command must reach the queue anyway, as a numbered publish
+  // must.
   bool refuse(broker::AddressedCommand& addressed, broker::QueuePhase phase, GateEffects effects);
   void release(Wait& wait, GateEffects effects);
 

@@ -43,8 +43,8 @@
 
 namespace warren::shard {
 
-// The output of the queues and mirrors. Requires: the referenced objects outlive the call. The receiver only appends to
-// them.
+// The outputs of a shard's queues and mirrors. QueueHost only appends to the referenced objects. Requires: they outlive
+// the call.
 struct HostEffects {
   std::vector<broker::AddressedCommand>& queue_commands;
   std::vector<broker::AddressedCommand>& requeued_commands;  // were held back; older than queue_commands
@@ -54,11 +54,11 @@ struct HostEffects {
   broker::WalRecordWriter& wal;
   std::vector<broker::AddressedEvent>& events_when_durable;
   std::vector<broker::ChunkKey>& erased_chunks;
-  // Between owners and mirrors.
+  // Outgoing replication messages, from owners to mirrors and from mirrors to owners.
   std::vector<mirror::OutboundReplication>& outbound_replication;
   std::vector<broker::ChunkRequest>& loads;
-  std::uint64_t next_write = 1;               // the WAL write that will have the records
-  std::uint64_t durable_write = 0;            // WAL writes up to it are durable
+  std::uint64_t next_write = 1;               // number of the WAL write that will contain `wal`
+  std::uint64_t durable_write = 0;            // number of the last durable WAL write
   std::span<const NodeId> stalled = {};       // nodes that do not process what they are sent
   std::span<const NodeId> overloaded = {};    // see ReplicatorEffects
   bool is_disk_behind = false;                // see MirrorEffects
@@ -89,7 +89,8 @@ struct HostEffects {
   GateEffects of_gate() const { return {requeued_commands, session_events}; }
 };
 
-// The settings of a queue or mirror on a node with this storage. `policy`: null if there is none.
+// Computes the effective settings of a queue or mirror from its definition, its policy (null if there is none) and this
+// node's storage settings.
 broker::QueueSettings hosted_settings(const broker::Catalog& catalog, const StorageSettings& storage,
                                       const broker::QueueDefinition& definition, const broker::EffectivePolicy* policy);
 
@@ -126,88 +127,97 @@ class QueueHost {
     window_reserve_.allow_property_windows(catalog_.feature_level() >= kPropertyWindows.level);
   }
 
-  // Must precede the creation of the recovered queues. `has_stopped_in_order`: the former process of this node has.
-  // `last_in_sync`: see RecoveredWal.
+  // Must be called before the recovered queues are created. `has_stopped_in_order`: the previous process of this node
+  // shut down gracefully. `last_in_sync`: see RecoveredWal.
   void start(bool has_stopped_in_order, std::map<QueueId, mirror::StoredInSync> last_in_sync, const Now& now) {
     last_in_sync_ = std::move(last_in_sync);
     mirrors_.set_stopped_in_order(has_stopped_in_order);
     mirrors_.follow_wall_clock(now);
     absences_.start(now.instant_ms);
   }
-  // These queues rest, and their mirrors here take nothing. Must precede start().
+  // Suspends these queues: they do not serve clients, and their mirrors on this shard accept no replication. Must be
+  // called before start().
   void suspend(std::set<QueueId> queues) { suspended_ = std::move(queues); }
-  // Counts only the queues that exist.
+  // The number of suspended queues that still exist in the catalog.
   std::size_t suspended_count() const {
     return static_cast<std::size_t>(
         std::ranges::count_if(suspended_, [this](QueueId id) { return catalog_.queue(id) != nullptr; }));
   }
-  // Whether the catalog lists this process. Until then its epochs may be those of a former one, which no queue may
-  // continue.
+  // Sets whether the catalog lists this process. Until it does, the epochs in the catalog may belong to an earlier
+  // process of this node, and no queue may continue such an epoch.
   void set_registered(bool is_registered) { is_registered_ = is_registered; }
-  // `contents`: those that this node already has.
+  // Creates a queue that this shard owns. `contents`: the messages that this node already holds, for example in a
+  // mirror.
   void create(const broker::QueueDefinition& definition, const Now& now,
               std::optional<broker::QueueContents> contents = {});
   // Loads recovered contents into a queue or mirror that was just created, or else into a new mirror. Requires: the
   // catalog has the queue, and the shared bodies are restored.
   void restore(broker::RecoveredQueue recovered, const Now& now);
-  // Applies the settings of policies to as many queues as the step allows. Each other queue gets them before its next
-  // input, or from a later call. end_batch must follow.
+  // Applies changes of policies and peers to as many queues as the step's work budget allows. Every other queue catches
+  // up before its next input, or in a later call. end_batch() must follow.
   void sweep_queues(SweepScope scope, const Now& now, HostEffects effects);
   // The queue was deleted: cancels its consumers and drops its contents.
   void on_deleted(QueueId id, HostEffects effects);
-  // The controller's answer to a deletion that a queue here has proposed. end_batch must follow.
+  // Handles the controller's answer to a deletion that one of this shard's queues has proposed. end_batch() must
+  // follow.
   void on_deletion_result(const broker::DeletionResult& result, HostEffects effects);
   QueueDeletions& deletions() { return deletions_; }
 
-  // Gives commands to their queue, or drops those whose epoch is over. False: the queue is not here. Requires: all are
-  // for the same queue.
+  // Delivers commands to their queue, dropping those that were valid only in an earlier epoch. Returns false if this
+  // shard does not own the queue. Requires: all commands are for the same queue.
   bool step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects);
-  // These require: the queue is here.
+  // phase() returns the queue's phase, and admit_job() whether an operator's job may remove messages from the queue
+  // now. Both require that this shard owns the queue.
   broker::QueuePhase phase(QueueId id) const { return phase_of(*find(id)); }
   QueueGate::Verdict admit_job(QueueId id) const { return gate_.admit_job(id, phase(id)); }
-  // See Queue::remove_ready(). end_batch must follow. Requires: admit_job() lets it run.
+  // Removes ready messages for an operator's job; see Queue::remove_ready(). end_batch() must follow. Requires:
+  // admit_job() returns `run`.
   std::size_t remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals, const Now& now,
                            HostEffects effects);
-  // A job may have copied the messages below this position to another queue without removing them: they are older than
-  // this owner, or the outcome of a copy was unknown. Requires: the queue is here.
+  // A move job may already have copied the messages below this position to another queue without removing them, either
+  // because they predate this owner or because the outcome of a copy was unknown. Requires: this shard owns the queue.
   Position& copied_end(QueueId id) { return find(id)->copied_end; }
-  // Ends the batch for every queue with input since the last call, and routes dead letters.
+  // Finishes the work of every queue that has had input since the last call, including its replication and timers, and
+  // routes dead letters.
   void end_batch(const Now& now, Rng& rng, HostEffects effects);
   void tick(QueueId id, const Now& now, HostEffects effects);
-  // Must be called once per step, before the queues get commands.
+  // Renews the allowance for dead-lettering. Must be called once per step, before the queues receive commands.
   void allow_dead_letters(const DeadLetterLines::Conditions& conditions) { dead_letter_lines_.begin_step(conditions); }
-  // Publishes the dead letter of a message that a queue here keeps until it is confirmed, now or in its turn.
+  // Publishes an at-least-once dead letter, immediately or after waiting in DeadLetterLines. The source queue on this
+  // shard keeps the message until the dead letter is confirmed.
   void publish_dead_letter(const broker::Delivery& dead, const Now& now, Rng& rng, HostEffects effects);
   DeadLetterPublisher& dead_letter_publisher() { return dead_letter_publisher_; }
   const DeadLetterPublisher& dead_letter_publisher() const { return dead_letter_publisher_; }
-  // Requeues what sessions of that node had of the queues here. end_batch must follow. Like policies, this and the
-  // other changes of a peer reach many queues in steps, and each queue before its next input.
+  // Requeues the unacked messages of that node's sessions, because the batch stream with the node was reset.
+  // end_batch() must follow. Like policies, peer changes are applied over several steps, but reach each queue before
+  // its next input.
   void on_peer_reset(NodeId node, const Now& now, HostEffects effects, bool ended = true);
-  // The node is down or unreachable, so replication and elections continue without it. Its sessions keep what they
-  // have.
+  // The node is down or unreachable, so replication and elections continue without it. Its sessions keep their
+  // consumers and unacked messages.
   void on_peer_absent(NodeId node, const Now& now, HostEffects effects);
-  // The process of a node that was lost has ended.
+  // Tells the queues that the process of an absent node has ended, so its consumers cannot return.
   void on_node_ended(NodeId node, const Now& now, HostEffects effects);
 
   // ---- mirrors (queue_host_replication.cpp) ----
 
-  // Makes this shard host the queue, a mirror of it or neither, as the definition says. end_batch must follow. While
-  // this node is marked as down nothing is dropped, because it may be needed when the node is back. Then this must be
-  // called again.
+  // Makes this shard host the queue, a mirror of it or neither, as the definition says. end_batch() must follow. While
+  // this node is marked as down, no replica is dropped, because it may be needed later; call this again when the node
+  // is back.
   void reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects);
-  // The mirror here becomes the owner although it is not in sync. Must precede the reconcile() that makes it so.
+  // Notes that this shard's out-of-sync mirror is being promoted to owner, so that its missing messages can be reported
+  // as lost. Must precede the reconcile() that promotes the mirror.
   void on_unsynced_promotion(QueueId id);
   // Transfers every queue to an in-sync mirror, if one can take it over. Returns whether a transfer is in progress.
   bool transfer_all(const Now& now, HostEffects effects);
-  // Transfers one queue to that mirror. A queue that has just come from another node stays for two seconds first: what
-  // is still sent to its former owner could otherwise arrive out of order. False: the queue is not here, or that node
-  // cannot take it over now.
+  // Transfers one queue to its mirror on node `to`. A queue that has just arrived from another node first stays for two
+  // seconds, because commands in flight to its former owner could otherwise arrive out of order. Returns false if this
+  // shard does not own the queue, or that node cannot take it over now.
   bool transfer(QueueId id, NodeId to, const Now& now);
   const mirror::OwnerTransfers& transfers() const { return transfers_; }
-  // Interrupts replication to the mirrors on that node, from the next input of a queue or call of sweep_queues() on.
-  // The end_batch after that starts replication again, unless the node is stalled.
+  // Restarts replication to the mirrors on that node. Each queue interrupts its replication at its next input or in
+  // sweep_queues(), and starts again in the following end_batch(), unless the node is stalled.
   void restart_replication(NodeId node);
-  // The node is online again: the queues of which it is a member replicate to it, and may have their majority.
+  // The node is back online. Queues that have a member on it resume replication, and may regain their majority.
   void on_peer_found(NodeId node) {
     if (catalog_.node_reachable(node)) absences_.on_found(node);
     if (catalog_.counters().has_had_members || elections_ != 0 || has_had_releases_)
@@ -215,29 +225,31 @@ class QueueHost {
   }
   // Handles a message between an owner and a mirror.
   void on_replication(NodeId from, mirror::ReplicationMessage& message, const Now& now, HostEffects effects);
-  // More WAL writes are durable.
+  // Call when more WAL writes have become durable. Releases the confirms and mirror acks that were waiting for them.
   void on_wal_durable(HostEffects effects);
-  // Gives a stream the answer to its request for a commit. end_batch must follow.
+  // Tells a stream that the commit that it requested is complete. end_batch() must follow.
   void on_stream_committed(const broker::StreamCommitted& commit, const Now& now);
   const mirror::MirrorHost& mirrors() const { return mirrors_; }
-  // Whether the queue is here, and does not know yet that it has the best copy.
+  // Whether this shard owns the queue, but has not finished the election that checks whether its replica is the most
+  // recent.
   bool is_candidate(QueueId id) const { return find(id) != nullptr && find(id)->candidate != nullptr; }
-  // The state of the queue or mirror here; none: neither is.
+  // Returns the stamp and trust level of this shard's replica of the queue, or nothing if the shard hosts no replica.
   std::optional<broker::CopyState> copy_state(QueueId id) const;
-  // Returns the lines about elections since the last call.
+  // Returns the log lines about elections that were produced since the last call.
   LogLines take_log() { return std::exchange(log_, {}); }
-  // Null: the queue is not here, or has no mirrors.
+  // Returns the queue's replicator. Null if this shard does not own the queue, or the queue has no mirrors.
   const mirror::Replicator* replicator(QueueId id) const;
 
   // ---- divergent messages (queue_host_storage.cpp) ----
 
-  // If this shard hosts the queue, it becomes a mirror without an owner: its messages stay, and neither expire nor are
-  // delivered. The catalog need not have the queue. A later reconcile() makes it a queue again.
+  // If this shard owns the queue, turns it into a mirror without an owner: its messages are kept, but neither expire
+  // nor are delivered. The queue need not exist in the catalog. A later reconcile() turns the mirror back into a queue.
   void keep_as_copy(const broker::QueueDefinition& definition, HostEffects effects);
-  // The stamp of the queue or mirror here was given in a discarded generation, and proves nothing in this one. A queue
-  // becomes a mirror; reconcile() must follow.
+  // Marks this shard's replica as damaged, because its stamp comes from a discarded generation and proves nothing in
+  // the current one. An owned queue becomes a mirror; reconcile() must follow.
   void mark_damaged(const broker::QueueDefinition& definition, HostEffects effects);
-  // Takes them out of the queue or mirror here. If there are any, the rest becomes a mirror; reconcile() must follow.
+  // Takes the divergent messages out of this shard's queue or mirror. If there are any, the remaining contents become a
+  // mirror; reconcile() must follow.
   HeldMessages& set_aside(DivergentQueue queue, HostEffects effects);
   DivergentMessages& divergent() { return divergent_; }
   const DivergentMessages& divergent() const { return divergent_; }
@@ -263,10 +275,11 @@ class QueueHost {
 
   // ---- comparing a queue with its mirrors ----
 
-  // Starts a comparison, unless one is running. It ends at `until` at the latest. end_batch must follow. False: the
-  // queue is not here.
+  // Starts comparing the queue with its mirrors, unless a comparison is already running. The comparison times out at
+  // `until`. end_batch() must follow. Returns false if this shard does not own the queue.
   bool verify(QueueId id, Instant until);
-  // The running or finished comparison. Null: none was started, or the queue is not here any more.
+  // Returns the running or finished comparison of the queue with its mirrors. Null if none was started, or this shard
+  // no longer owns the queue.
   const mirror::Verification* verification(QueueId id) const;
   void drop_verification(QueueId id);
 
@@ -282,16 +295,16 @@ class QueueHost {
     divergent_.for_each_of(id, visit);
     if (broker::PagedMessages* paged = find_paged(id)) visit(*paged);
   }
-  // Adds to the job what the store lacks of a queue's records in a segment, with about `bytes_max` of messages. False:
-  // there are more messages.
+  // Adds to the job the queue's data from one WAL segment that is not in the store yet, up to about `bytes_max` of
+  // messages. Returns false if more messages remain.
   bool flush_range(QueueId id, const SegmentRange& span, std::size_t bytes_max, const Now& now, StoreJob& job);
-  // The store has committed the job.
+  // Tells the queues and mirrors that the store has committed the job, so that the chunks in it are now on disk.
   void on_job_committed(const StoreJob& job);
   // See MirrorHost::set_paging_behind().
   void pace_catch_ups(bool is_paging_behind) { mirrors_.set_paging_behind(is_paging_behind); }
-  // Requests the chunks that queues with input since the last call will need soon. While paging is behind, or dead
-  // messages of the queue wait for their turn, chunks are not read only to dead-letter their messages, which would fill
-  // the memory of other queues.
+  // Requests the chunks that will soon be needed by the queues that have had input since the last call. Chunks that are
+  // needed only for dead-lettering are not read while paging is behind or the queue's earlier dead messages are still
+  // waiting, because they would fill the memory of the target queues.
   void request_chunks(std::vector<broker::ChunkRequest>& loads, bool paging_is_behind = false);
   // The store has answered a request for a chunk of this queue, with or without success.
   void on_read_ended(QueueId id) { dead_reads_.end_read(id); }
@@ -300,27 +313,31 @@ class QueueHost {
     const LocalQueue* hosted = find(id);
     return hosted == nullptr ? mirrors_.find(id) : &hosted->paged.messages;
   }
-  // A requested chunk, possibly corrupt. Returns the number of lost messages.
+  // Passes a chunk that was read from the store, and may be corrupt, to the queue or mirror that requested it. Returns
+  // the number of messages lost to corruption.
   std::uint32_t on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects);
   // Returns the chunks that have waited at the gate. They must be passed to on_chunk_loaded() again.
   std::vector<ChunkReply> take_released_chunks() { return gate_.take_released_chunks(); }
-  // These queues keep the copies that their repairs may need.
+  // Sets the queues with a chunk under repair. These queues do not release the retained replicas that the repair may
+  // need.
   void set_open_repairs(mirror::OpenRepairs repairs);
   bool has_open_repairs() const { return !open_repairs_.empty(); }
 
   bool has(QueueId id) const { return queues_.contains(id); }
   bool has_any(QueueId id) const { return has(id) || mirrors_.find(id) != nullptr; }
-  // Null: the queue is not here, or has had no messages.
+  // Returns the queue's message counters. Null if this shard does not own the queue, or the queue has never had a
+  // message.
   const broker::QueueTraffic* traffic(QueueId id) const {
     const LocalQueue* hosted = find(id);
     return hosted == nullptr ? nullptr : hosted->traffic.get();
   }
-  // The last interval in which the queue got a command, or was created. Requires: it is here.
+  // The last statistics interval in which the queue received a command or was created. Requires: this shard owns the
+  // queue.
   broker::StatsInterval last_used(QueueId id) const { return find(id)->last_used; }
   broker::RemovalRecorder& removals() { return removals_; }
   const broker::RemovalRecorder& removals() const { return removals_; }
   const QueueStatistics& statistics() const { return statistics_; }
-  // Requires: it is here.
+  // Requires: this shard owns the queue.
   const broker::Queue& queue(QueueId id) const { return *(*queues_.find(id))->queue; }
   // Calls visit(QueueId) for queues and mirrors, in no certain order.
   template <class Visit>
@@ -334,7 +351,7 @@ class QueueHost {
   void check_invariants() const;
 
  private:
-  // Access to a queue for the length of one call of the host.
+  // Provides access to an up-to-date queue for the duration of one QueueHost call.
   //
   // A change of policies or of a peer concerns every queue, but a step has no time to visit them all (QueueSweep). So
   // a queue may be behind, and must catch up before it gets an input or produces an output. Otherwise it could, for
@@ -342,7 +359,7 @@ class QueueHost {
   // shard owns and that has caught up, and it is the only source of the effects that a call of the queue needs.
   class OpenQueue {
    public:
-    // False: the queue is not here. No other function may be called then.
+    // False if this shard does not own the queue. No other member function may be called in that case.
     explicit operator bool() const { return hosted_ != nullptr; }
     LocalQueue& operator*() const { return *hosted_; }
     LocalQueue* operator->() const { return hosted_; }
@@ -352,7 +369,8 @@ class QueueHost {
       host_.mark_dirty(*hosted_);
       return host_.queue_effects(*hosted_, effects_);
     }
-    // Returns the effects for a call after which no end_batch() is needed: that function itself, or the deletion.
+    // Returns the effects without listing the queue for end_batch(). For use in end_batch() itself, and when the queue
+    // is deleted.
     broker::QueueEffects last_effects() const { return host_.queue_effects(*hosted_, effects_); }
 
    private:
@@ -360,24 +378,26 @@ class QueueHost {
     OpenQueue(QueueHost& host, QueueId id, LocalQueue* hosted, const HostEffects& effects)
         : served_(host.catalog_, id), host_(host), hosted_(hosted), effects_(effects) {}
 
-    ServedQueue served_;  // also if only its mirror is here
+    ServedQueue served_;  // names the queue in an abort report, even if this shard hosts only a mirror
     QueueHost& host_;
     LocalQueue* hosted_;
     const HostEffects& effects_;
   };
 
-  // Opens the queue with the changes of peers applied, which is enough for its replication and its end. Requires, like
-  // the next function: `effects` outlives the result.
+  // Opens the queue after applying pending peer changes, which is sufficient for replicating or removing the queue.
+  // Requires: `effects` outlives the result.
   OpenQueue open(QueueId id, const HostEffects& effects);
-  // Also applies its policy, which commands, timers and messages from the store need.
+  // Like open(), but also applies a pending policy change, as needed before commands, timers and chunks from the store.
+  // Requires: `effects` outlives the result.
   OpenQueue open_with_policy(QueueId id, const Now& now, const HostEffects& effects);
-  // For the host's own records about a queue, which no sweep changes. Null: the queue is not here.
+  // Looks up a queue without applying pending changes, so use it only for bookkeeping that no sweep affects. Null if
+  // this shard does not own the queue.
   LocalQueue* find(QueueId id);
   const LocalQueue* find(QueueId id) const {
     const std::unique_ptr<LocalQueue>* found = queues_.find(id);
     return found == nullptr ? nullptr : found->get();
   }
-  // Only for OpenQueue, and for the two functions below by which a queue catches up.
+  // Builds the effects for a call into the queue. Only OpenQueue, apply_policy() and apply_peer_changes() may use it.
   broker::QueueEffects queue_effects(LocalQueue& hosted, const HostEffects& effects);
   void apply_policy(LocalQueue& hosted, const Now& now, HostEffects effects);
   void apply_peer_changes(LocalQueue& hosted, HostEffects effects);
@@ -397,20 +417,21 @@ class QueueHost {
   void unblock_dead_letters();
   void continue_after_line(QueueId source);
   void request_dead_chunks(std::size_t bytes_ahead, std::vector<broker::ChunkRequest>& loads);
-  // Publishes those of this batch and those that have waited, as far as the step allows.
+  // Publishes the dead letters of this batch and those waiting in DeadLetterLines, as far as the step's allowance
+  // permits.
   void publish_dead_letters(const Now& now, Rng& rng, const HostEffects& effects);
   // Publishes a message that has just died, or makes it wait.
   void admit_dead(DeadLetterLines::Dead dead, const Now& now, Rng& rng, const HostEffects& effects);
   void take_quick_turn(DeadLetterLines::Dead dead, const Now& now, Rng& rng, const HostEffects& effects);
   void continue_slow_route(const Now& now, Rng& rng, const HostEffects& effects);
-  // The route gets the work of one step.
+  // Attempts to route and publish a dead message, spending at most one step's work budget on routing.
   DeadLetterAttempt try_publish(const DeadLetterLines::Dead& dead, broker::ResumableRoute& route, const Now& now,
                                 Rng& rng, const HostEffects& effects);
 
-  // The nodes whose consumers cannot subscribe here at present, but may do so later.
+  // The nodes that are cut off from this node at present, but whose consumers may resubscribe later.
   std::span<const NodeId> away_nodes();
   std::span<const NodeId> running_nodes();
-  // Updates the lists of nodes for these two.
+  // Refreshes the cached results of away_nodes() and running_nodes() if the catalog has changed.
   void list_nodes();
   void mark_dirty(LocalQueue& hosted);
   void schedule(LocalQueue& hosted);
@@ -424,13 +445,14 @@ class QueueHost {
   void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition, HostEffects effects);
   void begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
   void step_election(LocalQueue& hosted, const Now& now, HostEffects effects);
-  // Returns whether the merge is complete.
+  // Continues a candidate's merge of missing messages from other replicas. Returns whether the merge is complete.
   bool step_merge(LocalQueue& hosted, const Now& now, HostEffects effects);
   void apply_merge_batch(QueueId id, const Now& now, HostEffects effects);
   void begin_serving(LocalQueue& hosted, const Now& now, HostEffects effects);
   void end_election(LocalQueue& hosted);
   void report_unsynced_promotion(QueueId id);
-  // `merged`: see CopyRelease.
+  // Creates or removes the queue's CopyRelease, depending on whether it has retained replicas or open repairs. For
+  // `merged`, see CopyRelease.
   void update_release(LocalQueue& hosted, const broker::QueueDefinition& definition, std::vector<NodeId> merged = {});
   void step_release(const OpenQueue& hosted, const Now& now, HostEffects effects);
   void finish_replication(LocalQueue& hosted, broker::Majority majority, const Now& now, HostEffects effects);
@@ -454,39 +476,39 @@ class QueueHost {
   mirror::CatchUpBudget catch_up_budget_;          // outlives the queues
   mirror::MergeTurns merge_turns_;                 // outlives the queues
   broker::StreamContext streams_;                  // outlives the queues
-  broker::DeferredConsumers* deferred_consumers_;  // null: none is deferred
+  broker::DeferredConsumers* deferred_consumers_;  // null: consumers are never deferred
   FlatMap<QueueId, std::unique_ptr<LocalQueue>> queues_;
-  LocalQueue* last_found_ = nullptr;               // by find()
+  LocalQueue* last_found_ = nullptr;               // caches the last result of find()
   mirror::ReplicationId last_replication_id_ = 0;  // also numbers the verifications
   std::vector<QueueId> pending_;                   // queues with events that wait for mirrors or the WAL
   std::vector<QueueId> dirty_;
-  std::vector<QueueId> merging_;          // candidates whose merge has a batch; empty outside end_batch()
-  std::vector<QueueId> may_need_chunks_;  // had input since the last request_chunks()
+  std::vector<QueueId> merging_;          // candidates with a merge batch to apply; empty outside end_batch()
+  std::vector<QueueId> may_need_chunks_;  // queues with input since the last request_chunks()
   DeadReads dead_reads_;
   broker::RemovalRecorder removals_;
   QueueGate gate_;
   DeadLetterPublisher dead_letter_publisher_;
-  std::vector<broker::DeadLetter> at_most_once_dead_letters_;  // in this batch
+  std::vector<broker::DeadLetter> at_most_once_dead_letters_;  // produced since the last end_batch()
   DeadLetterLines dead_letter_lines_;
   // The last message of this batch that make_persistent() has replaced, and its replacement.
   std::pair<broker::MessageRef, broker::MessageRef> made_persistent_;
   std::map<VhostId, std::set<QueueId>> blocked_dead_letters_;  // queues that wait because of has_too_many_dead()
-  std::vector<broker::DeletionRequest> deletion_requests_;     // of the last call to a queue
-  std::vector<NodeId> away_nodes_;                             // as of the catalog in nodes_version_
-  std::vector<NodeId> running_nodes_;                          // likewise
+  std::vector<broker::DeletionRequest> deletion_requests_;     // produced by the last call into a queue
+  std::vector<NodeId> away_nodes_;                             // cached for catalog version nodes_version_
+  std::vector<NodeId> running_nodes_;                          // cached for catalog version nodes_version_
   broker::CatalogVersion nodes_version_;
   mirror::Absences absences_;
   std::map<QueueId, mirror::StoredInSync> last_in_sync_;
-  std::map<QueueId, std::uint64_t> lacking_at_promotion_;  // the missing messages of candidates that were not in sync
-  std::size_t elections_ = 0;                              // the queues that have one
+  std::map<QueueId, std::uint64_t> lacking_at_promotion_;  // missing message count of each promoted out-of-sync mirror
+  std::size_t elections_ = 0;                              // number of queues with an election in progress
   mirror::OpenRepairs open_repairs_;
   bool is_registered_ = true;
-  bool has_had_releases_ = false;  // a queue here has had a CopyRelease, which may wait for a node
+  bool has_had_releases_ = false;  // some queue has created a CopyRelease, which may be waiting for a node
   LogLines log_;
   broker::DroppedMessages dropped_;
   QueueStatistics statistics_;
   QueueSizeTracker sizes_;
-  std::vector<QueueId> resized_;  // had input since the last measure_sizes()
+  std::vector<QueueId> resized_;  // queues with input since the last measure_sizes()
   std::set<QueueId> suspended_;
   QueueSweep sweep_;
 };

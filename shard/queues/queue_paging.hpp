@@ -22,13 +22,13 @@ class QueuePaging {
   // Requires: the settings outlive this.
   QueuePaging(const StorageSettings& settings, ShardIndex shard) : settings_(settings), bodies_(shard) {}
 
-  // Queues and mirrors keep their entries up to date.
+  // The lists from which paging picks the largest queues. Queues and mirrors keep their own entries up to date.
   broker::PagingLists& lists() { return lists_; }
   // See Shard::set_large_body_bytes().
   void set_large_body_bytes(std::size_t bytes) { large_body_bytes_ = bytes; }
-  // An upper bound of the memory of ready messages. Each queue counts a shared body in full, but together they cannot
-  // hold more than the process has. Without that correction, a fanout to many queues would page a few messages of each
-  // queue at a time, and write far more to the index of the store than to its bodies.
+  // An upper bound on the memory used by ready messages. Each queue counts a shared body in full, so the sum is capped
+  // at the size of all large bodies in the process. Without that cap, a fanout to many queues would page out a few
+  // messages per queue at a time, and write far more index entries than bodies to the store.
   std::size_t ready_bytes() const {
     const std::size_t counted = lists_.ready_large_body_bytes;
     return lists_.ready.total() - counted + std::min(counted, large_body_bytes_);
@@ -44,23 +44,23 @@ class QueuePaging {
     return ready_bytes() > 2 * settings_.ready_bytes || unacked_excess_bytes() > settings_.unacked_bytes;
   }
 
-  // Pages out the last ready messages of the largest queues, about this many bytes.
+  // Pages out about `bytes` of ready messages from the tails of the largest queues.
   void page_out(std::size_t bytes, const Now& now, StoreJob& job) {
     page_out_largest(lists_.ready, kept_bytes(), &broker::QueueMessages::page_out, bytes, now, job);
   }
-  // Does the same with the replicated queues and mirrors that have the most messages.
+  // Pages out about `bytes` of ready messages from the replicated queues and mirrors that contain the most messages.
   void page_out_replicated(std::size_t bytes, const Now& now, StoreJob& job) {
     page_out_largest(lists_.replicated, kKeptMessages, &broker::QueueMessages::page_out, bytes, now, job);
   }
-  // Does the same with unacked messages. Those that the store has already leave memory at once.
+  // Pages out about `bytes` of unacked messages. Messages that are already in the store leave memory immediately.
   void page_out_unacked(std::size_t bytes, const Now& now, StoreJob& job) {
     page_out_largest(lists_.unacked, kept_bytes(), &broker::QueueMessages::page_out_unacked, bytes, now, job);
   }
-  // Adds to the job what the store lacks of the records in a segment, with about `bytes_max` of messages. False: there
-  // are more messages.
+  // Adds to the job the queue's data from one WAL segment that is not in the store yet, up to about `bytes_max` of
+  // messages. Returns false if more messages remain.
   bool flush_range(broker::QueueMessages& messages, const SegmentRange& span, std::size_t bytes_max, const Now& now,
                    StoreJob& job);
-  // Adds to the job the messages of the run that are left and in no chunk.
+  // Adds to the job the messages of `run`, which bypass the WAL, unless they are already removed or stored in a chunk.
   void flush_direct(broker::QueueMessages& messages, const broker::WalRecordWriter::DirectRun& run, const Now& now,
                     StoreJob& job);
   // The bodies that several queues share in the store.
@@ -69,26 +69,28 @@ class QueuePaging {
  private:
   using PageOut = decltype(&broker::QueueMessages::page_out);
 
-  // A queue with no more than this in memory is not worth a chunk.
+  // Paging skips queues with at most this much in memory, because writing such a small chunk is not worthwhile.
   static constexpr std::size_t kKeptBytes = 4 << 10;
   static constexpr std::size_t kKeptMessages = 1000;
 
   std::size_t kept_bytes() const { return std::min(kKeptBytes, settings_.chunk_bytes / 2); }
-  // Whether queues must give up their first messages too. Consumers then wait for reads, so this limit is far above
-  // that of paging.
+  // Whether even the messages at the heads of the queues must be paged out. Consumers then wait for disk reads, so this
+  // threshold is far above that of ordinary paging.
   bool must_evict() const { return ready_bytes() > settings_.ready_bytes + settings_.unacked_bytes; }
   // Calls page_out for the largest entries of a list until they have freed about this many bytes. Spares the entries
   // whose size is at most `kept`, in the unit of the list.
   void page_out_largest(broker::PagingList& list, std::size_t kept, PageOut page_out, std::size_t bytes, const Now& now,
                         StoreJob& job);
-  // Completes the job for the chunks from `first_write` on and the metadata from `first_meta` on.
+  // Adds the metadata and shared-body references for the job's new entries: job.writes from `first_write` on, and
+  // job.chunk_metas from `first_meta` on.
   void add_chunk_metas(const broker::QueueMessages& messages, std::size_t first_write, std::size_t first_meta,
                        StoreJob& job);
 
   const StorageSettings& settings_;
   SharedBodies bodies_;
   broker::PagingLists lists_;
-  std::size_t large_body_bytes_ = std::numeric_limits<std::size_t>::max();  // of the process, at most
+  // Upper bound for all large bodies in the process.
+  std::size_t large_body_bytes_ = std::numeric_limits<std::size_t>::max();
 };
 
 }  // namespace warren::shard

@@ -15,9 +15,8 @@
 
 namespace warren::shard {
 
-// The catalog says where each queue belongs, and QueueHost has the queues. This class stands between them: it creates
-// the queues at the start with their recovered contents, and carries out the actions that the catalog's replica derives
-// from each change.
+// Connects the catalog, which says where each queue belongs, to QueueHost, which holds the queues. Creates the queues
+// at startup with their recovered contents, and executes the actions that CatalogReplica derives from each change.
 //
 // Normally a queue that the catalog lacks was deleted, and is dropped. That is not so right after this node has
 // discarded its generation. The winner's snapshot may be older than the queue, and a later entry may still declare it.
@@ -34,12 +33,12 @@ class QueueReconciler {
         wal_tracker_(wal_tracker),
         replay_(catalog, queues.divergent(), queues.removals(), settings.identity.self, settings.shard) {}
 
-  // Creates the queues of this shard with their recovered contents. Not at the start of the process, because deadlines
-  // need the clock, which comes with the first input. Requires: `recovered` is ascending by id.
+  // Creates the queues of this shard with their recovered contents. This cannot happen at process start, because
+  // deadlines need the time, which arrives with the first input. Requires: `recovered` is sorted by queue id.
   void start(const RecoveredBodies& bodies, std::vector<broker::RecoveredQueue> recovered,
              std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects);
-  // The catalog was just replaced: takes the divergent messages out of the queues, before these follow the new one.
-  // Requires: start() was called.
+  // Takes the divergent messages out of their queues. Call right after a snapshot has replaced the catalog, before the
+  // queues are reconciled with the new catalog. Requires: start() was called.
   void set_aside(std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects);
 
   void execute(const ReconcileQueue& action, const Now& now, HostEffects effects) {
@@ -60,20 +59,21 @@ class QueueReconciler {
 
   // Whether a generation was discarded and the new log is not complete yet.
   bool is_changing_generation() const { return change_.has_value(); }
-  // When the new log counts as complete, even if it has not said that this node is up.
+  // When the current generation change times out, even if the new log has not yet listed this node as up.
   Instant change_deadline() const { return change_ ? change_->deadline_ms : kNever; }
-  // The new log is complete or will not be soon: drops the queues that it does not have.
+  // Ends the generation change, because the new log is complete or the wait has timed out. Drops the kept queues that
+  // the new log has not declared.
   void end_generation_change(HostEffects effects);
-  // Must not be stepped while the generation changes.
+  // The component that republishes divergent messages. Do not call its step() while is_changing_generation().
   DivergentReplay& replay() { return replay_; }
   const DivergentReplay& replay() const { return replay_; }
-  // Knows the delayed queues and their mirrors here.
+  // The component that persists the clocks of this shard's delayed queues and their mirrors.
   ClockRecorder& clocks() { return clocks_; }
   const ClockRecorder& clocks() const { return clocks_; }
 
  private:
   struct GenerationChange {
-    Epoch last_epoch;  // of the former log; this node reports it to the controller
+    Epoch last_epoch;  // the last epoch of the discarded log; this node reports it to the controller
     Instant deadline_ms = kNever;
     std::vector<QueueOwnership> undeclared = {};  // queues here that the catalog does not have yet
   };
@@ -85,7 +85,8 @@ class QueueReconciler {
   // Makes this shard the owner or a mirror of the queue, or drops the queue, as the catalog says.
   void reconcile(QueueId id, const Now& now, HostEffects effects);
   HeldMessages& set_aside(DivergentQueue queue, std::vector<broker::RecoveredQueue>& recovered, const Now& now);
-  // Gives the copy to its queue or mirror here, or drops it. Requires: the catalog has the queue on this shard.
+  // Loads a recovered replica into this shard's queue or mirror, or drops the replica if it is no longer needed.
+  // Requires: the catalog assigns the queue to this shard.
   void restore(broker::RecoveredQueue recovered, const Now& now, HostEffects effects);
   void drop(QueueId id, HostEffects effects);
   void add_lost_copies(std::vector<broker::RecoveredQueue>& recovered) const;
@@ -95,8 +96,8 @@ class QueueReconciler {
   QueueHost& queues_;
   WalTracker& wal_tracker_;
   std::optional<GenerationChange> change_;
-  // Recovered copies of queues that the catalog lacked at start(). That happens if the queues start before the catalog
-  // is complete, because it is about to be replaced by that of another generation.
+  // Recovered replicas of queues that were missing from the catalog at start(). That happens if the queues start with
+  // an incomplete catalog, which is about to be replaced by the catalog of another generation.
   std::map<QueueId, broker::RecoveredQueue> recovered_early_;
   DivergentReplay replay_;
   ClockRecorder clocks_;

@@ -12,12 +12,12 @@
 
 namespace warren::shard {
 
-// Only queues with messages have counters. Requires: the catalog outlives this.
+// A queue gets its counters only with its first message. Requires: the catalog outlives this.
 class QueueStatistics {
  public:
   explicit QueueStatistics(const broker::Catalog& catalog) : catalog_(catalog) {}
 
-  // `interval`: 0 if no history is kept.
+  // Sets the time and the statistics interval for this step. `interval` is 0 if no counter history is kept.
   void begin_step(broker::StatsInterval interval, std::size_t queues, Instant now) {
     now_ = now;
     if (interval == interval_) return;
@@ -25,13 +25,14 @@ class QueueStatistics {
     retention_ = broker::object_retention(queues);
   }
 
-  // Returns the counters that a queue changes in its next call. `traffic`: null if it has none yet.
+  // Returns the counters for a queue to update while it processes its next input. `traffic` is null if the queue has no
+  // counters yet.
   broker::MessageCounts& begin_call(broker::QueueTraffic* traffic) {
     if (traffic == nullptr) return first_counts_ = {};
     traffic->counts.enter(interval_, retention_);
     return traffic->counts.now;
   }
-  // The number of messages may have changed. Creates the counters with the first message.
+  // Records the queue's depth after it has processed an input. Creates the queue's counters with its first message.
   void end_call(std::unique_ptr<broker::QueueTraffic>& traffic, const broker::Queue& queue) {
     const broker::QueueDepth depth = queue.depth();
     if (traffic == nullptr) {
@@ -41,7 +42,8 @@ class QueueStatistics {
     if (depth != traffic->depth.now) set_depth(*traffic, depth);
     traffic->trend.update(now_, depth.ready, traffic->counts.now.deliver_get());
   }
-  // The queue is deleted or leaves this shard. Null: it has no counters.
+  // Removes a queue from the totals, because it is deleted or leaves this shard. `traffic` is null if the queue has no
+  // counters.
   void remove(broker::QueueTraffic* traffic);
 
   broker::QueueHostCounts& host_counts() {
@@ -54,7 +56,7 @@ class QueueStatistics {
   broker::StatsInterval interval() const { return interval_; }
   const broker::Tracked<broker::QueueHostCounts>& counts() const { return host_counts_; }
   const broker::Tracked<broker::QueueDepth>& depth() const { return depth_; }
-  // Null: no queue of the vhost has had messages here.
+  // The total depth of the vhost's queues on this shard. Null if none of them has ever contained a message.
   const broker::Tracked<broker::QueueDepth>* depth(VhostId vhost) const;
 
  private:
@@ -65,7 +67,7 @@ class QueueStatistics {
   Instant now_ = 0;
   broker::StatsInterval interval_ = 0;
   broker::Retention retention_;
-  broker::MessageCounts first_counts_;  // of a queue without counters, during a call
+  broker::MessageCounts first_counts_;  // temporary counters for a queue that has none yet
   broker::Tracked<broker::QueueHostCounts> host_counts_;
   broker::Tracked<broker::QueueDepth> depth_;
   FlatMap<VhostId, std::shared_ptr<broker::Tracked<broker::QueueDepth>>> vhosts_;

@@ -1,4 +1,4 @@
-// Finds the queues of a shard that may have missed a change of policies or of a peer, some in each step.
+// Visits the queues of a shard, a few per step, so that each one catches up with changes of policies and peers.
 #pragma once
 
 #include <algorithm>
@@ -19,29 +19,29 @@ enum class SweepScope : std::uint8_t {
   rest,     // nothing has changed: continues the sweep, with a new budget
 };
 
-// An event of another node that concerns every queue.
+// A change in the state of a peer, which every queue must process.
 struct PeerEvent {
   enum class Kind : std::uint8_t {
-    reset,        // everything on its way to or from the node is lost
+    reset,        // all batches in flight to or from the node are lost
     ended,        // the process of a node that was lost has ended
     interrupted,  // replication to the node must start again
     found,        // the node is online again
   };
   Kind kind = Kind::reset;
   NodeId node;
-  Now now = {};            // of a reset
-  bool has_ended = false;  // likewise: the process cannot return
+  Now now = {};            // the time of a `reset` or `ended` event
+  bool has_ended = false;  // for a `reset`: the node's process has ended and cannot return
 };
 
-// A sweep that has begun is completed before the next one, so that frequent changes starve no queue.
+// A sweep visits every queue once. It finishes before the next sweep starts, so that frequent changes starve no queue.
 class QueueSweep {
  public:
-  // Visiting a queue, and changing it, in units of WorkBudget. Searches in policies count by themselves.
+  // The WorkBudget cost of visiting a queue, and of changing it. Matching policies is charged separately.
   static constexpr std::uint64_t kVisitUnits = 100;
   static constexpr std::uint64_t kChangeUnits = 300;
 
   WorkBudget& work() { return work_; }
-  // Whether all queues are current.
+  // Whether all queues have caught up with all changes, so that no sweep is needed.
   bool idle() const { return unvisited_.empty() && !is_due_; }
   void add_all() { is_due_ = true; }
   void add(QueueId queue) { unvisited_.push_back(queue); }
@@ -52,7 +52,8 @@ class QueueSweep {
 
   // The number of peer changes so far, modulo 2^32.
   std::uint32_t change_count() const { return first_change_ + static_cast<std::uint32_t>(changes_.size()); }
-  // Returns the changes that a queue has missed, oldest first. `seen`: change_count() when it was last current.
+  // Returns the peer changes that a queue has missed, oldest first. `seen`: the value of change_count() when the queue
+  // last caught up.
   std::span<const PeerEvent> changes_after(std::uint32_t seen) const {
     return std::span(changes_).last(std::min<std::size_t>(changes_.size(), change_count() - seen));
   }
@@ -87,10 +88,10 @@ class QueueSweep {
 
   WorkBudget work_;
   std::vector<QueueId> unvisited_;
-  bool is_due_ = false;             // all queues must be visited after unvisited_
-  std::vector<PeerEvent> changes_;  // that some queue may have missed
-  std::uint32_t first_change_ = 0;  // the number of changes before them
-  std::size_t swept_changes_ = 0;   // all queues have this many of them when unvisited_ is empty
+  bool is_due_ = false;             // another full sweep must start once unvisited_ is empty
+  std::vector<PeerEvent> changes_;  // peer changes that some queue may not have processed yet
+  std::uint32_t first_change_ = 0;  // number of changes already dropped from the front of changes_
+  std::size_t swept_changes_ = 0;   // number of changes_ that all queues have processed once unvisited_ is empty
 };
 
 }  // namespace warren::shard

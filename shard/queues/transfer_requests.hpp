@@ -11,15 +11,16 @@
 
 namespace warren::shard {
 
-// Every transfer ends: a queue that has not moved after a while stays (QueueHost::transfer).
+// Every request finishes, because a transfer that times out leaves the queue on its owner (see QueueHost::transfer).
 class TransferRequests {
  public:
   struct Finished {
     std::uint64_t query_id = 0;
-    manage::Rows rows;  // of the transfers that were tried here
+    manage::Rows rows;  // one row for each transfer that this shard attempted
   };
 
-  // Starts the transfers of queues that are here; other shards do the rest. end_batch of the host must follow.
+  // Starts the transfers of the queues that this shard owns; other shards handle the rest. QueueHost::end_batch() must
+  // follow.
   void start(std::uint64_t query_id, const std::vector<manage::QueueTransfer>& moves, QueueHost& host, const Now& now);
   // Returns the requests whose transfers have all ended.
   std::vector<Finished> take_finished(const QueueHost& host, const broker::Catalog& catalog);

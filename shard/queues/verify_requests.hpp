@@ -10,18 +10,18 @@
 
 namespace warren::shard {
 
-// A request for a queue that is being compared already gets the result of that comparison.
+// Tracks operators' verification requests. Concurrent requests for the same queue share one comparison and its result.
 class VerifyRequests {
  public:
   struct Finished {
     std::uint64_t query_id = 0;
-    manage::Rows rows;  // none: the queue is not here, or has moved
+    manage::Rows rows;  // empty if this shard does not own the queue, or the queue has moved
   };
 
   // Requests beyond this limit get an empty result.
   static constexpr std::size_t kRunningMax = 32;
 
-  // end_batch of the host must follow.
+  // Starts comparing the queried queue with its mirrors. QueueHost::end_batch() must follow.
   void start(std::uint64_t query_id, const manage::ShardQuery& query, QueueHost& host, const Now& now);
   std::vector<Finished> take_finished(QueueHost& host);
   bool idle() const { return running_.empty(); }

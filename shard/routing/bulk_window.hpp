@@ -1,4 +1,4 @@
-// Back pressure for what a shard sends to another node without a publisher that could wait (decision 57).
+// Backpressure for traffic to another node that has no publisher to pause, such as deliveries (decision 57).
 #pragma once
 
 #include <compare>
@@ -15,12 +15,13 @@
 
 namespace warren::shard {
 
-// Deliveries and the catch-up of mirrors are *bulk*. Bulk leaves while the window has room; the rest is held here, and
-// its receivers take turns. The window grows by what the link has carried in half a second, so that other traffic waits
-// little behind it. The window of each mirror limits its held items, and a backlogged session gets no more.
+// Deliveries and mirror catch-up data are *bulk* traffic. Bulk is sent while the window has room; the rest is held here
+// and released round-robin among its receivers. The window grows by the bytes that the link carried in the last half
+// second, so other traffic waits only briefly behind bulk. Held items are bounded: each mirror has its own window, and
+// a backlogged session receives no more deliveries.
 class BulkWindow {
  public:
-  // A session or a mirror. Its items keep their order.
+  // The receiver of bulk traffic: either a session or a mirror. The items for one receiver keep their order.
   struct Receiver {
     SessionId session = {};
     QueueId mirror = {};
@@ -28,7 +29,7 @@ class BulkWindow {
   };
   struct Item {
     ShardIndex to = 0;
-    std::int64_t bulk_bytes = 0;     // 0: it waits only for earlier items of its receiver
+    std::int64_t bulk_bytes = 0;     // 0: not bulk, and held only to stay behind its receiver's earlier items
     std::int64_t publish_bytes = 0;  // already charged to the window of publishes
     std::variant<broker::AddressedEvent, mirror::ReplicationMessage> content;
   };
@@ -43,19 +44,21 @@ class BulkWindow {
   void hold(Receiver receiver, Item item);
   // Whether more is held for the receiver than a single consumer's window usually allows.
   bool is_backlogged(Receiver receiver) const;
-  // Returns the next item that may leave. Call it after on_credit() until there is none.
+  // Removes and returns the next held item that may be sent. After on_credit(), call it until it returns nothing.
   std::optional<Item> release(Instant now);
 
-  // Bulk was sent. Returns the bytes for which to ask credit now: for several small items only once.
+  // Records that bulk was sent. Returns the bytes for which to request credit now, which may be zero, because small
+  // items share one request.
   std::int64_t on_bulk_sent(std::int64_t bytes);
-  // Publishes were sent. The other node returns one sum of credit for them and for bulk.
+  // Records that publishes were sent. The window must know this, because the other node returns a single sum of credit
+  // for publishes and bulk.
   void on_publishes_sent(std::int64_t bytes) { expect_credit(bytes, false); }
-  // Returns the part of the credit that is for bulk.
+  // Records credit that the other node has returned, and returns the part of it that is for bulk.
   std::int64_t on_credit(std::int64_t bytes, Instant now);
 
  private:
   static constexpr Instant kRateInterval_ms = 500;
-  static constexpr std::int64_t kBacklogWindows = 4;  // of an idle link
+  static constexpr std::int64_t kBacklogWindows = 4;  // a receiver is backlogged above this multiple of base_bytes_
 
   struct HeldItems {
     Ring<Item> items;
@@ -71,13 +74,13 @@ class BulkWindow {
 
   std::int64_t base_bytes_;
   std::map<Receiver, HeldItems> held_;     // no list is empty
-  Ring<Receiver> line_;                    // those of held_, in the order of their turns
+  Ring<Receiver> line_;                    // the keys of held_, in round-robin order
   Ring<ExpectedCredit> expected_;          // in the order of sending
-  std::int64_t in_flight_bytes_ = 0;       // of bulk
-  std::int64_t unasked_bytes_ = 0;         // the part of it for which no credit was asked yet
+  std::int64_t in_flight_bytes_ = 0;       // bulk that was sent and not yet credited
+  std::int64_t unasked_bytes_ = 0;         // the part of in_flight_bytes_ for which no credit was requested yet
   Instant interval_ = 0;                   // the time of the last credit, divided by kRateInterval_ms
-  std::int64_t carried_bytes_ = 0;         // credit for bulk in that interval
-  std::int64_t carried_before_bytes_ = 0;  // and in the one before it
+  std::int64_t carried_bytes_ = 0;         // credit for bulk received during interval_
+  std::int64_t carried_before_bytes_ = 0;  // credit for bulk received in the interval before interval_
 };
 
 }  // namespace warren::shard

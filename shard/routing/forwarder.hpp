@@ -8,7 +8,8 @@
 
 namespace warren::shard {
 
-// A publisher whose message fills a window is paused. Requires: the constructor's arguments outlive this.
+// Forwards commands and messages to other shards, and pauses a publisher whose message fills a flow-control window.
+// Requires: the constructor's arguments outlive this.
 class Forwarder {
  public:
   Forwarder(const ShardSettings& settings, const broker::Catalog& catalog, PendingMessages& pending,
@@ -20,12 +21,13 @@ class Forwarder {
         sessions_(sessions),
         removals_(removals) {}
 
-  // Sends a command to the owner of its queue, and moves from it. Requires: the queue is not on this shard.
+  // Sends a command to the owner of its queue, leaving `addressed` moved-from. Requires: the queue is not on this
+  // shard.
   void forward(broker::AddressedCommand& addressed);
   // Sends the pending replication messages. Skips nodes that are down and given up: the owner starts a new replication
   // when they are back.
   void send_replication();
-  // Gives the pending messages for sessions to those of this shard, and forwards the rest.
+  // Delivers the pending session messages that are for this shard's sessions, and forwards the rest.
   void deliver_session_messages();
 
  private:

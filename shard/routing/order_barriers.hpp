@@ -8,10 +8,10 @@
 //
 // A therefore sends a Barrier along the old route, and holds its later commands back until C has answered it.
 //
-// No publish passes a barrier while an earlier one may still be confirmed. If the answer does not come, or cannot prove
-// that the old route is empty, the route is *abandoned*: sessions nack what they have sent on it. This concerns
-// only publishes without numbers. Usually there are none, and then a barrier only keeps acks before later
-// subscriptions.
+// No publish passes a barrier while an earlier publish may still be confirmed. If the answer does not come, or cannot
+// prove that the old route is empty, the route is *abandoned*: sessions nack the publishes that they sent on it. This
+// affects only publishes that the Resender has not numbered. Usually there are none, and then a barrier only ensures
+// that acks arrive before later subscriptions.
 #pragma once
 
 #include <cstddef>
@@ -29,8 +29,8 @@
 
 namespace warren::shard {
 
-// For what one shard's own sessions send. Commands of other shards that pass through are never held: they may be such
-// a Barrier.
+// Holds only the commands of this shard's own sessions. Commands that the shard forwards for other shards are never
+// held, because they may include another shard's Barrier.
 class OrderBarriers {
  public:
   // A Barrier for the caller to send.
@@ -45,39 +45,42 @@ class OrderBarriers {
   // `wait_limit_ms`: after this time a publish that a former owner should forward counts as lost.
   explicit OrderBarriers(Instant wait_limit_ms) : wait_limit_ms_(wait_limit_ms) {}
 
-  // The queue has a new epoch, which `owner` has. `route`: how this shard's commands went so far; none: as from now on,
-  // or there were none. `has_publishes`: unnumbered ones may be among them. Returns where to send the Barrier; none:
-  // nothing has to wait.
+  // Starts a barrier for a queue that has a new epoch on `owner`. `route`: where this shard has sent the queue's
+  // commands so far; empty if the route is unchanged or there were no commands. `has_publishes`: those commands may
+  // include unnumbered publishes. Returns where to send the Barrier, or nothing if no command has to wait.
   std::optional<ShardAddress> start(const QueueRef& queue, NodeId owner, std::optional<ShardAddress> route,
                                     bool has_publishes, Instant now);
 
-  // Does the same for a queue that has another owner. If this shard was the former owner, it sends its waiting commands
-  // first anyway. If the former owner is down, a failover must not wait for it.
+  // Starts a barrier for a queue whose owner has changed, and returns where to send the Barrier. No barrier is needed
+  // if this shard was the former owner, because it sends its waiting commands first anyway, or if the former owner is
+  // down, because a failover must not wait for it.
   std::optional<ShardAddress> start(const broker::OwnerChanged& move, const broker::Catalog& catalog,
                                     const ShardSender& sender, bool has_publishes, Instant now);
 
   bool idle() const { return barriers_.empty(); }
-  // Takes a command that has to wait, and returns whether it did.
+  // Holds the command if it must wait behind a barrier, and returns whether it did.
   bool hold(broker::AddressedCommand& addressed);
-  // The reply to a Barrier. `exists`: the catalog has the queue.
+  // Handles the reply to a Barrier, and releases the commands that waited for it. `exists`: the queue is still in the
+  // catalog.
   void on_reply(const broker::BarrierPassed& reply, bool exists);
-  // Nothing comes through that node any more.
+  // Releases the barriers whose old route leads through that node, because the commands in flight to it are lost.
   void on_peer_reset(NodeId node);
-  // The node may answer only much later, so only barriers with publishes before them keep waiting for it.
+  // The node is down or unreachable, and may answer much later. Releases the barriers that wait for it, except those
+  // that protect the order of earlier publishes.
   void on_peer_absent(NodeId node);
-  // A queue has moved to this owner, and the former owner forwards publishes to it. A reset of the link between the two
-  // loses such publishes, and neither of them reports that.
+  // Starts a timeout for the publishes that a former owner forwards to the new `owner`. A reset of the link between
+  // those two nodes loses such publishes, and neither node reports the loss.
   void on_owner_change(NodeId owner, Instant now);
-  // Returns each noted owner once, the wait limit after its last note: it will not confirm forwarded
-  // publishes any more.
+  // Returns, once each, the owners whose last on_owner_change() is at least the wait limit ago. These owners will no
+  // longer confirm forwarded publishes.
   std::vector<NodeId> take_expired_owners(Instant now);
-  // Handles barriers whose reply is late: from now on they let the commands of consumers pass, and their Barrier is
-  // sent again, because a link may have lost it. At the wait limit the route is abandoned.
+  // Handles barriers whose reply is overdue: they now let consumer commands pass, and their Barrier is returned for
+  // resending, because a link may have lost it. At the wait limit, the route is abandoned.
   std::vector<Probe> expire(Instant now);
   Instant deadline() const;
-  // Sessions must learn of these before they get any answer to the released commands.
+  // Returns the abandoned routes. Sessions must learn of them before they receive any answer to the released commands.
   std::vector<broker::RouteAbandoned> take_abandoned() { return std::exchange(abandoned_, {}); }
-  // Returns released commands in order. They are older than all that were sent meanwhile.
+  // Returns the released commands in order. They are older than all pending commands, and must be delivered first.
   std::vector<broker::AddressedCommand> take_released();
   // Whether the publishers of this queue must wait.
   bool is_full(QueueId queue) const { return held_bytes_ > kHeldBytesMax && barriers_.contains(queue); }
@@ -87,7 +90,7 @@ class OrderBarriers {
   struct Hold {
     QueueRef queue;  // with the epoch of the last Barrier
     ShardAddress old_route;
-    NodeId owner;                // to which the former owner has forwarded so far
+    NodeId owner;                // the owner to which the former owner has been forwarding
     bool has_publishes = false;  // see start()
     Instant deadline_ms = 0;
     int timeouts = 0;

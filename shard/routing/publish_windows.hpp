@@ -26,16 +26,17 @@ struct ShardAddress {
   friend constexpr auto operator<=>(const ShardAddress&, const ShardAddress&) = default;
 };
 
-// A publisher needs credit for a shard, which has a window, and for a queue whose publishes wait on the publisher's
-// own shard (Resender, OrderBarriers).
+// Something that can be full and make a publisher wait: a shard, which has a flow-control window, or a queue whose
+// publishes are kept on the publisher's own shard (by Resender or OrderBarriers).
 using Destination = std::variant<ShardAddress, QueueId>;
 
-// Far more than a full window has. The broker's own publishes, which no credit holds back, end here.
+// A hard limit far above the size of a full window. The broker's own publishes, which credit does not slow down, are
+// refused beyond it.
 inline constexpr std::int64_t kFloodedWindowBytes = 128 << 20;
 static_assert(kFloodedWindowBytes > 4 * limits::kPublishWindowBytes);
 
-// A node with this much unprocessed is *overloaded*, until it has room in its window again. That takes a frozen member
-// of a queue at full speed about half a second.
+// A node with more than this many unprocessed bytes is *overloaded* until its window has room again. At full publish
+// rate, a frozen member of a queue reaches this limit in about half a second.
 inline constexpr std::int64_t kOverloadedWindowBytes = 4 * limits::kPublishWindowBytes;
 
 // There is one window per shard of this node, and one per other node. A window is full above
@@ -47,54 +48,57 @@ class PublishWindows {
   PublishWindows(NodeId self, ShardIndex shards, Instant stalled_after_ms)
       : self_(self), stalled_after_ms_(stalled_after_ms), local_(shards) {}
 
-  // The destination was sent this many bytes.
+  // Adds bytes that were sent to the destination to its window.
   void charge(ShardAddress to, std::int64_t bytes);
-  // The destination has processed this many bytes.
+  // Removes bytes that the destination has processed from its window.
   void on_processed(ShardAddress from, std::int64_t bytes);
-  // The bytes that were just charged to another node are a publish to this queue for which no confirm will come.
+  // Notes that the last charge() to another node was a publish without confirm to this queue, so that its loss can be
+  // counted.
   void add_unconfirmed(NodeId node, QueueId queue);
-  // Calls visit(queue, count) for those of these publishes that the node is not known to have processed.
+  // Calls visit(queue, count) for the publishes without confirms that the node is not known to have processed.
   template <class Visit>
   void for_each_unconfirmed(NodeId node, const Visit& visit) const {
     const Window* window = find({node});
     for (std::size_t i = 0; window != nullptr && i < window->unconfirmed.size(); ++i)
       visit(window->unconfirmed[i].queue, window->unconfirmed[i].count);
   }
-  // Another node was sent this many bytes of bulk (BulkWindow), or has processed them if they are negative. Bulk fills
-  // no window here, but a node that does not process it is stalled.
+  // Counts bulk bytes (see BulkWindow) that were sent to another node or, if negative, processed by it. Bulk does not
+  // fill the publish window, but a node that does not process it becomes stalled.
   void add_bulk(NodeId node, std::int64_t bytes);
-  // Everything on its way to that node is lost.
+  // Empties the node's window, because everything in flight to that node is lost.
   void reset(NodeId node);
   bool full(ShardAddress to) const;
-  // Whether the bytes that wait for the node are at their limit. Publishers which cannot be paused must add no more.
+  // Whether the node's unprocessed bytes exceed kFloodedWindowBytes. Publishers that cannot be paused must then send no
+  // more.
   bool is_flooded(NodeId node) const;
-  // A destination is *overwhelmed* while it has more than kOverloadedWindowBytes and is not stalled. Work that
-  // multiplies messages should wait for it. These are for the other shards of this node, and for the other nodes.
+  // Whether any other shard of this node, or any other node, is *overwhelmed*: it is not stalled, and has more than
+  // kOverloadedWindowBytes unprocessed. Work that multiplies messages, such as dead-lettering, should then wait.
   bool is_any_shard_overwhelmed() const;
   bool is_any_node_overwhelmed() const;
   // Whether the publishers of this queue wait for an overwhelmed node.
   bool needs_overwhelmed_node(const broker::QueueDefinition& queue, const broker::Catalog& catalog) const;
   bool any_full() const { return full_count_ > 0; }
-  // Whether a window that was full has got room since the last call.
+  // Whether a full window has regained room since the last call.
   bool take_freed();
 
-  // The nodes that the failure detector reports as unreachable.
+  // Sets the nodes that the failure detector reports as unreachable.
   void set_unreachable(const std::vector<NodeId>& nodes);
   struct Changes {
     std::vector<NodeId> stalled;
     std::vector<NodeId> recovered;
-    std::vector<NodeId> relieved;  // were overloaded
+    std::vector<NodeId> relieved;  // nodes that are no longer overloaded
   };
-  // Must be called in every step, before anything is sent.
+  // Updates which nodes are stalled or overloaded, and returns the changes. Must be called in every step, before
+  // anything is sent.
   Changes update(Instant now_ms);
   // When update() may find a node stalled.
   Instant deadline(Instant now_ms) const;
   bool stalled(NodeId node) const;
-  // The stalled node for which a publish to the queue would wait. None: it can be sent, and so can a message without
-  // confirm to a queue of this node, which only its mirrors will lack.
+  // Returns the stalled node that a publish to the queue would wait for, or an empty id if the publish can be sent. A
+  // publish without confirm to a queue of this node can always be sent; only the stalled mirrors will miss it.
   NodeId stalled_for(const broker::QueueDefinition& queue, bool confirmed) const;
-  // The full windows to its mirrors for which the publishers of a queue of this node must wait. With members there are
-  // none while a majority has room.
+  // For a queue of this node, returns the mirrors whose full windows its publishers must wait for. For a queue with
+  // members, such as a quorum queue, the result is empty while a majority has room.
   std::vector<ShardAddress> full_mirror_windows(const broker::QueueDefinition& queue,
                                                 const broker::Catalog& catalog) const;
   // Counts publishes that were rejected because this node is stalled.
@@ -104,23 +108,23 @@ class PublishWindows {
   const std::vector<NodeId>& overloaded() const { return overloaded_; }
 
  private:
-  // Consecutive publishes to one queue.
+  // Consecutive publishes without confirms to one queue.
   struct Run {
     QueueId queue;
     std::uint64_t count = 0;
-    std::int64_t end_bytes = 0;  // Window::total_bytes after the last one
+    std::int64_t end_bytes = 0;  // Window::total_bytes after the run's last publish
   };
   struct Window {
     std::int64_t bytes = 0;
     std::int64_t bulk_bytes = 0;
-    std::int64_t total_bytes = 0;  // ever charged
-    Ring<Run> unconfirmed;         // within `bytes`, oldest first
-    bool is_run_open = false;      // the last run is of this step
+    std::int64_t total_bytes = 0;  // sum of all bytes ever charged
+    Ring<Run> unconfirmed;         // the publishes without confirms among `bytes`, oldest first
+    bool is_run_open = false;      // the last run began in this step, and may be extended
     bool unreachable = false;
     bool stalled = false;
     bool progressed = true;  // since the last update() something was processed, or the first bytes were sent
     Instant since_ms = 0;
-    std::uint64_t rejected = 0;  // publishes, while it was stalled
+    std::uint64_t rejected = 0;  // number of publishes rejected while the node was stalled
 
     bool is_busy() const { return bytes > 0 || bulk_bytes > 0 || unreachable; }
     bool full() const { return bytes > limits::kPublishWindowBytes && !stalled; }

@@ -28,11 +28,11 @@ namespace warren::shard {
 
 class Resender {
  public:
-  // The credit of all publishers together, in waiting_publish_bytes().
+  // The limit for all kept publishes together, in waiting_publish_bytes(). Above it, publishers must wait.
   static constexpr std::int64_t kKeptBytesMax = 2 * limits::kPublishWindowBytes;
 
-  // `timeout_ms`: how long publishes wait for an answer after they were sent again or dropped. `first_producer` must be
-  // random, so that no queue knows it from a former process. Requires: the references outlive this.
+  // `timeout_ms`: how long publishes wait for an answer after they were resent or dropped. `first_producer` must be
+  // random, so that no queue confuses it with a producer of an earlier process. Requires: the references outlive this.
   Resender(const broker::Catalog& catalog, ShardSender& sender, PendingMessages& pending,
            broker::RemovalRecorder& removals, ShardAddress self, Instant timeout_ms, std::uint32_t first_producer)
       : catalog_(catalog),
@@ -43,38 +43,42 @@ class Resender {
         timeout_ms_(timeout_ms),
         last_producer_(first_producer) {}
 
-  // Returns the queue if publishes to it are numbered now.
+  // Returns the queue's definition if publishes to it must go through number(), because the queue is replicated and its
+  // owner can answer. Otherwise returns null.
   const broker::QueueDefinition* find_target(QueueId queue) const;
-  // Keeps a client's publish and gives it a number. The caller sends it to the result. Requires: find_target() has
-  // returned the queue.
+  // Numbers a client's publish, and keeps it for resending. Returns the shard to which the caller must send it.
+  // Requires: find_target() has returned the queue.
   ShardAddress number(broker::Enqueue& publish, const broker::QueueDefinition& queue);
   // Passes a queue's answer on to the publishers.
   void on_reply(const broker::QueueEvent& event, Instant now);
 
-  // Whether the publishers of this queue must wait. When the credit is used up, they wait only for their own queue's
-  // answers, so a queue that cannot serve slows the other ones down, but does not stop them.
+  // Whether the publishers of this queue must wait. Above kKeptBytesMax, publishers wait only for their own queue's
+  // answers, so a queue that cannot serve slows down other queues but does not stop them.
   bool is_full(QueueId queue) const { return kept_bytes_ > kKeptBytesMax && producer_ids_.contains(queue); }
-  // The open publishes whose clients want no confirm.
+  // The number of unanswered publishes whose clients did not request a confirm.
   std::uint64_t unconfirmed() const;
   bool idle() const { return producers_.empty(); }
   // Whether is_full() may have become false for a queue since the last call.
   bool take_freed() { return std::exchange(has_freed_, false); }
 
-  // A client's publish goes to the queue without a number, because that has no mirrors yet.
+  // Notes that a client's publish was sent to the queue without a number, because the queue has no mirrors yet.
   void on_unnumbered(QueueId queue, Instant now);
-  // Whether such a publish may still be on its way. If the queue moves, only its former owner can pass that on.
+  // Whether an unnumbered publish to the queue may still be in flight. If the queue moves, only its former owner can
+  // forward such a publish.
   bool has_unnumbered(QueueId queue, Instant now) const;
   void on_deleted(QueueId queue) { unnumbered_at_.erase(queue); }
 
-  // These send publishes again, or reject them if their queue has no owner that can answer.
+  // Resends the queue's unanswered publishes to its new owner, or rejects them if no owner can answer.
   void on_owner_changed(QueueId queue, Instant now);
-  // The batches to or from that node are lost, or the node is stalled.
+  // Call when batches to or from the node are lost, or the node has stalled. Resends the unanswered publishes that went
+  // to the node, or rejects them if their queue has no owner that can answer.
   void on_peer_lost(NodeId node, Instant now);
 
-  // These reject publishes: their queue is not the same in another generation, or this node has discarded its own.
+  // reject() nacks the unanswered publishes to a queue that is missing from a catalog snapshot. reject_all() nacks all
+  // unanswered publishes, after this node has discarded its generation.
   void reject(QueueId queue);
   void reject_all();
-  // Returns whether the deadline had come.
+  // Rejects the publishes that have timed out. Returns false, without doing anything, before deadline().
   bool reject_expired(Instant now);
   Instant deadline() const { return deadline_; }
 
@@ -84,7 +88,7 @@ class Resender {
     broker::MessageRef message;
     SessionRef publisher;
     broker::ChannelRef channel;
-    std::uint64_t sequence = 0;  // of the publisher; 0: it wants no confirm
+    std::uint64_t sequence = 0;  // the publisher's confirm sequence number; 0: no confirm was requested
     Epoch first_sent_in;
     bool redelivered = false;
     bool is_migrated = false;
@@ -104,9 +108,10 @@ class Resender {
   bool can_answer(const broker::QueueDefinition& queue) const;
   broker::Enqueue numbered(ProducerId id, const Producer& producer, std::size_t index) const;
   void resend(ProducerId id, Instant now);
-  // May end the producer.
+  // Confirms or rejects the producer's publishes `first` to `last`. Erases the producer once all its publishes are
+  // answered.
   void answer(ProducerId id, std::uint64_t first, std::uint64_t last, bool is_confirmed);
-  // Rejects its open publishes, and records those without confirms as lost.
+  // Rejects the producer's unanswered publishes, and records those without confirms as lost.
   void reject_producer(ProducerId id);
   template <class Answer>
   void answer_publisher(const KeptPublish& publish);
@@ -123,8 +128,9 @@ class Resender {
   ProducerId last_producer_;
   FlatMap<ProducerId, Producer> producers_;
   FlatMap<QueueId, ProducerId> producer_ids_;
-  FlatMap<QueueId, Instant> unnumbered_at_;  // the last such publish, until a later numbered one is confirmed
-  std::int64_t kept_bytes_ = 0;              // of all producers
+  // Time of each queue's last unnumbered publish, until a later numbered one is confirmed.
+  FlatMap<QueueId, Instant> unnumbered_at_;
+  std::int64_t kept_bytes_ = 0;  // size of the kept publishes of all producers
   bool has_freed_ = false;
   Instant deadline_ = kNever;  // no producer expires earlier
 };

@@ -1,5 +1,5 @@
-// Collects what one step sends to other shards: one batch for each shard of this node, and for one of another node
-// as many as their size needs.
+// Collects what one step sends to other shards: one batch per shard of this node, and one or more batches of limited
+// size per shard of another node.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,8 @@
 
 namespace warren::shard {
 
-// Also counts the bytes of publishes in their windows, and holds back bulk for other nodes while their links are full.
+// Builds a step's outgoing batches. It also charges publishes to their flow-control windows, and holds back bulk
+// traffic (see BulkWindow) while the link to a node is full.
 class ShardSender {
  public:
   // `stalled_after_ms`: see PublishWindows. `bulk_window_bytes`: see BulkWindow. `peer_batch_bytes`: see
@@ -40,8 +41,8 @@ class ShardSender {
     shares_bodies_ = shares_bodies;
   }
 
-  // The shard that has the queue within its node. All shards compute the same. For a queue of another node, the
-  // receiver takes `declared_on` modulo the number of its shards.
+  // The shard that hosts the queue on this node; all shards compute the same result. For a queue on another node, the
+  // receiving node takes `declared_on` modulo its own number of shards.
   ShardIndex shard_of(const broker::QueueDefinition& queue) const {
     return static_cast<ShardIndex>(queue.declared_on % batches_.size());
   }
@@ -55,23 +56,24 @@ class ShardSender {
   // Requires: the address is another shard's.
   void send(ShardAddress to, broker::AddressedCommand&& addressed);
   void send(ShardAddress to, mirror::ReplicationMessage message, bool is_catch_up = false);
-  // Returns whether the event waits for a link, and its session is_backlogged().
+  // Sends an event to a session. Returns true if the event is held back by a full link and the session is_backlogged().
   bool send(ShardAddress to, broker::AddressedEvent&& addressed);
   void send(ShardAddress to, broker::SessionMessage message);
-  // To another shard of this node.
+  // Sends a message for the exchange history to another shard of this node.
   void send(ShardIndex to, broker::HistoryMessage history);
   void send(ShardIndex to, broker::CatalogProposal proposal) { batches_[to].proposals.push_back(std::move(proposal)); }
   // Requires: the image that replaces the catalog is broadcast in the same step.
   void send(ShardIndex to, DivergentQueue queue) { batches_[to].divergent_queues.push_back(std::move(queue)); }
-  // To all other shards of this node.
+  // Sends a catalog command to all other shards of this node.
   void broadcast(const broker::Command& command);
   void broadcast(const std::shared_ptr<const broker::CatalogImage>& image);
   void announce_alarms(std::uint8_t elsewhere);
-  // Does nothing if the nodes are the same as in the last call.
+  // Tells the other shards of this node which nodes are unreachable, unless the list is the same as in the last call.
   void announce_unreachable(const std::vector<NodeId>& nodes);
   void announce_absent(const cluster::AbsentPeers& absent);
   const cluster::AbsentPeers& announced_absent() const { return announced_absent_; }
-  // Returns false without an effect if the nodes are the same as in the last call.
+  // Tells the other shards of this node which disks have failed or stalled. Does nothing and returns false if `disks`
+  // is the same as in the last call.
   bool announce_sick_disks(const SickDisks& disks);
   void send_connections(ShardIndex to, broker::session::ClientTotals counts) {
     batches_[to].connections = std::move(counts);
@@ -87,14 +89,15 @@ class ShardSender {
     batches_[controller].replayed_keys.push_back(std::move(key));
   }
 
-  // A batch with this many bytes of publishes was accepted. Its sender gets them back as credit once it is processed.
+  // Records that a batch from `to` with this many flow-controlled bytes was accepted. return_credit() returns the bytes
+  // to that sender once the batch is processed.
   void add_owed_credit(ShardAddress to, std::int64_t bytes) { owed_credit_.emplace_back(to, bytes); }
-  // All accepted batches are processed: returns their credit.
+  // Returns the owed credit to the senders. Call when all accepted batches are processed.
   void return_credit() {
     for (const auto& [to, bytes] : owed_credit_) batch(to).credit_bytes += bytes;
     owed_credit_.clear();
   }
-  // The destination has processed this many bytes.
+  // Handles credit from a shard that has processed this many bytes, and sends the held bulk traffic that now fits.
   void on_credit(ShardAddress from, std::int64_t bytes);
   // Whether many deliveries to the session wait for the link to its node.
   bool is_backlogged(const SessionRef& session) const;
@@ -102,12 +105,12 @@ class ShardSender {
   bool full() const { return windows_.any_full(); }
   PublishWindows& windows() { return windows_; }
   const PublishWindows& windows() const { return windows_; }
-  // Everything on its way to that node is lost.
+  // Discards the unsent batches, windows and owed credit for that node, because everything in flight to it is lost.
   void reset(NodeId node);
   // Asks the driver to reset the batch stream with that node.
   void reset_connection(NodeId node) { connection_resets_.push_back(node); }
 
-  // Moves the batches to the effects. `revision`, `catalog_number`: of this shard's catalog.
+  // Moves the collected batches to `effects`, labeled with the `revision` and `catalog_number` of this shard's catalog.
   void flush(Revision revision, std::uint64_t catalog_number, ShardEffects& effects);
 
  private:
@@ -119,12 +122,12 @@ class ShardSender {
 
   ShardBatch& batch(ShardAddress to) { return to.node == node_ ? batches_[to.shard] : remote_batch(to).batch; }
   RemoteBatch& remote_batch(ShardAddress to);
-  // Returns the bytes that a large message or records will add to the batch for another node, and begins a new batch
-  // if that one is full. Requires: the caller adds the item next.
+  // Starts a new batch for the other node if the item (a large message or replication records) does not fit into the
+  // current one. Returns the bytes that the item will add. Requires: the caller adds the item next.
   template <class Item>
   std::int64_t make_room(ShardAddress to, const Item& item);
   void make_room(ShardAddress to, const broker::AddressedEvent& addressed);
-  // Returns the bytes that count against a window.
+  // Makes room in the batch for a replication message, and returns the bytes to charge to the flow-control window.
   std::int64_t make_room(ShardAddress to, const mirror::ReplicationMessage& message);
   // Charges a publish of this message, which the caller adds to the batch next.
   void charge_publish(ShardAddress to, const broker::Message& message);
@@ -134,16 +137,17 @@ class ShardSender {
   void use_credit(ShardAddress to, std::int64_t bytes);
   // Requires: the node is another one.
   BulkWindow& bulk_window(NodeId node) { return bulk_windows_.try_emplace(node, bulk_window_bytes_).first->second; }
-  // Counts what leaves for another node now, and returns its batch.
+  // Accounts for bulk and publish bytes that are being sent to another node, and returns the batch to add them to.
   ShardBatch& on_sent(ShardAddress to, BulkWindow& window, std::int64_t bulk_bytes, std::int64_t publish_bytes);
 
   NodeId node_;
   ShardIndex self_;
   std::vector<ShardBatch> batches_;
   RemoteBatches remote_batches_;
-  std::vector<std::pair<ShardAddress, ShardBatch>> full_batches_;  // of this step; they precede remote_batches_
-  RemoteBatches::value_type* last_remote_ = nullptr;               // the one that was used last, or null
-  std::size_t usual_items_ = 0;                                    // of the longest lists lately for other nodes; fades
+  // Batches filled in this step; sent before remote_batches_.
+  std::vector<std::pair<ShardAddress, ShardBatch>> full_batches_;
+  RemoteBatches::value_type* last_remote_ = nullptr;  // the last used entry of remote_batches_, or null
+  std::size_t usual_items_ = 0;                       // decaying maximum of recent list lengths, for reserving capacity
   std::vector<std::pair<ShardAddress, std::int64_t>> owed_credit_;
   PublishWindows windows_;
   std::int64_t bulk_window_bytes_;

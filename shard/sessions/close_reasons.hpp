@@ -13,16 +13,18 @@ inline constexpr const char* kShutdownReason = "broker forced connection closure
 inline constexpr const char* kMaintenanceReason = "Node was put into maintenance mode";
 inline constexpr const char* kNodeRemovedReason = "this node was removed from its cluster";
 inline constexpr const char* kIncompleteTooLargeReason =
-    "the incomplete messages of this connection need too much memory; complete each large message before the next";
+    "incomplete messages on this connection use too much memory; finish sending each large message before starting the "
+    "next";
 inline constexpr const char* kIncompleteTooSlowReason =
-    "an incomplete message of this connection holds memory for which other publishers wait";
+    "an incomplete message on this connection is holding memory that other publishers are waiting for";
 inline constexpr const char* kOpenTransactionsReason =
-    "the open transactions of this connection hold the memory alarm; commit smaller transactions";
+    "open transactions on this connection are keeping the memory alarm in effect; commit smaller transactions";
 inline constexpr const char* kUnreadRepliesReason =
-    "the direct replies that this connection has not read hold the memory alarm";
+    "unread direct replies on this connection are keeping the memory alarm in effect";
 
-// Returns why this catalog does not let the connection stay open; none: it may. The rule reads only the present state.
-// So it gives the same answer after a command, after a snapshot that contains it, and after a move between shards.
+// Returns the reason for closing the connection under this catalog, or nothing if it may stay open. The rule depends
+// only on the current state, so the answer is the same after a command, after a snapshot that contains the command, and
+// after a move between shards.
 std::optional<std::string> close_reason(const broker::session::SessionState& session, const broker::Catalog& catalog);
 
 }  // namespace warren::shard

@@ -1,6 +1,6 @@
-// Adds up the connections and channels of vhosts and users with a limit, and those of this node if it has one. Shards
-// report theirs to the controller shard, nodes send theirs with heartbeats. The numbers are slightly old, so clients
-// that connect at the same time can exceed a limit.
+// Sums the connections and channels of each vhost and user that has a limit, and of this node if it has a limit. Shards
+// report their counts to the controller shard, and nodes exchange theirs in heartbeats. The totals lag slightly, so
+// clients that connect at the same time can exceed a limit.
 #pragma once
 
 #include <optional>
@@ -28,13 +28,14 @@ class ConnectionTotals {
   // ---- on the controller shard ----
 
   void set_shard(ShardIndex shard, ClientTotals counts) { shards_[shard] = std::move(counts); }
-  // Returns whether the connections of other nodes have changed.
+  // Sets the client counts of the other nodes, and returns whether they have changed.
   bool set_peers(ClientTotals counts);
-  // The clients of this node, as other nodes need them.
+  // This node's client counts per vhost and user, to be sent to the other nodes.
   ClientTotals for_peers() const;
-  // Gives each shard of this node the counts of all others. `local`: of this shard.
+  // Sends each shard of this node the counts of all clients that are not its own. `local`: this shard's counts, which
+  // are updated directly.
   void share(broker::session::ConnectionCounts& local, ShardSender& sender) const;
-  // All clients except those of one shard of this node.
+  // The client counts of the whole cluster, minus those of one shard of this node.
   ClientTotals elsewhere(ShardIndex shard) const;
 
  private:

@@ -43,8 +43,8 @@ class SessionHost {
   SessionHost(const ShardSettings& settings, const broker::Catalog& catalog, broker::Router& router, Rng& rng,
               const Now& now, Timers& timers, PendingMessages& pending);
 
-  // Must be called at the start of a step of the shard. `refuses_clients`: new ones are closed at once. Returns the
-  // interval in which the step counts.
+  // Must be called at the start of each step of the shard. `refuses_clients`: new connections are closed immediately.
+  // Returns the statistics interval that the step belongs to.
   broker::StatsInterval begin_step(bool refuses_clients) {
     refuses_clients_ = refuses_clients;
     context_.work.refill(settings_.step_units);
@@ -66,7 +66,7 @@ class SessionHost {
 
   // ---- messages ----
 
-  // Gives an event or a message to its session. False: the session is not here.
+  // Delivers an event or a message to its session. Returns false if the session is not on this shard.
   template <class Message>
   bool deliver(SessionId id, Message& message) {
     SessionEntry* at = find(id);
@@ -90,11 +90,11 @@ class SessionHost {
   void execute(const ReviewSessions& action);
   void execute(const DeleteAbandonedQueues& action);
   void execute(const UpdatePartitions& action);
-  // Sends RoutesFlushed again for the open hand-overs: it has no reply, and a partition whose node is starting can miss
-  // it. Call at the deadline.
+  // Resends RoutesFlushed for the unfinished hand-overs between partitions. That command has no reply, and a partition
+  // whose node is starting can miss it. Call at deadline().
   void repeat_flushes();
-  // Lets the sessions use the new owners, and then sends ReclaimsSent to the quorum queues among them.
-  // `forwarded`: see broker::OwnersMoved.
+  // Switches the sessions to the new owners of the moved queues, and then sends ReclaimsSent to each moved quorum
+  // queue. `forwarded`: see broker::OwnersMoved.
   void follow_owners(const std::vector<broker::OwnerChanged>& moves,
                      const std::vector<broker::OwnerChanged>& forwarded);
   // Calls visit(session) for every session, without giving it anything to do.
@@ -116,46 +116,50 @@ class SessionHost {
   // Whether no session has work left from earlier steps.
   bool idle() const { return turns_.idle() && context_.unfinished_commits.empty() && context_.ended_consumers.empty(); }
   void run_turns();
-  // Ends the step of every session with input since the last call. False: there was none.
+  // Ends the step of every session that has had input since the last call. Returns false if there was no such session.
   bool end_steps();
-  // The next outgoing commands do not come from a session, until one is given input again. If the former sender has
-  // sent more than one step can process, the surplus waits for its turns.
-  // The shard must take them in each step.
+  // The client events that sessions have produced for amq.rabbitmq.event. The shard must take them in each step.
   std::vector<broker::session::ClientEvent>& events() { return context_.events; }
+  // Stops attributing outgoing commands to a session, until a session receives input again. If the previous sender has
+  // sent more commands than one step can process, the surplus is deferred to its later turns.
   void end_sender() { set_sender({}); }
-  // The outgoing commands were delivered, except for those that are still there.
+  // Call after the shard has delivered outgoing commands. Commands that remain in the list are no longer attributed to
+  // a session.
   void on_commands_taken();
-  // `count` outgoing commands that do not come from a session were inserted at the front.
+  // Call after inserting `count` commands that do not come from a session at the front of the outgoing commands.
   void on_commands_inserted(std::size_t count) { sender_commands_from_ += count; }
 
   // ---- flow control ----
 
-  // The alarms that block publishers, a set of Alarm. Returns whether they have changed.
+  // Sets the alarms that block publishers (a set of Alarm), and returns whether they have changed.
   bool set_alarms(std::uint8_t alarms) { return std::exchange(context_.alarms, alarms) != alarms; }
-  // Every connection is read only up to its next publish, or again without that limit.
+  // While `on` is set, each connection is read only up to its next publish.
   void pause_publishers(bool on) { context_.publishers_paused = on; }
   bool publishers_paused() const { return context_.publishers_paused; }
   // Stops reading the publisher until it has credit for the destination. Sessions of other shards are ignored.
   void pause_publisher(SessionRef publisher, Destination destination);
-  // A message of this many bytes has gone to a full destination, which other clients may have filled. So each
-  // connection has a little credit of its own, once per wait limit. Returns false if that is used up, and it must be
-  // paused.
+  // Charges a publish to a full destination against the connection's own small credit, which is renewed once per wait
+  // limit. That credit spares light publishers when other clients have filled the destination. Returns false if the
+  // credit is used up, so that the publisher must be paused.
   bool use_own_credit(SessionRef publisher, std::int64_t bytes);
-  // Sends connection.blocked to those that have been paused like that for a second. `reason_of` returns a short string.
+  // Sends connection.blocked to publishers that have been paused for a full destination for one second. `reason_of`
+  // returns the reason as an AMQP short string.
   void report_waits(const std::function<std::string(const Destination&)>& reason_of);
   // See Session::wait_for_disk(). Returns false if the session is not here.
   bool wait_for_disk(SessionId id, bool on);
-  // Publishers that were paused may continue if none of their destinations is full.
+  // Resumes each paused publisher for which none of its destinations is full any more.
   void resume_publishers(const std::function<bool(const Destination&)>& is_full);
-  // Whether the session is here, and its client has not read so much that its consumers should get no more.
+  // Whether the session is on this shard and has so much unsent output that its consumers should receive no more
+  // deliveries.
   bool is_backlogged(SessionId id) {
     const SessionEntry* at = find(id);
     return at != nullptr && at->session.session_state().pending_output_bytes() > kBacklogBytes;
   }
-  // Closes the connections with the most bytes of open transactions and unread direct replies if these hold the memory
-  // alarm: neither can be paged out. Call after each measurement of the memory. `has_alarm`: of this node.
+  // If open transactions and unread direct replies keep the memory alarm raised, closes the connections that hold the
+  // most bytes of them, because neither can be paged out. Call after each memory measurement. `has_alarm`: this node's
+  // memory alarm is raised.
   void close_alarm_holders(bool has_alarm);
-  // The time at which the shard must make a step, whatever its input.
+  // The time by which the shard must run a step, even without input.
   Instant deadline() const { return std::min({incomplete_.deadline(), next_report_at_, repeat_flushes_at_}); }
 
   std::size_t size() const { return sessions_.size(); }
@@ -179,16 +183,17 @@ class SessionHost {
 
     Session session;
     Instant scheduled_ms = kNever;
-    std::size_t incomplete_bytes = 0;            // as last reported to incomplete_
-    bool busy = false;                           // is in busy_
-    bool reading = true;                         // as last reported to the driver
-    bool dirty = false;                          // has had input since its last end_step()
-    bool closing = false;                        // CloseSocket was emitted
-    bool aborting = false;                       // with at_once
-    std::vector<Destination> full_destinations;  // to which it has published; it is not read until they have room
-    std::int64_t own_credit_bytes = 0;           // see use_own_credit()
+    std::size_t incomplete_bytes = 0;  // as last reported to incomplete_
+    bool busy = false;                 // is in busy_
+    bool reading = true;               // as last reported to the driver
+    bool dirty = false;                // has had input since its last end_step()
+    bool closing = false;              // CloseSocket was emitted
+    bool aborting = false;             // CloseSocket was emitted with at_once
+    // Full destinations that the session has published to; reading stops until they have room.
+    std::vector<Destination> full_destinations;
+    std::int64_t own_credit_bytes = 0;  // see use_own_credit()
     Instant credit_renews_at = 0;
-    Instant report_at = kNever;  // when to notify the client, if it still waits for them
+    Instant report_at = kNever;  // when to send connection.blocked if the session is still paused
   };
 
   SessionEntry* find(SessionId id) { return id == cached_id_ && cached_id_ ? cached_ : look_up(id); }
@@ -204,7 +209,8 @@ class SessionHost {
     if (!entry.busy) make_busy(id, entry);
   }
   void make_busy(SessionId id, SessionEntry& entry);
-  // The following queue commands come from this session (none: not from a session).
+  // Attributes the following outgoing commands to this session, or to no session if `id` is empty. Defers the previous
+  // sender's commands that exceed one step's work budget.
   void set_sender(SessionId id);
   void continue_commits();
   void limit_incomplete_messages();
@@ -215,7 +221,7 @@ class SessionHost {
   const ShardSettings& settings_;
   const Now& now_;
   Timers& timers_;
-  std::vector<broker::AddressedCommand>& commands_;  // outgoing ones
+  std::vector<broker::AddressedCommand>& commands_;  // PendingMessages::outgoing_commands
   SessionContext context_;
   broker::session::ConnectionCounts connections_;
   ConnectionTotals totals_{settings_.shard, settings_.shards,
@@ -224,17 +230,17 @@ class SessionHost {
   FlatMap<SessionId, std::unique_ptr<SessionEntry>> sessions_;
   SessionId cached_id_;  // the session that find() returned last
   SessionEntry* cached_ = nullptr;
-  std::vector<SessionId> busy_;    // with work left before the step ends
-  std::vector<SessionId> paused_;  // that are not read
+  std::vector<SessionId> busy_;    // sessions whose effects must be collected at the end of this step
+  std::vector<SessionId> paused_;  // sessions whose sockets are not being read
   std::vector<broker::session::Output> spare_outputs_;
   std::vector<MoveSession> moves_;  // of this step
   IncompleteMessages incomplete_;
   std::set<QueueId> handing_over_;      // partitioned queues that had a hand-over at their last send_flushes()
-  Instant repeat_flushes_at_ = kNever;  // never: there is none
-  Instant check_holders_at_ = kNever;   // never: the node has no memory alarm
-  Instant next_report_at_ = kNever;     // no wait has to be reported earlier
+  Instant repeat_flushes_at_ = kNever;  // kNever: no hand-over is in progress
+  Instant check_holders_at_ = kNever;   // next check in close_alarm_holders(); kNever without a memory alarm
+  Instant next_report_at_ = kNever;     // lower bound for the report_at of all sessions
   Turns turns_{settings_.step_units};
-  SessionId sender_;  // that sent commands_ from sender_commands_from_ on
+  SessionId sender_;  // the session that sent the commands_ from index sender_commands_from_ on
   std::size_t sender_commands_from_ = 0;
   bool any_dirty_ = false;
   bool refuses_clients_ = false;

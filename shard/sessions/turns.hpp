@@ -29,26 +29,30 @@ class Turns {
   }
   // The session whose turn it is. Requires: not idle().
   SessionId next() const { return sessions_.front(); }
-  // Ends the turn. The session is queued again while it has commands here.
+  // Ends the turn of the session that next() returned. The session is queued again if it still has deferred commands.
   void end_turn();
 
-  // Takes the session's commands from `first` on that are too much for one step, or all of them if older ones wait here
-  // already. Returns whether it took any. They leave in the session's turns, in order.
+  // Defers those of the session's commands, from index `first` on, that exceed one step's work budget, or all of them
+  // if older commands are already deferred. Returns whether it deferred any. They are released in order in the
+  // session's turns.
   bool take_surplus(SessionId session, std::vector<broker::AddressedCommand>& commands, std::size_t first);
-  // Moves as many of the session's commands as one step can process. False: it has none here.
+  // Appends as many of the session's deferred commands to `commands` as one step can process. Returns false if the
+  // session has no deferred commands.
   bool release(SessionId session, std::vector<broker::AddressedCommand>& commands);
-  // Moves the command to `commands` after all that wait here now.
+  // Appends `command` to `commands`, but only once all currently deferred commands have been released.
   void send_last(broker::AddressedCommand command, std::vector<broker::AddressedCommand>& commands);
 
  private:
-  // The surplus of one step. That of a large fanout keeps its buffer, because a copy would take a step of its own.
+  // The commands that were deferred in one step. For a large fanout, this takes over the original buffer, because
+  // copying it would take a whole step.
   struct Surplus {
     std::vector<broker::AddressedCommand> commands;
-    std::size_t next = 0;  // below the size; earlier commands have left
+    std::size_t next = 0;  // index of the next command to release; less than commands.size()
   };
   using Commands = Ring<Surplus>;
 
-  // Returns the end of the commands from `first` on that one step can process, at least one.
+  // Returns the end index of the commands from `first` on that fit into one step's work budget. The range contains at
+  // least one command.
   std::size_t end_of_step(const std::vector<broker::AddressedCommand>& commands, std::size_t first) const;
 
   std::int64_t step_units_;
@@ -56,7 +60,7 @@ class Turns {
   FlatMap<SessionId, Commands> commands_;  // commands of the sessions in sessions_
   std::size_t sessions_with_commands_ = 0;
   std::vector<broker::AddressedCommand> last_commands_;
-  std::set<SessionId> awaited_;  // have commands that precede last_commands_
+  std::set<SessionId> awaited_;  // sessions whose deferred commands must be released before last_commands_
 };
 
 // The work that a command causes in its queue, in units of WorkBudget.

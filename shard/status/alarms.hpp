@@ -13,17 +13,17 @@ namespace warren::shard {
 
 struct ResourceUsage;
 
-// The reasons for alarms of this shard.
+// The conditions that raise an alarm, as known to this shard.
 struct AlarmCauses {
   bool memory = false;
   bool disk_space = false;
-  bool wal = false;    // writes fail
-  bool store = false;  // writes fail
+  bool wal = false;    // WAL writes fail
+  bool store = false;  // store writes fail
   bool descriptors = false;
-  bool node_disk = false;  // writes of any shard keep failing, or have hung for the time limit of clients
+  bool node_disk = false;  // disk writes of any shard keep failing, or have hung for longer than clients wait
 };
 
-// Alarms are sets of broker::session::Alarm.
+// Tracks the resource alarms of this node and its peers. Each set of alarms is a bit mask of broker::session::Alarm.
 class Alarms {
  public:
   struct Change {
@@ -34,17 +34,18 @@ class Alarms {
 
   AlarmCauses causes;
 
-  // Compares what this node uses with its limits. update() must follow.
+  // Compares this node's resource usage with its limits, and sets `causes`. The caller must call update() afterward.
   void check(const ResourceUsage& usage, std::uint64_t memory_high_watermark_bytes,
              std::uint64_t disk_free_limit_bytes);
 
-  // Computes the alarms of this shard. `node`: its name, for the log.
+  // Recomputes own() and blocking() from `causes` and the peers' alarms, and returns what changed. `node`: this node's
+  // name, for the log.
   Change update(std::string_view node);
   // The alarms of this node, as far as this shard knows.
   std::uint8_t own() const { return own_; }
   // The alarms that block publishers.
   std::uint8_t blocking() const { return blocking_; }
-  // Returns whether the alarms of other nodes have changed. Then update() must follow.
+  // Sets the combined alarms of the other nodes. Returns whether they changed; if so, the caller must call update().
   bool set_peers(std::uint8_t alarms) { return std::exchange(peers_, alarms) != alarms; }
 
  private:

@@ -1,4 +1,4 @@
-// Rows with the counters of one shard.
+// Builds the result rows that report one shard's counters to management queries.
 #pragma once
 
 #include <cstdint>
@@ -18,16 +18,17 @@ struct NodeUsage {
   std::uint64_t connections = 0;
 };
 
-// The numbers of objects, and the counters of all clients and queues.
+// Returns a row with the shard's object counts and the summed counters of all its clients and queues.
 manage::Row totals_row(const manage::SampleRanges& samples, const QueueHost& queues, const SessionHost& sessions);
-// The totals for a user who may not monitor: of the vhosts in which it has permissions, and of its own connections.
+// Returns the totals visible to a user without monitoring rights: those of the vhosts in which the user has
+// permissions, and of the user's own connections.
 manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catalog& catalog, const QueueHost& queues,
                             const SessionHost& sessions);
-// "mem_used", "disk_free" and "sockets_used".
+// Returns the node's resource usage as the fields "mem_used", "disk_free" and "sockets_used".
 JsonMap usage_cells(const manage::SampleRanges& samples, const broker::Tracked<NodeUsage>& usage);
 manage::Row vhost_count_row(const manage::SampleRanges& samples, const broker::VhostDefinition& vhost,
                             const QueueHost& queues, const SessionHost& sessions);
-// The counters of an exchange, without its names. `counts`: null for a row whose counters are 0.
+// Returns a row with an exchange's counters, without the columns that name it. If `counts` is null, all counters are 0.
 manage::Row exchange_count_row(const manage::SampleRanges& samples,
                                const broker::Tracked<broker::MessageCounts>* counts);
 

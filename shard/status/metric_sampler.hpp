@@ -11,13 +11,14 @@
 
 namespace warren::shard {
 
-// For one scrape of one shard. Objects that are created meanwhile are left out.
+// Collects the metrics of one shard for one Prometheus scrape, over several steps. Objects created during the scrape
+// are omitted.
 class MetricSampler {
  public:
-  // Work between other inputs of the shard, in units of WorkBudget: about 0.3 ms.
+  // The work budget of one sample_some() call, in WorkBudget units: about 0.3 ms, during which other inputs wait.
   static constexpr std::int64_t kStepUnits = 30'000;
 
-  // Adds the values of the next objects. Returns whether there are more.
+  // Adds the metrics of the next objects to `samples`. Returns whether objects remain to be sampled.
   bool sample_some(const Shard& shard, const Now& now, manage::MetricSamples& samples);
 
  private:
@@ -25,18 +26,18 @@ class MetricSampler {
   void find_exchanges(const broker::Catalog& catalog, const manage::MetricSamples& samples);
 
   bool is_started_ = false;
-  // The objects that are left.
+  // The ids of the objects that remain to be sampled.
   std::vector<QueueId> queues_;
   std::vector<QueueId> with_members_;
   std::vector<SessionId> sessions_;
-  std::vector<ExchangeId> exchanges_;  // only on the controller shard, because every shard has all
+  std::vector<ExchangeId> exchanges_;  // filled only on shard 0, because every shard knows all exchanges
 };
 
-// Visits every queue and mirror of the shard.
+// Returns the shard's data damage counts. Visits every queue and mirror of the shard.
 manage::DamageCounts damage_counts(const Shard& shard);
 
-// The node's own values, from the controller shard. `process`: all of it but the alarms. `cluster_name`: of a cluster
-// whose name was not set.
+// Returns the node-level metrics; call it on shard 0. `process`: the process status, to which this function adds the
+// alarms and health. `cluster_name`: the default, used if no cluster name was set.
 manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, std::string cluster_name);
 
 }  // namespace warren::shard

@@ -29,7 +29,8 @@ class ShardQueries {
     usage_.now = {usage.memory_used_bytes, usage.disk_free_bytes, usage.connections + manage::kListeningSockets};
     watermark_bytes_ = usage.limits ? usage.limits->memory_high_watermark_bytes : watermark_bytes_;
   }
-  // Long listings, transfers and comparisons take several steps. end_batch of the queues must follow.
+  // Starts a query; collect_results() returns its result. Long listings, transfers and replica comparisons take several
+  // steps. The caller must call QueueHost::end_batch() afterward.
   void start(const RunQuery& query, const broker::Catalog& catalog, QueueHost& queues, SessionHost& sessions,
              const Now& now);
   // Continues a listing for about 0.3 ms, and returns the results of queries that have ended.
@@ -53,18 +54,18 @@ class ShardQueries {
     manage::ProblemList problems = {};
     std::vector<VhostId> vhosts = {};
     std::vector<ExchangeId> exchanges = {};
-    manage::SessionRows of_session = {};  // the last of `sessions`
-    Instant started = 0;  // the ages of deliveries refer to it, so that the rows of all steps sort alike
+    manage::SessionRows of_session = {};  // progress on the rows of sessions.back()
+    Instant started = 0;  // the reference time for delivery ages, so that rows from all steps sort consistently
     manage::MemoryHolders holders = {};
     manage::StalledConsumers stalled = {};
   };
 
   void start_listing(Listing started, const broker::Catalog& catalog, const QueueHost& queues,
                      const SessionHost& sessions);
-  // Visits the next object. False: there is none.
+  // Adds the next unvisited object to the listing. Returns false if none is left.
   static bool visit_next(Listing& listing, const broker::Catalog& catalog, const QueueHost& queues,
                          const SessionHost& sessions, const Now& now, const WorkBudget& work);
-  // For doctor: examines the last of the listing's queues.
+  // Checks listing.queues.back() for problems that the `doctor` command reports.
   static void examine_queue(Listing& listing, const broker::Catalog& catalog, const QueueHost& queues,
                             const SessionHost& sessions, const Now& now);
   void continue_listings(const broker::Catalog& catalog, const QueueHost& queues, const SessionHost& sessions,
@@ -77,7 +78,7 @@ class ShardQueries {
   std::vector<QueryResult> results_;
   broker::Tracked<NodeUsage> usage_;
   std::uint64_t watermark_bytes_ = 0;
-  broker::StatsInterval history_start_ = 0;  // earlier values of counters are not shown
+  broker::StatsInterval history_start_ = 0;  // when statistics were last reset; older samples are hidden
   TransferRequests transfer_requests_;
   VerifyRequests verify_requests_;
   MessageInspector messages_;

@@ -1,10 +1,10 @@
 // The part of the catalog that a ram node or a witness stores: what recovery needs to assign the messages on the disk
 // to their queues, and to find the other nodes (decision 16).
 //
-// The manifest is a catalog in the format of a disc node, so recovery has one path. It has the nodes, the counters, and
-// the name and vhost of each durable queue that this node owns or mirrors. Other durable queues have only numbers in
-// it, because the disk may have their messages too: another shard's WAL can be ahead of the manifest, and a node that
-// is marked down keeps its former mirrors. Recovery erases the messages of queues that the manifest lacks.
+// The manifest is a catalog in a disc node's format, so recovery needs only one code path. It contains the nodes, the
+// counters, and the name and vhost of each durable queue that this node owns or mirrors. Other durable queues are
+// listed with numbers only, because the disk may hold their messages too: another shard's WAL can be ahead of the
+// manifest, and a node that is marked down keeps its former mirrors. Recovery erases the messages of unlisted queues.
 #pragma once
 
 #include <functional>
@@ -25,9 +25,10 @@ class QueueManifest {
   // `recovered` is the catalog that was restored from the disk.
   QueueManifest(NodeId self, const broker::Catalog& recovered);
 
-  // Returns the writes to make instead of `writes`, which a disc node would make for the latest change of the catalog.
+  // Converts `writes`, which a disc node would make for the latest catalog change, into the writes that update the
+  // manifest.
   Writes filter(const Writes& writes, const broker::Catalog& catalog);
-  // Returns the writes that turn the stored manifest into that of the catalog. They must become durable together.
+  // Returns the writes that make the stored manifest match `catalog`. They must become durable atomically.
   Writes replace(const broker::Catalog& catalog);
   // Returns the writes that erase the stored manifest.
   Writes erase();
@@ -39,7 +40,7 @@ class QueueManifest {
   void put(std::string key, std::string value, Writes& kept);
 
   NodeId self_;
-  Records stored_;  // has every key that the disk has after the writes returned so far
+  Records stored_;  // contains every key that is on disk after the writes returned so far
 };
 
 }  // namespace warren::shard

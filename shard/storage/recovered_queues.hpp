@@ -13,9 +13,10 @@
 
 namespace warren::shard {
 
-// The store is not a snapshot as of the checkpoint. Messages are paged out at any time, so it also has chunks whose
-// messages the WAL enqueues again, and removals that the WAL repeats. Replay is therefore idempotent: an enqueue adds a
-// message only if no chunk has it, and a removal marks it wherever it is. No chunk is read; its metadata is enough.
+// Merges the store's contents with the WAL records. The store is not a snapshot as of the checkpoint: messages are
+// paged out at any time, so it also contains chunks whose messages the WAL enqueues again, and removals that the WAL
+// repeats. Replay is therefore idempotent: an enqueue adds a message only if no chunk contains it, and a removal marks
+// the message wherever it is. Only the metadata of chunks is read.
 //
 // Requires: chunks and queues from the store are added first, then the records of each WAL in order.
 class RecoveredQueues {
@@ -25,14 +26,14 @@ class RecoveredQueues {
   void add(QueueId id, const broker::CopyState& state) { queue(id).copy = state; }
   // Must be called after the last chunk is added.
   void sort_chunks();
-  // Applies a record of a queue. `is_stored`: the store has got the messages that bypassed its batch. Returns false for
-  // undecodable offsets.
+  // Replays one WAL record of a queue. `is_stored`: the messages of the record's batch that bypassed the WAL have
+  // reached the store. Returns false if stream offsets or arrival times in the record cannot be decoded.
   bool apply(const broker::WalRecord& record, bool is_stored = true);
-  // Whether messages have bypassed the WAL and never reached the store. That is no damage: the process has ended
-  // between the two writes, and no confirm or ack was sent for them.
+  // Whether some messages bypassed the WAL and never reached the store. This is not damage: the process ended between
+  // the two writes, and no confirm or ack was sent for these messages.
   bool has_holes() const { return has_holes_; }
-  // Whether a stamp was ignored because it covers such messages. The copy would otherwise claim a batch of which it
-  // lacks a part.
+  // Whether a stamp, which shows how recent a replica is, was ignored because it covers messages that never reached the
+  // disk (see has_holes()). The replica would otherwise claim a batch that it holds only in part.
   bool has_void_stamps() const { return has_void_stamps_; }
 
   template <class Visit>
@@ -50,13 +51,13 @@ class RecoveredQueues {
   struct Queue {
     broker::QueueMeta meta;
     std::vector<broker::ChunkMeta> chunks;        // by level and first position
-    std::vector<broker::StoredMessage> messages;  // strictly ascending by position; without a message: removed
-    // The messages that would break that order, because the catch-up of a mirror enqueues older positions after newer
-    // ones. So no removal has to visit all messages. None of these is removed.
+    std::vector<broker::StoredMessage> messages;  // strictly ascending by position; null message: removed
+    // The messages that would break the ascending order of `messages`, because a mirror's catch-up enqueues older
+    // positions after newer ones. Keeping them apart spares removals a linear search. Contains no removed messages.
     std::map<Position, broker::StoredMessage> out_of_order;
     broker::DeliveryCounts counts;
     broker::CopyState copy;
-    bool has_hole = false;  // see has_holes(); no later batch was acknowledged, and its stamp is void
+    bool has_hole = false;  // see has_holes(); no batch after the hole was acknowledged, so later stamps are ignored
   };
 
   Queue& queue(QueueId id);

@@ -28,22 +28,22 @@ struct RecoveredShard {
   std::vector<DivergentQueue> divergent;
   RecoveredWal wal;
   RecoveredBodies bodies;
-  persist::WalTail tail;  // for the WAL writer
+  persist::WalTail tail;  // where the WAL writer continues
 };
 
 struct RecoveredNode {
   std::shared_ptr<const broker::CatalogImage> catalog_image;
   cluster::RaftStateRecords raft_state;
   std::vector<RecoveredShard> shards;
-  std::vector<std::string> log;  // for the operator, above all about damage
+  std::vector<std::string> log;  // log lines for the operator, mainly about damage
 };
 
 // The facts about the node that come from outside its store and WALs.
 struct RecoveryIdentity {
-  NodeId self = {};              // none: it has no id yet
-  std::uint64_t generation = 0;  // the one in which it has joined or founded its cluster
-  bool is_restored = false;      // the data is that of a backup
-  bool has_had_peers = false;    // it has been part of a cluster, even if the damaged catalog does not show that
+  NodeId self = {};              // none: the node has no id yet
+  std::uint64_t generation = 0;  // the Raft generation in which the node joined or founded its cluster
+  bool is_restored = false;      // the data directory was restored from a backup
+  bool has_had_peers = false;    // the node has been in a cluster, even if a damaged catalog does not show it
 };
 
 // Reads the store and the WALs, and returns what each shard starts with. Can be interrupted at any point and repeated.
@@ -51,9 +51,9 @@ struct RecoveryIdentity {
 //   store first, and the WALs are dropped.
 // - The messages of deleted queues are erased, unless the catalog has removed this node: a forced recovery may undo
 //   that.
-// - After damage, all copies of replicated queues are marked as damaged in the store, because it is unknown whose
+// - After damage, all local replicas of replicated queues are marked as damaged in the store, as it is unknown whose
 //   records are missing.
-// - If definitions or Raft state may be missing, a node of a cluster gives up its Raft log, and so gets the definitions
+// - If definitions or Raft state may be missing, a node of a cluster discards its Raft log, and so gets the definitions
 //   from the leader.
 //
 // Requires: no shard runs.
@@ -62,14 +62,14 @@ Result<RecoveredNode, persist::IoError> recover(persist::Folder& folder, persist
                                                 const StorageSettings& settings, const Now& now,
                                                 const RecoveryIdentity& identity = {});
 
-// The queues on a disk, whatever node it belongs to.
+// The definitions and queues found in a data directory, which may belong to any node.
 struct DiskContents {
-  std::unique_ptr<broker::Catalog> catalog;  // with the stored log entries that were not applied yet
+  std::unique_ptr<broker::Catalog> catalog;  // includes the stored Raft log entries that were not applied yet
   std::map<QueueId, broker::RecoveredQueue> queues;
-  std::vector<std::string> damage;  // for the operator
+  std::vector<std::string> damage;  // descriptions of the damage found, for the operator
 };
 
-// Reads like recover(), with the same errors, but commits nothing to the store.
+// Reads the store and the WALs like recover(), with the same errors, but commits nothing to the store.
 Result<DiskContents, persist::IoError> read_disk(persist::Folder& folder, persist::Store& store);
 
 }  // namespace warren::shard

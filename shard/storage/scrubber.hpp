@@ -1,5 +1,5 @@
-// Reads all stored chunks of a shard's queues and mirrors from time to time, slowly, so that damage is found while
-// other copies can still repair it. A mirror would otherwise never read its chunks.
+// Periodically reads all stored chunks of a shard's queues and mirrors at a low rate, so that damage is found while
+// other replicas can still repair it. A mirror would otherwise never read its chunks.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +14,9 @@
 
 namespace warren::shard {
 
-// Since the process started.
+// The scrubber's work since the process started.
 struct ScrubCounts {
-  std::uint64_t passes = 0;  // complete ones
+  std::uint64_t passes = 0;  // completed passes over all chunks
   std::uint64_t chunks = 0;
 };
 
@@ -25,10 +25,10 @@ class Scrubber {
   // Requires: the references outlive this.
   Scrubber(const QueueHost& host, const StorageSettings& settings) : host_(host), settings_(settings) {}
 
-  // Requests the next chunk, if it is due. One is read at a time. Must be called once when the queues run, and then at
-  // each deadline().
+  // Requests the next chunk read, if it is due; only one chunk is read at a time. Must be called once when the queues
+  // start running, and then at each deadline().
   void step(Instant now, std::vector<broker::ChunkRequest>& loads);
-  // The reply to that request, with or without an error.
+  // Handles the result, successful or not, of the chunk read that step() requested.
   void on_chunk_loaded(const ChunkReply& reply, Instant now);
   Instant deadline() const { return due_at_; }
   bool is_due(Instant now) const { return !has_started_ || due_at_ <= now; }
@@ -40,7 +40,7 @@ class Scrubber {
   bool has_started_ = false;
   Instant due_at_ = kNever;         // kNever: scrubbing is off, or a chunk is being read
   Instant pass_began_at_ = kNever;  // kNever: between two passes
-  std::vector<QueueId> queues_;     // left in this pass; the last one is being read
+  std::vector<QueueId> queues_;     // the queues left in this pass; queues_.back() is being read
   std::pair<broker::Level, Position> next_chunk_;
   ScrubCounts counts_;
 };

@@ -7,8 +7,9 @@
 //   queues  queue (8)                                 next position, levels, per level: last delivered position
 //   chunks  queue (8), level (1), first position (8)  last - first, messages, body bytes, deadlines (0 or 1), removed
 //                                                     positions as count and words of bits (8 bytes, big-endian);
-//                                                     if it has shared bodies: count, each id less the one before
-//   bodies  the same key                              per message: position less the one before, deadline plus one or
+//                                                     if it has shared bodies: count, each id minus the previous one
+//   bodies  the same key                              per message: position minus the previous one, deadline plus one
+//   or
 //                                                     zero, redelivered (0 or 1), message_codec.hpp
 //           255, body id (8)                          a shared body
 #pragma once
@@ -36,7 +37,7 @@ inline constexpr std::string_view kDamageKey = "damage";
 std::string checkpoint_key(std::uint32_t shard);
 std::string progress_key(std::uint32_t shard);
 std::string queue_meta_key(QueueId queue);
-// In the table of queues too.
+// The key of a queue's replica state, which is stored in the queues table next to the queue's metadata.
 std::string copy_state_key(QueueId queue);
 bool is_copy_state_key(std::string_view key);
 std::string chunk_key(const broker::ChunkKey& key);
@@ -44,9 +45,9 @@ std::string chunk_key(const broker::ChunkKey& key);
 std::string body_key(BodyId body);
 inline constexpr std::string_view kBodyPrefix = "\xff";
 
-// The last record of a WAL write with definitions: the number of the write. The store has that of the last write that
-// it contains. The store may be ahead of a WAL that has lost its end. Then some or all definitions in the WAL are
-// older.
+// The key of the sequence number that ends each WAL write containing definitions. The store keeps the number of the
+// last such write that it includes. Recovery compares them, because the store may be ahead of a WAL that has lost its
+// tail, and then some or all definitions in the WAL are outdated.
 std::string definitions_seq_key();
 std::string encode_definitions_seq(std::uint64_t definitions_seq);
 std::optional<std::uint64_t> decode_definitions_seq(std::string_view value);
@@ -59,7 +60,7 @@ ByteBuffer encode(const broker::QueueMeta& meta);
 ByteBuffer encode(const broker::ChunkMeta& meta);
 SplicedBytes encode(const std::vector<broker::StoredMessage>& messages);
 
-// Return nothing for bytes that encode() does not make.
+// Each decode function returns nothing for bytes that the matching encoder cannot have produced.
 std::optional<Checkpoint> decode_checkpoint(std::string_view key, std::string_view value);
 std::optional<WalProgress> decode_progress(std::string_view key, std::string_view value);
 std::optional<StoredCopyState> decode_copy_state(std::string_view key, std::string_view value);
@@ -69,26 +70,29 @@ std::optional<broker::ChunkMeta> decode_chunk_meta(std::string_view key, std::st
 std::optional<broker::ChunkKey> decode_chunk_key(std::string_view key);
 std::optional<BodyId> decode_body_key(std::string_view key);
 
-// The error for a record that has passed its checksum, so it is not damaged. Skipping it would lose what it says.
+// Returns the error for a record that passed its checksum but cannot be decoded. Such a record is not damaged, so
+// skipping it would lose valid data.
 persist::IoError undecodable_error(std::string_view what);
 
-// A message in a chunk. The views are into the chunk.
+// A message as parsed from a chunk. Its string views point into the chunk's bytes.
 struct ChunkedMessage {
   Position position = 0;
   WallMs deadline = kNever;
   bool redelivered = false;
   broker::MessageParts message;
 };
-// Reads the next message. `position` is that of the previous one, at first 0. False: the bytes are invalid.
+// Parses the next message of a chunk. `position` holds the previous message's position, initially 0. Returns false if
+// the bytes are invalid.
 bool read_chunked_message(broker::VarintReader& reader, Position& position, ChunkedMessage& one);
 
 // Fetches a shared body. False: it cannot be read.
 using BodyFetch = std::function<bool(BodyId body, ByteBuffer& bytes)>;
-// False: the bytes are invalid, or bodies cannot be read. `messages` then has those that could be read. With a filter,
-// only the messages that match are built. See ChunkRequest for `due_until`.
+// Decodes a chunk. Returns false if the bytes are invalid or a shared body cannot be read; `messages` then contains
+// those that could be read. With a filter, only matching messages are built. Messages with a deadline after `due_until`
+// are returned without their `message`.
 bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>& messages, const BodyFetch& fetch,
                      const broker::MessageFilter* filter = nullptr, WallMs due_until = kNever);
-// For chunks without shared bodies.
+// Decodes a chunk that refers to no shared bodies.
 inline bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>& messages) {
   return decode_messages(value, messages, [](BodyId, ByteBuffer&) { return false; });
 }

@@ -16,18 +16,19 @@ namespace warren::shard {
 // Where recovery starts reading a shard's WAL, once the store has committed the job with this checkpoint.
 struct Checkpoint {
   std::uint32_t shard = 0;
-  std::uint64_t segment = 1;   // the store has everything before it
+  std::uint64_t segment = 1;   // the store contains everything from earlier segments
   std::uint64_t position = 0;  // LSN of the segment's start
 };
 
-// The store's record of how far a shard's WAL has come. The LSNs are those of the ends of batches.
+// The progress of a shard's WAL, as recorded in the store. Each LSN is the end of a WAL batch.
 struct WalProgress {
   std::uint32_t shard = 0;
-  // The WAL was durable up to here, so a shorter one is damaged. The store has all definitions up to here.
+  // The WAL was durable up to this LSN, so a shorter WAL is damaged. The store contains all definitions up to this LSN.
   std::uint64_t synced_lsn = 0;
-  // The store has got the messages that bypassed the batches up to here (decision 59). It may exceed synced_lsn.
+  // The store contains all messages that bypassed the WAL in batches up to this LSN (decision 59). May exceed
+  // synced_lsn.
   std::uint64_t stored_lsn = 0;
-  bool is_final = false;  // the process was stopping in order
+  bool is_final = false;  // the process was shutting down gracefully
   friend bool operator==(const WalProgress&, const WalProgress&) = default;
 };
 
@@ -37,7 +38,7 @@ struct StoredCopyState {
   broker::CopyState state;
 };
 
-// A body with a record of its own, for the chunks that refer to it.
+// A message body to store as a separate record, so that several chunks can share it.
 struct BodyWrite {
   BodyId body;
   broker::MessageRef message;
@@ -45,22 +46,24 @@ struct BodyWrite {
 
 // One transaction of the store. The jobs of a shard run one after the other.
 struct StoreJob {
-  std::vector<broker::ChunkKey> erased_chunks;  // are done first
+  std::vector<broker::ChunkKey> erased_chunks;  // erased before the job's writes
   std::vector<BodyId> erased_bodies;
   std::vector<BodyWrite> bodies;
   std::vector<broker::ChunkWrite> writes;
-  std::vector<broker::ChunkMeta> chunk_metas;  // one per write, and those whose state has changed
+  std::vector<broker::ChunkMeta> chunk_metas;  // one per entry of `writes`, plus those of changed chunks
   std::vector<broker::QueueMeta> queue_metas;
   std::vector<QueueId> erased_queues;
   std::vector<broker::DefinitionWrite> definitions;
-  std::vector<Checkpoint> checkpoints;  // of one shard, except in recovery
-  std::vector<WalProgress> progress;    // likewise
+  std::vector<Checkpoint> checkpoints;  // for one shard only, except during recovery
+  std::vector<WalProgress> progress;    // for one shard only, except during recovery
   std::vector<StoredCopyState> copy_states;
-  // New bodies for damaged chunks, whose metadata stays. None has a shared body.
+  // The repaired contents of damaged chunks, whose metadata stays unchanged. They refer to no shared body.
   std::vector<broker::ChunkWrite> rewrites;
-  // Only in recovery. Replicated queues up to this id that have no record on this disk may have lost them all.
+  // Set only by recovery, after damage. A replicated queue with an id up to this one and no record on this disk may
+  // have lost all its records.
   QueueId damaged_through;
-  // The bodies in `writes` that another chunk has already need no write. This is their size, less a cost for each.
+  // The bytes saved because bodies in `writes` are shared with another chunk and need not be written again, minus a
+  // fixed cost per reference.
   std::size_t repeated_bytes = 0;
 
   bool empty() const {
@@ -70,13 +73,13 @@ struct StoreJob {
   }
 };
 
-// A finished job. After an error nothing of it is stored.
+// The result of a store job. If `error` is set, none of the job's changes were stored.
 struct StoreJobDone {
   StoreJob job;
   std::optional<persist::IoError> error;
 };
 
-// The messages of a chunk. After a `corrupt` error this disk has lost the missing ones for good.
+// The result of reading a chunk. After a `corrupt` error, the missing messages are permanently lost on this disk.
 struct ChunkReply {
   broker::ChunkRequest load;
   std::vector<broker::StoredMessage> messages;

@@ -21,32 +21,32 @@ class StoreScheduler {
   StoreScheduler(WalTracker& wal_tracker, QueueHost& host, ChunkRepairs& repairs, ShardIndex shard)
       : wal_tracker_(wal_tracker), host_(host), repairs_(repairs), shard_(shard) {}
 
-  // Chunks that are not needed any more.
+  // The chunks that are no longer needed. Callers append to this list, and later jobs erase the chunks from the store.
   std::vector<broker::ChunkKey>& erased_chunks() { return erased_chunks_; }
 
   // Returns the next job, if there is work and no other job is running.
   std::optional<StoreJob> next(const Now& now);
-  // Returns the first WAL segment that recovery still needs, or 0 if unchanged. Segments are released one commit late:
-  // if the store's last commit is corrupt, the previous one and the WAL still hold everything. A failed job is kept,
-  // and returned again by next() after a delay.
+  // Handles the result of a job. Returns the first WAL segment that recovery still needs, or 0 if unchanged. Segments
+  // are released one commit late: if the store's last commit is corrupt, the previous one and the WAL still hold
+  // everything. A failed job is kept, and returned again by next() after a delay.
   std::uint64_t on_job_done(StoreJobDone done, const Now& now);
-  // The chunks to read from the store, for the end of this step.
+  // The chunk reads that the shard passes to the driver at the end of this step.
   std::vector<broker::ChunkRequest>& chunk_requests() { return chunk_requests_; }
   // Reading a chunk failed: the request waits for retry_requests(), which must be called with every Tick.
   void on_read_failed(const broker::ChunkRequest& request) { failed_requests_.push_back(request); }
   void retry_requests();
   // When next() or retry_requests() should be called again without other input, or kNever.
   Instant deadline(Instant now) const;
-  // Whether the store runs a job, so that no other one can begin.
+  // Whether a store job of this shard is running, so that no other one can start.
   bool is_busy() const { return job_running_; }
   // Whether messages are being moved from memory to the store.
   bool is_paging() const { return paging_; }
   // Whether the last job failed.
   bool is_failing() const { return failing_; }
 
-  // The process stops in order: from now on the store learns of each sync at once.
+  // Call when a graceful shutdown begins. From then on, each WAL fsync is recorded in the store without delay.
   void stop() { is_stopping_ = true; }
-  // Whether the store knows how far the WAL is durable, and of a stop.
+  // Whether no job is running and the store has recorded the WAL's latest durable LSN and, after stop(), the shutdown.
   bool is_up_to_date() const { return !job_running_ && !has_new_progress(); }
 
  private:
@@ -58,12 +58,13 @@ class StoreScheduler {
   QueueHost& host_;
   ChunkRepairs& repairs_;
   ShardIndex shard_;
-  std::optional<WalProgress> progress_;  // as of the last job, or of the start; none: next() has not been called
+  // The WAL progress as of the last job, or of startup; none before the first next().
+  std::optional<WalProgress> progress_;
   bool is_stopping_ = false;
   bool job_running_ = false;
   bool failing_ = false;
   bool paging_ = false;
-  std::uint64_t free_before_ = 0;  // released after the next commit
+  std::uint64_t free_before_ = 0;  // the WAL segments below this one are released after the next commit
   std::optional<StoreJob> failed_job_;
   Instant retry_ms_ = kNever;
   bool flushing_segment_ = false;  // the oldest segment is being flushed; unflushed_ranges_ has what is left
@@ -71,9 +72,9 @@ class StoreScheduler {
   std::vector<broker::ChunkKey> erased_chunks_;
   std::vector<broker::ChunkRequest> chunk_requests_;
   std::vector<broker::ChunkRequest> failed_requests_;
-  Instant page_out_ms_ = kNever;  // when more messages that the store has already can leave memory
-  Instant flush_ms_ = kNever;     // when a few erased chunks, new definitions or the progress are worth a job
-  Instant definitions_ms_ = 0;    // when the next job with definitions may start
+  Instant page_out_ms_ = kNever;  // when to drop more already stored messages from memory
+  Instant flush_ms_ = kNever;  // when to start a job just for a few pending erases, new definitions or the WAL progress
+  Instant definitions_ms_ = 0;  // when the next job with definitions may start
 };
 
 }  // namespace warren::shard

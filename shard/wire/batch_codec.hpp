@@ -10,9 +10,9 @@
 //            with kSharedBodies, for large messages, which are numbered from 0 in their batch:
 //            11: it follows; 12: the number of an earlier one; 13: the number of one with the same body, and the head;
 //            14: the head, whose body is the next one of those that have travelled ahead (body_parts.hpp)
-//   records  a text, of length 0 for none; after the tag replication_batch_referring without their large messages,
-//   which follow: their
-//            count, and for each the distance from the offset of the one before, and the message
+//   records  a text, of length 0 for none. After the tag replication_batch_referring it omits the large messages,
+//            which follow it: their count, then for each its distance from the previous one's offset, and
+//            the message
 //   text     length, bytes; a table as AMQP encodes it
 //   ranges   count; for each the distance from the end of the one before, and its length less one
 //   digests  count; for each the distance from the position of the one before, and the digest
@@ -30,20 +30,20 @@
 
 namespace warren::shard {
 
-// Appends to `out`; an Output refers to the large bodies. Requires: the batch has nothing that must not leave its node:
-// no catalog commands, history, proposals or replies to proposals.
+// Encodes the batch and appends it to `out`; an Output references large bodies instead of copying them. Requires: the
+// batch contains no node-local items: no catalog commands, history, proposals or replies to proposals.
 //
-// If `detached` is given and the batch shares its bodies, the longest ones are left out. Their messages are appended to
-// `detached`, and the receiver needs these bodies in that order.
+// If `detached` is given and batch.shares_bodies is set, the longest bodies are omitted. Their messages are appended to
+// `detached`, and the caller must send these bodies to the receiver in that order.
 void encode(const ShardBatch& batch, broker::session::Output& out, std::vector<broker::MessageRef>* detached = nullptr);
 void encode(const ShardBatch& batch, std::string& out);
 
-// Adds the items and the bytes in flight to those of `batch`. False: the bytes are invalid; `batch` may have some of
-// the items. `detached` are exactly the bodies that encode() has left out. Requires: they are large, and `batch` is
-// empty, or continues().
+// Decodes `bytes`, and adds their items and flow-control byte counts to `batch`. Returns false if the bytes are
+// invalid; `batch` may then contain some of the items. `detached` must be exactly the bodies that encode() omitted.
+// Requires: those bodies are large, and either `batch` is empty or continues(bytes, batch) is true.
 bool decode(std::string_view bytes, ShardBatch& batch, std::span<const SharedBytesRef> detached = {});
-// Whether the encoded batch has the same sender and catalog revision as `earlier`. The two are then together what the
-// sender would have sent if it had done its two steps in one.
+// Whether the encoded batch has the same sender and catalog revision as `earlier`. If so, the two can be merged, as if
+// the sender had produced both in one step.
 bool continues(std::string_view bytes, const ShardBatch& earlier);
 
 }  // namespace warren::shard

@@ -25,10 +25,12 @@
 
 namespace warren::shard {
 
-// After the first invalid value ok() is false, and everything read is zero or empty.
+// Decodes the fields of a batch from another node. After the first invalid value, ok() is false and all reads yield
+// zero or empty values.
 class BatchReader {
  public:
-  // `detached`: see decode(). Requires: the arguments outlive this.
+  // `detached`: the message bodies that arrived separately, ahead of the batch; see decode(). Requires: the arguments
+  // outlive this object.
   BatchReader(std::string_view bytes, std::span<const SharedBytesRef> detached)
       : reader_(bytes), bytes_(bytes.size()), detached_(detached) {}
 
@@ -91,9 +93,9 @@ class BatchReader {
     if (bytes > limits::kShortStringBytesMax) return reader_.mark_invalid();
     text = reader_.bytes(bytes);
   }
-  // The next records() are followed by their large messages.
+  // Announces that the next records() field is followed by the large messages that its records refer to.
   void expect_referred_messages() { has_referred_messages_ = true; }
-  // The bytes are checked when they are decoded.
+  // Reads the WAL records of a replication message as raw bytes. They are validated only later, when they are decoded.
   void records(broker::PeerRecordsRef& records) {
     const std::uint64_t size = reader_.varint();
     if (!reader_.ok() || size > remaining()) return reader_.mark_invalid();
@@ -104,7 +106,7 @@ class BatchReader {
     if (has_messages) read_referred_messages(*read);
     records = std::move(read);
   }
-  // Ascending, without overlap.
+  // Reads a list of position ranges, which must be ascending and must not overlap.
   void ranges(std::vector<broker::PositionRange>& ranges) {
     const std::uint64_t count = reader_.varint();
     if (!reader_.ok() || count > mirror::kRangesPerPart) return reader_.mark_invalid();
@@ -117,7 +119,7 @@ class BatchReader {
       before = last;
     }
   }
-  // Ascending.
+  // Reads a list of message digests, whose positions must be ascending.
   void digests(std::vector<mirror::MessageDigest>& digests) {
     const std::uint64_t count = reader_.varint();
     if (!reader_.ok() || count > mirror::kDigestsMax) return reader_.mark_invalid();
@@ -182,10 +184,10 @@ class BatchReader {
 
   broker::VarintReader reader_;
   std::size_t bytes_;
-  std::span<const SharedBytesRef> detached_;  // that no message has taken yet
+  std::span<const SharedBytesRef> detached_;  // the separately sent bodies that no message has claimed yet
   std::array<broker::MessageRef, kMessagesRemembered> remembered_;
   std::size_t remembered_count_ = 0;
-  std::vector<broker::MessageRef> large_messages_;  // by their numbers
+  std::vector<broker::MessageRef> large_messages_;  // indexed by their number within the batch
   bool has_referred_messages_ = false;
 };
 

@@ -10,15 +10,17 @@
 
 namespace warren::shard {
 
-// The results are estimates that follow the rules of BatchWriter. Requires: what was added outlives this, because it is
-// recognised by its address.
+// Estimates the encoded size of a batch, following the rules of BatchWriter. Requires: the added items outlive this
+// object, because duplicates are recognized by their address.
 class BatchSize {
  public:
-  // `shares_bodies`: see ShardBatch. Each function returns the bytes that the item adds.
+  // Each add() returns the bytes that the item adds to the batch. `shares_bodies`: the encoding contains each large
+  // body only once (see ShardBatch).
   std::size_t add(const broker::Message& message, bool shares_bodies);
   std::size_t add(const broker::PeerRecords& records, bool shares_bodies);
 
-  // The bytes of all items but the first one. A large first item must not end its batch: the next ones may share it.
+  // The bytes of all items except the first. A large first item alone must not close the batch, because later items may
+  // share its body.
   std::size_t later_bytes() const { return later_bytes_; }
 
  private:

@@ -23,13 +23,16 @@
 
 namespace warren::shard {
 
-// The upper bits of a session's id hold its shard. Rotated they are the lower ones, and the varint is short.
+// The upper bits of a session id hold its shard. Rotating the id left by this many bits moves them to the low end,
+// which keeps the varint short.
 inline constexpr int kSessionRotation = 16;
 
-// Later items can refer to this many messages. Writer and reader remember the same ones.
+// Items of a batch can refer back to this many recent messages instead of repeating them. BatchWriter and BatchReader
+// remember the same messages.
 inline constexpr std::size_t kMessagesRemembered = 8;
 
-// The values between follows_and_is_kept and large_follows name a remembered message.
+// How a message is encoded in a batch (see batch_codec.hpp). The values between follows_and_is_kept and large_follows
+// refer back to a recent message of the batch.
 enum class MessageEncoding : std::uint8_t {
   none = 0,
   follows = 1,
@@ -42,10 +45,12 @@ enum class MessageEncoding : std::uint8_t {
 static_assert(static_cast<std::size_t>(MessageEncoding::large_follows) ==
               static_cast<std::size_t>(MessageEncoding::follows_and_is_kept) + kMessagesRemembered + 1);
 
-// Reserves memory per item, not per number. Between end() and the next begin() the buffer ends with the last item.
+// Encodes the fields of a batch. begin_item() reserves buffer space for a whole item, rather than for each number, and
+// end_item() truncates the buffer to the bytes written.
 class BatchWriter {
  public:
-  // `shares_bodies`: see ShardBatch. `detached`: see encode().
+  // `shares_bodies`: write each large body only once (see ShardBatch). `detached`: if not null, receives the messages
+  // whose bodies must be sent separately (see encode()).
   BatchWriter(broker::session::Output& output, bool shares_bodies, std::vector<broker::MessageRef>* detached)
       : output_(output), out_(output.bytes()), shares_bodies_(shares_bodies), detached_(detached) {}
 
@@ -75,7 +80,8 @@ class BatchWriter {
     flag(value.has_value());
     if (value) number(*value);
   }
-  // Most deliveries have no counter, and then need one byte.
+  // Packs a flag and the counter kind into one byte, followed by the counter if there is one. Most deliveries have
+  // none.
   void flag_and_counter(bool value, broker::CounterKind kind, std::uint64_t counter) {
     *at_++ = static_cast<char>(static_cast<int>(kind) << 1 | (value ? 1 : 0));
     if (kind != broker::CounterKind::none) number(counter);
@@ -156,7 +162,7 @@ class BatchWriter {
   }
 
  private:
-  // More numbers than any item has between two texts.
+  // The space that begin_item() reserves: enough for more varints than any item contains between two strings.
   static constexpr std::size_t kItemBytesMax = 16 * broker::kVarintBytesMax;
 
   void write(const broker::MessageRef& message, MessageEncoding mark) {
@@ -165,7 +171,7 @@ class BatchWriter {
     append(message);
     begin_item();
   }
-  // Requires: no item is begun.
+  // Appends the encoded message. Requires: no item is open, that is, end_item() was called.
   void append(const broker::MessageRef& message) {
     if (!message->has_large_body()) return broker::append_message(out_, *message);
     broker::append_message_head(out_, *message);
@@ -176,14 +182,15 @@ class BatchWriter {
   void write_whole(const broker::PeerRecords& records);
 
   broker::session::Output& output_;
-  ByteBuffer& out_;  // of output_
+  ByteBuffer& out_;  // the byte buffer of output_
   const bool shares_bodies_;
   std::vector<broker::MessageRef>* const detached_;
-  // The numbers of the large messages so far, by their addresses and by those of their bodies.
+  // The number within the batch of each large message written so far: large_messages_ is keyed by the message's
+  // address, large_bodies_ by its body's address.
   FlatMap<std::uintptr_t, std::size_t> large_messages_;
   FlatMap<std::uintptr_t, std::size_t> large_bodies_;
   char* at_ = nullptr;
-  std::array<const broker::Message*, kMessagesRemembered> remembered_{};  // the batch keeps them alive
+  std::array<const broker::Message*, kMessagesRemembered> remembered_{};  // recent messages; the batch keeps them alive
   std::size_t remembered_count_ = 0;
 };
 

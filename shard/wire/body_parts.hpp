@@ -1,5 +1,5 @@
-// Long bodies travel ahead of their batch, in parts (docs/internals/lanes.md). Inside the batch, the receiver would
-// need a buffer for the whole body, and then a copy of it.
+// Long message bodies are sent in parts, ahead of their batch (docs/internals/lanes.md). If they were inside the batch,
+// the receiver would have to buffer the whole body and then copy it.
 //
 //   part   size of the whole body (4 octets, big-endian), and its next bytes
 //
@@ -18,30 +18,31 @@
 
 namespace warren::shard {
 
-// Shorter bodies stay in their batch.
+// Bodies of at least this size are sent in parts ahead of their batch; shorter ones stay inside the batch.
 inline constexpr std::size_t kDetachedBodyBytesMin = 256 << 10;
-// A part has this much of its body, so it is still in the CPU's cache when the receiver copies it.
+// The body bytes per part: few enough to be still in the CPU cache when the receiver copies them.
 inline constexpr std::size_t kBodyPartBytes = 64 << 10;
 
 inline std::size_t body_part_count(const broker::Message& message) {
   return (message.body_bytes() + kBodyPartBytes - 1) / kBodyPartBytes;
 }
-// Appends a part that refers to the body. Requires: `part` is below body_part_count().
+// Appends part number `part` of the message's body to `out`, by reference rather than by copying. Requires: `part` is
+// below body_part_count().
 void append_body_part(const broker::MessageRef& message, std::size_t part, broker::session::Output& out);
 
-// Puts the bodies of one batch together. It holds at most cluster::kBatchBytesMax.
+// Reassembles the message bodies of one batch from their parts. Holds at most cluster::kBatchBytesMax bytes.
 class BodyAssembler {
  public:
-  // False: the part is invalid, and this object must not be used any more.
+  // Adds the next part. Returns false if the part is invalid; this object must not be used afterward.
   [[nodiscard]] bool add(std::string_view part);
-  // Returns the bodies since the last call, in their order. None: the last one is incomplete.
+  // Returns the bodies completed since the last call, in order. Returns nothing if the last body is still incomplete.
   std::optional<std::vector<SharedBytesRef>> take();
 
  private:
   std::vector<SharedBytesRef> complete_;
   std::shared_ptr<SharedBytes> incomplete_;  // null: the next part begins a body
-  std::size_t filled_bytes_ = 0;             // of incomplete_; less than its size
-  std::size_t total_bytes_ = 0;              // of complete_ and incomplete_
+  std::size_t filled_bytes_ = 0;             // the bytes of incomplete_ received so far; less than its size
+  std::size_t total_bytes_ = 0;              // the total size of complete_ and incomplete_
 };
 
 }  // namespace warren::shard

@@ -11,7 +11,8 @@
 
 namespace warren::shard {
 
-// Different versions exchange these numbers: they are never changed or used for something else.
+// The type tag of an item in a batch between nodes. Nodes of different versions exchange these numbers, so never change
+// or reuse one.
 enum class WireTag : std::uint8_t {
   none = 0,
   enqueue = 1,
@@ -58,12 +59,12 @@ enum class WireTag : std::uint8_t {
   repair_request = 107,
   repair_response = 108,
   replication_batch_referring = 109,  // only with kSharedBodies
-  enqueue_of_transaction = 110,       // likewise
+  enqueue_of_transaction = 110,       // only with kSharedBodies
   direct_reply = 64,
   reply_consumer_check = 65,
   reply_consumer_status = 66,
   direct_reply_in_vhost = 67,          // only with kReplyVhosts
-  reply_consumer_check_in_vhost = 68,  // likewise
+  reply_consumer_check_in_vhost = 68,  // only with kReplyVhosts
 };
 
 template <class Self, class Kind>
@@ -407,7 +408,7 @@ void message_fields(Of<mirror::DigestResponse> auto& item, auto& visit) {
 
 // ---- between sessions ----
 
-// The forms with a vhost end with its id, which the reader takes after these fields.
+// The `_in_vhost` encodings end with the vhost id, which the reader reads after the fields listed here.
 constexpr WireTag tag_of(const broker::DirectReply& item) {
   return item.vhost ? WireTag::direct_reply_in_vhost : WireTag::direct_reply;
 }

@@ -1,4 +1,4 @@
-// Joins the batches that one read from another node has brought.
+// Merges the batches that arrived from another node in one socket read.
 #pragma once
 
 #include <string_view>
@@ -10,13 +10,14 @@
 
 namespace warren::shard {
 
-// Each batch costs its receiver a step, and each step a write to every client that gets something. A busy sender makes
-// many small batches, so the receiver joins those for the same shard, and does one step for them all.
+// Merges received batches that go to the same shard, so that the shard handles them all in one step. A busy sender
+// produces many small batches, and each step costs a socket write to every client that receives something.
 class ReceivedBatches {
  public:
-  // Decodes the next batch. False: the bytes are invalid, and nothing that was added may be used any more.
+  // Decodes the next batch. Returns false if the bytes are invalid; all batches added so far must then be discarded.
   [[nodiscard]] bool add(ShardIndex to, std::string_view bytes);
-  // Takes a part of a body of the next batch. False: as for add().
+  // Adds a part of a message body that is sent ahead of the next batch. Returns false if the part is invalid; all
+  // batches added so far must then be discarded.
   [[nodiscard]] bool add_body_part(std::string_view part) { return bodies_.add(part); }
 
   // Calls receive(ShardIndex to, ShardBatch&) for the joined batches, and forgets them. Those for one shard keep their

@@ -8,7 +8,8 @@
 
 namespace warren::broker {
 
-// A header whose value is printed as this text. The name of a property such as "message_id" selects that property too.
+// Matches a message whose header `name`, printed as text, equals `value`. If `name` is that of a property, such as
+// "message_id", the property can match too.
 struct HeaderCondition {
   std::string name;
   std::string value;
@@ -20,22 +21,22 @@ struct HeaderCondition {
   }
 };
 
-// A message must meet all conditions. An empty text or a zero is no condition.
+// A message matches if it meets all conditions. An empty string or a zero disables a condition.
 struct MessageFilter {
   static constexpr std::size_t kHeadersMax = 16;
 
   std::vector<HeaderCondition> headers = {};
   std::string routing_key = {};
   std::string body_text = {};  // occurs anywhere in the body
-  // Seconds since 1970. A message has the time in its newest x-death entry, or else its timestamp property. Without
-  // both it does not match.
+  // Bounds on the message's time, in seconds since 1970. That time comes from the newest x-death entry, or else from
+  // the timestamp property. A message with neither does not match a bound.
   std::uint64_t before_s = 0;
   std::uint64_t since_s = 0;
 
   bool empty() const {
     return headers.empty() && routing_key.empty() && body_text.empty() && before_s == 0 && since_s == 0;
   }
-  // `properties`: as in a content header. Thread-safe.
+  // Whether a message matches. `key`: its routing key. `properties`: encoded as in an AMQP content header. Thread-safe.
   bool matches(std::string_view key, std::string_view properties, std::string_view body) const;
 
   template <class Self, class Visitor>

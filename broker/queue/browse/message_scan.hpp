@@ -25,10 +25,11 @@ struct FoundMessage {
   MessageRef message;
   ScanCursor place;
   bool redelivered = false;
-  Instant deadline = kNever;        // of a message in memory
-  WallMs stored_deadline = kNever;  // of a paged-out one
+  Instant deadline = kNever;        // the expiry time, if the message is in memory
+  WallMs stored_deadline = kNever;  // the expiry time, if the message is paged out
 
-  // An expired message stays in its queue until it is the first one.
+  // Whether the message's TTL has passed. A scan can find such messages, because they stay queued until they reach the
+  // head.
   bool has_expired(const Now& now) const { return deadline <= now.instant_ms || stored_deadline <= now.wall_ms(); }
 };
 
@@ -37,11 +38,11 @@ bool is_ready_at(const Queue& queue, ScanCursor cursor);
 
 class MessageScan final : private ReadyVisitor {
  public:
-  // `id` is in the scan's chunk requests and must not be zero. The scan begins behind `after`.
+  // `id` identifies the scan in its chunk requests and must not be zero. The scan starts just after the cursor `after`.
   MessageScan(std::uint64_t id, const Queue& queue, MessageFilter filter, ScanCursor after = {});
 
-  // Continues until the budget is spent or enough results wait for take(). Appends requests for chunks; their reader
-  // applies the filter. Requires: the constructor's queue.
+  // Scans until the work budget is spent or enough results wait for take(). Appends chunk read requests to `loads`; the
+  // chunk reader applies the filter. Requires: `queue` is the one passed to the constructor.
   void step(const Queue& queue, WorkBudget& work, std::vector<ChunkRequest>& loads);
   // `matches`: the messages of a requested chunk that passed the filter.
   void on_chunk_loaded(const Queue& queue, const ChunkRequest& load, const std::vector<StoredMessage>& matches);
@@ -49,7 +50,7 @@ class MessageScan final : private ReadyVisitor {
   std::optional<FoundMessage> take();
 
   bool is_finished() const { return has_visited_all_ && parts_.empty(); }
-  // Whether only a chunk lets the scan continue.
+  // Whether the scan is blocked until a requested chunk is loaded.
   bool is_waiting() const { return !parts_.empty() && parts_.front().is_loading && !can_visit(); }
   // The number of messages examined so far.
   std::uint64_t scanned() const { return scanned_; }
@@ -58,10 +59,10 @@ class MessageScan final : private ReadyVisitor {
   // The results from one chunk, or from consecutive messages in memory.
   struct Part {
     Level level = 0;
-    Position chunk = 0;  // 0: messages in memory
+    Position chunk = 0;  // the chunk's first position; 0: messages in memory
     bool is_loading = false;
     bool is_requested = false;
-    PositionSet wanted = {};  // of the chunk
+    PositionSet wanted = {};  // the positions in the chunk that the scan covers
     std::vector<FoundMessage> found = {};
     std::size_t taken = 0;
   };
@@ -73,9 +74,9 @@ class MessageScan final : private ReadyVisitor {
   std::uint64_t id_;
   std::shared_ptr<const MessageFilter> filter_;
   ScanCursor visited_;
-  Position end_;  // of the messages at the start
+  Position end_;  // the end of the queue's positions when the scan started
   std::deque<Part> parts_;
-  std::size_t found_bytes_ = 0;  // footprints of the results in parts_
+  std::size_t found_bytes_ = 0;  // the memory size of the results in parts_
   std::uint64_t scanned_ = 0;
   WorkBudget* work_ = nullptr;  // during step()
   bool has_visited_all_ = false;

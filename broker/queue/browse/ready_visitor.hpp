@@ -8,18 +8,20 @@
 
 namespace warren::broker {
 
-// Gets the ready messages of one level, ascending. Both functions return whether the visit continues.
+// Visits the ready messages of one priority level, in ascending order of position. on_message() and on_paged() return
+// whether to continue.
 class ReadyVisitor {
  public:
   virtual bool on_message(const QueuedMessage& queued) = 0;
-  // The messages that a stored chunk still has in this range are paged out.
+  // Called for paged-out messages: those in `range` that the stored chunk `chunk` still holds.
   virtual bool on_paged(Position chunk, PositionRange range) = 0;
 
  protected:
   ~ReadyVisitor() = default;
 };
 
-// A message to remove. The queue does not know the size of a single paged-out message.
+// A message to remove. The caller supplies the body size, because the queue does not know the size of an individual
+// paged-out message.
 struct Removal {
   Position position = 0;
   std::uint32_t body_bytes = 0;

@@ -21,19 +21,20 @@ struct QueueConsumer {
   ConsumerId id;
   ConsumerHandle handle;  // none: this entry is free
   ConsumerIdentity identity = 0;
-  std::int64_t window_bytes = 0;  // includes the loan
+  std::int64_t window_bytes = 0;  // the flow-control window: bytes that may still be delivered, including `loan`
   WindowReserve::Loan loan = {};
   std::int32_t priority = 0;
   std::uint32_t unacked = 0;
   std::uint32_t unacked_max = 0;
-  std::uint32_t long_property_bytes = 0;  // delivered since the last add_window()
+  std::uint32_t long_property_bytes = 0;  // bytes of long properties delivered since the last add_window()
   bool no_ack = false;
   bool exclusive = false;
   bool paused = false;
-  bool is_deferred = false;  // by DeferredConsumers, until the next add_window()
-  bool is_in_line = false;   // is in the line of its priority
+  bool is_deferred = false;  // held back by DeferredConsumers until the next add_window()
+  bool is_in_line = false;   // is in the round-robin line of its priority
 
-  // The window must only be above zero, so the last delivery may exceed it.
+  // Whether the consumer may receive a delivery now. Any positive byte window suffices, so the last delivery may exceed
+  // the window.
   bool can_receive() const {
     const bool has_window = window_bytes > 0 && long_property_bytes < limits::kConsumerWindowBytes;
     return !paused && !is_deferred && has_window && unacked < unacked_max;
@@ -49,7 +50,8 @@ struct QueueConsumer {
       long_property_bytes += static_cast<std::uint32_t>(message.properties().size());
     if (!no_ack) ++unacked;
   }
-  // See Consumers::add_window().
+  // Adds `bytes` to the flow-control window and ends a deferral. Repays the loan once the window is positive without
+  // it.
   void add_window(std::int64_t bytes) {
     is_deferred = false;
     long_property_bytes = 0;
@@ -60,14 +62,14 @@ struct QueueConsumer {
   }
 };
 
-// Delivers in turn to the consumers that can receive, higher priorities first. A consumer that cannot receive leaves
-// the line and rejoins it at the end, so next() needs no search. A turn is one message, except under the load that
-// end_batch() describes.
+// Chooses the consumer for each delivery: round-robin among those that can receive, higher priorities first. A consumer
+// that cannot receive leaves the round-robin line and later rejoins at the end, so next() needs no search. A turn is
+// one message, except under heavy load; see end_batch().
 class Consumers {
  public:
-  // With single_active only one consumer receives: the first one, and when it leaves, the oldest one of the highest
-  // priority. Handles are numbered from first_serial on. It must differ from run to run, because a handle from before a
-  // restart must not match a new consumer.
+  // With `single_active`, only one consumer receives: the first one, and after it leaves, the oldest one of the highest
+  // priority. Handles are numbered from `first_serial`, which must differ between process runs, so that a handle from
+  // before a restart cannot match a new consumer.
   explicit Consumers(bool single_active, std::uint32_t first_serial = 0)
       : last_serial_(first_serial), single_active_(single_active) {}
 
@@ -76,47 +78,51 @@ class Consumers {
   bool can_add(bool exclusive) const;
   // Requires: can_add(). The handle identifies the consumer and is never reused.
   ConsumerHandle add(const Consume& consume);
-  // Returns whether the consumer existed. Without a handle, it is found by session, channel and consumer id.
+  // Removes a consumer, and returns whether it existed. If `cancel` carries no handle, the consumer is found by
+  // session, channel and consumer id.
   bool erase(const Cancel& cancel);
   // Removes all consumers of a node's sessions. Returns whether there were any.
   bool remove_node(NodeId node);
 
-  // Starts or ends the mode of a partition: only one consumer receives, and activate() alone chooses it. Requires: not
-  // single_active.
+  // Turns on or off the mode used by partitions, in which only one consumer receives and only activate() chooses it.
+  // Requires: the object was not constructed with `single_active`.
   void set_chosen_outside(bool on);
-  // Requires: that mode or single_active, and the consumer exists.
+  // Makes this consumer the only one that receives. Requires: set_chosen_outside(true) or `single_active`, and the
+  // consumer exists.
   void activate(ConsumerHandle handle);
-  // With single_active: a consumer of a higher priority replaces the active one. Returns false while that one still has
-  // unacked messages; it must get no more then.
+  // With `single_active`: makes a consumer of higher priority, if any, the active one. Returns false if the switch must
+  // wait because the active consumer still has unacked messages; the caller must then deliver no more to it.
   bool yield_to_priority();
-  // Counts messages that a former owner has delivered to the consumer. So it was the active one, and stays that.
-  // Requires: the consumer exists.
+  // After a failover, adds the messages that the queue's former owner delivered to the consumer's unacked count. With
+  // `single_active`, this consumer must have been the active one, so it becomes active again. Requires: the consumer
+  // exists.
   void on_reclaimed(ConsumerHandle handle, std::uint32_t messages);
-  // Null: there is no such consumer. Visits all.
+  // Finds a consumer by linear search. Returns null if there is no such consumer.
   const QueueConsumer* find(const SessionRef& session, ChannelRef channel, ConsumerId id) const;
 
-  // Returns the consumer whose turn it is, or null. The pointer is valid until the next call. Consumers of
-  // backlogged sessions are passed to `deferred`, if there is one, as those of `queue`.
+  // Returns the consumer whose turn it is, or null. The pointer is valid until the next call. If `deferred` is given,
+  // consumers of backlogged sessions are skipped and registered there under `queue`.
   QueueConsumer* next(DeferredConsumers* deferred = nullptr, QueueId queue = {});
   // Counts a delivery, which may end the turn. A consumer that has used up its window borrows from `reserve`, if there
   // is one. Requires: next() has just returned this consumer.
   void on_delivered(QueueConsumer& consumer, const Message& message, WindowReserve* reserve = nullptr,
                     bool is_mirrored = false);
 
-  // Chooses the length of the next turns. While a flood of messages is spread over many consumers, one message each
-  // would cost a system call per message. Then a turn is a run, which is short compared to what each has got of the
-  // flood.
+  // Chooses how many messages a consumer receives per turn from now on. When a burst (flood) of messages is spread over
+  // many consumers, one message per turn would cost a system call per message. A turn then covers several messages, but
+  // few compared to each consumer's share of the burst.
   void end_batch(Instant now, bool has_backlog);
-  // Must precede next(): after a pause a turn is one message again.
+  // Must be called before next(). Resets the turn length to one message if the burst of deliveries has paused.
   void begin_deliveries(Instant now) {
     if (run_ > 1 && now - flood_seen_at_ > kFloodPause_ms) run_ = 1;
   }
 
-  // A message of the consumer is no longer unacked. This and the next two functions ignore a handle without a consumer.
+  // Decrements the consumer's unacked count. on_acked(), add_window() and pause() ignore an unknown handle.
   void on_acked(ConsumerHandle handle);
-  // Resumes a deferred consumer. Repays its loan once its own window covers all deliveries in transit.
+  // Adds `bytes` to the consumer's flow-control window, and resumes the consumer if it was deferred. Repays its loan
+  // from the WindowReserve once its own window covers all deliveries in transit.
   void add_window(ConsumerHandle handle, std::int64_t bytes);
-  // Returns the consumer, or null.
+  // Pauses or resumes deliveries to the consumer. Returns the consumer, or null if the handle is unknown.
   const QueueConsumer* pause(ConsumerHandle handle, bool paused);
 
   // Whether a consumer can receive now.
@@ -136,7 +142,8 @@ class Consumers {
  private:
   static constexpr Instant kFloodPause_ms = 50;
 
-  // The consumers of one priority. The line may have handles of consumers that were removed or cannot receive now.
+  // The consumers of one priority. `line` is their round-robin order, and may still contain handles of consumers that
+  // were removed or cannot receive now.
   struct PriorityGroup {
     std::int32_t priority = 0;
     std::uint32_t members = 0;  // consumers of this priority, in line or not
@@ -155,16 +162,16 @@ class Consumers {
   std::vector<QueueConsumer> entries_;
   std::vector<std::uint32_t> free_entries_;
   std::vector<PriorityGroup> groups_;  // highest priority first
-  std::size_t first_group_ = 0;        // all lines before it are empty
+  std::size_t first_group_ = 0;        // the lines of all groups before this index are empty
   std::size_t size_ = 0;
   std::uint32_t last_serial_ = 0;
   ConsumerHandle active_;  // with single_active: the consumer that receives
   ConsumerHandle exclusive_;
   Instant flood_seen_at_ = 0;
-  std::uint32_t flood_ = 0;     // deliveries of the present flood
+  std::uint32_t flood_ = 0;     // deliveries in the current burst
   std::uint32_t in_batch_ = 0;  // deliveries since end_batch()
-  std::uint8_t run_ = 1;        // the length of a turn
-  std::uint8_t in_run_ = 0;     // deliveries of the present turn
+  std::uint8_t run_ = 1;        // the number of messages per turn
+  std::uint8_t in_run_ = 0;     // deliveries in the current turn
   bool single_active_;
   bool is_chosen_outside_ = false;  // implies single_active_
 };

@@ -1,4 +1,4 @@
-// Keeps messages in their queues while a slow link or client has not carried the earlier ones (decision 57).
+// Keeps messages in their queues while earlier deliveries still wait for a slow link or client (decision 57).
 #pragma once
 
 #include <iterator>
@@ -12,8 +12,9 @@
 
 namespace warren::broker {
 
-// A session is *backlogged* while many of its deliveries wait for a link or its socket. Then its consumers lose their
-// turns in all queues of the shard. They resume one by one, because together they would take a window each.
+// Tracks the consumers that are held back by backpressure. A session is *backlogged* while many of its deliveries wait
+// for an inter-node link or for its socket. All queues of the shard then skip its consumers. They resume one at a time,
+// because otherwise each would receive a full window of deliveries at once.
 class DeferredConsumers {
  public:
   struct Consumer {
@@ -25,7 +26,8 @@ class DeferredConsumers {
   bool idle() const { return sessions_.empty(); }
   void set_backlogged(const SessionRef& session) { sessions_[session].is_backlogged = true; }
 
-  // Returns whether the session is backlogged. Then the consumer must get nothing until take_resumed() returns it.
+  // Defers the consumer and returns true if its session is backlogged. The consumer must then receive nothing until
+  // take_resumed() returns it.
   bool defer(const SessionRef& session, Consumer consumer) {
     if (idle()) [[likely]]
       return false;
@@ -50,7 +52,7 @@ class DeferredConsumers {
  private:
   struct DeferredSession {
     bool is_backlogged = false;
-    Ring<Consumer> consumers;  // in the order of their lost turns
+    Ring<Consumer> consumers;  // in the order in which they were deferred
   };
 
   std::map<SessionRef, DeferredSession> sessions_;

@@ -1,4 +1,4 @@
-// Larger windows for the consumers of one shard whose deliveries wait for the network (decision 9).
+// Enlarges the flow-control windows of a shard's consumers whose deliveries wait for another node (decision 9).
 #pragma once
 
 #include <memory>
@@ -8,15 +8,15 @@
 
 namespace warren::broker {
 
-// Lends limits::kWindowLoanBytes to at most limits::kWindowLoansMax consumers at a time. Requires: it outlives its
-// loans, and one thread uses both.
+// Lends limits::kWindowLoanBytes of extra delivery window to each of at most limits::kWindowLoansMax consumers at a
+// time. Requires: the reserve outlives its loans, and the reserve and its loans are used by one thread.
 class WindowReserve {
   struct Repay {
     void operator()(WindowReserve* reserve) const { --reserve->loans_; }
   };
 
  public:
-  // Returns its bytes to the reserve when it is destroyed or reset. Null: no loan.
+  // A loan of extra window. Destroying or resetting it returns the bytes to the reserve. Null: no loan.
   using Loan = std::unique_ptr<WindowReserve, Repay>;
 
   // `self`: the node of the shard.
@@ -24,16 +24,18 @@ class WindowReserve {
   WindowReserve(const WindowReserve&) = delete;
   WindowReserve& operator=(const WindowReserve&) = delete;
 
-  // Null: the reserve is used up, or deliveries to this consumer wait for no other node.
+  // Returns a loan, or null if the reserve is exhausted or the consumer needs none because it is on this node and its
+  // queue is not mirrored.
   Loan borrow(const SessionRef& consumer, bool queue_is_mirrored) {
     if (loans_ == limits::kWindowLoansMax || (consumer.node == self_ && !queue_is_mirrored)) return nullptr;
     ++loans_;
     return Loan(this);
   }
 
-  // Whether the cluster has the feature kPropertyWindows.
+  // Sets whether the cluster supports the feature kPropertyWindows; see has_property_window().
   void allow_property_windows(bool on) { allows_property_windows_ = on; }
-  // Whether the session of this consumer opens the window for long properties (has_long_properties()).
+  // Whether the consumer's session sends window updates for deliveries with long properties (has_long_properties()).
+  // Only then may the queue limit such deliveries by a separate window.
   bool has_property_window(const SessionRef& consumer) const {
     return allows_property_windows_ || consumer.node == self_;
   }

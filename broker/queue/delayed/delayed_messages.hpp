@@ -1,4 +1,4 @@
-// The messages of a delayed queue, by their due times. The due time is the deadline of a message.
+// The messages of a delayed queue, ordered by due time. A message's due time is stored in its deadline field.
 #pragma once
 
 #include <cstddef>
@@ -14,37 +14,38 @@
 
 namespace warren::broker {
 
-// Chunks have messages in the order of their arrival, so a chunk is read whenever some of its messages are due soon.
-// Nothing is kept for a single message that is paged out. A message is in memory, or in a stored chunk that is in
-// cold_. One in memory either waits or is sent.
+// Stores the messages of a delayed queue. Chunks hold messages in arrival order, so a chunk is read whenever some of
+// its messages are due soon. No per-message state is kept for paged-out messages. Each message is either in memory or
+// in a stored chunk listed in cold_. A message in memory is either *waiting*, or *sent* and not yet acked.
 class DelayedMessages final : public QueueMessages {
  public:
   DelayedMessages(QueueRef ref, const Now& now)
       : QueueMessages(ref), next_position_(first_position(ref.epoch)), now_(now) {}
 
   QueueStorage& storage() { return *storage_; }
-  // Must be called in each batch: the functions for paging do not get the time.
+  // Sets the current time. Must be called in each batch, because some paging functions have no time parameter.
   void set_time(const Now& now) { now_ = now; }
-  // Includes the messages that are sent.
+  // The number of messages, including those that are sent but not yet acked.
   std::uint64_t size() const { return size_; }
-  // An estimate for all messages: one that is removed while it is paged out counts with the mean.
+  // The estimated total body size. Removing a paged-out message subtracts the mean size, because its own is unknown.
   std::uint64_t body_bytes() const { return body_bytes_; }
-  // The sum of the due_weight() of those that are sent.
+  // The total due_weight() of the messages that are sent but not yet acked.
   std::size_t sent_weight() const { return sent_weight_; }
-  // For how long the first message has been due, at most; zero: none is due.
+  // An upper bound on how long the earliest message has been overdue; zero if no message is due.
   std::int64_t overdue_ms() const;
 
-  // Gives a new message its position. The caller records it.
+  // Adds a message and assigns its position. The caller writes the WAL and replication records.
   const QueuedMessage& add(MessageRef message, bool redelivered, Instant due);
-  // When send_next() may be called. kNever: there is no message, or an earlier one must be read first.
+  // The time from which send_next() may be called. kNever: no message is waiting in memory, or an earlier one must
+  // first be read from disk.
   Instant next_due() const;
   const QueuedMessage& send_next();
   bool is_sent(Position position) const;
-  // A message that was sent waits again.
+  // Returns a sent message to the waiting state, so that it is sent again.
   void take_back(Position position);
-  // Returns false if the queue does not have it. `in_wal`: the WAL must record the removal.
+  // Removes a message. Returns false if the queue does not contain it. `in_wal`: the WAL must record the removal.
   bool remove(Position position, bool in_wal);
-  // Visits sent messages too. See Queue::visit_ready().
+  // Visits the messages at positions above `after`, including sent ones. See Queue::visit_ready().
   bool visit_behind(Position after, ReadyVisitor& visitor) const;
   // Moves all messages out.
   QueueContents take_contents();
@@ -52,7 +53,8 @@ class DelayedMessages final : public QueueMessages {
   // When request_chunks() or overdue_ms() may have a new result without further input.
   Instant next_check() const;
   void request_chunks(std::vector<ChunkRequest>& loads);
-  // Returns the messages that the chunk should have had, which the caller removes.
+  // Takes the messages read from a requested chunk. Returns the positions of messages that are missing from the chunk,
+  // which the caller must remove.
   std::vector<Position> on_chunk_loaded(Position chunk, const std::vector<StoredMessage>& messages);
 
   std::size_t levels() const override { return 1; }
@@ -88,12 +90,13 @@ class DelayedMessages final : public QueueMessages {
   const QueuedMessage* find(Position position) const;
   const QueuedMessage& insert(ByPosition& into, QueuedMessage queued);
   void erase_from_memory(const QueuedMessage& queued);
-  // Leaves a waiting message to its stored chunk.
+  // Drops a waiting message from memory; it remains in its stored chunk.
   void leave_to_chunk(const QueuedMessage& queued);
-  // kNever: no message of the chunk is paged out.
+  // The earliest time at which a paged-out message of the chunk may be due. kNever: none of its messages is paged out.
   Instant cold_due(Position chunk) const;
   void set_cold_due(Position chunk, Instant due);
-  // Whether no chunk may be read. Messages in memory then leave without waiting for earlier ones in chunks.
+  // Whether the memory for messages read from chunks is used up, so that no chunk may be read. Messages in memory are
+  // then sent without waiting for earlier ones on disk.
   bool is_full() const;
 
   std::unique_ptr<QueueStorage> storage_ = std::make_unique<QueueStorage>();  // never null
@@ -101,17 +104,19 @@ class DelayedMessages final : public QueueMessages {
   std::uint64_t size_ = 0;
   std::uint64_t body_bytes_ = 0;
   Now now_;
-  ByPosition unstored_;  // in no chunk, or in one that is being written
-  ByPosition stored_;    // in memory and in a stored chunk
+  ByPosition unstored_;  // messages in no chunk, or in a chunk that is still being written
+  ByPosition stored_;    // messages that are both in memory and in a stored chunk
   std::set<DueKey> waiting_;
   std::set<DueKey> sent_;
-  std::set<DueKey> cold_;                      // chunks; no paged-out message of one is due before its time
-  std::map<Position, Instant> cold_dues_;      // the same by chunk
+  std::set<DueKey> cold_;  // the chunks with paged-out messages, ordered by the earliest time at which one may be due
+  std::map<Position, Instant> cold_dues_;      // the due times in cold_, indexed by chunk
   std::map<Position, std::uint64_t> loading_;  // requested chunks with their body bytes
-  std::size_t unstored_bytes_ = 0;             // footprints
-  std::size_t read_bytes_ = 0;                 // footprints of the waiting messages in stored_
+  std::size_t unstored_bytes_ = 0;             // the memory size of the messages in unstored_
+  std::size_t read_bytes_ = 0;                 // the memory size of the waiting messages in stored_
   std::size_t sent_weight_ = 0;
-  bool was_evicted_ = false;  // the shard has taken memory back since the last request; reading again would repeat that
+  // Memory pressure has evicted messages since the last chunk request, so reading more would only cause another
+  // eviction.
+  bool was_evicted_ = false;
 };
 
 }  // namespace warren::broker

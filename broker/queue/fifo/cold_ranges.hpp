@@ -12,23 +12,25 @@
 
 namespace warren::broker {
 
-// Cuts messages of one queue into chunks that do not overlap. Enters each new chunk in the index and appends its write.
-// Requires: `chunks` and `writes` outlive this.
+// Splits messages of one queue into non-overlapping chunks for paging out. Adds each new chunk to the index `chunks`,
+// and appends its write request to `writes`. Requires: `chunks` and `writes` outlive this object.
 class ChunkWriter {
  public:
   ChunkWriter(QueueId queue, ChunkIndex& chunks, std::vector<ChunkWrite>& writes)
       : queue_(queue), chunks_(chunks), writes_(writes) {}
 
-  // Returns the ranges that stand for these ready messages from now on. A range keeps its messages until the store has
-  // its chunk. `dead`: no chunk may span one of them; null: there are none. Requires: ascending positions.
+  // Pages out a batch of ready messages, and returns the cold ranges that replace them in the queue. A range keeps its
+  // messages in memory until the store has written its chunk. No new chunk spans a boundary in `dead`, which is null if
+  // the queue has no dead messages. Requires: ascending positions.
   std::vector<ColdRange> page_out(Level level, std::vector<QueuedMessage> batch, const DeadMessages* dead,
                                   const Now& now);
-  // Writes messages, given by level, until about bytes_max are written. Returns false if more are left. Requires: they
-  // are in no chunk.
+  // Writes messages, grouped by priority level, to new chunks until about bytes_max are written. Returns false if
+  // unwritten messages remain. Requires: none of the messages is in a chunk yet.
   bool write(std::vector<std::vector<StoredMessage>>& by_level, std::size_t bytes_max, std::size_t chunk_bytes);
 
  private:
-  // Makes a range of the messages from `at` on: of a new chunk if they are in none, else of the chunk that has them.
+  // Builds one cold range that starts at batch[at]. The range refers to the chunk that already contains its messages,
+  // or to a newly created chunk if there is none.
   ColdRange make_range(Level level, std::vector<QueuedMessage>& batch, std::size_t at, const DeadMessages* dead,
                        const Now& now);
 
@@ -37,8 +39,8 @@ class ChunkWriter {
   std::vector<ChunkWrite>& writes_;
 };
 
-// Makes these messages and those of the chunks ready, in order of position. `storage`: null if nothing was ever stored.
-// Requires: `ready` is empty, and the messages are ascending.
+// Fills `ready` with `messages` and with the messages in the chunks of `storage`, in order of position. `storage` is
+// null if nothing was ever stored. Requires: `ready` is empty, and `messages` is sorted by position.
 void load_ready(std::vector<QueuedMessage> messages, const QueueStorage* storage, ReadyMessages& ready);
 
 }  // namespace warren::broker

@@ -24,17 +24,18 @@ struct DeadMessage {
     loading,
     lost,  // its chunk is corrupt
   };
-  QueuedMessage queued = {};  // has its message only while in memory
+  QueuedMessage queued = {};  // queued.message is null unless the state is in_memory
   std::uint32_t footprint_bytes = 0;
   Level level = 0;
   DeathReason reason = DeathReason::rejected;
   State state = State::in_memory;
-  // False: it waits only because of QueueEffects::dead_letters_held, and leaves the queue as soon as it is sent.
+  // Whether the message stays in the queue until its dead letter is confirmed. If false, the message is kept only
+  // because of backpressure (QueueEffects::dead_letters_held), and is removed as soon as it is sent.
   bool needs_confirm = true;
 };
 
-// Dead messages wait in the order of death, and are then sent. The number of sent, unconfirmed messages is limited;
-// waiting messages can be paged out.
+// The dead messages of one queue. They wait in the order in which they died, and are then sent to the dead-letter
+// exchange. The number of sent, unconfirmed messages is limited; waiting messages can be paged out.
 class DeadMessages {
  public:
   // Limits for sent, unconfirmed messages. One message may always be sent.
@@ -46,30 +47,32 @@ class DeadMessages {
   // Number of waiting and sent messages.
   std::size_t size() const { return waiting_.size() + sent_.size(); }
   std::size_t waiting() const { return waiting_.size(); }
-  // Footprints of all waiting messages; hot_bytes() counts only those in memory.
+  // The total memory footprint of the waiting messages, including paged-out ones, which hot_bytes() excludes.
   std::uint64_t waiting_bytes() const { return waiting_bytes_; }
   std::size_t sent_bytes() const { return sent_bytes_; }
   std::size_t hot_bytes() const { return hot_bytes_; }
 
-  // Whether a message waits that needs no confirm. Later ones of that kind must not overtake it.
+  // Whether any waiting message needs no confirm. If so, later dead messages that need no confirm must wait too, so
+  // that they do not overtake it.
   bool has_held() const { return held_ != 0; }
 
   // Requires: the message is in memory.
   void add(DeadMessage dead);
-  // Adds a border at a dead message between ready ones. Chunks must not overlap, so no chunk of ready messages may span
-  // it.
+  // Records the position of a dead message that lies between ready messages. No chunk of ready messages may span this
+  // boundary, because chunks must not overlap.
   void add_boundary(Position position) { boundaries_.insert(position); }
-  // Returns the first border above this position.
+  // Returns the first boundary (see add_boundary()) above `position`, or the highest possible position if there is
+  // none.
   Position next_boundary(Position position) const {
     const auto next = boundaries_.upper_bound(position);
     return next == boundaries_.end() ? ~Position{0} : *next;
   }
-  // Moves the next waiting message to the sent ones and returns it. Null if none waits, the next one is paged out, or
-  // the limits are reached. The pointer is valid until the next call of a member.
+  // Marks the next waiting message as sent and returns it. Returns null if no message is waiting, the next one is paged
+  // out, or too many are unconfirmed. The pointer is valid until the next call of a member function.
   const DeadMessage* send();
-  // The dead letters of the sent messages at first..last have reached no queue. They are due again soon.
+  // Schedules a retry of the sent messages at positions first..last, whose dead letters were not routed to any queue.
   void on_unroutable(Position first, Position last, Instant now);
-  // Like send(), for those that are due.
+  // Returns the next unroutable message whose retry is due, or null. The pointer is valid as long as that of send().
   const DeadMessage* send_again(Instant now);
   Instant retry_at() const { return unroutable_.empty() ? kNever : retry_at_; }
   void postpone_retry(Instant now) { retry_at_ = now + kRetry_ms; }
@@ -86,21 +89,20 @@ class DeadMessages {
 
   // ---- paging ----
 
-  // Calls visit(const DeadMessage&) for the messages that drop_stored() would drop next, about bytes_max. Returns their
-  // footprints.
+  // Calls visit(const DeadMessage&) for the waiting messages that drop_stored() would drop from memory next, up to
+  // about bytes_max. Returns their total memory footprint.
   template <class Visit>
   std::size_t next_to_drop(std::size_t bytes_max, Visit&& visit) const;
-  // Drops waiting messages from memory, in order, while is_stored(const DeadMessage&) is true. Returns their
-  // footprints.
+  // Drops waiting messages from memory, in order, while is_stored(const DeadMessage&) is true. Returns the bytes freed.
   template <class IsStored>
   std::size_t drop_stored(IsStored&& is_stored);
-  // Calls load(const DeadMessage&) for each paged-out message among the next ones, about `bytes`, so that the caller
-  // loads its chunk. Does nothing while the limits are reached.
+  // Calls load(const DeadMessage&) for each paged-out message within about the next `bytes` of waiting messages, so
+  // that the caller loads its chunk. Does nothing while too many sent messages are unconfirmed.
   template <class Load>
   void read_ahead(std::size_t bytes, Load&& load);
-  // Restores the messages of a loaded chunk; they are ascending. in_chunk(const DeadMessage&) returns whether a message
-  // should be in it. Calls missing(const DeadMessage&) for each that is not: it is lost. Returns the footprints of the
-  // restored messages.
+  // Restores paged-out dead messages from a loaded chunk, whose `messages` are sorted by position. in_chunk(const
+  // DeadMessage&) returns whether the chunk should contain a message. If an expected message is absent, it is marked as
+  // lost and missing(const DeadMessage&) is called. Returns the memory footprint of the restored messages.
   template <class InChunk, class Missing>
   std::size_t on_chunk_loaded(Level level, const std::vector<StoredMessage>& messages, InChunk&& in_chunk,
                               Missing&& missing);
@@ -112,7 +114,7 @@ class DeadMessages {
 
   Ring<DeadMessage> waiting_;
   FlatMap<Position, DeadMessage> sent_;
-  Ring<Position> unroutable_;  // of sent messages, in the order of their return
+  Ring<Position> unroutable_;  // sent messages to retry, in the order in which they came back
   Instant retry_at_ = kNever;
   std::size_t sent_bytes_ = 0;
   std::uint64_t waiting_bytes_ = 0;

@@ -1,4 +1,5 @@
-// Finds out whether a message that returns undelivered is late: whether a client may have received a later one.
+// Detects whether a message that comes back to the queue undelivered is *late*, which means that a client may already
+// have received a later message. The queue flags a late message as redelivered.
 #pragma once
 
 #include <algorithm>
@@ -11,8 +12,9 @@
 
 namespace warren::broker {
 
-// Keeps only one position per priority, so it may report a message as late that is not. It is exact for messages that
-// return in descending order without deliveries in between.
+// Tracks the highest delivered position of each priority, to detect that a message which comes back undelivered was
+// overtaken by a later one. False positives are possible, except for messages that come back in descending order
+// without deliveries in between.
 class DeliveryOrder {
  public:
   void on_delivered(Level level, Position position) {
@@ -20,7 +22,7 @@ class DeliveryOrder {
     last = std::max(last, position);
   }
 
-  // Reverts a delivery that did not reach the client. Returns whether the message is late.
+  // Reverts a delivery that did not reach the client. Returns whether a client may have received a later message.
   bool undo_delivery(Level level, Position position) {
     Position& last = last_position(level);
     if (position < last) return true;
@@ -37,8 +39,8 @@ class DeliveryOrder {
   }
 
   // Upper bounds of the positions that clients may have received.
-  Position last_ = 0;                                     // of level 0, the only one without priorities
-  std::unique_ptr<std::vector<Position>> last_by_level_;  // of the levels from 1 on; null without priorities
+  Position last_ = 0;                                     // for level 0, the only level of a queue without priorities
+  std::unique_ptr<std::vector<Position>> last_by_level_;  // for levels 1 and higher; null without priorities
 };
 
 }  // namespace warren::broker

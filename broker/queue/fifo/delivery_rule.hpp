@@ -25,8 +25,8 @@
 
 namespace warren::broker {
 
-// The commands that mean something only to a rule. A queue without that rule ignores them: their sender may not know
-// yet that the queue was converted.
+// The queue commands that only a delivery rule handles. A queue without that rule ignores them, because their sender
+// may not know yet that the queue was converted to another type.
 template <class Command>
 concept RuleCommand = std::same_as<Command, PartitionClaim> || std::same_as<Command, RoutesFlushed> ||
     std::same_as<Command, Reclaim> || std::same_as<Command, ReclaimsSent>;
@@ -38,31 +38,31 @@ class DeliveryRule {
   // Called after the construction, and whenever the queue's settings change. Returns whether messages that were held
   // back may be ready now.
   virtual bool apply_settings(const QueueSettings& settings, const Now& now) = 0;
-  // Makes all messages ready that this rule holds back. Called before a purge, and before the rule is removed.
+  // Releases all messages that this rule holds back. Called before a purge, and before the rule is removed.
   virtual void release_all() = 0;
 
   // ---- commands ----
 
-  // Sees each command before the queue does. Returns true if neither later rules nor the queue may see it.
+  // Called for each command before the queue handles it. Returns true to hide it from later rules and the queue.
   virtual bool intercept(const QueueCommand& command, Consumers* consumers, const Now& now, QueueEffects& effects) = 0;
-  // Returns commands that the rule has kept because they came too early. The queue runs them again.
+  // Returns the intercepted commands that the rule deferred and that can be handled now. The queue runs them again.
   virtual std::vector<AddressedCommand> take_deferred(const Now&, const QueueEffects&) { return {}; }
-  // Whether the queue may take the message. If not, the publisher gets a nack.
+  // Whether the queue may accept the published message. If not, the publisher gets a nack.
   virtual bool admit(const Enqueue&) { return true; }
-  // The queue is about to check its length limits for an admitted message. Returns whether the rule has released
-  // messages, so that the limits can reach them.
+  // Called before the queue checks a new message against its length limits. Returns whether the rule has released
+  // held-back messages, so that the limits can apply to them.
   virtual bool prepare_limits(QueueLimits&, const Message&) { return false; }
 
   // ---- receivers ----
 
   // Whether the rule, and not the order of subscription, decides which single consumer is active.
   virtual bool chooses_active_consumer() const { return false; }
-  // `awaits_reclaims`: the result of awaits_reclaims() for any rule of the queue.
+  // Called after a consumer was added. `awaits_reclaims`: whether awaits_reclaims() is true for any rule of the queue.
   virtual void on_consumer_added(const Consume&, Consumers&, bool /*awaits_reclaims*/, const Now&, QueueEffects&) {}
-  // Whether channels may still report messages that a former owner has delivered to them. Until then the queue does
-  // not know which messages are ready, so a basic.get waits.
+  // Whether, after a failover, channels may still reclaim the unacked messages that the former owner delivered to them.
+  // Until that ends, the queue does not know which messages are ready, so a basic.get waits.
   virtual bool awaits_reclaims() const { return false; }
-  // Whether no consumer may get a message before the end of this batch, when the queue asks again.
+  // Whether deliveries to consumers must pause until the end of this batch of commands, when the queue asks again.
   virtual bool pauses_deliveries(Consumers*) { return false; }
   // Whether the consumers may get the next message. The queue asks again after each command that may change this.
   virtual bool may_serve(const Consumers&) const { return true; }
@@ -71,45 +71,47 @@ class DeliveryRule {
 
   // ---- deliveries ----
 
-  // Whether a new message may go straight to a consumer, without prepare_head() seeing it.
+  // Whether a new message may go straight to a waiting consumer, bypassing the ready messages and prepare_head().
   virtual bool may_skip_line(const Consumers&) const { return true; }
-  // Called before the queue takes its first ready message. The rule may hold that one back, and further ones. Returns
-  // false if the message that is first afterwards must not be delivered either.
+  // Called before the queue delivers its first ready message. The rule may hold back that message and following ones.
+  // Returns false if the message that is then at the head must not be delivered either.
   virtual bool prepare_head() { return true; }
-  // Another message is the first ready one. The rule may release or hold back messages, and discard some with
-  // `dead_lettering`.
+  // Called when a different message may have become the head of the queue. The rule may release or hold back messages,
+  // and discard messages through `dead_lettering`.
   virtual void on_head_changed(const DeadLettering&, QueueEffects&) {}
-  // A message goes to this channel. The handle is none for basic.get.
+  // Called when a message is delivered to this channel. The consumer handle is empty for basic.get.
   virtual void on_delivered(const ConsumerChannel&, ConsumerHandle) {}
   // The value of the header x-delivery-count for a redelivered message; zero: no header.
   virtual std::uint32_t delivery_count(const QueuedMessage&) const { return 0; }
 
   // ---- messages that come back ----
 
-  // A client has requeued the message, or its process has ended. Returns true if the rule has moved from the message,
-  // and will decide in end_requeue() where it goes. The rule must not use the queue's unacked messages in this call.
+  // Called when a client requeues a message, or the process of the client's node has ended. Returns true if the rule
+  // has taken (moved from) the message, and will place it in end_requeue(). The rule must not access the queue's
+  // unacked messages during this call.
   virtual bool take_requeued(UnackedMessage&) { return false; }
-  // All messages of one ack, or of one lost node, have come back. `may_be_in_use`: only the link to their consumer has
-  // failed, which may still be processing them.
+  // Called after the last message that one nack, or the loss of one node, has requeued. `may_be_in_use`: only the link
+  // to the consumer's node has failed, so the consumer may still be processing the messages.
   virtual void end_requeue(RequeueCause, bool /*may_be_in_use*/, const Now&) {}
-  // A client has rejected the message at this position for good.
+  // Called when a client rejects the message at this position without requeuing it.
   virtual void on_rejected(Position) {}
-  // Nothing more will come from the sessions of that node.
+  // Called when a node is lost: its sessions will send no more commands to the queue.
   virtual void on_node_down(NodeId) {}
 
   // ---- the end of a batch ----
 
-  // Called before the last deliveries of a batch. Returns whether the queue must try to deliver.
+  // Called at the end of a batch of commands, before the final deliveries. Returns whether the queue must try to
+  // deliver.
   virtual bool begin_last_deliveries(Consumers* consumers, bool awaits_reclaims, const Now& now,
                                      const QueueEffects& effects) = 0;
-  // Called after them.
+  // Called at the end of a batch of commands, after the final deliveries.
   virtual void end_batch(const Consumers*, const Now&, QueueEffects&) {}
-  // The time at which the rule needs a batch even if no command comes, or kNever.
+  // The time at which the queue must run a batch for this rule even if no command arrives, or kNever.
   virtual Instant deadline() const = 0;
 
   // ---- paging ----
 
-  // Whether the rule waits for paged-out messages as a consumer would.
+  // Whether the rule needs paged-out messages, so that the queue must load their chunks as it would for a consumer.
   virtual bool waits_for_chunks() const { return false; }
   // Whether the first ready message of each priority must be in memory even without a consumer, because the rule may
   // discard it or hold it back.
@@ -117,9 +119,10 @@ class DeliveryRule {
 
   // ---- for operators ----
 
-  // Does Queue::visit_ready() if the rule has messages to add to the visit. None: the queue does it.
+  // Implements Queue::visit_ready() if the rule holds back messages that browsing must include, and returns its result.
+  // Returns nullopt to leave the visit to the queue.
   virtual std::optional<bool> visit_ready(Level, Position /*after*/, ReadyVisitor&) const { return std::nullopt; }
-  // Makes these messages ready if they are held back, so that the queue can remove them.
+  // Releases those of the listed messages that the rule holds back, so that the queue can remove them.
   virtual void release(std::span<const Removal>) {}
   virtual void describe(QueueDescription&) const {}
   virtual std::size_t footprint_bytes() const = 0;

@@ -20,8 +20,8 @@
 
 namespace warren::broker {
 
-// Records for the WAL and the mirrors what happens to the messages. A message that the queue takes out of ready() or
-// unacked() counts as being in memory until it is put back, or removed with a function of this class.
+// Stores all messages of a FIFO queue, and records their changes for the WAL and the mirrors. A message that the queue
+// takes out of ready() or unacked() counts as memory in use until it is put back, or removed through this class.
 class FifoMessages final : public QueueMessages {
  public:
   FifoMessages(QueueRef ref, const QueueSettings& settings)
@@ -34,24 +34,24 @@ class FifoMessages final : public QueueMessages {
   const ReadyMessages& ready() const { return ready_; }
   UnackedMessages& unacked() { return unacked_; }
   const UnackedMessages& unacked() const { return unacked_; }
-  // Messages whose dead letters are unconfirmed; null: none.
+  // The dead messages whose dead letters are not confirmed yet, or null if there are none.
   DeadMessages* dead() const { return dead_.get(); }
   Level level_of(const QueuedMessage& queued) const { return ready_.level_of(*queued.message); }
   Level level_of(const UnackedMessage& one) const { return one.queued.message ? level_of(one.queued) : one.level; }
   // The position of the next new message.
   Position next_position() const { return next_position_; }
   bool is_durable() const { return durable_; }
-  // Whether the message survives a restart.
+  // Whether the message must be written to the WAL to survive a restart: it is persistent, and the queue is durable.
   bool needs_wal(const Message& message) const { return durable_ && message.traits().persistent; }
   bool is_mirrored() const { return mirrored_; }
-  // Whether a dead letter of this message may exist already: a former owner or this node before a restart has sent it,
-  // or the message itself has arrived twice. Also true for requeued messages that are older than such a message.
+  // Whether a dead letter of this message may be a duplicate: a former owner, or this node before a restart, may have
+  // sent one, or the message itself arrived twice. Also true for requeued messages that are older than such a message.
   bool may_be_repeated(const QueuedMessage& queued) const {
     return queued.redelivered != 0 && queued.position < repeated_end_;
   }
 
   SenderTable& track_senders() { return storage().senders(ref_.epoch); }
-  // Gives a new message its position.
+  // Assigns the next position to a newly published message, and counts its memory. The caller queues or delivers it.
   QueuedMessage accept(MessageRef message, bool redelivered, Instant deadline, const Now& now) {
     if (arrivals_.needs_mark(now)) [[unlikely]]
       mark_arrival(now);
@@ -59,39 +59,41 @@ class FifoMessages final : public QueueMessages {
     if (redelivered) repeated_end_ = next_position_ + 1;
     return {std::move(message), next_position_++, redelivered, deadline};
   }
-  // Records a new message in the WAL and for the mirrors. Requires: one of them needs it.
+  // Records a new message in the WAL and for the mirrors. Requires: the message needs the WAL, or the queue is
+  // mirrored.
   void record_enqueued(const QueuedMessage& queued, WalBypass bypass, const Now& now, QueueEffects& effects);
   void record_delivered(const QueuedMessage& queued) {
     const bool in_wal = needs_wal(*queued.message);
     if (in_wal || mirrored_) storage().on_delivered(level_of(queued), queued.position, in_wal);
   }
-  // Tells the mirrors if these nodes are others than before (QueueStorage::consumer_nodes).
+  // Sets the nodes that have consumers, and replicates the list if it changed (see QueueStorage::consumer_nodes()).
   void record_consumer_nodes(const std::vector<NodeId>& nodes) {
     if (storage_ != nullptr) storage_->set_consumer_nodes(nodes);
   }
-  // For rules that count deliveries.
+  // Whether this message or a later one of its priority level was recorded as delivered. For rules that count
+  // deliveries.
   bool was_delivered(Level level, Position position) const {
     return storage_ != nullptr && storage_->was_delivered(level, position);
   }
   void record_count(Position position, std::uint32_t count) {
     storage().on_counted({position, position, count}, durable_);
   }
-  // Null: no message ever had one.
+  // The delivery counts of requeued messages, or null if no count was ever recorded.
   const DeliveryCounts* delivery_counts() const { return storage_ == nullptr ? nullptr : storage_->delivery_counts(); }
-  // Removes a message that is neither ready nor unacked any more.
+  // Removes a message for good and records its removal. Requires: it was already taken out of ready() or unacked().
   void remove(const QueuedMessage& queued) {
     forget(queued);
     if (storage_ != nullptr) storage_->on_removed(level_of(queued), queued.position, needs_wal(*queued.message));
   }
-  // Removes a message that was never recorded.
+  // Removes a message that was never recorded in the WAL or for a mirror, so that no removal record is needed.
   void forget(const QueuedMessage& queued) { memory_bytes_ -= queued.message->footprint_bytes(); }
   // Removes a message that is paged out.
   void remove_paged(Level level, Position position) { storage().on_removed(level, position, durable_); }
-  // Removes all ready messages. `dropped` takes them if it is not null.
+  // Removes all ready messages. If `dropped` is not null, the messages are moved there to be freed later.
   void remove_ready(DroppedMessages* dropped);
-  // Removes everything for good.
+  // Removes all messages and erases all chunks, when the queue is deleted.
   void clear(QueueEffects& effects);
-  // Writes the records of this batch and the erased chunks to the effects.
+  // Appends the WAL and replication records of this batch, and the keys of the erased chunks, to `effects`.
   void flush(const Now& now, QueueEffects& effects) {
     if (ready_.empty() ? arrivals_.size() > 1 && unacked_.size() == 0 : arrivals_.empty()) [[unlikely]]
       fit_arrivals(now, effects);
@@ -108,22 +110,23 @@ class FifoMessages final : public QueueMessages {
 
   // ---- messages on their way to the dead-letter exchange ----
 
-  // The queue has got new settings.
+  // Called when the queue's settings change. Remembers which messages predate the new limits (see precedes_limits()).
   void mark_new_limits() {
     if (storage_ != nullptr) storage_->set_limits_from(next_position_);
   }
-  // Whether the message has arrived before those, or before this owner has taken over or restarted.
+  // Whether the message arrived before the current limits took effect, or before this owner took over or restarted.
   bool precedes_limits(Position position) const {
     return position < first_position(ref_.epoch) || (storage_ != nullptr && position < storage_->limits_from());
   }
   // Keeps a dead message until its dead letter is confirmed.
   void add_dead(QueuedMessage queued, DeathReason reason, bool needs_confirm);
   void confirm_dead(Position first, Position last);
-  // Rejected messages that wait to be dead-lettered, and those of dead().
+  // The number of messages that are still being dead-lettered: waiting rejected messages, and those in dead().
   std::size_t unconfirmed_dead() const {
     return (dead_ == nullptr ? 0 : dead_->size()) + (rejected_ == nullptr ? 0 : rejected_->waiting.size());
   }
-  // Whether a rejected message must be read before it can be dead-lettered. Later ones wait behind it.
+  // Whether a rejected message must be loaded from the store before it can be dead-lettered. Messages that are rejected
+  // later wait behind it.
   bool has_rejected() const { return rejected_ != nullptr; }
   void add_rejected(QueuedMessage queued);
   void add_rejected_paged(Level level, Position position);
@@ -134,12 +137,12 @@ class FifoMessages final : public QueueMessages {
   void set_mirrored(bool on);
   // Moves all messages out.
   QueueContents take_contents();
-  // Messages that consumers need soon stay in memory.
+  // Sets whether the queue has consumers. If it does, paging leaves the next messages to deliver in memory.
   void set_consumed(bool consumed) { consumed_ = consumed; }
-  // The ready messages without which the queue cannot continue now. Their levels are not evicted.
+  // Which ready messages the queue needs in memory now to make progress. Their priority levels are not evicted.
   enum class Demand : std::uint8_t { none, next_message, all_levels };
   void set_demand(Demand demand) { demand_ = demand; }
-  // Lets the queue read the first message of each level again, as for new settings.
+  // Allows evicted priority levels to load their first message again, for example because the settings changed.
   void end_evictions();
   struct ReadAhead {
     std::size_t bytes = 0;
@@ -147,10 +150,11 @@ class FifoMessages final : public QueueMessages {
     bool limited = false;   // the queue has limits, which may need any message
     bool for_dead = false;  // also read messages that would only be dropped or dead-lettered
   };
-  // Requests chunks. Returns whether some were skipped because of `for_dead`.
+  // Appends read requests for the chunks that the queue needs soon. Returns whether any were skipped because
+  // `ahead.for_dead` is false.
   bool request_chunks(const ReadAhead& ahead, std::vector<ChunkRequest>& loads);
-  // Takes the messages of a chunk. Calls discard(message) for rejected ones, which can now be dead-lettered. Returns
-  // the number of lost messages.
+  // The callback of on_chunk_loaded(), which restores the paged-out messages of a loaded chunk and returns the number
+  // of lost messages. It is called for each rejected message that can now be dead-lettered.
   using Discard = std::function<void(QueuedMessage rejected)>;
   std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages, const Now& now,
                                 const Discard& discard);
@@ -166,7 +170,8 @@ class FifoMessages final : public QueueMessages {
     return storage_ == nullptr ? std::span<const NodeId>() : storage_->consumer_nodes();
   }
   const SenderTable* senders() const override { return storage_ == nullptr ? nullptr : storage_->senders(); }
-  // Requeued messages are ready. Rejected ones that wait, and dead ones that were sent, count as unacked.
+  // The memory in use. Requeued messages count as ready. Rejected messages that wait to be dead-lettered, and dead
+  // messages that were sent, count as unacked.
   MemoryUse memory() const override;
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<ChunkWrite>& writes) override;
@@ -189,19 +194,19 @@ class FifoMessages final : public QueueMessages {
   template <class Function>
   void for_each_unacked(Function&& visit) const;
   void record_ready_removed(Level level);
-  // Begins a new second with the next position.
+  // Adds an arrival mark, which records that the messages from the next position on arrived in the current second.
   void mark_arrival(const Now& now);
-  // Frees the marks of an empty queue, or gives the first one to messages that have none.
+  // Drops the obsolete arrival marks of an empty queue, or adds a first mark if the ready messages have none.
   void fit_arrivals(const Now& now, QueueEffects& effects);
 
   // ---- ready messages (ready_paging.cpp) ----
 
   bool is_demanded(Level level) const;
-  // Requires: stored chunks have all messages of the level that are in memory. Returns the footprints that have left
-  // it.
+  // Drops all ready messages of a priority level from memory, and returns the bytes freed. Requires: each of these
+  // messages is in a chunk that the store has written.
   std::size_t evict_stored(Level level, const Now& now, std::vector<ChunkWrite>& writes);
-  // Removes the messages at first..last that the chunk should have had. Otherwise they would be reported as lost again
-  // after a restart.
+  // Removes the messages at first..last that a loaded chunk should have contained but did not. Otherwise they would be
+  // reported as lost again after a restart.
   void remove_missing(Level level, Position first, Position last, const std::vector<StoredMessage>& loaded_messages);
 
   // ---- messages that are or were unacked (unacked_paging.cpp) ----
@@ -211,8 +216,8 @@ class FifoMessages final : public QueueMessages {
                                 std::vector<ChunkWrite>& writes);
   std::size_t page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,
                              std::vector<ChunkWrite>& writes);
-  // may_leave(level, const QueuedMessage&) returns whether a stored chunk has the message. Returns the footprints of
-  // the messages dropped from memory.
+  // Drops the unacked, requeued and rejected messages at first..last from memory if may_leave(level, const
+  // QueuedMessage&) returns that a stored chunk contains them. Returns the bytes freed.
   template <class MayLeave>
   std::size_t drop_from_memory(Position first, Position last, MayLeave&& may_leave);
   void drop_stored(Level level, Position chunk);
@@ -232,8 +237,9 @@ class FifoMessages final : public QueueMessages {
   std::unique_ptr<RejectedMessages> rejected_;  // null: no rejected message waits to be dead-lettered
   std::unique_ptr<DeadMessages> dead_;          // null: no dead letter is unconfirmed
   std::unique_ptr<QueueStorage> storage_;       // null: nothing was ever stored
-  Position repeated_end_ = 1;                   // after the last message that was recovered, or arrived as redelivered
-  std::uint64_t memory_bytes_ = 0;              // footprints of all messages in memory
+  // One past the last message that was recovered, or that arrived flagged as redelivered.
+  Position repeated_end_ = 1;
+  std::uint64_t memory_bytes_ = 0;  // footprints of all messages in memory
   bool durable_;
   bool mirrored_ = false;  // writes records for mirrors
   bool consumed_ = false;

@@ -1,12 +1,12 @@
-// The FIFO queue: delivers its messages in order to consumers that take turns, and keeps its limits.
+// The FIFO queue: delivers its messages in order, round-robin to its consumers, and enforces its TTL and length limits.
 //
 // A message is *ready* from its publish until its delivery, and *unacked* from then until the client's ack removes it.
-// A nack or the end of the channel makes it ready again, at its former place in the line. Limits of age and length
-// discard ready messages, which may then become dead letters.
+// A nack or the closing of the channel makes it ready again, at its original position. TTL and length limits discard
+// ready messages, which may then become dead letters.
 //
-// That is all of a classic queue. Other features change it by delivery rules (delivery_rule.hpp), and a queue without
-// any pays one branch at each point where a rule could act. Replication is outside the queue too: it only writes the
-// records of its changes to QueueEffects.
+// A classic queue needs nothing more. Other features change this behavior through delivery rules (delivery_rule.hpp),
+// and a queue without rules pays one branch at each point where a rule could act. Replication is outside the queue too:
+// the queue only writes the records of its changes to QueueEffects.
 #pragma once
 
 #include <algorithm>
@@ -64,7 +64,7 @@ class FifoQueue final : public Queue {
   void check_invariants() const override;
 
  private:
-  // Why consumers get nothing for the rest of the batch. end_batch() clears it, and tries to deliver.
+  // Why deliveries are suspended for the rest of the batch of commands. end_batch() clears this and tries to deliver.
   enum class Blocker : std::uint8_t {
     none,
     // Messages have been requeued, and more may follow in this batch. If a client nacks 3 and then 2, delivering 3 at
@@ -74,7 +74,7 @@ class FifoQueue final : public Queue {
     rule,         // see DeliveryRule::pauses_deliveries()
   };
 
-  // ---- commands (classic_commands.cpp) ----
+  // ---- commands (fifo_commands.cpp) ----
 
   void on(Enqueue& enqueue, const Now& now, QueueEffects& effects);
   void on(const Consume& consume, const Now& now, QueueEffects& effects);
@@ -87,19 +87,19 @@ class FifoQueue final : public Queue {
   void on(const Purge& purge, const Now& now, QueueEffects& effects);
   void on(const Delete& del, const Now& now, QueueEffects& effects);
   void on(const Barrier& barrier, const Now& now, QueueEffects& effects);
-  // The rules have seen it already.
+  // Ignores a command that only delivery rules handle. The rules have already seen it in DeliveryRule::intercept().
   void on(const RuleCommand auto&, const Now&, QueueEffects&) {}
 
   // ---- publishes ----
 
   enum class Admission : std::uint8_t { accepted, rejected, dead_lettered };
-  // Checks a publish against the limits, and answers it if it is rejected. Requires: the queue has limits.
+  // Checks a publish against the queue's limits, and nacks it if it is rejected. Requires: the queue has limits.
   Admission check_limits(Enqueue& enqueue, const Now& now, QueueEffects& effects);
-  // The messages that count when a publish is checked against the length limits.
+  // The message count and body bytes that are compared with the length limits when a publish arrives.
   QueueLimits::Length limited_length() const;
   // Whether the length limits forbid one more message.
   bool is_full_for(const Message& message) const;
-  // Returns the consumer that can have a new message at once, or null if the message must join the line.
+  // Returns a consumer to which a new message can be delivered immediately, or null if the message must be queued.
   QueueConsumer* find_waiting_consumer(QueueEffects& effects);
   void nack(const Enqueue& enqueue);
 
@@ -107,12 +107,13 @@ class FifoQueue final : public Queue {
 
   // Delivers at most `most` ready messages to consumers that can receive.
   void deliver_ready(const Now& now, QueueEffects& effects, std::uint32_t most = ~0u);
-  // `is_recorded`: the WAL or a mirror may have a record of the message.
+  // Delivers a message to a consumer. `is_recorded`: the WAL or a mirror may have a record of the message.
   void deliver(QueueConsumer& consumer, QueuedMessage queued, QueueEffects& effects, bool is_recorded = true);
-  // `event`: a Delivery or a GetReply.
+  // Sets the x-delivery-count of a redelivered message in `event`, which is a Delivery or a GetReply.
   template <class Event>
   void set_delivery_count(Event& event, const QueuedMessage& queued) const;
-  // Whether a get must wait for a chunk, or until the queue knows which messages are ready.
+  // Whether a basic.get must wait: for a chunk to be loaded, or, after a failover, until the queue knows which messages
+  // are ready.
   bool must_get_wait(const QueueEffects& effects);
   void reply_to_get(const Get& get, QueueEffects& effects);
   void reply_to_pending_gets(const Now& now, QueueEffects& effects);
@@ -120,18 +121,19 @@ class FifoQueue final : public Queue {
 
   // ---- the end of a delivery ----
 
-  // Gives a message that a client has requeued to the rule that wants it, or else puts it back into the line.
+  // Offers a requeued message to the delivery rules. If no rule takes it, makes it ready again at its original
+  // position.
   void requeue(UnackedMessage&& delivery, QueueEffects& effects);
-  // Follows the last message that one ack, or the loss of one node, has brought back.
+  // Called after the last message that one nack, or the loss of one node, has requeued.
   void end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now, QueueEffects& effects);
   void finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects);
   void finish_paged_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects);
 
   // ---- limits ----
 
-  // Whether the queue must drop its head. Requires: it has limits.
+  // Whether the queue exceeds a length limit and must drop its head message. Requires: the queue has limits.
   bool is_over_limit() const;
-  // The messages for which clients, limits and rules wait at the end of a batch.
+  // Which ready messages clients, limits or rules are waiting for at the end of a batch. These must not be evicted.
   FifoMessages::Demand demand() const;
   void enforce_length_limit(QueueEffects& effects);
   void discard_expired(Instant now, QueueEffects& effects);
@@ -147,7 +149,8 @@ class FifoQueue final : public Queue {
   }
   void track_use(const QueueSettings& settings);
   bool is_abandoned() const { return auto_delete_ && use_->has_had_consumers() && use_->nodes().empty(); }
-  // When the queue must ask for its deletion. Requires, like the next function: use_ is not null.
+  // The time at which the unused queue must request its own deletion (auto-delete or x-expires), or kNever. This
+  // function and end_use_batch() require that use_ is not null.
   Instant deletion_due() const;
   void end_use_batch(const Now& now, QueueEffects& effects);
 
@@ -156,34 +159,34 @@ class FifoQueue final : public Queue {
   std::span<DeliveryRule* const> rules() const {
     return rules_ == nullptr ? std::span<DeliveryRule* const>() : rules_->all();
   }
-  // Asks the rules in their order until one returns true.
+  // Calls the member function `question` on each delivery rule in order, until one returns true.
   template <class Question, class... Arguments>
   bool any_rule(Question question, Arguments&&... arguments) const {
     return std::ranges::any_of(rules(), [&](DeliveryRule* rule) { return (rule->*question)(arguments...); });
   }
-  // Asks the rules in their order until one returns false.
+  // Calls the member function `question` on each delivery rule in order, until one returns false.
   template <class Question, class... Arguments>
   bool every_rule(Question question, Arguments&&... arguments) const {
     return std::ranges::all_of(rules(), [&](DeliveryRule* rule) { return (rule->*question)(arguments...); });
   }
-  // See DeliveryRules::apply_settings().
+  // Adds and removes delivery rules to match the settings. See DeliveryRules::apply_settings() for `follows_owner`.
   void update_rules(const QueueSettings& settings, bool follows_owner, const Now& now);
-  // Returns whether the queue must try to deliver.
+  // Runs the rules' deferred commands and end-of-batch preparations. Returns whether the queue must try to deliver.
   bool begin_last_deliveries(const Now& now, QueueEffects& effects);
-  // Follows each change of the first ready message.
+  // Notifies the delivery rules. Must be called whenever a different message becomes the first ready message.
   void on_head_changed(QueueEffects& effects) {
     for (DeliveryRule* rule : rules()) rule->on_head_changed(dead_lettering_, effects);
   }
 
   std::size_t held_back() const { return rules_ == nullptr ? 0 : rules_->held_back().size(); }
-  // These two include the messages that rules hold back.
+  // ready_count() and ready_body_bytes() include the messages that delivery rules hold back.
   std::size_t ready_count() const { return messages_.ready().size() + held_back(); }
   std::uint64_t ready_body_bytes() const {
     return messages_.ready().body_bytes() + (rules_ == nullptr ? 0 : rules_->held_back().body_bytes());
   }
   std::size_t consumers() const { return consumers_ == nullptr ? 0 : consumers_->size(); }
 
-  [[no_unique_address]] FifoMessages messages_;  // the next four bytes fill its padding
+  [[no_unique_address]] FifoMessages messages_;  // the next four one-byte fields fit into its padding
   bool auto_delete_;
   bool single_active_;
   DeadLettering dead_lettering_;
@@ -191,7 +194,7 @@ class FifoQueue final : public Queue {
   std::unique_ptr<Consumers> consumers_;  // null before the first consumer
   DeliveryOrder delivery_order_;
   BatchConfirms confirms_;
-  std::vector<Get> pending_gets_;         // oldest first; see must_get_wait()
+  std::vector<Get> pending_gets_;         // waiting basic.get requests, oldest first; see must_get_wait()
   std::unique_ptr<QueueLimits> limits_;   // null: no limits
   std::unique_ptr<DeliveryRules> rules_;  // null: no rules
   std::unique_ptr<QueueUse> use_;         // null: the queue has neither auto-delete nor an expiry

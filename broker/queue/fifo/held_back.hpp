@@ -1,11 +1,11 @@
-// The messages of a FIFO queue that no client has, and that may not be delivered yet.
+// The held-back messages of a FIFO queue: they are not delivered to any client, but may not be delivered yet either.
 //
-// A delivery rule takes such a message out of the line, so that the messages behind it can pass, and releases it later.
-// To clients and operators it is still a ready message.
+// A delivery rule takes such a message out of the ready messages, so that later messages can pass it, and releases it
+// later. Clients and operators still see it as a ready message.
 //
-// The messages are stored in the queue's UnackedMessages, under a channel that no session has. That container already
-// keeps messages by position outside the line, so they are paged, stored and replicated without further code, and they
-// are ready again after a restart. Only this file knows the trick.
+// Held-back messages are stored in the queue's UnackedMessages, under a pseudo-channel that belongs to no session. That
+// container already keeps messages by position outside the delivery order, so they are paged, stored and replicated
+// without further code, and they are ready again after a restart. Only this file knows about the pseudo-channel.
 #pragma once
 
 #include <array>
@@ -20,13 +20,13 @@
 namespace warren::broker {
 
 enum class HoldReason : std::uint8_t {
-  behind_tail,  // a client has requeued it, and it follows the messages that were ready then
-  retry_delay,  // a client has requeued it, and its delay has not passed
-  unclaimed,    // a former owner has delivered it, and the channel that has it may still report that
-  hand_over,    // another queue still has older messages with its key
+  behind_tail,  // requeued by a client; waits behind the messages that were ready at that time
+  retry_delay,  // requeued by a client; waits until its retry delay has passed
+  unclaimed,    // delivered by a former owner; the channel that received it may still reclaim it
+  hand_over,    // another partition still contains older messages with the same key
 };
 
-// Returns why the message is held back; none: a client has it.
+// Returns why the message is held back, or nullopt if it is an ordinary unacked message that a client received.
 inline std::optional<HoldReason> hold_reason(const UnackedMessage& message) {
   if (message.channel.session.id) return std::nullopt;
   return static_cast<HoldReason>(message.channel.channel.number);
@@ -35,7 +35,7 @@ inline std::optional<HoldReason> hold_reason(const UnackedMessage& message) {
 // The messages that are held back for one reason.
 class HeldGroup {
  public:
-  // Requires: the messages outlive this.
+  // Requires: `messages` outlives this object.
   HeldGroup(FifoMessages& messages, HoldReason reason)
       : messages_(messages), channel_{{}, {0, static_cast<ChannelNumber>(reason)}} {}
 
@@ -43,7 +43,7 @@ class HeldGroup {
   std::uint64_t body_bytes() const { return body_bytes_; }
   bool has(const UnackedMessage& message) const { return message.channel == channel_; }
 
-  // Requires: the message is neither ready nor unacked any more. It may be paged out.
+  // Holds back a message, which may be paged out. Requires: the message is no longer ready or unacked.
   void add(UnackedMessage message) {
     ++size_;
     body_bytes_ += body_bytes_of(message);
@@ -51,8 +51,8 @@ class HeldGroup {
     message.channel = channel_;
     messages_.unacked().add(std::move(message));
   }
-  // Removes those at positions first..last, and calls visit(UnackedMessage&&) for each. The visitor must not use the
-  // queue's unacked messages.
+  // Removes this group's messages at positions first..last, and calls visit(UnackedMessage&&) for each. The visitor
+  // must not access the queue's unacked messages.
   template <class Visit>
   void take(Position first, Position last, Visit&& visit) {
     if (size_ == 0) return;
@@ -62,7 +62,7 @@ class HeldGroup {
       visit(std::move(message));
     });
   }
-  // Makes those at positions first..last ready. They go to the head of the queue, in the order of their positions.
+  // Makes this group's messages at positions first..last ready. They go to the head of the queue, in order of position.
   void release(Position first, Position last);
   void release_all() { release(0, std::numeric_limits<Position>::max()); }
 
@@ -75,14 +75,14 @@ class HeldGroup {
 
   FifoMessages& messages_;
   ConsumerChannel channel_;
-  std::size_t size_ = 0;          // of the unacked messages on channel_
-  std::uint64_t body_bytes_ = 0;  // of the same messages
+  std::size_t size_ = 0;          // number of messages held under channel_
+  std::uint64_t body_bytes_ = 0;  // total body size of the messages held under channel_
 };
 
 // All messages of one queue that are held back.
 class HeldBack {
  public:
-  // Requires: the messages outlive this, and have no other HeldBack.
+  // Requires: `messages` outlives this object, and no other HeldBack uses it.
   explicit HeldBack(FifoMessages& messages)
       : groups_{{{messages, HoldReason::behind_tail},
                  {messages, HoldReason::retry_delay},

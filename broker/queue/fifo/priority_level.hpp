@@ -20,34 +20,35 @@
 
 namespace warren::broker {
 
-// A range of ready messages that are paged out, or on their way from or to the store.
+// A range of ready messages that are paged out, or are being written to or read from the store.
 struct ColdRange {
   enum class State : std::uint8_t {
-    in_memory,  // in memory: being written, or loaded before their turn
+    in_memory,  // still being written to the store, or already read ahead
     paged_out,  // only in the store
     loading,    // requested from the store
   };
-  Position chunk = 0;  // first position of the chunk that has the messages; 0: none
+  Position chunk = 0;  // first position of the chunk that contains the messages; 0: no chunk
   Position first = 0;
   Position last = 0;
   std::uint32_t count = 0;
   std::uint64_t body_bytes = 0;
   State state = State::paged_out;
-  bool has_deadlines = false;  // some messages have one
+  bool has_deadlines = false;  // whether any message in the range has an expiry deadline
   std::vector<QueuedMessage> messages = {};
 };
 
-// The chunks of one level.
+// A view of the chunk index that is restricted to one priority level.
 struct LevelChunks {
   const ChunkIndex* index = nullptr;  // null: no message is paged out
   Level level = 0;
 
-  // Returns the chunk that has a message, or 0.
+  // Returns the first position of the chunk that contains the message, or 0 if no chunk does.
   Position holding(Position position) const { return index->find_holding(level, position).value_or(0); }
 };
 
-// The order of delivery is: requeued messages by position, the front, the cold ranges, the tail. Requeued messages are
-// older than the rest, because the queue delivered them first.
+// The ready messages of one priority. They are delivered in this order: requeued messages by position, the front (in
+// memory), the cold ranges (paged out), and the tail (in memory). Requeued messages are older than the rest, because
+// the queue has already delivered them.
 class PriorityLevel {
  public:
   bool empty() const { return size_ == 0; }
@@ -59,18 +60,20 @@ class PriorityLevel {
   bool available() const {
     return requeued_ == nullptr ? !front_.empty() : static_cast<bool>(requeued_->head().queued.message);
   }
-  // Requires: available(). This holds for pop() too.
+  // The next message to deliver. Both head() and pop() require available().
   const QueuedMessage& head() const { return requeued_ == nullptr ? front_.front() : requeued_->head().queued; }
   QueuedMessage pop();
-  // The deadline of the next message, if that is in memory or evicted.
+  // The expiry deadline of the next message if that message is in memory or evicted; otherwise kNever.
   Instant next_deadline() const { return available() ? head().deadline : is_evicted_ ? evicted_deadline_ : kNever; }
-  // Whether the next message has expired, and is in memory. If it is evicted, its expiry ends the eviction.
+  // Returns whether the next message has expired and is in memory. If it has expired while evicted, this call ends the
+  // eviction, so that the message is loaded again.
   bool check_expiry(Instant now);
-  // The lowest position, or a lower one in the same chunk. Requires: not empty.
+  // Returns the position of the first message. If that message is paged out, the result may be a lower position in the
+  // same chunk. Requires: the level is not empty.
   Position first_position() const;
   void clear();
-  // Frees messages until the budget is spent. Returns whether none is left. After the first call only this function and
-  // the destructor may be called.
+  // Frees messages until the work budget is spent, and returns whether all are freed. After the first call, only this
+  // function and the destructor may be called.
   bool free_some(WorkBudget& work);
 
   MessageTotals in_memory() const {
@@ -81,31 +84,34 @@ class PriorityLevel {
 
   // ---- access out of order ----
 
-  // See Queue::visit_ready().
+  // Visits the messages after position `after`. Returns false if the visitor stopped early. See Queue::visit_ready().
   bool visit_behind(Position after, LevelChunks chunks, ReadyVisitor& visitor) const;
 
   struct TakenMessages {
-    std::vector<QueuedMessage> messages;  // ascending; those that were paged out have no content
-    std::uint64_t body_bytes = 0;         // as this level counted them
+    std::vector<QueuedMessage> messages;  // sorted by position; paged-out messages have no content
+    std::uint64_t body_bytes = 0;         // total body size as this level counted it, which may be an estimate
   };
-  // Takes those of these messages that are here. Requires: they are ascending, and the caller removes the result from
-  // the chunks.
+  // Removes and returns the messages listed in `removals` that are in this level. Requires: `removals` is sorted by
+  // position, and the caller removes the returned messages from their chunks.
   TakenMessages take(std::span<const Removal> removals, LevelChunks chunks);
 
   // ---- paging ----
 
-  // Takes consecutive messages that are delivered late: from the tail, or from the end of the front while the tail is
-  // small. Leaves at least one message and `front_bytes` of footprints at the front. Returns none if nothing is left to
-  // take. Requires: the caller puts them back with insert_cold() at once.
+  // Takes about bytes_max of consecutive messages to page out, choosing ones that will be delivered late: from the
+  // tail, or from the end of the front while the tail is small. Leaves at least one message and `front_bytes` of memory
+  // at the front. The result is empty if nothing can be taken. Requires: the caller calls insert_cold() immediately
+  // afterwards.
   std::vector<QueuedMessage> take_coldest(std::size_t bytes_max, std::size_t front_bytes);
-  // Puts the taken messages back as ranges, in their order. Messages held by a range count as being in memory.
+  // Reinserts the messages from take_coldest() or begin_eviction() as cold ranges, in their original order. Messages
+  // that a range still holds count as being in memory.
   void insert_cold(std::vector<ColdRange> runs);
-  // Appends ranges from recovery and counts their messages.
+  // Appends cold ranges that were found during recovery, and adds their messages to size().
   void restore_cold(std::vector<ColdRange> runs);
-  // The store has written a chunk, so its ranges drop the messages that they held until then.
+  // Called when the store has written a chunk. Frees the messages that the chunk's cold ranges kept in memory until
+  // then.
   void on_chunk_written(Position chunk);
-  // Requests the next messages that are not in memory: first `returned_bytes` of requeued ones, then `bytes` of cold
-  // ranges. Calls load(chunk), mostly once per chunk. chunk_of(position) returns the chunk of a requeued message.
+  // Requests the next paged-out messages from the store: first `returned_bytes` of requeued messages, then `bytes` of
+  // cold ranges. Calls load(chunk), usually once per chunk. chunk_of(position) returns the chunk of a requeued message.
   template <class ChunkOf, class Load>
   void read_ahead(std::size_t returned_bytes, std::size_t bytes, ChunkOf&& chunk_of, Load&& load);
   struct MissingMessages {
@@ -113,15 +119,15 @@ class PriorityLevel {
     std::uint64_t body_bytes = 0;
     std::vector<std::pair<Position, Position>> ranges = {};  // ranges with missing messages
   };
-  // Takes the messages of a requested chunk, ascending; the chunk ends at chunk_last. Returns the missing messages,
-  // which are lost.
+  // Restores the messages of a requested chunk that ends at chunk_last. `messages` is sorted by position. Returns the
+  // expected messages that the chunk did not contain, which are lost.
   MissingMessages on_chunk_loaded(Position chunk, Position chunk_last, std::vector<QueuedMessage> messages);
   const Ring<ColdRange>& cold() const { return cold_; }
   // The requeued messages; null: none.
   RequeuedMessages* requeued() const { return requeued_.get(); }
-  // Whether a message may have to be read before it can be delivered.
+  // Whether any message may have to be read from the store before it can be delivered.
   bool has_cold() const { return !cold_.empty() || (requeued_ != nullptr && requeued_->has_paged()); }
-  // Whether the next message is not in memory and may have a deadline.
+  // Whether the next message is paged out and may have an expiry deadline, so that it must be loaded to expire on time.
   bool hides_deadline() const {
     if (available()) return false;
     return requeued_ == nullptr ? !cold_.empty() && cold_.front().has_deadlines
@@ -130,16 +136,16 @@ class PriorityLevel {
 
   // ---- eviction ----
   //
-  // Paging leaves the first messages in memory, and reads them again if they are missing. An *evicted* level has given
-  // up those too, and is not read until its next message is needed, expires or changes.
+  // Ordinary paging leaves the first messages in memory, and reloads them if they are missing. An *evicted* level has
+  // dropped even those from memory, and is not loaded until its next message is needed, expires or changes.
 
   bool is_evicted() const { return is_evicted_; }
-  // Marks the level as evicted, and takes its front. Requires: it is available or evicted, and insert_cold() follows at
-  // once with ranges that are paged out.
+  // Marks the level as evicted, and takes the messages at its front. Requires: available() or is_evicted(), and the
+  // caller immediately calls insert_cold() with ranges that are paged out.
   std::vector<QueuedMessage> begin_eviction();
   void end_eviction() { is_evicted_ = false; }
 
-  // Calls visit(const QueuedMessage&) for each message in memory. It may skip those outside of first..last.
+  // Calls visit(const QueuedMessage&) for each message in memory. Messages outside first..last may be skipped.
   template <class Visit>
   void for_each_hot(Visit&& visit, Position first = 0, Position last = ~Position{0}) const;
 
@@ -149,39 +155,40 @@ class PriorityLevel {
     in_memory_.add(*queued.message);
   }
   void take_requeued(std::span<const Removal> removals, TakenMessages& taken);
-  // Returns the footprint of the message, or 0 if it is not to be removed.
+  // Moves the message to `taken` if `removals` lists it. Returns its memory footprint, or 0 if it is not listed.
   std::size_t take_if_listed(QueuedMessage& queued, std::span<const Removal> removals, TakenMessages& taken);
   std::size_t take_from(Ring<QueuedMessage>& ring, std::span<const Removal> removals, TakenMessages& taken);
   void take_from(ColdRange& run, std::span<const Removal> removals, LevelChunks chunks, TakenMessages& taken);
-  // Restores the content of requeued messages.
+  // Restores the content of paged-out requeued messages from a loaded chunk, and adds missing ones to `lost`.
   void on_requeued_loaded(Position chunk, Position chunk_last, std::vector<QueuedMessage>& messages,
                           MissingMessages& lost);
   // Refills an empty front with the next messages if they are in memory.
   void advance();
   // The index of the first cold range that may belong to the chunk.
   std::size_t first_range_of(Position chunk) const;
-  // Whether another range of the same chunk is loading.
+  // Whether another cold range of the same chunk as cold_[run] is being loaded, so that the chunk is already requested.
   bool is_chunk_loading(std::size_t run) const;
 
   Ring<QueuedMessage> front_;
   Ring<ColdRange> cold_;
   Ring<QueuedMessage> tail_;
-  std::unique_ptr<RequeuedMessages> requeued_;  // null, or not empty
+  std::unique_ptr<RequeuedMessages> requeued_;  // null if there are no requeued messages
   std::size_t size_ = 0;
-  MessageTotals in_memory_;  // without requeued messages
+  MessageTotals in_memory_;  // excludes requeued messages
   std::size_t front_bytes_ = 0;
   std::size_t tail_bytes_ = 0;
-  Instant evicted_deadline_ = kNever;  // of the next message; valid while is_evicted_
-  bool is_evicted_ = false;            // then the level is not empty
+  Instant evicted_deadline_ = kNever;  // deadline of the next message; valid while is_evicted_
+  bool is_evicted_ = false;            // an evicted level is never empty
   bool took_from_front_ = false;       // whether take_coldest() took from the front
 };
 
 template <class ChunkOf, class Load>
 void PriorityLevel::read_ahead(std::size_t returned_bytes, std::size_t bytes, ChunkOf&& chunk_of, Load&& load) {
-  // Cold ranges wait until the requeued messages are loaded.
+  // Cold ranges are not read until the requeued messages are loaded.
   if (requeued_ != nullptr && requeued_->has_paged())
     return requeued_->read_ahead(requeued_->front_end(returned_bytes), chunk_of, load);
-  // The size of paged-out headers is unknown, but a chunk is bounded with them. So the number of chunks is limited too.
+  // The header sizes of paged-out messages are unknown, so `ahead` may be too low. The size limit of a chunk includes
+  // headers, so limiting the number of chunks too bounds the memory.
   constexpr std::size_t kBytesPerChunk = 32 << 10;
   std::size_t chunks_left = 3 + bytes / kBytesPerChunk;
   std::size_t ahead = front_bytes_;

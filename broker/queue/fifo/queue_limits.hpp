@@ -1,4 +1,4 @@
-// The limits of a queue: age and number of its messages, and time without use.
+// The limits of a queue: message TTL, maximum length in messages and bytes, and expiry of the unused queue (x-expires).
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,7 @@ namespace warren::broker {
 
 inline constexpr std::int64_t kUnlimited = -1;
 
-// Returns when a message that is published now expires. The smaller time to live counts.
+// Returns when a message that is published now expires. The lower of the message's TTL and the queue's TTL applies.
 inline Instant message_deadline(const Message& message, std::int64_t queue_ttl_ms, Instant now) {
   const std::int64_t own_ms = message.traits().expiration_ms;
   if (own_ms < 0 && queue_ttl_ms < 0) return kNever;
@@ -33,18 +33,21 @@ class QueueLimits {
   // Returns null if the settings have no limits, as in most queues.
   static std::unique_ptr<QueueLimits> make(const QueueSettings& settings, Instant now);
 
-  // Keeps the time of the last use when the limits change, and a share that was applied.
+  // Carries state over from the previous limits when the settings change: the time of the queue's last use, and whether
+  // a partition has already switched to its share of the length limits.
   void continue_from(const QueueLimits& former);
 
-  // Whether the length limits are still those of the whole queue, and the partition has a share of them.
+  // Whether this partition still uses the length limits of the whole partitioned queue, and has yet to switch to its
+  // own share of them (see apply_share()).
   bool awaits_share() const { return share_.has_value(); }
-  // Applies the share if the messages fit into it. Otherwise it would drop some that were accepted within the limit.
+  // Switches this partition to its share of the length limits, but only if its current messages fit into that share.
+  // Switching earlier would drop messages that were accepted within the limit.
   void apply_share(std::size_t count, std::uint64_t body_bytes);
   bool limits_bytes() const { return max_body_bytes_ != kNoLimit; }
 
   std::int64_t message_ttl_ms() const { return message_ttl_ms_; }
 
-  // Whether the queue must drop a ready message.
+  // Whether a queue of this length exceeds a limit and must drop its oldest ready message (overflow mode drop-head).
   bool is_over_limit(std::size_t count, std::uint64_t body_bytes) const {
     return overflow_ == Overflow::drop_head && is_exceeded(count, body_bytes);
   }
@@ -52,8 +55,8 @@ class QueueLimits {
   bool rejects(const Message& message, std::size_t count, std::uint64_t body_bytes) const {
     return overflow_ != Overflow::drop_head && is_exceeded(count + 1, body_bytes + message.body_bytes());
   }
-  // Must see every publish. Returns false for a migrated message that does not fit, or that would wait behind a newer
-  // one: at the limit the queue would then drop the newer one first.
+  // Must be called for every publish. Returns false only for a message migrated from another broker: if it does not
+  // fit, or if it would be queued behind a newer message, which drop-head would then drop first.
   bool admit(const Message& message, bool is_migrated, std::size_t count, std::uint64_t body_bytes) {
     rejected_bytes_ = 0;
     has_newer_messages_ = !is_migrated || (has_newer_messages_ && count != 0);
@@ -61,11 +64,13 @@ class QueueLimits {
     const bool may_drop = is_over_limit(kNoLimit, kNoLimit);
     return !(may_drop && has_newer_messages_) && !is_exceeded(count + 1, body_bytes + message.body_bytes());
   }
-  // The publish that admit() has just seen is rejected. One that would not fit an empty queue says nothing about room.
+  // Called when the publish just passed to admit() is rejected because the queue is full. Remembers its size for
+  // room(), unless the message is too large even for an empty queue.
   void on_full(const Message& message) {
     rejected_bytes_ = message.body_bytes() > max_body_bytes_ ? 0 : message.body_bytes();
   }
-  // See WaitingMessages::room.
+  // How many more messages of typical size the length limits allow, or nullopt if no limit applies
+  // (WaitingMessages::room).
   std::optional<std::uint64_t> room(Length length) const;
   bool drops_head() const { return overflow_ == Overflow::drop_head; }
   bool dead_letters_rejected() const { return overflow_ == Overflow::reject_publish_dlx; }
@@ -96,7 +101,8 @@ class QueueLimits {
   Instant last_used_ = 0;
   std::uint32_t rejected_bytes_ = 0;  // the size of the last publish if it was rejected; otherwise 0
   Overflow overflow_ = Overflow::drop_head;
-  bool has_newer_messages_ = false;  // the last ready one was published here, since this node has owned the queue
+  // Whether the last ready message was published normally (not migrated) since this node became the owner.
+  bool has_newer_messages_ = false;
 };
 
 }  // namespace warren::broker

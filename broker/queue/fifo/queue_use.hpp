@@ -1,9 +1,9 @@
 // Decides when a queue with auto-delete or x-expires is unused.
 //
-// The consumers that the queue has are not all that clients have. When the link to a node breaks, or the queue gets
-// another owner, consumers leave the queue, but their clients do not notice: their nodes subscribe them again as soon
-// as they can (decision 33). The queue is in use until each such node has done so, has ended, or has been back in
-// contact for some seconds.
+// A client may still have a consumer that the queue no longer knows about. When the link to a node breaks, or the queue
+// gets another owner, consumers leave the queue, but their clients do not notice: their nodes resubscribe them as soon
+// as possible (decision 33). Such a node is *awaited*. The queue counts as in use until each awaited node has
+// resubscribed, has terminated, or has been reachable again for some seconds.
 #pragma once
 
 #include <cstddef>
@@ -19,53 +19,57 @@ namespace warren::broker {
 
 class QueueUse {
  public:
-  // A consumer on that node was added. The node's other consumers return together with the first one.
+  // Counts a new consumer on `node`. The queue stops waiting for that node, which resubscribes all its consumers
+  // together.
   void add_consumer(NodeId node);
-  // Requires: the node has this many.
+  // Subtracts `count` consumers of `node`. Requires: the node has at least that many.
   void remove_consumers(NodeId node, std::size_t count);
-  // The queue has none of the node's consumers, but the node may have some.
+  // Keeps the queue in use while waiting for `node` to resubscribe consumers that its clients may still have.
   void await(NodeId node, Instant now);
-  // The queue has lost all consumers of the node. `has_ended`: they cannot return. Returns whether the node had
-  // consumers or was awaited.
+  // Called when the queue loses all consumers of `node`. Waits for the node to resubscribe them, unless `has_ended`
+  // says that they cannot return. Returns whether the node had consumers or was already awaited.
   bool on_node_down(NodeId node, bool has_ended, Instant now);
-  // Returns whether the node was awaited.
+  // Stops waiting for the consumers of a node whose process has ended. Returns whether the queue was waiting for them.
   bool on_node_ended(NodeId node);
-  // Gives up on the nodes that were in contact at this check and the one before. Returns whether there were any.
+  // Stops waiting for nodes that were reachable at both this check and the previous one, but have not resubscribed any
+  // consumer. Returns whether there were any such nodes.
   bool check_awaited(std::span<const NodeId> away_nodes, Instant now);
   Instant next_check() const;
 
-  // The nodes that have consumers or are awaited.
+  // The nodes that keep the queue in use: they have consumers, or may still resubscribe some.
   const std::vector<NodeId>& nodes() const { return nodes_; }
   bool has_had_consumers() const { return has_had_consumers_; }
 
-  // When the queue must ask for its deletion, if it counts as unused from `unused_from` on. kNever: it is in use.
+  // The time at which the queue must request its own deletion, if it counts as unused from `unused_from` on. Returns
+  // kNever while the queue is in use.
   Instant deletion_due(Instant unused_from) const;
-  // The queue has asked. It does so again later, because the controller may refuse.
+  // Called when the queue has requested its deletion. Schedules another request, because the controller may refuse.
   void on_deletion_requested(Instant now) { ask_later(now, false); }
-  // The queue would have asked, but must wait.
+  // Called when the queue's deletion is due but must be postponed, for example because dead letters are pending.
   void on_deletion_put_off(Instant now) { ask_later(now, true); }
   bool is_put_off() const { return is_put_off_; }
-  // The reason to wait is gone.
+  // Called when the reason for postponing the queue's deletion is gone. Makes the deletion due again at once.
   void on_wait_ended() {
     if (is_put_off_) not_before_ = 0;
   }
-  // Without that wait, a declaration would have made a new queue, which stays until it has had a consumer.
+  // Called when a client redeclares the queue. If its auto-delete was only postponed, the declaration would otherwise
+  // have created a new queue, so the queue now stays until it has had a consumer again.
   void on_declared() {
     if (std::exchange(is_put_off_, false) && nodes_.empty()) has_had_consumers_ = false;
   }
 
  private:
   struct Presence {
-    std::size_t consumers = 0;  // zero: the node is awaited
-    Instant check_at = kNever;  // kNever unless it is awaited
-    bool was_away = false;      // at the last check, or the link has broken since
+    std::size_t consumers = 0;  // zero: the queue waits for the node to resubscribe its consumers
+    Instant check_at = kNever;  // time of the next reachability check; kNever if the node has consumers
+    bool was_away = false;      // the node was unreachable at the last check, or its link has broken since
   };
 
   void ask_later(Instant now, bool is_put_off) {
     not_before_ = now + timeouts::kAwaitConsumers_ms;
     is_put_off_ = is_put_off;
   }
-  // Null: the node has no consumers and is not awaited.
+  // Returns null if the node has no consumers and the queue is not waiting for it.
   Presence* find(NodeId node);
   Presence& find_or_add(NodeId node);
   void erase(const Presence& presence);
@@ -74,7 +78,7 @@ class QueueUse {
   std::vector<Presence> presence_;  // one for each of nodes_, in the same order
   Instant not_before_ = 0;
   bool has_had_consumers_ = false;
-  bool is_put_off_ = false;  // the last deletion that was due
+  bool is_put_off_ = false;  // whether the queue's most recent due deletion was postponed
 };
 
 }  // namespace warren::broker

@@ -31,13 +31,13 @@ class ReadyMessages {
   // Size of all bodies, in memory or not.
   std::uint64_t body_bytes() const { return body_bytes_; }
 
-  // Requires: the position is above all earlier ones.
+  // Appends a new message. Requires: its position is higher than that of every message pushed before.
   void push(QueuedMessage queued) {
     count_in(queued);
     if (levels_ == nullptr) return single_level_.push(std::move(queued));
     levels_->occupy_level_of(*queued.message).push(std::move(queued));
   }
-  // Requires: the message was popped from this level. It may be paged out.
+  // Returns a message, which may be paged out, to its original position. Requires: it was popped from this level.
   void requeue(Level level, RequeuedMessages::Entry entry);
 
   // Whether the next message is in memory.
@@ -45,27 +45,28 @@ class ReadyMessages {
     return size_ != 0 &&
            (levels_ == nullptr ? single_level_.available() : levels_->by_priority[levels_->highest()].available());
   }
-  // Requires: available(). This holds for pop() too.
+  // The next message to deliver. Both head() and pop() require available().
   const QueuedMessage& head() const {
     return levels_ == nullptr ? single_level_.head() : levels_->by_priority[levels_->highest()].head();
   }
   QueuedMessage pop() {
     return count_out(levels_ == nullptr ? single_level_.pop() : levels_->pop_from(levels_->highest()));
   }
-  // Requires: the head of this level is in memory.
+  // Removes and returns the first message of one priority level. Requires: that message is in memory.
   QueuedMessage pop(Level level) {
     return count_out(levels_ == nullptr ? single_level_.pop() : levels_->pop_from(level));
   }
-  // Removes and returns the head of a level if it has expired (only heads expire).
+  // Removes and returns an expired message from the head of any priority level. Messages expire only at a head.
   std::optional<QueuedMessage> pop_expired(Instant now);
-  // Returns the first deadline among the heads.
+  // Returns the earliest expiry deadline among the first messages of all priority levels, or kNever.
   Instant next_deadline() const {
     if (empty()) return kNever;
     return levels_ == nullptr ? single_level_.next_deadline() : levels_->next_deadline();
   }
-  // See PriorityLevel::take().
+  // Removes and returns the listed messages from the priority level chunks.level. See PriorityLevel::take().
   std::vector<QueuedMessage> take(std::span<const Removal> removals, LevelChunks chunks);
-  // Removes all messages. `dropped` takes them if it is not null; otherwise this call frees them.
+  // Removes all messages. If `dropped` is not null, they are moved there to be freed later; otherwise they are freed
+  // now.
   void clear(DroppedMessages* dropped = nullptr);
 
   // ---- paging ----
@@ -82,23 +83,23 @@ class ReadyMessages {
     return levels_ == nullptr ? single_level_ : levels_->by_priority[level];
   }
   MessageTotals in_memory() const;
-  // Appends ranges from recovery. Requires: the level exists.
+  // Appends ranges of paged-out messages that were found during recovery. Requires: the priority level exists.
   void restore_cold(Level level, std::vector<ColdRange> runs);
-  // See PriorityLevel::loaded().
+  // Restores the messages of a loaded chunk, and returns those that are lost. See PriorityLevel::on_chunk_loaded().
   PriorityLevel::MissingMessages on_chunk_loaded(Level level, Position chunk, Position chunk_last,
                                                  std::vector<QueuedMessage> messages);
 
  private:
-  // A queue per priority, and a bit for each that has messages.
+  // One PriorityLevel per priority, and a bitmap of the levels that contain messages.
   struct Levels {
     std::vector<PriorityLevel> by_priority;
     std::array<std::uint64_t, 4> occupied{};
 
-    // Returns the level of a message and marks it as occupied.
+    // Returns the priority level to which a message belongs, and marks that level as non-empty.
     PriorityLevel& occupy_level_of(const Message& message);
     void mark_occupied(std::size_t level);
     void unmark_if_empty(std::size_t level);
-    // Requires: a level is occupied.
+    // Returns the highest priority that has messages. Requires: at least one level has messages.
     unsigned highest() const;
     QueuedMessage pop_from(unsigned level);
     Instant next_deadline() const;

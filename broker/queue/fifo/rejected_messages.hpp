@@ -1,4 +1,4 @@
-// Rejected messages that wait until their content was read from the store, because their dead letters need it.
+// Rejected messages that cannot be dead-lettered until paged-out content has been read back from the store.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,8 @@
 
 namespace warren::broker {
 
-// Dead letters keep the order of rejection, so a message that is rejected while others wait must wait behind them.
+// Rejected messages that wait for a read from the store before they are dead-lettered. Dead letters keep the order of
+// rejection, so a message that is rejected while others wait must wait behind them, even if it is in memory.
 struct RejectedMessages {
   struct Location {
     Level level = 0;
@@ -22,10 +23,9 @@ struct RejectedMessages {
   };
   Ring<Location> waiting;
   std::map<Position, QueuedMessage> in_memory;                // messages whose content need not be read
-  std::optional<std::pair<Level, Position>> requested_chunk;  // the chunk of the first one, while it is being read
+  std::optional<std::pair<Level, Position>> requested_chunk;  // the first waiting message's chunk, while being read
 
-  // Drops messages at first..last from memory for which may_leave(const QueuedMessage&) is true. Returns their
-  // footprints.
+  // Drops the messages at first..last from memory if may_leave(const QueuedMessage&) is true. Returns the bytes freed.
   template <class MayLeave>
   std::size_t page_out(Position first, Position last, MayLeave&& may_leave) {
     std::size_t taken = 0;

@@ -1,4 +1,4 @@
-// Requeued messages, by position. If the content of a message is paged out, a chunk in the store has it.
+// Requeued messages, ordered by position. The content of a message may be paged out to a chunk in the store.
 #pragma once
 
 #include <algorithm>
@@ -17,39 +17,41 @@
 
 namespace warren::broker {
 
-// Pages hold 32 neighbouring positions, so that a backlog can be requeued without an allocation per message.
+// The requeued messages of one priority, ordered by position. They are kept in pages of 32 adjacent positions, so that
+// a backlog can be requeued without an allocation per message.
 class RequeuedMessages {
  public:
   struct Entry {
-    QueuedMessage queued;          // without its message if it is paged out
-    std::uint32_t body_bytes = 0;  // only if the message is paged out
+    QueuedMessage queued;          // queued.message is null if the message is paged out
+    std::uint32_t body_bytes = 0;  // set only if the message is paged out
   };
 
   bool empty() const { return size_ == 0; }
   const MessageTotals& in_memory() const { return in_memory_; }
   bool has_paged() const { return paged_count_ != 0; }
 
-  // Requires: the position is free.
+  // Adds a requeued message. Requires: no message with the same position is present.
   void insert(Entry entry);
   // Returns the message with the lowest position. Requires: not empty.
   const Entry& head() const { return lowest(first_page()); }
   Entry pop();
   // Removes the message at this position, if there is one.
   std::optional<Entry> take(Position position);
-  // Calls visit(const QueuedMessage&) for the messages behind a position, ascending. Returns false as soon as it does.
+  // Calls visit(const QueuedMessage&) for each message after position `after`, in ascending order. Stops and returns
+  // false as soon as the visitor returns false.
   template <class Visit>
   bool visit_behind(Position after, Visit&& visit) const;
 
-  // Returns the last position of the front: the head and the next messages, about `bytes`. Consumers need the front in
+  // Returns the last position of the *front*: the first messages, up to about `bytes`. Consumers need the front in
   // memory, so only the front is read ahead, and only later messages are paged out. Requires: not empty.
   Position front_end(std::size_t bytes) const;
   // Calls load(chunk) for each chunk that has a paged-out message up to front_end and was not requested yet.
   // chunk_of(position) returns the chunk of a message.
   template <class ChunkOf, class Load>
   void read_ahead(Position front_end, ChunkOf&& chunk_of, Load&& load);
-  // Restores the messages of a requested chunk, which ends at chunk_last. find(position) returns the QueuedMessage*
-  // that the chunk has, or null. Messages that it does not have are lost: they are removed, and lost(const Entry&) is
-  // called for each.
+  // Restores the messages of a requested chunk, which ends at chunk_last. find(position) returns the chunk's
+  // QueuedMessage* for a position, or null. Messages that the chunk lacks are lost: they are removed, and lost(const
+  // Entry&) is called for each.
   template <class Find, class Lost>
   void on_chunk_loaded(Position chunk, Position chunk_last, Find&& find, Lost&& lost);
 
@@ -58,10 +60,10 @@ class RequeuedMessages {
     Position last = 0;
     bool empty() const { return last < first; }
   };
-  // Returns a range with the last messages in memory above front_end and below `below`: about `bytes`, and at most
-  // `positions` long.
+  // Returns the next positions to page out: a range of the last in-memory messages above front_end and below `below`.
+  // The range covers about `bytes`, and at most `positions` positions.
   Span last_in_memory(Position front_end, Position below, std::size_t bytes, Position positions) const;
-  // Pages out messages at first..last for which visit(const QueuedMessage&) returns true. Returns their footprints.
+  // Drops the messages at first..last from memory if visit(const QueuedMessage&) is true. Returns the bytes freed.
   template <class Visit>
   std::size_t page_out(Position first, Position last, Visit&& visit);
 
@@ -77,8 +79,8 @@ class RequeuedMessages {
 
   struct Page {
     Position number = 0;
-    std::uint32_t occupied = 0;   // a bit per position
-    std::uint32_t in_memory = 0;  // a bit per position whose message has its content
+    std::uint32_t occupied = 0;   // one bit per position that holds a message
+    std::uint32_t in_memory = 0;  // one bit per position whose message content is in memory
     std::array<Entry, kPagePositions> entries;
   };
   using Pages = std::map<Position, Page>;
@@ -91,12 +93,13 @@ class RequeuedMessages {
   const Page& first_page() const { return *next_page(0); }
   Page& page_for(Position number);
   Entry take(Page& page, unsigned index);
-  // Moves the page to the map where it belongs, and deletes an empty one. The address of the page stays the same.
+  // Moves the page to pages_ or paged_pages_, depending on whether any of its messages is in memory, or deletes the
+  // page if it is empty. A move does not change the page's address.
   void reindex(Page& page);
 
-  Pages pages_;                // pages with content
-  Pages paged_pages_;          // pages without content
-  Page* last_page_ = nullptr;  // the page of the last put()
+  Pages pages_;                // pages with at least one message in memory
+  Pages paged_pages_;          // pages whose messages are all paged out
+  Page* last_page_ = nullptr;  // cache: the page used by the last insert()
   std::size_t size_ = 0;
   std::size_t paged_count_ = 0;
   MessageTotals in_memory_;
@@ -105,7 +108,7 @@ class RequeuedMessages {
 
 template <class ChunkOf, class Load>
 void RequeuedMessages::read_ahead(Position front_end, ChunkOf&& chunk_of, Load&& load) {
-  // front_end() learns the size of headers only when they are read.
+  // front_end() underestimates paged-out messages, whose header sizes are unknown, so limit the requests too.
   constexpr std::size_t kRequestedChunksMax = 16;
   for (const Page* page = next_page(0); page != nullptr; page = next_page(page->number + 1)) {
     for (std::uint32_t paged = page->occupied & ~page->in_memory; paged != 0; paged &= paged - 1) {

@@ -22,7 +22,7 @@
 
 namespace warren::broker {
 
-// The channel that has a message. Acks from other channels do not affect the message.
+// The channel to which an unacked message was delivered. Acks from other channels do not affect the message.
 struct ConsumerChannel {
   SessionRef session;
   ChannelRef channel;
@@ -30,16 +30,16 @@ struct ConsumerChannel {
 };
 
 struct UnackedMessage {
-  QueuedMessage queued;     // without its message if it is paged out
+  QueuedMessage queued;     // queued.message is null if the message is paged out
   ConsumerHandle consumer;  // none: delivered by basic.get
   ConsumerChannel channel;
-  // Only if the message is paged out.
+  // body_bytes and level are set only if the message is paged out.
   std::uint32_t body_bytes = 0;
   Level level = 0;
 };
 
-// Most positions are neighbours, so pages hold 32 of them: one look-up serves a page, and an ack of a range iterates
-// over bits.
+// The unacked messages of a queue. Their positions are mostly consecutive, so they are kept in pages of 32 positions:
+// one lookup serves a whole page, and an ack of a range iterates over a bitmap.
 class UnackedMessages {
  public:
   UnackedMessages() = default;
@@ -48,35 +48,36 @@ class UnackedMessages {
   ~UnackedMessages() { clear(); }
 
   std::size_t size() const { return size_; }
-  // Requires: the position is free. The message may be paged out.
+  // Adds a message, which may be paged out. Requires: no unacked message has the same position.
   void add(UnackedMessage delivery);
-  // Null: the position is free.
+  // Returns the unacked message at this position, or null if there is none.
   const UnackedMessage* find(Position position) const;
-  // Removes the holder's messages at first..last and calls visit(UnackedMessage&&) for each, by position. The visitor
-  // must not use this object.
+  // Removes the messages at first..last that were delivered to `consumer_channel`, and calls visit(UnackedMessage&&)
+  // for each, in order of position. The visitor must not access this object.
   template <class Visit>
   void take(Position first, Position last, const ConsumerChannel& consumer_channel, Visit&& visit);
-  // Removes the messages of all sessions of a node in the same way.
+  // Like take(), but removes all messages that were delivered to any session on `node`.
   template <class Visit>
   void take_node(NodeId node, Visit&& visit);
   template <class Visit>
   void for_each(Visit&& visit) const;
-  // Returns the lowest position below `end` for which wanted(const UnackedMessage&) is true, or else `end`. Looks at
-  // each page, but only at the messages of those that can have a lower position than it has found.
+  // Returns the lowest position below `end` for which wanted(const UnackedMessage&) is true, or `end` if there is none.
+  // Visits every page, but skips the messages above the lowest match so far.
   template <class Wanted>
   Position first_position(Position end, const Wanted& wanted) const;
   void clear();
 
   // Whether any message is in memory.
   bool has_in_memory() const { return next_to_page_out_ != nullptr; }
-  // Returns the next positions to page out, about `bytes`. Pages take turns, the oldest first. Requires: in_memory().
   struct Span {
     Position first = 0;
     Position last = 0;
   };
+  // Returns the next positions to page out, covering about `bytes`. Pages are chosen round-robin, starting with the
+  // oldest. Requires: has_in_memory().
   Span next_in_memory(std::size_t bytes);
-  // Pages out messages at first..last. visit(const QueuedMessage&) returns the level of a message, or none if it must
-  // stay in memory. Returns the footprints of the paged-out messages. Requires: at most kSpanMax positions.
+  // Drops messages at first..last from memory. visit(const QueuedMessage&) returns the priority level of a message, or
+  // nullopt if it must stay in memory. Returns the bytes freed. Requires: the range has at most kSpanMax positions.
   template <class Visit>
   std::size_t page_out(Position first, Position last, Visit&& visit);
   static constexpr Position kSpanMax = 1 << 16;
@@ -88,9 +89,9 @@ class UnackedMessages {
 
   struct Page {
     Position number = 0;
-    std::uint32_t occupied = 0;   // a bit per position
-    std::uint32_t in_memory = 0;  // those of `occupied` that are not paged out
-    Page* next = nullptr;         // in the ring of pages with messages in memory; null: it has none
+    std::uint32_t occupied = 0;   // one bit per position that holds a message
+    std::uint32_t in_memory = 0;  // the bits of `occupied` whose messages are not paged out
+    Page* next = nullptr;         // link in the ring of pages with messages in memory; null if not in the ring
     Page* previous = nullptr;
     alignas(UnackedMessage) std::array<std::byte, kPagePositions * sizeof(UnackedMessage)> slots;
 
@@ -99,7 +100,7 @@ class UnackedMessages {
     }
   };
 
-  // FlatMap deletes slowly from long runs of neighbouring keys, so this function spreads them.
+  // Scatters page numbers over the key space, because FlatMap is slow to erase from long runs of adjacent keys.
   static std::uint64_t page_key(Position page) { return std::rotl(page * 0x9e3779b97f4a7c15ull, 32); }
 
   Page* find_page(Position number) {
@@ -109,7 +110,7 @@ class UnackedMessages {
   }
   Page& new_page(Position number);
   void drop_page(Page& page);
-  // Appends a page to the ring, or removes it.
+  // link() appends a page to the ring of pages that have messages in memory, and unlink() removes it from that ring.
   void link(Page& page);
   void unlink(Page& page);
   // Returns the numbers of existing pages in first..last, ascending.

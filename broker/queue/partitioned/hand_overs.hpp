@@ -1,4 +1,4 @@
-// The side of a partition that gives slots away: decides when their new partition may deliver
+// The old partition's side of a slot hand-over: decides when the slots' new partition may start to deliver
 // (docs/internals/slot-hand-over.md).
 #pragma once
 
@@ -16,14 +16,15 @@
 
 namespace warren::broker {
 
-// When a slot moves, its older messages stay in the old partition, and the new one parks the newer ones. This class
-// runs in the old partition, and finds the moment at which none of the older ones is left.
+// When a slot (the hash of a message key) moves to another partition, its older messages stay in the old partition, and
+// the new partition parks the newer ones. This class runs in the old partition, and detects when none of the older
+// messages is left.
 //
-// A hand-over first accepts the publishes that are still on their way by the old slot map. When every shard has flushed
-// its routes, it sets its *fence* at the next position and accepts no more. It ends when no message of the slots is
-// left below the fence.
+// At first, the old partition still accepts in-flight publishes that were routed by the old slot map. When every shard
+// has sent RoutesFlushed, the hand-over sets its *fence* at the next position, and no more are accepted. It ends when
+// no message of its slots is left below the fence.
 //
-// Nothing is stored: another owner or process begins again, and the catalog ignores the proposal of the former one.
+// No state is persisted: a new owner or process starts over, and the catalog ignores its predecessor's proposal.
 class HandOvers {
  public:
   // The event that a hand-over waits for:
@@ -34,48 +35,51 @@ class HandOvers {
   enum class Wait : std::uint8_t { publishers, backlog, acks, commit };
   struct HandOver {
     HandOverId id = 0;
-    WallSeconds since_s = 0;  // when it began here
-    // The wait limit after this, the fence is set even if some shard has not flushed its routes, so that a silent node
-    // does not hold keys for ever. Its late publishes are rejected.
+    WallSeconds since_s = 0;  // when this partition learned of the hand-over
+    // When this partition learned of the hand-over. Once the wait limit has passed since then, the fence is set even if
+    // some shard has not sent RoutesFlushed, so that an unresponsive node cannot block keys forever. That node's late
+    // publishes are rejected.
     Instant known_since = 0;
     Wait wait = Wait::publishers;
-    Position fence = 0;  // all messages of the slots are below it; zero exactly while it waits for publishers
-    // The earliest time for a partial or a repeated proposal; kNever until the backlog has been delivered once.
+    Position fence = 0;  // all messages of the moving slots lie below this position; 0 exactly in Wait::publishers
+    // The earliest time to propose EndHandOver for only some slots, or to repeat a proposal. kNever until the backlog
+    // has been delivered once.
     Instant propose_at = kNever;
     bool has_proposed_end = false;  // the last proposal was for all slots
   };
 
-  // Follows the slot map of the role. Requires: `role` lives until the next call.
+  // Opens and closes hand-overs to match the role's slot map. Requires: `role` lives until the next call.
   void set_role(const PartitionRole& role, const Now& now);
   void on(const RoutesFlushed& flushed);
-  // Whether the partition takes another message of a slot in this range: the slot is its own, or is leaving and has no
-  // fence yet.
+  // Whether the partition accepts new messages for the slots in this range: it owns them, or is handing them over and
+  // has not set the fence yet.
   bool accepts(const SlotRange& range) const;
-  // Whether a hand-over that is not younger than `than` must deliver one of these messages before it can end. The
-  // partition then parks messages beyond its limit to reach that one. Otherwise two partitions that exchange slots
-  // could each wait for the other one.
+  // Whether an outgoing hand-over with an id up to `than` cannot end until one of the `ready` messages is delivered.
+  // The partition then parks more messages than its limit allows, to reach that message. Otherwise two partitions that
+  // exchange slots could deadlock.
   bool needs(const ReadyMessages& ready, HandOverId than) const;
   // Must be called after each batch, and at the deadline. Returns the commands to propose.
   std::vector<EndHandOver> step(const FifoMessages& messages, Instant wait_limit_ms, const Now& now);
   Instant deadline() const { return deadline_; }
-  // Oldest first.
+  // The hand-overs in progress, oldest first.
   const std::vector<HandOver>& open() const { return open_; }
-  // `next_position`: that of the partition.
+  // `next_position`: the position that the partition's next message will get.
   void check_invariants(Position next_position) const;
 
  private:
-  // Whether every shard of every running node routes by a slot map that has this hand-over.
+  // Whether every shard of every running node routes by a slot map that includes this hand-over.
   bool is_flushed(HandOverId id) const;
-  // The slots of the hand-over that have unacked messages below the fence. None: they are more than one command can
-  // name, or a message is paged out and its slot unknown.
+  // The slots of the hand-over that have unacked messages below the fence. None if there are too many to list in one
+  // EndHandOver, or a message is paged out and its slot unknown.
   std::optional<std::vector<Slot>> busy_slots(const HandOver& hand_over, const UnackedMessages& unacked) const;
   // Returns the command that ends the hand-over for all slots that are not busy, if one is due.
   std::optional<EndHandOver> examine(HandOver& hand_over, const FifoMessages& messages, Instant now);
 
   const PartitionRole* role_ = nullptr;
-  std::vector<HandOver> open_;  // exactly those in which the role's slot map has this partition as the source
-  std::map<std::pair<NodeId, ShardIndex>, RoutesFlushed> flushed_;  // the last one of each shard, while any is open
-  Instant examine_at_ = 0;  // the next examine() is not earlier, because it visits all unacked messages
+  std::vector<HandOver> open_;  // exactly the hand-overs in the slot map whose source is this partition
+  // Each shard's last report; cleared when no hand-over is open.
+  std::map<std::pair<NodeId, ShardIndex>, RoutesFlushed> flushed_;
+  Instant examine_at_ = 0;  // the earliest next examine(), throttled because it scans all unacked messages
   Instant deadline_ = kNever;
 };
 

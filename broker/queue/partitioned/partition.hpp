@@ -22,19 +22,21 @@ namespace warren::broker {
 
 class Partition final : public DeliveryRule {
  public:
-  // Parked messages leave the line, so that other keys can pass. Beyond this number they stay in it and block it.
+  // The limit on parked messages, which are set aside during a slot hand-over so that messages with other keys can
+  // pass. Beyond this number, such messages stay at the head of the partition and block it.
   static constexpr std::size_t kParkedMax = 65'536;
 
-  // Requires: the first two arguments outlive this.
+  // Requires: `messages` and `held_back` outlive this.
   Partition(FifoMessages& messages, HeldBack& held_back, const Now& now);
 
   bool apply_settings(const QueueSettings& settings, const Now& now) override;
   void release_all() override { parked_.release_all(); }
 
   bool intercept(const QueueCommand& command, Consumers* consumers, const Now& now, QueueEffects& effects) override;
-  // Rejects a message that was routed by an old slot map, if its publisher will learn of that.
+  // Rejects a message that was routed here by an outdated slot map, but only if its publisher can handle the nack.
   bool admit(const Enqueue& publish) override;
-  // Applies this partition's share of the limits, and releases the parked messages if a limit is reached.
+  // Applies this partition's share of the queue's length limits. If a limit is reached, releases the parked messages so
+  // that the limit can act on them.
   bool prepare_limits(QueueLimits& limits, const Message& added) override;
 
   bool chooses_active_consumer() const override { return true; }
@@ -44,14 +46,14 @@ class Partition final : public DeliveryRule {
   bool may_serve_get(const ConsumerChannel& channel) const override { return may_serve(Receiver{channel, {}}); }
 
   bool may_skip_line(const Consumers& consumers) const override { return !has_arriving_slots_ && may_serve(consumers); }
-  // Parks the first messages while their slots are arriving.
+  // Parks the messages at the head of the partition whose slots are still being handed over from another partition.
   bool prepare_head() override;
   void on_delivered(const ConsumerChannel& channel, ConsumerHandle handle) override;
   void end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now) override;
 
   bool begin_last_deliveries(Consumers* consumers, bool awaits_reclaims, const Now& now,
                              const QueueEffects& effects) override;
-  // Announces another active consumer, and continues the hand-overs.
+  // Tells all consumers if the active consumer has changed, and advances the slot hand-overs.
   void end_batch(const Consumers* consumers, const Now& now, QueueEffects& effects) override;
   Instant deadline() const override { return std::min(hand_overs_.deadline(), elect_at_); }
 
@@ -67,12 +69,13 @@ class Partition final : public DeliveryRule {
 
   const PartitionRole& role() const { return *role_; }
   const HandOvers& hand_overs() const { return hand_overs_; }
-  // Whether this consumer may get a message, or must wait until another receiver has acked. False for null.
+  // Whether this consumer may receive a message now. False while another receiver holds unacked messages, and for null.
   bool may_serve(const QueueConsumer* consumer) const;
   std::size_t parked() const { return parked_.size(); }
   // When the active consumer became active.
   WallSeconds active_since_s() const { return active_since_s_; }
-  // The slot of clearly more than half of the recent messages, if there were many.
+  // The slot (key hash) that received clearly more than half of the recent messages. None if there is no such slot, or
+  // too few messages have arrived to tell.
   std::optional<Slot> hot_slot() const;
 
  private:
@@ -81,7 +84,7 @@ class Partition final : public DeliveryRule {
     ConsumerHandle handle;  // none: the channel calls basic.get
     friend bool operator==(const Receiver&, const Receiver&) = default;
   };
-  // Finds a majority in constant memory (Boyer and Moore, 1981).
+  // Finds the slot that receives the majority of the messages, in constant memory (Boyer and Moore, 1981).
   struct MajorityVote {
     Slot candidate = 0;
     std::uint32_t lead = 0;  // at most the votes for the candidate
@@ -93,31 +96,32 @@ class Partition final : public DeliveryRule {
   // Whether no other receiver has an unacked message.
   bool may_serve(const Receiver& receiver) const;
   bool has_all_unacked(const QueueConsumer& consumer) const;
-  // Activates a consumer if none is active. The consumers then even out their shares with claims.
+  // Activates a consumer if none is active. The consumers later balance the partitions among themselves with
+  // PartitionClaim commands.
   void elect(Consumers* consumers, bool awaits_reclaims, const Now& now);
   void activate(Consumers& consumers, ConsumerHandle handle, const Now& now);
   void on(const PartitionClaim& claim, Consumers* consumers, const Now& now, QueueEffects& effects);
-  // Names the active consumer to this one.
+  // Sends `consumer` an ActiveConsumer event that names the partition's active consumer.
   void announce_to(const QueueConsumer& consumer, const Consumers& consumers, QueueEffects& effects) const;
 
   FifoMessages& messages_;
   HeldGroup& parked_;                          // empty unless has_arriving_slots_
   std::shared_ptr<const PartitionRole> role_;  // null only before the first apply_settings()
   HandOvers hand_overs_;
-  Receiver receiver_;              // has all messages that clients have; empty: several may have some
+  Receiver receiver_;              // holds all unacked messages; empty: several receivers may hold some
   std::uint32_t activations_ = 0;  // counts the changes of the active consumer
   bool has_arriving_slots_ = false;
-  ConsumerIdentity announced_ = 0;  // the active consumer that was last named to all consumers
-  bool is_unannounced_ = true;      // some of them may know another one
-  // After a failover or a broken link, messages are ready again although their consumer may still be processing them.
-  // Until this time only a consumer that claims the partition becomes active, which gives the former one the chance to
-  // return before its messages go to another one.
+  ConsumerIdentity announced_ = 0;  // the active consumer that was last announced to all consumers
+  bool is_unannounced_ = true;      // an activation has not been announced to all consumers yet
+  // After a failover or a lost connection, messages become ready again although their consumer may still be processing
+  // them. Until this time, only a consumer that claims the partition becomes active. This lets the previous consumer
+  // return before its messages go to another consumer.
   Instant await_claim_until_;
-  Instant elect_at_ = kNever;  // never, unless consumers wait for that time
+  Instant elect_at_ = kNever;  // when to retry elect(); kNever unless consumers wait for await_claim_until_
   WallSeconds active_since_s_ = 0;
   MajorityVote recent_slots_;
-  std::int64_t deliveries_ = 0;  // since the construction
-  RecentGrowth consumption_;     // of the deliveries that are not unacked any more
+  std::int64_t deliveries_ = 0;  // the number of deliveries since this object was created
+  RecentGrowth consumption_;     // recent growth of the number of deliveries that are no longer unacked
 };
 
 }  // namespace warren::broker

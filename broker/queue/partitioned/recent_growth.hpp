@@ -7,10 +7,10 @@
 
 namespace warren::broker {
 
-// Time is divided into intervals. *Recent* means the present interval and the one before it: the last 100 to 200 ms.
+// Measures a counter's growth over the last 100 to 200 ms: the current 100 ms interval and the previous one.
 class RecentGrowth {
  public:
-  // The counter has this value now. It starts at zero. Requires: `now` is not before that of an earlier call.
+  // Records the counter's current value, `total`. The counter starts at zero. Requires: `now` never decreases.
   void record(std::int64_t total, Instant now) {
     if (const Instant age = now / kInterval_ms - interval_; age != 0) {
       before_ = age == 1 ? present_ : 0;
@@ -21,7 +21,7 @@ class RecentGrowth {
     total_ = total;
   }
 
-  // Negative if the counter has fallen.
+  // Returns the counter's growth in the last 100 to 200 ms; negative if the counter has fallen.
   std::int64_t recent(Instant now) const {
     const Instant age = now / kInterval_ms - interval_;
     if (age == 0) return before_ + present_;
@@ -31,10 +31,10 @@ class RecentGrowth {
  private:
   static constexpr Instant kInterval_ms = 100;
 
-  std::int64_t total_ = 0;    // at the last record()
-  Instant interval_ = 0;      // the time of that call, divided by kInterval_ms
-  std::int64_t present_ = 0;  // the growth in that interval
-  std::int64_t before_ = 0;   // and in the one before it
+  std::int64_t total_ = 0;    // the counter's value at the last record()
+  Instant interval_ = 0;      // the time of the last record(), divided by kInterval_ms
+  std::int64_t present_ = 0;  // the growth during interval_
+  std::int64_t before_ = 0;   // the growth during the interval before interval_
 };
 
 }  // namespace warren::broker

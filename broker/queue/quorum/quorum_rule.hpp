@@ -1,7 +1,8 @@
 // The delivery rule that makes a FIFO queue behave as a quorum queue towards its clients (decision 64).
 //
-// It differs from a classic queue in two ways. A requeued message is counted, and may go to the tail, wait, or be given
-// up (Redeliveries). And unacked messages stay with their channels when the queue gets a new owner (Takeover).
+// A quorum queue differs from a classic queue in two ways. Requeues are counted, and a requeued message may go to the
+// tail, be delayed, or be discarded (Redeliveries). And unacked messages stay with their channels when the queue gets a
+// new owner (Takeover).
 //
 // Replication is no part of this rule. The members, their majority and the election are in mirror/, and streams and
 // delayed exchanges use them too.
@@ -17,7 +18,8 @@ namespace warren::broker {
 
 class QuorumRule final : public DeliveryRule {
  public:
-  // `follows_owner`: the queue begins with a takeover. Requires: the first two arguments outlive this.
+  // `follows_owner`: the queue had an earlier owner or process, and so begins with a Takeover. Requires: `messages` and
+  // `held_back` outlive this.
   QuorumRule(FifoMessages& messages, HeldBack& held_back, bool follows_owner);
 
   bool apply_settings(const QueueSettings& settings, const Now& now) override;
@@ -53,12 +55,12 @@ class QuorumRule final : public DeliveryRule {
   void check_invariants() const override;
 
  private:
-  // Makes the messages ready that no channel has reclaimed.
+  // Ends the takeover. The messages that no channel has reclaimed become ready for redelivery.
   void end_takeover();
 
   FifoMessages& messages_;
   Redeliveries redeliveries_;
-  std::unique_ptr<Takeover> takeover_;  // null: it is over, or the queue has begun without one
+  std::unique_ptr<Takeover> takeover_;  // null: the takeover has ended, or the queue began without one
 };
 
 }  // namespace warren::broker

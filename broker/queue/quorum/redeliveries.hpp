@@ -27,7 +27,8 @@
 
 namespace warren::broker {
 
-// Invariant after advance(): while a message waits behind the tail, the queue has a ready one.
+// Counts the requeues of a quorum queue's messages, and holds messages back for a retry delay or to move them to the
+// tail. Invariant after advance(): while a message is held back for the tail, the queue has a ready message.
 class Redeliveries {
  public:
   // Requires: both arguments outlive this.
@@ -36,7 +37,7 @@ class Redeliveries {
         tail_(held_back.group(HoldReason::behind_tail)),
         delayed_(held_back.group(HoldReason::retry_delay)) {}
 
-  // Requires: they are those of a quorum queue.
+  // Requires: `settings` belong to a quorum queue.
   void apply_settings(const QueueSettings& settings);
   // The value of x-delivery-count. Zero: no header.
   std::uint32_t delivery_count(const QueuedMessage& queued) const;
@@ -44,25 +45,28 @@ class Redeliveries {
   // Takes a requeued message. It cannot be held back yet, because the caller is still iterating over the unacked
   // messages. Requires: requeue() follows the iteration.
   void add(UnackedMessage&& message) { added_.push_back(std::move(message)); }
-  // Counts the added messages, and sends each one on its way. Requires: advance() follows.
+  // Increments the delivery count of each message passed to add(), and then requeues it at the head or the tail, delays
+  // it, or marks it to be discarded. Requires: advance() follows.
   void requeue(RequeueCause cause, Instant now);
-  // A client has rejected the message for good. It stays in the queue until its dead letter is confirmed, which may
-  // take long. A special count marks it, so that a later owner dead-letters it again instead of delivering it.
+  // A client has rejected the message without requeue. The message stays in the queue until its dead letter is
+  // confirmed, which may take long. A special delivery count marks it, so that a later owner dead-letters it again
+  // instead of delivering it.
   void on_rejected(Position position);
 
   struct Spent {
     QueuedMessage queued;
     DeathReason reason = DeathReason::delivery_limit;
   };
-  // Makes the messages ready whose turn has come. Returns a message that the queue must discard, and must then be
-  // called again. Requires: called whenever the head of the queue has changed.
+  // Releases the messages that have waited their turn at the tail. If it returns a message, the queue must discard that
+  // message and call advance() again. Requires: called whenever the head of the queue has changed.
   std::optional<Spent> advance();
-  // Whether the head of the queue may be spent, which advance() can see only if it is in memory.
+  // Whether the first message must be loaded into memory, so that advance() can check whether it has exceeded the
+  // delivery limit or was rejected.
   bool needs_head() const { return (settings_.delivery_limit >= 0 || keeps_letters_) && next_counted(0) != 0; }
-  // Releases a bounded number of the messages whose delay has passed. deadline() stays in the past if more are left.
+  // Releases a bounded number of the messages whose delay has passed. deadline() stays in the past if more are due.
   void release_due(Instant now);
   Instant deadline() const { return due_.empty() ? kNever : due_.top().first; }
-  // Puts all messages at the head.
+  // Returns all held-back messages to the head of the queue.
   void release_all();
 
   // Whether no message is held back.
@@ -71,15 +75,15 @@ class Redeliveries {
 
   // ---- for operators ----
 
-  // Queue::visit_ready() with the messages that are held back.
+  // Implements Queue::visit_ready(), and includes the messages that are held back.
   bool visit_ready(Level level, Position after, ReadyVisitor& visitor) const;
-  // Makes these messages ready, so that they can be removed.
+  // Makes the listed messages ready if they are held back, so that an operator can remove them.
   void release(std::span<const Removal> removals);
 
  private:
   struct TailEntry {
     Position position = 0;
-    Position behind = 0;  // it follows the messages below this position
+    Position behind = 0;  // the message waits until all messages below this position have left
   };
   using Due = std::pair<Instant, Position>;
   class MergingVisitor;
@@ -94,14 +98,16 @@ class Redeliveries {
 
   FifoMessages& messages_;
   QuorumSettings settings_;
-  // The messages of both have a delivery count. Both are empty if keeps_order_.
+  // The messages held back for the tail (tail_) or for a retry delay (delayed_). All of them have a delivery count.
+  // Both groups are empty if keeps_order_.
   HeldGroup& tail_;
   HeldGroup& delayed_;
-  // An entry for each message of tail_ and of delayed_. Both may also have messages that an operator has removed.
+  // The release order: tail_order_ has an entry for each message of tail_, and due_ for each message of delayed_. Both
+  // may also contain entries for messages that an operator has removed.
   Ring<TailEntry> tail_order_;
   std::priority_queue<Due, std::vector<Due>, std::greater<>> due_;
-  Ring<UnackedMessage> added_;  // empty after requeue()
-  Ring<QueuedMessage> spent_;   // beyond the limit; empty when advance() returns none
+  Ring<UnackedMessage> added_;  // the messages passed to add(); empty after requeue()
+  Ring<QueuedMessage> spent_;   // over the delivery limit; empty when advance() returns none
   bool keeps_order_ = false;    // a partition: every message returns to the head
   bool keeps_letters_ = false;  // dead messages stay until a queue takes them (DeadLetterTarget::is_mandatory)
 };

@@ -1,7 +1,7 @@
 // The first moments of a quorum queue under a new owner, in which channels reclaim their unacked messages (decision 64,
 // docs/internals/failover.md).
 //
-// The copy of the new owner says which messages were delivered, but not to whom: channels are not replicated. If it
+// The new owner's replica records which messages were delivered, but not to whom: channels are not replicated. If it
 // simply requeued them, every failover would redeliver the messages that consumers are working on. So it holds them
 // back, and each channel reports the ones that it has in a Reclaim.
 //
@@ -19,13 +19,14 @@
 
 namespace warren::broker {
 
-// The queue must deliver nothing while this exists. Otherwise position 10 of the example would overtake 8 and 9.
+// Holds back the messages that a quorum queue's former owner delivered, until their channels reclaim them. The queue
+// must deliver nothing while this object exists, or newer messages would overtake the unclaimed ones.
 class Takeover {
  public:
-  // The takeover ends after this time even if a running node has not sent ReclaimsSent. Normally that takes
-  // milliseconds.
+  // The takeover ends after this time even if a running node has not sent ReclaimsSent. Normally all nodes send it
+  // within milliseconds.
   static constexpr Instant kWait_ms = 500;
-  // This limit applies instead while delivered messages are still being read from the store.
+  // The timeout that replaces kWait_ms while delivered messages are still being read from the store.
   static constexpr Instant kReadWait_ms = 2000;
   // At most this many messages are held back. Further ones cannot be reclaimed, and are redelivered.
   static constexpr std::size_t kMessagesMax = 65'536;
@@ -40,41 +41,43 @@ class Takeover {
   // Whether collect() waits for a chunk.
   bool is_reading() const { return is_reading_; }
   bool has_unclaimed() const { return unclaimed_.size() != 0; }
-  // Makes the messages ready that no channel has reclaimed. No call may follow.
+  // Makes the messages that no channel has reclaimed ready for redelivery. No other call may follow.
   void release_unclaimed() { unclaimed_.release_all(); }
 
-  // Keeps a copy of a command that refers to delivered messages, while collect() has not reached them all. Returns
-  // whether it has.
+  // Saves a command that refers to delivered messages for take_early_commands(), if collect() has not loaded all of
+  // those messages yet. Returns whether the command was deferred.
   bool defer(const QueueCommand& command);
-  // Gives the channel the messages that it names. `consumers`: null if the queue has never had one.
+  // Assigns the messages listed in the Reclaim to its channel, as unacked. `consumers`: null if the queue has never had
+  // a consumer.
   void on(const Reclaim& reclaim, Consumers* consumers);
-  // An ack proves that its channel has the messages, even if it was sent before the Reclaim. So the channel gets those
-  // that are unclaimed, and the queue then finds them when it applies the ack.
+  // Assigns the unclaimed messages that the ack covers to the ack's channel, so that the queue finds them when it
+  // applies the ack. An ack proves that its channel holds the messages, even if it was sent before the Reclaim.
   void prepare(const Ack& ack);
   void on(const ReclaimsSent& sent);
   void on_node_down(NodeId node);
 
-  // Returns the deferred commands when their messages have been read. The queue must run them again, and then ask
-  // is_over(). The time limit runs only while the queue has a majority.
+  // Returns the deferred commands once their messages have been read. The queue must run them again, and then call
+  // is_over(). The takeover's timeout runs only while the queue has a majority.
   std::vector<AddressedCommand> take_early_commands(Instant now, bool has_majority);
-  // `running_nodes`: those that may have sessions; empty: they are not known.
+  // Whether the takeover can end: no message is unclaimed, all running nodes have sent their Reclaims, or the timeout
+  // has expired. `running_nodes`: the nodes that may have sessions; empty if unknown.
   bool is_over(Instant now, std::span<const NodeId> running_nodes) const;
   Instant deadline() const { return began_ == kNever ? kNever : began_ + (is_reading_ ? kReadWait_ms : kWait_ms); }
   void check_invariants() const;
 
  private:
-  // Returns false if it must wait for a chunk.
+  // Does the work of collect() for one priority level. Returns false if it must wait for a chunk to be read.
   bool collect_level(Level level);
-  // Returns the number of messages.
+  // Assigns the unclaimed messages in `ranges` to the channel, as unacked, and returns their number.
   std::size_t assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel, ConsumerHandle handle);
 
   FifoMessages& messages_;
-  HeldGroup& unclaimed_;                 // only messages of former epochs
-  std::vector<AddressedCommand> early_;  // see defer(); reading ends when there are kMessagesMax
-  std::vector<ReclaimsSent> done_;       // at most one for each shard
-  std::size_t collected_ = 0;            // at least unclaimed_.size(), at most kMessagesMax
-  Instant began_ = kNever;               // since when the queue has a majority; kNever: it has none
-  bool is_reading_ = false;              // never with is_collected_
+  HeldGroup& unclaimed_;                 // held-back messages that await a Reclaim; all from former epochs
+  std::vector<AddressedCommand> early_;  // commands saved by defer(); collecting stops at kMessagesMax of them
+  std::vector<ReclaimsSent> done_;       // the shards that have sent all their Reclaims, each listed once
+  std::size_t collected_ = 0;            // messages collected so far; from unclaimed_.size() to kMessagesMax
+  Instant began_ = kNever;               // when the queue gained its majority; kNever: it has none
+  bool is_reading_ = false;              // collect() waits for a chunk; never true together with is_collected_
   bool is_collected_ = false;            // collect() has ended for good
 };
 

@@ -1,7 +1,7 @@
-// When the messages of a queue have arrived, to the second, so that operators see how long the oldest one has waited.
+// The arrival times of a queue's messages, to the second, so that operators can see how long the oldest one has waited.
 //
-// A time in each message would make a backlog larger and change every format. But positions grow with time, so one
-// *mark* for each second with a publish says the same (decision 80).
+// A timestamp in each message would make a backlog larger and change every format. Positions grow with time, so one
+// *mark* (position and time) for each second with a publish carries the same information (decision 80).
 #pragma once
 
 #include <cstddef>
@@ -17,38 +17,39 @@ namespace warren::broker {
 
 class ArrivalTimes {
  public:
-  // The messages from `first` up to the next mark have arrived in this second. After thinning, some have arrived later.
+  // Records that the messages from position `first` up to the next mark arrived in the second `time_s`. Once old marks
+  // have been thinned out, some of these messages may have arrived later.
   struct Mark {
     Position first = 0;
     WallSeconds time_s = 0;
     friend constexpr bool operator==(const Mark&, const Mark&) = default;
   };
-  // Beyond this number, old marks are thinned out. Messages then seem older than they are by a small part of their age.
+  // Above this number of marks, old marks are thinned out. A message's age is then overestimated by a small fraction.
   static constexpr std::size_t kMarksMax = 512;
 
   bool empty() const { return marks_.empty(); }
   std::size_t size() const { return marks_.size(); }
   std::size_t heap_bytes() const { return marks_.capacity() * sizeof(Mark); }
-  // Requires: not empty.
+  // The most recent mark. Requires: there is at least one mark.
   Mark last() const { return marks_.back(); }
 
-  // Whether a message that arrives now needs a new mark.
+  // Whether a message that arrives now needs a new mark, because no mark exists for the current second.
   bool needs_mark(const Now& now) const { return marks_.empty() || marks_.back().time_s != now.wall_s; }
-  // Replaces the marks that contradict the new one: those of later positions, and those of later times, which a clock
-  // that was set back leaves behind.
+  // Appends a mark, and removes existing marks that contradict it: those with later positions, and those with later
+  // times, which remain after the clock was set back.
   void add(Mark mark);
-  // Drops the marks that only concern lower positions. The last mark always stays.
+  // Drops the marks that cover only positions below `oldest`. The last mark is always kept.
   void forget_below(Position oldest);
 
-  // A message before the first mark comes from a version that kept no times. It gets the time of that mark, which is
-  // the closest known. None: there is no mark.
+  // Returns the arrival time of the message at `position`, or nullopt if there are no marks. A message before the first
+  // mark was stored by a version that kept no times, and gets the time of the first mark as the closest estimate.
   std::optional<WallSeconds> time_of(Position position) const;
 
-  // The clocks of two nodes may differ, so a peer gets times relative to the present (decision 37): `origin_s` is the
-  // wall clock of the node that encodes or merges. On the disk it is zero.
+  // Encodes the marks with times relative to `origin_s`. For a peer, `origin_s` is the current wall clock of the node
+  // that encodes or merges, because the clocks of two nodes may differ (decision 37). On disk it is zero.
   void encode(ByteBuffer& out, WallSeconds origin_s = 0) const;
   static void encode(ByteBuffer& out, Mark mark, WallSeconds origin_s = 0);
-  // Adds each encoded mark. Returns false if the bytes are invalid; the marks before the error stay.
+  // Decodes marks and adds them. Returns false if the bytes are invalid; marks decoded before the error are kept.
   bool merge(std::string_view encoded, WallSeconds origin_s = 0);
 
   friend bool operator==(const ArrivalTimes&, const ArrivalTimes&) = default;

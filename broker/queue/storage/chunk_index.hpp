@@ -31,8 +31,8 @@ class PositionBitmap {
   std::vector<std::uint64_t> words_;
 };
 
-// The index has a chunk from the moment when its write is requested. When the last message of a chunk is removed, the
-// chunk leaves the index, and its key joins those to erase from the store.
+// Tracks the chunks (stored runs of paged-out messages) of one queue. A chunk enters the index when its write is
+// requested. When its last message is removed, it leaves the index, and its key is queued for erasure from the store.
 class ChunkIndex {
  public:
   struct Chunk {
@@ -41,8 +41,8 @@ class ChunkIndex {
     std::uint32_t live = 0;
     std::uint64_t body_bytes = 0;
     WallMs earliest_deadline = kNever;  // see ChunkMeta
-    bool stored = false;                // the store has written it
-    bool dirty = false;                 // messages were removed that the store does not know of
+    bool stored = false;                // whether the store has finished writing the chunk
+    bool dirty = false;                 // whether `removed` has changes that are not in the store yet
     PositionBitmap removed;             // messages that left the queue, and positions without a message
     PositionBitmap transient;           // messages that must not survive a restart
   };
@@ -50,16 +50,16 @@ class ChunkIndex {
   bool empty() const { return chunks_.empty(); }
   std::size_t size() const { return chunks_.size(); }
 
-  // Requires: no chunk of this level overlaps it.
+  // Adds a chunk whose write is being requested. Requires: it overlaps no other chunk of its priority level.
   void put(const ChunkWrite& write);
   // Adds a recovered chunk, or erases it if all its messages are removed.
   void put(const ChunkMeta& meta);
 
-  // The store has written the chunk. Does nothing if the chunk was erased meanwhile.
+  // Records that the store has written the chunk. Does nothing if the chunk was erased in the meantime.
   void mark_stored(Level level, Position first);
   bool is_stored(Level level, Position first) const;
 
-  // Returns the first position of the chunk that has this message. None if there is none or the message was removed.
+  // Returns the first position of the chunk that contains this message, or nullopt if no chunk does or it was removed.
   std::optional<Position> find_holding(Level level, Position position) const;
   // Returns the first position of the chunk whose bounds include this position, even if the message is not in it.
   std::optional<Position> find_spanning(Level level, Position position) const;
@@ -67,10 +67,10 @@ class ChunkIndex {
   Position last_of(Level level, Position first) const;
   // Returns the number of messages left in a chunk, or 0 if the chunk does not exist.
   std::uint32_t live_count(Level level, Position first) const;
-  // Counts only the messages at from..to. Requires: the chunk spans them.
+  // Returns the number of messages left at positions from..to in a chunk. Requires: the chunk spans these positions.
   std::uint32_t live_count(Level level, Position first, Position from, Position to) const;
-  // Returns the position of the first message that is left at or behind `from`, in the chunk that spans it. Returns
-  // `from` if there is none.
+  // Returns the position of the first remaining message at or after `from`, within the chunk that spans `from`. Returns
+  // `from` if there is no such message.
   Position first_live(Level level, Position from) const;
   // Returns the first position of the next chunk of the level that begins above this position.
   std::optional<Position> next_first(Level level, Position position) const;
@@ -80,13 +80,14 @@ class ChunkIndex {
   // Removes all messages at first..last from their chunks and calls on_removed(position) for each.
   template <class OnRemoved>
   void remove_range(Level level, Position first, Position last, OnRemoved&& on_removed);
-  // No message that is left in the chunk has an earlier one. Requires: the chunk is in the index.
+  // Records that no message remaining in the chunk has a deadline before `deadline`. Requires: the chunk is in the
+  // index.
   void set_earliest_deadline(Level level, Position first, WallMs deadline) {
     find(level, first)->second.earliest_deadline = deadline;
   }
   // Erases all chunks.
   void clear();
-  // Moves the chunks for which wanted(first position) is true to an index that has no chunk that overlaps them.
+  // Moves the chunks for which wanted(first position) is true to `other`. Requires: no chunk in `other` overlaps them.
   template <class Wanted>
   void move_to(ChunkIndex& other, const Wanted& wanted) {
     last_used_.reset();
@@ -96,9 +97,10 @@ class ChunkIndex {
 
   // Returns the metadata that the store keeps for a chunk. Requires: the chunk is in the index.
   ChunkMeta meta(const ChunkKey& key) const;
-  // Appends the metadata of all chunks with removed messages that the store does not know of.
+  // Appends the metadata of each chunk whose message removals have not been written to the store yet.
   void take_changed_meta(QueueId queue, std::vector<ChunkMeta>& metas);
-  // Keys of the chunks that left the index since the last take_erased().
+  // has_erased() tells whether any chunks have left the index since the last take_erased(), which appends their keys to
+  // `keys` so that the store can erase them.
   bool has_erased() const { return !erased_.empty(); }
   void take_erased(QueueId queue, std::vector<ChunkKey>& keys);
 
@@ -120,7 +122,8 @@ class ChunkIndex {
   using Chunks = std::map<ChunkStart, Chunk>;
 
   Chunks::iterator find(Level level, Position position);
-  // Returns false if that was the last message: then the chunk is erased and the iterator invalid.
+  // Removes a message from a chunk. Returns false if it was the last one: the chunk is then erased, and the iterator is
+  // invalid.
   bool remove_from(Chunks::iterator chunk, Position position);
 
   Chunks chunks_;

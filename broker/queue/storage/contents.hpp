@@ -15,53 +15,56 @@
 
 namespace warren::broker {
 
-// Each epoch numbers its messages from its own first position, so a position identifies one message whichever owner
-// assigned it. The first epoch begins with 1.
+// The low bits of a position number the messages within one epoch (term of ownership). Each epoch has its own range, so
+// a position identifies one message regardless of which owner assigned it. The first epoch begins at position 1.
 inline constexpr int kEpochBits = 42;
-// The last epoch whose positions fit the 63 bits of QueuedMessage::position. In later ones a queue accepts no messages.
+// The last epoch whose positions fit into the 63 bits of QueuedMessage::position. In later epochs, a queue accepts no
+// messages.
 inline constexpr Epoch kLastEpochWithPositions{(std::uint64_t{1} << (63 - kEpochBits)) - 1};
-// Whether the queue is in the last tenth of these epochs, or beyond them.
+// Whether a queue has used more than 90% of the epochs in which it can accept messages (kLastEpochWithPositions).
 constexpr bool has_few_epochs_left(Epoch epoch) {
   return epoch.value > kLastEpochWithPositions.value - kLastEpochWithPositions.value / 10;
 }
-// All epochs after kLastEpochWithPositions have the same first position, which no message gets.
+// Returns the position of the first message that is published in an epoch. All epochs after kLastEpochWithPositions
+// share one first position, which is never assigned to a message.
 constexpr Position first_position(Epoch epoch) {
   return (std::min(epoch.value == 0 ? 0 : epoch.value - 1, kLastEpochWithPositions.value) << kEpochBits) + 1;
 }
 // Returns the epoch that assigned a position.
 constexpr Epoch epoch_of(Position position) { return Epoch(position == 0 ? 0 : ((position - 1) >> kEpochBits) + 1); }
 
-// Positions that one chunk may span. Its metadata has a bit for each.
+// The maximum number of positions that one chunk may span. The chunk's metadata contains one bit per position.
 inline constexpr Position kChunkSpanMax = 1 << 16;
 
-// Returns the level of a message in a queue with this number of levels.
+// Returns the priority level of a message in a queue that has `levels` priority levels.
 inline Level level_of(const Message& message, std::size_t levels) {
   return static_cast<Level>(std::min<std::size_t>(message.traits().priority, levels - 1));
 }
 
-// Returns the message as chunks have it.
+// Converts a queued message to the form in which chunks store it, with a wall-clock deadline.
 StoredMessage to_stored_message(const QueuedMessage& queued, const Now& now);
 
 struct QueueContents {
   std::unique_ptr<QueueStorage> storage;     // null: nothing was ever stored
   Position next_position = 1;                // all positions in use are lower
-  std::vector<QueuedMessage> messages = {};  // ascending; all messages that are in no stored chunk
-  CopyState copy = {};                       // only mirrors and the host of a queue keep it
-  ArrivalTimes arrivals = {};                // only FIFO queues and mirrors keep them
+  std::vector<QueuedMessage> messages = {};  // all messages that are not in a stored chunk, sorted by position
+  // How recent this replica is; only mirrors and the queue's host maintain it.
+  CopyState copy = {};
+  ArrivalTimes arrivals = {};  // maintained only by FIFO queues and mirrors
 };
 
-// Converts a recovered queue with this number of levels.
+// Converts a queue that was recovered from disk into QueueContents. `levels`: its number of priority levels.
 QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const Now& now);
 
-// Flags the messages of the epochs up to `last` as redelivered.
+// Flags all messages that were published in the epochs up to and including `last` as redelivered.
 void mark_redelivered(QueueContents& contents, std::size_t levels, Epoch last);
 
 // Appends the positions of the messages left in all chunks for which wanted(level, first position) is true.
 template <class Wanted>
 void append_live_positions(const ChunkIndex& chunks, const Wanted& wanted, std::vector<PositionRange>& ranges);
 
-// Makes a chunk of the messages from `at` on, of about chunk_bytes and within kChunkSpanMax. Returns the number of
-// messages taken. Requires: no chunk of the level spans the first of them.
+// Creates one chunk that starts at messages[at], holds about chunk_bytes and spans at most kChunkSpanMax positions.
+// Returns the number of messages taken. Requires: no existing chunk of the level spans the position of messages[at].
 std::size_t write_chunk(ChunkIndex& chunks, const ChunkKey& level, std::vector<StoredMessage>& messages, std::size_t at,
                         std::size_t chunk_bytes, std::vector<ChunkWrite>& writes);
 

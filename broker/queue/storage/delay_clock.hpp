@@ -1,4 +1,4 @@
-// The clock by which one copy of a delayed queue stores its deadlines (decision 66).
+// The clock against which one replica of a delayed queue stores its deadlines (decision 66).
 #pragma once
 
 #include <algorithm>
@@ -23,20 +23,20 @@ inline ClockReading read_reading(VarintReader& reader) {
   return {static_cast<std::int64_t>(reader.varint()), static_cast<WallMs>(reader.varint())};
 }
 
-// It follows the monotonic clock, so a step of the wall clock moves no deadline. The wall clock only measures the time
-// from the last stored reading to the start of the next process.
+// The clock for the stored deadlines of delayed messages. It follows the monotonic clock, so a jump of the wall clock
+// moves no deadline. The wall clock only measures the time from the last stored reading to the next process start.
 class DelayClock {
  public:
-  // A reading must be stored when the wall clock has moved against the monotonic one by half of this.
+  // A new reading must be stored when the wall clock has shifted against the monotonic clock by half of this tolerance.
   static constexpr std::int64_t kTolerance_ms = 10;
 
-  // Continues from a reading. It errs on the slow side, and never goes back behind the reading.
+  // Resumes the clock from its last stored reading. The clock may run slightly behind, but never starts before `last`.
   DelayClock(ClockReading last, const Now& now)
       : lead_ms_(last.own_ms + std::max<std::int64_t>(now.wall_ms() - last.wall_ms - kTolerance_ms, 0) -
                  now.instant_ms),
         last_(last) {}
 
-  // The argument for to_wall() and to_instant().
+  // Returns this clock's time at `now`, in the form that to_wall() and to_instant() take to convert deadlines.
   Now at(Instant now) const {
     return {now, (now + lead_ms_) / 1000, static_cast<std::int32_t>((now + lead_ms_) % 1000)};
   }
@@ -44,7 +44,7 @@ class DelayClock {
   ClockReading last_reading() const { return last_; }
 
  private:
-  std::int64_t lead_ms_;  // over the monotonic clock
+  std::int64_t lead_ms_;  // how far this clock is ahead of the monotonic clock
   ClockReading last_;
 };
 

@@ -1,4 +1,4 @@
-// How often clients have returned the messages of a quorum queue (decision 64).
+// How many times clients have requeued each message of a quorum queue (decision 64).
 #pragma once
 
 #include <cstddef>
@@ -11,24 +11,26 @@
 
 namespace warren::broker {
 
-// Has only messages that were returned. Neighbours with equal counts share one entry.
+// The delivery counts of requeued messages; other messages have no entry. Adjacent positions with equal counts share
+// one entry, called a run.
 class DeliveryCounts {
  public:
-  // A checkpoint and a catch-up carry this many runs, in one record. Later messages then count from zero again.
+  // The maximum number of runs that a checkpoint or a replica's catch-up transfers, in one record. The delivery counts
+  // of messages beyond these runs restart at zero.
   static constexpr std::size_t kSnapshotRunsMax = 65'536;
 
-  // Zero: the message was never returned.
+  // Returns the delivery count of the message at `position`, or zero if the message was never requeued.
   std::uint32_t of(Position position) const;
-  // Returns the first position with a count above `after`, or 0.
+  // Returns the first position above `after` that has a delivery count, or 0 if there is none.
   Position next(Position after) const;
   void set(CountRun run);
   void erase(Position first, Position last);
-  // Ascending.
+  // Returns the first kSnapshotRunsMax runs of equal delivery counts, sorted by position.
   std::vector<CountRun> snapshot() const;
   void check_invariants() const;
 
  private:
-  std::map<Position, CountRun> runs_;  // by last position; they do not overlap
+  std::map<Position, CountRun> runs_;  // keyed by last position; runs do not overlap
 };
 
 }  // namespace warren::broker

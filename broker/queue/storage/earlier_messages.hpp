@@ -1,5 +1,5 @@
-// Lets a WAL record refer to a large message in an earlier batch (decision 13). A node gets a message that goes to many
-// replicated queues once from each owner, at different times, and would otherwise write it as often.
+// Lets a WAL record refer to a large message in an earlier batch (decision 13). When a message is routed to many
+// replicated queues, a node receives it once from each owner, at different times, and would otherwise write every copy.
 //
 // The *log offset* of a message is the LSN of its batch, plus the offset of its encoding in that batch's records.
 #pragma once
@@ -17,37 +17,39 @@
 
 namespace warren::broker {
 
-// The longest distance of a reference, in log offsets. It is part of the format, and bounds the memory of a reader.
+// How far back, in log offsets, a WAL record may refer to an earlier message. This limit is part of the WAL format, and
+// bounds the memory that a reader needs.
 inline constexpr std::uint64_t kEarlierDistanceMax = 8 << 20;
 
-// The writer's side: where the recent messages with large bodies are. It keeps no body in memory.
+// Remembers where recent messages with large bodies were written in the WAL, so that later records can refer to them.
+// It keeps no body in memory.
 class WrittenMessages {
  public:
-  // Requires: the body is large, and the offsets of the calls ascend.
+  // Remembers that a message was written at `log_offset`. Requires: its body is large, and offsets ascend across calls.
   void add(const Message& message, std::uint64_t log_offset);
-  // Returns the log offset of a message with the same body in memory and an equal head, if a record at `log_offset` may
-  // refer to it. Requires: the body is large.
+  // Returns the log offset of an earlier message that shares this message's body buffer and has an equal head, if a
+  // record at `log_offset` is close enough to refer to it. Requires: the body is large.
   std::optional<std::uint64_t> find(const Message& message, std::uint64_t log_offset);
   void clear();
 
  private:
   struct Written {
-    std::weak_ptr<const SharedBytes> body;  // keeps its address from being used again
-    std::string head;                       // encoded
+    std::weak_ptr<const SharedBytes> body;  // prevents the body's address from being reused
+    std::string head;                       // the encoded message without its body
     std::uint64_t log_offset = 0;
   };
 
   FlatMap<std::uintptr_t, Written> by_body_;  // by Message::body_address()
-  std::uint64_t first_offset_ = 0;            // of the oldest one, unless there is none
-  ByteBuffer head_;                           // for the call in progress
+  std::uint64_t first_offset_ = 0;            // log offset of the oldest entry, if there is one
+  ByteBuffer head_;                           // scratch buffer for encoding a head
 };
 
-// The reader's side: the messages with large bodies that the next records may refer to.
+// Keeps the recent messages with large bodies while the WAL is read, because later records may refer to them.
 class EarlierMessages {
  public:
-  // Requires: the offsets of the calls ascend.
+  // Remembers the message that was read at `log_offset`. Requires: offsets ascend across calls.
   void add(MessageRef message, std::uint64_t log_offset);
-  // Null: reading has begun after its batch, or has skipped that batch as damaged.
+  // Returns the message at `log_offset`, or null if reading began after its batch or skipped that batch as damaged.
   MessageRef find(std::uint64_t log_offset) const;
 
  private:

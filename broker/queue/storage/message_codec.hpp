@@ -11,7 +11,7 @@
 //   names          exchange and routing key, each with a length octet
 //   properties, and the body unless it is shared
 //
-// The *head* of a message is all of this up to its body.
+// The *head* of a message is its whole encoding except the body.
 #pragma once
 
 #include <cstddef>
@@ -27,7 +27,7 @@
 
 namespace warren::broker {
 
-// The deadline of a message is written plus one, as 0 stands for none.
+// Encodes a message's deadline as its value plus one, because 0 stands for no deadline.
 inline std::uint64_t encode_deadline(WallMs deadline) {
   return deadline == kNever ? 0 : static_cast<std::uint64_t>(deadline < 0 ? 0 : deadline) + 1;
 }
@@ -35,11 +35,11 @@ inline WallMs decode_deadline(std::uint64_t number) {
   return number == 0 || number > static_cast<std::uint64_t>(kNever) ? kNever : static_cast<WallMs>(number - 1);
 }
 
-// Appends a message. With `shared_body` the record has the id of the body instead of its bytes.
+// Appends an encoded message. If `shared_body` is set, the record contains that ID instead of the body's bytes.
 void append_message(ByteBuffer& out, const Message& message, BodyId shared_body = {});
-// Appends the same bytes, but does not copy a large body.
+// Appends the same encoding as append_message(), but references a large body instead of copying it.
 void splice_message(SplicedBytes& out, const Message& message, BodyId shared_body = {});
-// Appends the head. With the body after it, that is what append_message() appends.
+// Appends the head of a message: everything that append_message() writes before the body.
 void append_message_head(ByteBuffer& out, const Message& message);
 
 // Returns the bytes that append_message() adds without a shared body.
@@ -56,15 +56,16 @@ struct MessageParts {
   std::string_view routing_key;
   std::string_view properties;
   std::string_view body;         // empty if the body is shared
-  std::uint64_t body_bytes = 0;  // of the body, shared or not
+  std::uint64_t body_bytes = 0;  // size of the body, even if it is shared
   BodyId shared_body;
 };
 
 // Decodes a message without building it. If the bytes are invalid, returns false and marks the reader as invalid.
 bool read_message_parts(VarintReader& reader, MessageParts& parts);
-// Does the same for a head whose body is elsewhere, but not in the store. `parts.body` stays empty.
+// Like read_message_parts(), but decodes only a head, whose body is in another record and not a shared body in the
+// store. `parts.body` stays empty.
 bool read_message_head(VarintReader& reader, MessageParts& parts);
-// Does the same for a message whose body is in the record.
+// Like read_message_parts(), but the body must be in the record itself: a shared body counts as invalid.
 bool read_whole_message(VarintReader& reader, MessageParts& parts);
 
 // Builds the message. Requires: `parts.body` is set.

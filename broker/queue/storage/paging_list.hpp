@@ -14,8 +14,9 @@ namespace warren::broker {
 
 struct PagedMessages;
 
-// Every operation takes constant time. Entries are members of their queues, which must remove them with set(entry, 0)
-// before they are destroyed. All sizes of a list have one unit: bytes, or messages.
+// Groups queues by size, so that paging finds one of the largest. Every operation takes constant time. Each entry is a
+// member of its queue, which must remove it with set(entry, 0) before it is destroyed. All sizes in one list use the
+// same unit: bytes or messages.
 class PagingList {
  public:
   struct Entry {
@@ -29,20 +30,20 @@ class PagingList {
   std::size_t total() const { return total_; }
   // By how much the total exceeds this limit.
   std::size_t excess_over(std::size_t limit) const { return total_ - std::min(total_, limit); }
-  // Sets the size of a queue. Lists the queue unless that is 0.
+  // Sets the size of a queue, and adds the queue to the list. A size of 0 removes it.
   void set(Entry& entry, std::size_t size);
-  // Returns one of the largest: no queue has more than twice as much. Null: none is listed.
+  // Returns one of the largest queues: no listed queue is more than twice its size. Returns null if the list is empty.
   Entry* largest();
   // Removes a queue that cannot free any memory now. The next set() lists it again.
   void skip(Entry& entry) { move(entry, 0); }
 
  private:
-  static constexpr unsigned kClasses = 65;  // by the number of bits of the size
+  static constexpr unsigned kClasses = 65;  // a size's class is its bit width
 
   void move(Entry& entry, unsigned size_class);
 
   std::array<IntrusiveList<Entry, &Entry::links>, kClasses> classes_;
-  std::uint64_t occupied_ = 0;  // a bit per class from 1 on
+  std::uint64_t occupied_ = 0;  // one bit per non-empty size class, starting with class 1
   std::size_t total_ = 0;
 };
 
@@ -59,16 +60,16 @@ struct PagedMessages {
   std::unique_ptr<PagingList::Entry> replicated = {};  // null before the first replicated message
 };
 
-// The queues and mirrors of one shard, by the fields of their MemoryUse.
+// The queues and mirrors of one shard, listed by each kind of memory use (see MemoryUse), to choose what to page out.
 struct PagingLists {
   PagingList ready;                        // in bytes
   PagingList unacked;                      // in bytes
   PagingList replicated;                   // in messages
-  std::size_t ready_large_body_bytes = 0;  // the sum of all queues; at most the total of `ready`
+  std::size_t ready_large_body_bytes = 0;  // summed over all queues; at most ready.total()
 
-  // Must be called whenever the messages may have changed.
+  // Refreshes a queue's sizes in all lists. Must be called whenever its messages may have changed.
   void update(PagedMessages& paged);
-  // Must be called before the messages are destroyed.
+  // Removes a queue from all lists. Must be called before its messages are destroyed.
   void remove(PagedMessages& paged);
 };
 

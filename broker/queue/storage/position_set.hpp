@@ -9,7 +9,7 @@
 
 namespace warren::broker {
 
-// Includes both ends.
+// A range of message positions, including both `first` and `last`.
 struct PositionRange {
   Position first = 0;
   Position last = 0;
@@ -25,25 +25,25 @@ inline void append_position(Position position, std::vector<PositionRange>& range
     ranges.push_back({position, position});
 }
 
-// The ranges are ascending and do not touch.
+// A set of message positions, stored as sorted ranges that neither overlap nor touch.
 class PositionSet {
  public:
   PositionSet() = default;
-  // Accepts ranges in any order, also if they touch or overlap.
+  // Builds a set from ranges, which may be in any order and may touch or overlap.
   static PositionSet from_ranges(std::vector<PositionRange> ranges);
   // Returns every position from `first` on that a message can have.
   static PositionSet all_from(Position first) { return from_ranges({{first, ~Position{0} >> 1}}); }
 
-  // Requires: all positions in the set are below `first`.
+  // Adds the positions first..last. Requires: all positions in the set are below `first`.
   void append(Position first, Position last);
   bool empty() const { return ranges_.empty(); }
   bool contains(Position position) const;
   // Whether the set has a position in first..last.
   bool intersects(Position first, Position last) const;
   std::uint64_t count() const;
-  // Returns the positions that `other` does not have.
+  // Returns the set difference: the positions of this set that are not in `other`.
   PositionSet without(const PositionSet& other) const;
-  // Returns the positions that `other` has too.
+  // Returns the intersection of this set and `other`.
   PositionSet within(const PositionSet& other) const { return without(without(other)); }
   // Returns the positions below `end`.
   PositionSet below(Position end) const;

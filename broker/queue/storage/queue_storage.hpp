@@ -18,35 +18,36 @@ namespace warren::broker {
 
 class QueueStorage {
  public:
-  // A message left the queue for good. `in_wal`: the WAL has its enqueue record.
+  // Records that a message was permanently removed from the queue. `in_wal`: the WAL contains its enqueue record.
   void on_removed(Level level, Position position, bool in_wal) {
     if (!chunks_.empty()) chunks_.mark_removed(level, position);
     record_removed(position, position, in_wal);
   }
-  // A message at each position of first..last left the queue for good.
+  // Records that the messages at all positions first..last were permanently removed from the queue.
   void on_run_removed(Level level, Position first, Position last, bool in_wal) {
     chunks_.remove_range(level, first, last, [](Position) {});
     record_removed(first, last, in_wal);
   }
-  // All ready messages of a cold range left the queue for good.
+  // Records that all messages of one priority level in the paged-out range first..last were permanently removed.
   void on_range_removed(Level level, Position first, Position last, bool in_wal) {
-    // Note each position by itself: those in between belong to other levels.
+    // Record each position separately, because the positions in between may belong to other levels.
     chunks_.remove_range(level, first, last, [&](Position position) { record_removed(position, position, in_wal); });
   }
-  // A message was delivered. `in_wal` as above.
+  // Records that a message was delivered. `in_wal`: the delivery must be recorded in the WAL too.
   void on_delivered(Level level, Position position, bool in_wal = true);
-  // Must precede the WAL's record of a new message. The WAL gets each mark once, and none that only transient messages
-  // have.
+  // Writes an arrival time mark to the WAL, unless it is already written. Must precede the enqueue record of each new
+  // message. Marks that cover only transient messages therefore never reach the WAL.
   void record_arrival(QueueId queue, ArrivalTimes::Mark mark, WalRecordWriter& wal) {
     if (std::exchange(recorded_arrival_, mark.first) != mark.first) [[unlikely]]
       wal.arrival(queue, mark);
   }
-  // Messages have another delivery count. `in_wal` as above.
+  // Records a new delivery count for a run of messages. `in_wal`: the count must be recorded in the WAL too.
   void on_counted(const CountRun& run, bool in_wal);
-  // Null: no message ever had one.
+  // The delivery counts of requeued messages, or null if no count was ever recorded.
   DeliveryCounts* delivery_counts() const { return counted_ == nullptr ? nullptr : &counted_->counts; }
 
-  // Starts or stops collecting records for mirrors. They cover all messages, also those that the WAL does not have.
+  // Starts or stops collecting records for mirrors. These records cover all messages, even those that are not in the
+  // WAL.
   void set_mirrored(bool on) { mirrored_ = on; }
   bool is_mirrored() const { return mirrored_; }
 
@@ -55,7 +56,7 @@ class QueueStorage {
 
   ChunkIndex& chunks() { return chunks_; }
   const ChunkIndex& chunks() const { return chunks_; }
-  // The first position that has arrived under the present limits of the queue. It is not stored.
+  // The position of the first message that arrived under the queue's current limits. It is not persisted.
   Position limits_from() const { return limits_from_; }
   void set_limits_from(Position position) { limits_from_ = position; }
   // Whether this message or a later one of its level was delivered.
@@ -63,37 +64,39 @@ class QueueStorage {
     return level < delivered_.size() && position <= delivered_[level];
   }
   void restore_delivered(std::vector<Position> marks) { delivered_ = std::move(marks); }
-  // See QueueMessages.
+  // The current time on the clock that the queue's deadlines use on disk. See QueueMessages::stored_time().
   Now stored_time(const Now& now) const { return clock_ == nullptr ? now : clock_->at(now.instant_ms); }
   void record_clock(QueueId queue, const Now& now, WalRecordWriter& wal) {
     if (clock_ == nullptr) restore_clock({now.wall_ms(), now.wall_ms()}, now);
     wal.clock(queue, clock_->read(now));
   }
   void restore_clock(ClockReading last, const Now& now) { clock_ = std::make_unique<DelayClock>(last, now); }
-  // Null: nothing is known of the numbered publishes that these messages come from.
+  // The table that detects duplicate publishes after a failover, or null if this replica has no record of the numbered
+  // publishes that its messages came from.
   SenderTable* senders() const { return senders_.get(); }
-  // Begins a table if there is none.
+  // Returns the sender table. If there is none, creates one that knows all publishes from epoch `since` on.
   SenderTable& senders(Epoch since) {
     if (senders_ == nullptr) senders_ = std::make_unique<SenderTable>(since);
     return *senders_;
   }
   void forget_senders() { senders_.reset(); }
-  // The nodes whose consumers keep a queue with auto-delete or x-expires alive. Mirrors get them, so that a new owner
-  // knows whom to wait for (QueueUse). They are not stored: a restart deletes no durable auto-delete queue.
+  // The nodes whose consumers keep a queue with auto-delete or x-expires alive. The list is replicated, so that a new
+  // owner knows which nodes to wait for (QueueUse). It is not persisted: a restart deletes no durable auto-delete
+  // queue.
   std::span<const NodeId> consumer_nodes() const { return consumer_nodes_; }
   void set_consumer_nodes(const std::vector<NodeId>& nodes) {
     if (nodes == consumer_nodes_) return;
     consumer_nodes_ = nodes;
     have_consumer_nodes_changed_ = true;
   }
-  // Null: the queue is not a stream, or this copy has not got its offsets yet.
+  // The stream's offset map. Null if the queue is not a stream, or if this replica has not received its offsets yet.
   const OffsetMap* offsets() const { return offsets_.get(); }
-  // Begins a map if there is none.
+  // Returns the stream's offset map, and creates an empty one if there is none.
   OffsetMap& track_offsets() {
     if (offsets_ == nullptr) offsets_ = std::make_unique<OffsetMap>();
     return *offsets_;
   }
-  // The state that the store keeps beside the chunks.
+  // Returns the queue metadata that the store persists in addition to the chunks.
   QueueMeta meta(QueueId queue, Position next_position) const;
   std::size_t heap_bytes() const { return sizeof(QueueStorage) + chunks_.heap_bytes(); }
 
@@ -123,18 +126,18 @@ class QueueStorage {
 
   ChunkIndex chunks_;
   Position limits_from_ = 0;
-  Position recorded_arrival_ = 0;  // the position of the last mark that the WAL has got
+  Position recorded_arrival_ = 0;  // position of the last arrival mark that was written to the WAL
   std::unique_ptr<Counted> counted_;
   std::vector<Run> removed_;
-  std::vector<Position> delivered_;     // the last position by level
-  std::vector<Level> newly_delivered_;  // levels with a new position
+  std::vector<Position> delivered_;     // the highest delivered position of each priority level
+  std::vector<Level> newly_delivered_;  // levels whose delivered position is not in the WAL yet
   std::vector<Level> delivered_for_mirrors_;
   std::vector<Run> removed_for_mirrors_;
   std::unique_ptr<OffsetMap> offsets_;
   std::unique_ptr<SenderTable> senders_;
   std::unique_ptr<DelayClock> clock_;  // null: deadlines are stored by the wall clock
   std::vector<NodeId> consumer_nodes_;
-  bool have_consumer_nodes_changed_ = false;  // since the last flush()
+  bool have_consumer_nodes_changed_ = false;  // whether consumer_nodes_ changed since the last flush()
   bool mirrored_ = false;
 };
 

@@ -1,5 +1,5 @@
-// Lets a queue accept each numbered publish once, however often it is sent (docs/internals/failover.md; compare the
-// idempotent producers of Kafka, KIP-98).
+// Deduplicates numbered publishes, so that a queue accepts each one once, however often it is resent
+// (docs/internals/failover.md; compare the idempotent producers of Kafka, KIP-98).
 #pragma once
 
 #include <cstdint>
@@ -19,35 +19,36 @@ namespace warren::broker {
 // overtaken a publish that was lost.
 //
 // The table is replicated in the same batches as the messages, so a promoted mirror has a table that matches its
-// messages. It is never stored: a process that starts has none. Where the table cannot be sure, it has the publish
-// rejected, because a nack is always allowed and a wrong confirm is not.
+// messages. It is never persisted, so a restarted process has none. When the table cannot tell whether a publish was
+// accepted, the publish is rejected, because a nack is always allowed and a wrong confirm is not.
 class SenderTable {
  public:
   enum class Verdict : std::uint8_t {
-    is_new,       // enqueue it; it counts as accepted from now on, unless on_rejected() follows
-    is_accepted,  // a repeat of one that the queue has accepted: confirm it, but do not enqueue it
-    is_doubtful,  // the queue has rejected it, or does not know whether it has it: reject it
-    is_early,     // it is not the next one of its shard: drop it, so that the order holds; it is sent again
+    is_new,       // a new publish: enqueue it; it counts as accepted unless on_rejected() follows
+    is_accepted,  // a duplicate of an accepted publish: confirm it, but do not enqueue it
+    is_doubtful,  // the publish was rejected before, or its outcome is unknown: nack it
+    is_early,     // out of sequence: drop the publish to preserve the order; its shard will resend it
   };
 
-  // `since`: the first epoch of which the table knows every publish. A repeat from an earlier epoch may be in the queue
-  // although the table does not have its number.
+  // `since`: the first epoch from which on the table knows every publish. A publish that is resent from an earlier
+  // epoch may already be in the queue although the table does not contain its number.
   explicit SenderTable(Epoch since) : since_(since) {}
 
-  // Requires: the publish is numbered. `epoch`: the queue's.
+  // Classifies a publish by its sequence number, and records that number. `epoch`: the queue's current epoch. Requires:
+  // the publish is numbered.
   Verdict admit(const Enqueue& publish, Epoch epoch);
-  // The queue has rejected the publish, for example because it is full. If that answer is lost, the repeat must not be
-  // confirmed. Requires: admit() has just found the publish new.
+  // Records that the queue rejected a publish, for example because it is full. If the nack is lost, the resent publish
+  // must not be confirmed. Requires: admit() has just returned is_new for this publish.
   void on_rejected(const Enqueue& publish);
-  // After a forced recovery, the other side of the netsplit may win, and lack what was accepted in the epochs up to
-  // `contested`. So repeats of those publishes become doubtful. Has no effect once a publish was accepted in a later
-  // epoch.
+  // Treats resent publishes that were accepted in the epochs up to `contested` as doubtful, so that they are nacked.
+  // After a forced recovery, the other side of the netsplit may win, and may lack those messages. Has no effect once a
+  // publish was accepted in a later epoch.
   void contest(Epoch contested);
-  // Whether the mirrors need the table again.
+  // Returns whether the table must be replicated to the mirrors again, and resets that flag.
   bool take_changed() { return std::exchange(has_changed_, false); }
 
   void encode(ByteBuffer& out) const;
-  // Replaces the table. After false it must not be used.
+  // Replaces the table with the encoded one. Returns false if the bytes are invalid; the table must then not be used.
   bool decode(std::string_view bytes);
 
  private:
@@ -55,23 +56,24 @@ class SenderTable {
     std::uint64_t first = 0;
     std::uint64_t last = 0;
   };
-  // The latest producer id of one shard. A shard begins a new one only when all its publishes to the queue are
-  // answered, so earlier ids need not be remembered.
+  // The deduplication state for the latest producer ID of one publishing shard. A shard starts a new ID only when all
+  // its publishes to the queue are answered, so earlier IDs need not be remembered.
   struct Sender {
     NodeId node;
     ShardIndex shard = 0;
     ProducerId producer = 0;
-    std::uint64_t last = 0;              // all publishes up to it have been admitted
-    std::uint64_t last_doubtful = 0;     // at most `last`; all later ones up to `last` were accepted, except `rejected`
-    std::vector<Numbers> rejected = {};  // the latest ones, in ascending order
+    std::uint64_t last = 0;  // the highest sequence number that admit() has recorded
+    // Publishes up to this number are doubtful. Later ones up to `last` were accepted, except those in `rejected`.
+    std::uint64_t last_doubtful = 0;
+    std::vector<Numbers> rejected = {};  // the most recent ranges of rejected publishes, ascending
   };
 
   Sender* find(const SessionRef& resender);
   Sender& add(const SessionRef& resender, Epoch epoch);
   void reject_last(Sender& sender);
 
-  Epoch since_;       // see the constructor
-  Epoch last_epoch_;  // in which a publish was last accepted
+  Epoch since_;       // the first epoch from which on the table knows every publish
+  Epoch last_epoch_;  // the last epoch in which a publish was accepted
   std::vector<Sender> senders_;
   bool has_changed_ = false;
 };

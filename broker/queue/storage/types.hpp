@@ -26,11 +26,12 @@ struct StoredMessage {
   Position position = 0;
   WallMs deadline = kNever;
   bool redelivered = false;
-  bool shared = false;      // other references to its body existed when its queue wrote it
-  BodyId shared_body = {};  // its shared body in the store; none: the body is in the record
+  bool shared = false;      // whether the body had other references when the queue wrote the message
+  BodyId shared_body = {};  // ID of the shared body in the store; none: the body is in the record
 };
 
-// A chunk: messages of one level of one queue, ascending, stored as one record. Chunks of a level never overlap.
+// Identifies a chunk: paged-out messages of one priority level of one queue, sorted by position and stored as one
+// record. Chunks of the same level never overlap.
 struct ChunkKey {
   QueueId queue;
   Level level = 0;
@@ -38,7 +39,7 @@ struct ChunkKey {
   friend constexpr auto operator<=>(const ChunkKey&, const ChunkKey&) = default;
 };
 
-// A request to write a chunk. The queue gets on_chunk_written() when the store has it.
+// A request to write a chunk. The queue's on_chunk_written() is called once the store has written it.
 struct ChunkWrite {
   ChunkKey key;
   std::vector<StoredMessage> messages;  // ascending by position, never empty
@@ -54,15 +55,15 @@ inline std::size_t footprint_bytes(const ChunkWrite& write) {
 struct ChunkMeta {
   ChunkKey key;
   Position last = 0;
-  std::uint32_t messages = 0;         // number when the chunk was written
-  std::uint64_t body_bytes = 0;       // of these messages
-  WallMs earliest_deadline = kNever;  // no message left has an earlier one
+  std::uint32_t messages = 0;         // number of messages when the chunk was written
+  std::uint64_t body_bytes = 0;       // total body size when the chunk was written
+  WallMs earliest_deadline = kNever;  // lower bound of the deadlines of the remaining messages
   std::vector<std::uint64_t> removed = {};
   std::vector<BodyId> bodies = {};  // shared bodies of its messages; ascending, each once
-  bool changed = false;             // in recovery: `removed` has bits that the store does not have; not stored
-  bool gone = false;                // in recovery: the chunk is invalid and must be erased; not stored
-  std::vector<std::uint64_t> removed_in_store =
-      {};  // in recovery, if changed: `removed` as the store has it; not stored
+  bool changed = false;             // recovery only, not persisted: `removed` differs from the store
+  bool gone = false;                // recovery only, not persisted: the chunk is invalid and must be erased
+  // Recovery only, not persisted: if `changed`, the version of `removed` that the store contains.
+  std::vector<std::uint64_t> removed_in_store = {};
 };
 
 struct MessageFilter;
@@ -75,11 +76,12 @@ struct ChunkRequest {
   NodeId for_mirror = {};                            // the node of the mirror that needs the messages
   bool for_digest = false;                           // to compare the queue with its mirrors
   bool for_replay = false;                           // to publish divergent messages again
-  std::uint64_t for_scan = 0;                        // the id of the MessageScan
-  std::shared_ptr<const MessageFilter> filter = {};  // other messages are left out; null: none is
-  WallMs due_until = kNever;                         // messages with a later deadline come without `message`
-  bool for_scrub = false;                            // only to find damage
-  std::uint64_t for_repair = 0;                      // the id of a repair on the node `for_mirror`
+  std::uint64_t for_scan = 0;                        // ID of the MessageScan that needs the messages
+  std::shared_ptr<const MessageFilter> filter = {};  // only matching messages are returned; null: all
+  // Messages with a later deadline are returned without their content.
+  WallMs due_until = kNever;
+  bool for_scrub = false;        // read only to detect corruption
+  std::uint64_t for_repair = 0;  // the id of a repair on the node `for_mirror`
 };
 
 // The delivery count of the messages at first..last.
@@ -88,7 +90,7 @@ struct CountRun {
   Position last = 0;
   std::uint32_t count = 0;
 
-  // Appends a run that follows directly and has the same count. Returns whether it has.
+  // Merges `next` into this run if it follows directly and has the same count. Returns whether it was merged.
   bool extend(const CountRun& next) {
     if (next.first != last + 1 || next.count != count) return false;
     last = next.last;
@@ -102,18 +104,18 @@ struct QueueMeta {
   QueueId queue;
   Position next_position = 1;
   std::vector<Position> delivered = {};        // by level: messages up to this position were delivered
-  std::optional<OffsetMap> offsets = {};       // of a stream
+  std::optional<OffsetMap> offsets = {};       // only for a stream
   std::vector<CountRun> delivery_counts = {};  // see DeliveryCounts::snapshot()
-  std::optional<ClockReading> clock = {};      // the last one; none: deadlines are by the wall clock
-  ArrivalTimes arrivals = {};                  // the store gets them only with the feature kArrivalTimes
+  std::optional<ClockReading> clock = {};      // the last DelayClock reading; none: deadlines use the wall clock
+  ArrivalTimes arrivals = {};                  // persisted only with the feature kArrivalTimes
 };
 
 // A queue as recovery found it in the store and the WAL.
 struct RecoveredQueue {
   QueueMeta meta;
   std::vector<ChunkMeta> chunks = {};        // ascending by level and first position
-  std::vector<StoredMessage> messages = {};  // those in no chunk, ascending by position
-  CopyState copy = {};                       // never verified
+  std::vector<StoredMessage> messages = {};  // the messages that are in no chunk, sorted by position
+  CopyState copy = {};                       // how recent this replica is; never Trust::verified
 };
 
 }  // namespace warren::broker

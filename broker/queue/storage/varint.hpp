@@ -10,7 +10,7 @@ namespace warren::broker {
 
 inline constexpr std::size_t kVarintBytesMax = 10;
 
-// Returns the end of the number. Requires: room for kVarintBytesMax bytes.
+// Writes a varint at `to`, and returns the address after its last byte. Requires: room for kVarintBytesMax bytes.
 inline char* put_varint(char* to, std::uint64_t number) {
   while (number >= 0x80) {
     *to++ = static_cast<char>(number | 0x80);
@@ -49,7 +49,7 @@ class VarintReader {
     return fail();
   }
 
-  // The caller has found invalid data.
+  // Puts the reader into the error state. For callers that find the decoded data invalid.
   void mark_invalid() { fail(); }
 
   std::string_view bytes(std::uint64_t count) {

@@ -23,8 +23,8 @@
 //                    in an earlier batch (earlier_messages.hpp; only on disk, and with the feature kSharedBodies)
 //  19 arrivals       size, marks of ArrivalTimes (only with the feature kArrivalTimes)
 //
-// Records for other nodes have the same form, but a deadline is the time left (time_left_at), because clocks differ
-// between nodes. While they are in memory, they refer to large messages (PeerRecords).
+// Replication records for other nodes use the same format, but a deadline is the remaining time (time_left_at), because
+// clocks differ between nodes. In memory, these records reference large messages instead of copying them (PeerRecords).
 //
 // Each enqueue takes the next position. A reader stops at an unknown tag; data of a newer schema is rejected earlier.
 #pragma once
@@ -71,69 +71,74 @@ enum class RecordTag : std::uint8_t {
   arrivals = 19,
 };
 
-// The clock for to_wall() and to_instant() in records between nodes: a deadline is the time left, in milliseconds.
+// The clock to pass to to_wall() and to_instant() for records sent between nodes, in which a deadline is the remaining
+// time in milliseconds.
 constexpr Now time_left_at(const Now& now) { return {now.instant_ms}; }
 
-// A large message of an enqueue record, which is left out of the bytes.
+// A large message that an enqueue record references, instead of containing a copy of its bytes.
 struct ReferredMessage {
-  std::size_t offset = 0;  // in the bytes; the encoded message belongs there
+  std::size_t offset = 0;  // where the encoded message belongs in the record bytes
   MessageRef message;
 };
 
-// Records for other nodes. They refer to large messages, so a fanout to many replicated queues copies none.
+// Replication records for other nodes. They reference large messages, so a fanout to many replicated queues copies no
+// large message.
 struct PeerRecords {
   ByteBuffer bytes;
   std::vector<ReferredMessage> messages;  // strictly ascending by offset, which is at most the size of the bytes
 
-  // The size with all messages in their places.
+  // The size of the records once all referenced messages are inserted.
   std::size_t whole_bytes() const;
 };
 using PeerRecordsRef = std::shared_ptr<const PeerRecords>;
 
-// When a new message may be left to the store (decision 59).
+// When a new message may bypass the WAL and be written only to the store: never, if its queue has a paged-out backlog,
+// or also if its body is long (decision 59).
 enum class WalBypass : std::uint8_t { never, in_backlog, in_backlog_or_if_long };
 
-// Writes the records of one step.
+// Encodes one batch of WAL or replication records: those that one step of a shard produces.
 class WalRecordWriter {
  public:
   enum class LargeMessages : std::uint8_t {
-    copied,    // each once for all its queues
-    shared,    // like `copied`, also across batches, and each body once for all messages that have it (kSharedBodies)
-    referred,  // for take_for_peers()
+    copied,    // a large message is copied into the batch once, for all its queues
+    shared,    // like `copied`, but also deduplicated across batches and by body (kSharedBodies)
+    referred,  // large messages are referenced and not copied; for take_for_peers()
   };
-  // A queue with records, and the positions that they enqueue (first 0: none).
+  // A queue that has records in this batch, and the range of positions that they enqueue (first is 0 if there are
+  // none).
   struct TouchedQueue {
     QueueId queue;
     Position first = 0;
     Position last = 0;
   };
 
-  // Messages of one queue that the records lack.
+  // A run of messages of one queue that bypass the WAL and are written directly to the store.
   struct DirectRun {
     QueueId queue;
     Position first = 0;
     Position last = 0;
-    std::size_t bytes = 0;  // their footprints, without the large bodies that are earlier in the batch
+    std::size_t bytes = 0;  // memory footprint, excluding large bodies that occur earlier in the batch
 
-    // Appends a later run of the same queue, unless many positions are between them.
+    // Merges a later run of the same queue into this one, unless the gap is too large. Returns whether it was merged.
     bool extend(const DirectRun& later);
   };
   static constexpr std::size_t kNeverDirect = std::numeric_limits<std::size_t>::max();
 
   explicit WalRecordWriter(LargeMessages large_messages = LargeMessages::copied) : large_messages_(large_messages) {}
-  // Requires: neither the former nor the new value is `referred`.
+  // Changes how large messages are written. Requires: neither the old nor the new mode is `referred`.
   void set_large_messages(LargeMessages large_messages) { large_messages_ = large_messages; }
   // From now on, large bodies of at least this size are spliced into the records instead of copied.
   void splice_bodies_from(std::size_t bytes) { spliced_bytes_min_ = bytes; }
 
-  // Whether the cluster has the feature kArrivalTimes. Without it, arrivals() and arrival() write nothing.
+  // Sets whether the cluster supports the feature kArrivalTimes. Without it, arrivals() and arrival() write nothing.
   void allow_arrivals(bool on) { writes_arrivals_ = on; }
   bool writes_arrivals() const { return writes_arrivals_; }
 
-  // Later records refer to no message of the batches so far.
+  // Forgets the large messages written so far, so that later records do not refer back to earlier batches.
   void forget_written() { written_.clear(); }
 
-  // Appends the following records to the contents of the buffer. `lsn`: of their batch; only `shared` needs it.
+  // Starts a batch, whose records are appended to the contents of `buffer`. `lsn`: the batch's LSN, which only
+  // LargeMessages::shared needs.
   void begin(ByteBuffer buffer, std::uint64_t lsn = 0) {
     out_ = std::move(buffer);
     lsn_ = lsn;
@@ -148,66 +153,68 @@ class WalRecordWriter {
   std::size_t bytes() const { return out_.size() - begin_; }
   // Returns the records since the last begin(). Requires: no body is spliced.
   std::string_view view() const { return out_.buffer().view().substr(begin_); }
-  // The messages that view() lacks.
+  // The large messages that the records reference, whose bytes are therefore missing from view().
   std::span<const ReferredMessage> referred() const { return referred_; }
-  // Returns the buffer. Requires: no message is referred to, and begin() precedes the next record.
+  // Ends the batch and returns its buffer, including spliced bodies. Requires: referred() is empty, and begin() is
+  // called before the next record.
   SplicedBytes take_spliced();
-  // Does the same. Also requires: no body is spliced.
+  // Like take_spliced(), but returns a contiguous buffer. Additionally requires: no body is spliced.
   ByteBuffer take();
-  // Returns the buffer and the messages that it lacks. Requires: it was empty at begin(), which precedes the next
-  // record.
+  // Ends the batch and returns its records with the large messages that they reference. Requires: the buffer was empty
+  // at begin(), and begin() is called again before the next record.
   PeerRecordsRef take_for_peers();
   // Returns the queues of the records since the last begin(). A queue may occur more than once.
   const std::vector<TouchedQueue>& touched() const { return touched_; }
-  // The runs since the last begin(). The records are durable only when the store has the messages that are left of
-  // them.
+  // The runs of messages that have bypassed the WAL since the last begin(). The batch is durable only once the store
+  // has written those of these messages that are still in their queues.
   const std::vector<DirectRun>& direct_runs() const { return direct_runs_; }
   // The stamp records since the last begin(), in order.
   const std::vector<std::pair<QueueId, CopyState>>& stamps() const { return stamps_; }
-  // Whether the batch has a chunk_dropped().
+  // Whether the current batch contains a chunk_dropped record.
   bool has_dropped_chunk() const { return has_dropped_chunk_; }
-  // From now on enqueue_backlog() leaves out messages that follow this many bytes for the same queue.
+  // Makes enqueue_backlog() bypass the WAL once it has been given this many consecutive bytes for the same queue.
   void set_direct_after(std::size_t bytes) { direct_after_bytes_ = bytes; }
-  // From now on enqueue_new() and enqueue_backlog() leave out messages whose body is large, and has this size.
+  // Lets enqueue_new() and enqueue_backlog() bypass the WAL for messages with a large body of at least this size.
   void set_direct_body_bytes(std::size_t bytes) { direct_body_bytes_ = bytes; }
 
   void enqueue(QueueId queue, Position position, const MessageRef& message, WallMs deadline);
-  // Does the same, but may leave a message with a long body to the store (decision 59), or refer to an earlier batch.
-  // Recovery may then need the store for it. Requires: no record on this disk removes the position, because recovery
-  // would apply that record to the store's copy.
+  // Like enqueue(), but a message with a long body may bypass the WAL and go only to the store (decision 59), or be
+  // written as a reference to an earlier batch. Recovery may then need the store for that message. Requires: no record
+  // on this disk removes the position, because recovery would apply that record to the store's copy.
   void enqueue_new(QueueId queue, Position position, const MessageRef& message, WallMs deadline, WalBypass bypass) {
     if (message->has_large_body()) [[unlikely]]
       return enqueue_new_large(queue, position, message, deadline, bypass);
     enqueue(queue, position, message, deadline);
   }
-  // Like enqueue_new(), for a message that will be paged out anyway. It may be left to the store whatever its size.
+  // Like enqueue_new(), for a message that will be paged out anyway. It may bypass the WAL regardless of its size.
   void enqueue_backlog(QueueId queue, Position position, const MessageRef& message, WallMs deadline, WalBypass bypass);
   void removed(QueueId queue, Position first, Position last);
-  // Removes all positions below `end` that are not `kept`.
+  // Writes `removed` records for all positions below `end` that are not in `kept`.
   void removed_below(QueueId queue, Position end, const PositionSet& kept);
   void delivered(QueueId queue, Level level, Position up_to);
   void delivery_count(QueueId queue, const CountRun& run);
-  // Invalidates the chunk with these bounds. Requires: the same batch enqueues the messages of the level at first..last
-  // that stay in the queue.
+  // Writes a record that invalidates the chunk with these bounds. Requires: the same batch enqueues again each message
+  // of the level at first..last that stays in the queue.
   void chunk_dropped(QueueId queue, Level level, Position first, Position last);
   void clock(QueueId queue, ClockReading reading);
   void stamp(QueueId queue, const CopyState& state);
   void definition(std::string_view key, std::string_view value, bool erased);
   void senders(QueueId queue, const SenderTable& table);
   void consumer_nodes(QueueId queue, std::span<const NodeId> nodes);
-  // `encoded`: by OffsetMap::encode().
+  // Writes the offset map of a stream. `encoded` is the output of OffsetMap::encode().
   void offsets(QueueId queue, std::string_view encoded);
-  // `origin_s`: see ArrivalTimes::encode().
+  // Writes all arrival time marks of a queue, relative to `origin_s` (see ArrivalTimes::encode()).
   void arrivals(QueueId queue, const ArrivalTimes& times, WallSeconds origin_s = 0);
   void arrival(QueueId queue, ArrivalTimes::Mark mark);
-  // Makes sure that there is a write, for which a confirm can wait.
+  // Ensures that the batch contains a record for this queue, so that a publisher confirm has a write to wait for.
   void touch(QueueId queue) { select_queue(queue, 0); }
 
  private:
-  // The last message of this batch with a certain large body.
+  // The last message in this batch that uses a given large body. Later records can refer to it instead of copying the
+  // body.
   struct LargeMessage {
-    MessageRef message;      // keeps the address of the body from being used again
-    std::size_t offset = 0;  // of its encoding in out_; 0: it has bypassed the WAL
+    MessageRef message;      // prevents the body's address from being reused
+    std::size_t offset = 0;  // offset of the encoded message in out_; 0: the message bypassed the WAL
   };
 
   void enqueue_new_large(QueueId queue, Position position, const MessageRef& message, WallMs deadline,
@@ -225,13 +232,14 @@ class WalRecordWriter {
   std::size_t spliced_bytes_min_ = std::numeric_limits<std::size_t>::max();
   std::size_t begin_ = 0;
   std::uint64_t lsn_ = 0;
-  WrittenMessages written_;  // only with `shared`
+  WrittenMessages written_;  // used only with LargeMessages::shared
   QueueId queue_;
   Position next_position_ = 0;
   std::vector<TouchedQueue> touched_;
   MessageRef last_message_;  // the last message written, if it is small and other queues may need it too
   std::size_t last_message_offset_ = 0;
-  FlatMap<std::uintptr_t, LargeMessage> shared_large_;  // by Message::body_address(); other queues may need them too
+  // Large bodies in this batch that other queues may enqueue too, keyed by Message::body_address().
+  FlatMap<std::uintptr_t, LargeMessage> shared_large_;
   std::vector<ReferredMessage> referred_;
   std::vector<DirectRun> direct_runs_;
   std::vector<std::pair<QueueId, CopyState>> stamps_;
@@ -239,16 +247,16 @@ class WalRecordWriter {
   bool writes_arrivals_ = false;
   std::size_t direct_after_bytes_ = kNeverDirect;
   std::size_t direct_body_bytes_ = kNeverDirect;
-  QueueId backlog_queue_;          // of the last enqueue_backlog()
-  std::size_t backlog_bytes_ = 0;  // of the calls for it since one for another queue
+  QueueId backlog_queue_;          // the queue of the last enqueue_backlog() call
+  std::size_t backlog_bytes_ = 0;  // bytes of the consecutive enqueue_backlog() calls for backlog_queue_
 };
 
 // The message of an enqueue record. Views point into the batch.
 class RecordedMessage {
  public:
   const MessageParts& parts() const { return parts_; }
-  // Consecutive records of a batch that repeat a message get the same object, and those that repeat a large body share
-  // it.
+  // Builds the message. Consecutive records of a batch that repeat a message return the same object, and those that
+  // repeat only a large body share that body.
   MessageRef build() const;
 
  private:
@@ -257,7 +265,7 @@ class RecordedMessage {
   void set(MessageRef message);
 
   MessageParts parts_;
-  // The last message that was built, and its parts, which are recognised by their addresses.
+  // The last message that build() returned, and the addresses of its properties and body, which identify a repetition.
   mutable MessageRef built_;
   mutable const char* built_properties_ = nullptr;
   mutable const char* built_body_ = nullptr;
@@ -267,18 +275,20 @@ class RecordedMessage {
 struct WalRecord {
   RecordTag tag = RecordTag::queue;
   QueueId queue;
-  Position first = 0;  // of an enqueue: the position; removed, chunk_dropped: the first; delivered: the last
+  // Enqueue: the message's position; removed, chunk_dropped: the start of the range; delivered: the last delivered
+  // position.
+  Position first = 0;
   Position last = 0;
-  std::uint32_t count = 0;  // of delivery_count
+  std::uint32_t count = 0;  // set in delivery_count records
   Level level = 0;
   WallMs deadline = kNever;
   ClockReading clock;
-  CopyState copy;                 // of stamp
+  CopyState copy;                 // set in stamp records
   RecordedMessage message;        // valid if has_message()
-  bool is_earlier_found = false;  // of enqueue_earlier; see EarlierMessages::find()
+  bool is_earlier_found = false;  // for enqueue_earlier: whether EarlierMessages::find() found the message
   bool erased = false;
   std::string_view key;
-  std::string_view value;  // of definition, senders, offsets and arrivals
+  std::string_view value;  // the payload of definition, senders, offsets and arrivals records
   std::vector<NodeId> consumer_nodes;
 
   bool has_message() const {
@@ -293,12 +303,14 @@ class WalRecordReader {
   // Requires: the arguments outlive this.
   explicit WalRecordReader(std::string_view batch, std::span<const ReferredMessage> referred = {})
       : batch_(batch), reader_(batch), referred_(referred) {}
-  // For the batches of one WAL, which must be read in their order and with the same `earlier`. `lsn`: of this batch.
+  // Reads a batch that may refer to messages in earlier batches. The batches of one WAL must be read in order and with
+  // the same `earlier`. `lsn`: the LSN of this batch.
   WalRecordReader(std::string_view batch, std::uint64_t lsn, EarlierMessages& earlier)
       : batch_(batch), reader_(batch), lsn_(lsn), earlier_(&earlier) {}
   explicit WalRecordReader(const PeerRecords& records) : WalRecordReader(records.bytes.view(), records.messages) {}
 
-  // Returns the next record other than `queue`. Null at the end or if the bytes are invalid; then ok() is false.
+  // Returns the next record, skipping `queue` records. Returns null at the end of the batch, or if the bytes are
+  // invalid, in which case ok() is false.
   const WalRecord* next();
   bool ok() const { return ok_; }
 
@@ -313,9 +325,9 @@ class WalRecordReader {
 
   std::string_view batch_;
   VarintReader reader_;
-  std::span<const ReferredMessage> referred_;  // those of the records that are not read yet
+  std::span<const ReferredMessage> referred_;  // the messages referenced by records that are not read yet
   std::uint64_t lsn_ = 0;
-  EarlierMessages* earlier_ = nullptr;  // null: no earlier message is found
+  EarlierMessages* earlier_ = nullptr;  // null: references to earlier batches are not resolved
   WalRecord record_;
   Position next_position_ = 0;
   bool ok_ = true;

@@ -1,5 +1,5 @@
-// The chunks that the readers of a shard's streams have used last. Their memory has a limit of its own, so reading an
-// old part of a stream pages out nothing of other queues.
+// An LRU cache of the chunks that a shard's stream consumers read. It has its own memory limit, so reading an old part
+// of a stream does not page out messages of other queues.
 #pragma once
 
 #include <cstddef>
@@ -13,9 +13,10 @@ namespace warren::broker {
 
 class ChunkCache {
  public:
-  // Counts as a use. Null: the chunk is not here. The result is valid until trim() or erase().
+  // Returns the chunk's messages and marks it as recently used, or returns null if it is not cached. The result is
+  // valid until trim() or erase().
   const std::vector<StoredMessage>* find(QueueId stream, Position chunk);
-  // The cache may exceed its limit until trim(), so that a chunk of any size can be read.
+  // Adds a chunk. The cache may exceed its limit until trim(), so that a chunk of any size can be read.
   void put(QueueId stream, Position chunk, std::vector<StoredMessage> messages);
   // Drops the least recently used chunks until the messages take at most this much memory.
   void trim(std::size_t bytes_max);
@@ -34,7 +35,7 @@ class ChunkCache {
 
   Entries entries_;
   IntrusiveList<Entry, &Entry::links> by_use_;  // all entries, the least recently used one first
-  std::size_t bytes_ = 0;                       // their sum
+  std::size_t bytes_ = 0;                       // the total size of all entries
 };
 
 }  // namespace warren::broker

@@ -1,7 +1,7 @@
 // Finds out which part of a stream is committed.
 //
-// The stream ends each batch of changes with a StreamCommitted to itself. That event waits like the confirms of
-// publishers (confirms.hpp), so readers and publishers follow one rule.
+// The stream ends each batch of changes by sending a StreamCommitted event to itself. That event is held back like a
+// publisher confirm (confirms.hpp), so readers see a message under the same condition under which it is confirmed.
 #pragma once
 
 #include <cstdint>
@@ -14,19 +14,21 @@ namespace warren::broker {
 
 class StreamCommits {
  public:
-  // No ticket of an earlier owner on this shard may be near `first_ticket`.
+  // Commit requests are numbered with tickets from `first_ticket`. It must be far from the tickets of any earlier owner
+  // on this shard, so that a stale reply matches no request.
   explicit StreamCommits(std::uint64_t first_ticket) : next_ticket_(first_ticket) {}
 
   // Whether a majority of the members has caught up with this owner, so that the messages which it took over are
   // committed.
   bool is_established() const { return committed_first_.has_value(); }
-  // Whether the messages below the log's first offset are removed. That happens when a majority knows it.
+  // Whether the messages below the log's first offset have been removed. They are removed only once a majority of the
+  // members has stored that first offset.
   bool has_removed(const StreamLog& log) const { return committed_first_ == log.offsets().first(); }
 
-  // Asks for the commit of the log, if it has changed or the last request has failed.
+  // Requests a commit of the log, if the log has changed or the last request has failed.
   void end_batch(StreamLog& log, const Now& now, QueueEffects& effects);
   void on_reply(const StreamCommitted& reply, StreamLog& log, const Now& now);
-  // When end_batch() is due.
+  // When end_batch() must be called to retry a failed commit request, or kNever.
   Instant deadline() const { return retry_at_; }
   void check_invariants(const StreamLog& log) const;
 
@@ -37,12 +39,13 @@ class StreamCommits {
     friend bool operator==(const Bounds&, const Bounds&) = default;
   };
 
-  // Requests with consecutive tickets, which end before next_ticket_. They ascend, and the last one is requested_.
+  // The bounds of the unanswered commit requests, in ascending order. Their tickets are consecutive and end just before
+  // next_ticket_. The last entry equals requested_.
   Ring<Bounds> open_;
   std::uint64_t next_ticket_;
-  std::optional<Bounds> requested_;        // last; none: a request is needed
-  std::optional<Offset> committed_first_;  // at most the log's first offset
-  Instant retry_at_ = kNever;              // never, unless the last request has failed
+  std::optional<Bounds> requested_;        // the bounds of the last request; none: a request is needed
+  std::optional<Offset> committed_first_;  // the last committed first offset; at most the log's first offset
+  Instant retry_at_ = kNever;              // kNever unless the last request has failed
 };
 
 }  // namespace warren::broker

@@ -1,7 +1,9 @@
-// The offsets of a stream's messages. Positions jump when the owner changes or restarts; offsets do not (decision 65).
+// Maps between a stream's offsets and its messages' positions. Positions jump when the owner changes or restarts;
+// offsets have no gaps (decision 65).
 //
-// An owner makes its map when it starts, and never changes a run. A mirror gets that map with the end of its catch-up.
-// So every copy that can become the owner has the runs of all committed messages.
+// The map consists of runs of consecutive positions. An owner builds its map when it starts, and never changes a run. A
+// mirror receives that map at the end of its catch-up. So every replica that can become the owner knows the runs of all
+// committed messages.
 #pragma once
 
 #include <cstdint>
@@ -20,39 +22,44 @@ using Offset = std::uint64_t;
 
 class OffsetMap {
  public:
-  // Retention has given up the messages below this offset. At most committed().
+  // The stream's first offset: retention has discarded the messages below it. At most committed().
   Offset first() const { return first_; }
   // The messages below this offset are durable on a majority of the members. A stored value may be too low.
   Offset committed() const { return committed_; }
-  // Requires: both only grow.
+  // Requires: neither set_first() nor set_committed() ever lowers its offset.
   void set_first(Offset first);
   void set_committed(Offset committed) { committed_ = committed; }
 
-  // The first position of the epochs whose owners this copy has never caught up with. None: the map is empty.
+  // The first position after the last epoch in the map. This replica has never caught up with an owner of a later
+  // epoch, so it knows no offsets from there on. None: the map is empty.
   std::optional<Position> unknown_from() const;
-  // The positions that are no part of the stream: retention has passed them, or no owner known here has kept them.
+  // The positions that are not part of the stream: retention has discarded them, or no owner known to this replica kept
+  // them.
   PositionSet unused_positions() const;
-  // Makes the map of a new owner that has these messages. Those behind committed() are numbered again, which changes
-  // nothing for committed ones, and closes holes among the rest. Returns the position of the next new message, which
-  // is at least `next`.
+  // Builds the map for a new owner that holds the messages at `present`. Messages from committed() on are renumbered,
+  // which changes nothing for those that were in fact committed, and closes gaps among the rest. Returns the position
+  // of the next new message, which is at least `next`.
   Position take_over(const PositionSet& present, Position next);
 
-  // Also for future messages. An offset below first() counts as first(). Requires: take_over().
+  // Returns the position for an offset, even if that message does not exist yet. An offset below first() counts as
+  // first(). Requires: take_over() was called.
   Position position_of(Offset offset) const;
-  // None: the position is not part of the stream.
+  // Returns the offset of the message at `position`, or nothing if the position is not part of the stream.
   std::optional<Offset> offset_of(Position position) const;
-  // The offset of the first message at or behind the position. Requires: take_over().
+  // The offset of the first message at or after the position. Requires: take_over() was called.
   Offset offset_from(Position position) const;
 
   enum class Part : std::uint8_t { all_runs, last_run };
   void encode(ByteBuffer& out, Part part = Part::all_runs) const;
-  // Applies an encoded map, and keeps the runs that precede its own. False: the bytes are invalid.
+  // Merges an encoded map into this one, keeping the existing runs that precede the encoded runs. Returns false if the
+  // bytes are invalid.
   bool merge(std::string_view bytes);
 
   void check_invariants() const;
 
  private:
-  // Messages with consecutive positions, up to the offset of the next run.
+  // A sequence of messages with consecutive positions. It starts at `position` and `offset`, and ends at the offset of
+  // the next run.
   struct Run {
     Position position = 0;
     Offset offset = 0;
@@ -60,7 +67,7 @@ class OffsetMap {
 
   void append(Run run);
 
-  std::vector<Run> runs_;  // ascending in both fields, and without common positions; the first one has first_
+  std::vector<Run> runs_;  // ascending by position and offset, without overlap; the first run contains first_
   Offset first_ = 0;
   Offset committed_ = 0;
 };

@@ -17,14 +17,15 @@ namespace warren::broker {
 
 inline constexpr std::string_view kStreamOffsetArgument = "x-stream-offset";
 
-// Reads a positive number with one of the units Y, M, D, h, m and s. None: the text has another form.
+// Parses an interval such as "7D" into milliseconds: a positive number with one of the units Y, M, D, h, m and s.
+// Returns nothing for any other form.
 std::optional<std::int64_t> parse_interval_ms(std::string_view text);
 
 struct ReaderStart {
   enum class Kind : std::uint8_t { next, last, offset, time };
   Kind kind = Kind::next;
   Offset offset = 0;
-  WallSeconds time_s = 0;  // of arrival
+  WallSeconds time_s = 0;  // for Kind::time: start at the messages that arrived at this time or later
 };
 
 // Selects messages by their header x-stream-filter-value.
@@ -45,7 +46,7 @@ struct InvalidReaderArgument {
   std::string detail;
 };
 
-// An interval counts back from `now_s`.
+// Parses the arguments of a stream consumer. An interval in x-stream-offset counts back from `now_s`.
 Result<ReaderArguments, InvalidReaderArgument> parse_reader_arguments(const amqp::Table& arguments, WallSeconds now_s);
 
 }  // namespace warren::broker

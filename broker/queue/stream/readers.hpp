@@ -1,4 +1,4 @@
-// The consumers of a stream. Each has its own place in the log; an ack only returns credit.
+// The consumers (readers) of a stream. Each has its own position in the log; an ack only restores prefetch credit.
 #pragma once
 
 #include <array>
@@ -17,7 +17,8 @@ namespace warren::broker {
 // Requires: the log and the cache outlive this.
 class StreamReaders {
  public:
-  // `first_handle`: must differ from owner to owner, because acks of a former one may arrive.
+  // `first_handle`: where consumer handles start. It must differ between successive owners of the stream, because acks
+  // meant for a former owner may still arrive.
   StreamReaders(const StreamLog& log, ChunkCache& cache, std::uint32_t first_handle)
       : log_(log), cache_(cache), last_handle_(first_handle) {}
 
@@ -27,12 +28,13 @@ class StreamReaders {
   Position slowest() const;
   std::size_t heap_bytes() const { return sizeof(StreamReaders) + size() * sizeof(Reader); }
 
-  // A reader that names no offset starts and gets ConsumeOk in serve().
+  // Adds a consumer. With a numeric start offset it starts immediately; otherwise it starts, and receives ConsumeOk, in
+  // serve().
   void add(const Consume& consume, const Now& now, QueueEffects& effects);
   void on(const Cancel& cancel);
   void on(const Ack& ack, QueueEffects& effects);
   void on(const WindowUpdate& update);
-  // Returns whether the node had readers.
+  // Removes the readers that are connected to `node`. Returns whether there were any.
   bool remove_node(NodeId node);
   // Tells all readers that the stream is deleted.
   void cancel_all(QueueEffects& effects) const;
@@ -40,26 +42,28 @@ class StreamReaders {
   // Delivers to the readers in turn, for a bounded amount of work. `knows_end`: the log's committed offset includes all
   // confirmed messages.
   void serve(bool knows_end, const Now& now, QueueEffects& effects);
-  // Whether serve() has left work.
+  // Whether readers are still ready to receive, so that serve() must be called again.
   bool has_work() const { return !lines_[ready].empty(); }
 
-  // Appends the chunks that serve() has found missing. About `bytes_ahead` are on their way at most.
+  // Appends read requests for the chunks that serve() did not find in the cache. At most about `bytes_ahead` bytes are
+  // being read at a time.
   void take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads);
-  // Returns whether the chunk was requested. Requires: serve() follows before the cache is trimmed.
+  // Caches a loaded chunk and wakes the waiting readers. Returns false if the chunk was not requested. Requires:
+  // serve() is called before the cache is trimmed.
   bool on_chunk_loaded(Position chunk, const std::vector<StoredMessage>& messages);
 
   void check_invariants() const;
 
  private:
-  // The reason why a reader waits.
+  // What a reader is waiting for. Each state has its own list in lines_.
   enum Line : std::uint8_t { starting, ready, at_end, loading, without_credit };
   struct Reader {
     QueueConsumer consumer;
     ReaderArguments arguments;
-    Position next = 0;            // all messages below it are delivered or skipped
-    Position seek_end = 0;        // below it, messages that are older than the start's time are skipped
-    Position requested_end = 0;   // chunks below it have been read ahead once
-    std::uint32_t delivered = 0;  // wraps
+    Position next = 0;            // all messages below this position are delivered or skipped
+    Position seek_end = 0;        // below this position, messages older than the requested start time are skipped
+    Position requested_end = 0;   // chunks below this position have already been read ahead once
+    std::uint32_t delivered = 0;  // the number of deliveries; wraps around
     Line line = starting;
     ListLinks links = {};
   };
@@ -73,23 +77,24 @@ class StreamReaders {
   void on_credit(Reader& reader);
   void start(Reader& reader, const Now& now, QueueEffects& effects);
   Line take_turn(Turn& turn);
-  // Both return whether the turn continues.
+  // read_chunk() and offer() deliver to the reader, and return whether its turn continues.
   bool read_chunk(Turn& turn, const LogPiece& piece);
   bool offer(Turn& turn, const MessageRef& message, Position position, WallMs arrival);
   void read_ahead(Reader& reader);
-  // False: too many chunks are on their way.
+  // Requests a read of the chunk. Returns false if too many chunk reads are already in progress.
   bool request(const LogPiece& piece);
 
   struct Load {
     Position chunk = 0;
     std::uint64_t bytes = 0;
-    bool is_taken = false;  // by take_chunk_requests()
+    bool is_taken = false;  // take_chunk_requests() has already returned this load
   };
 
   const StreamLog& log_;
   ChunkCache& cache_;
   std::map<ConsumerHandle, Reader> readers_;
-  std::array<IntrusiveList<Reader, &Reader::links>, without_credit + 1> lines_;  // each reader is in that of its `line`
+  // One list per state; each reader is in lines_[reader.line].
+  std::array<IntrusiveList<Reader, &Reader::links>, without_credit + 1> lines_;
   std::vector<Load> loads_;  // not empty while a reader is `loading`
   std::size_t bytes_ahead_ = 0;
   Position served_end_ = 0;  // the log's readable end in the last serve()

@@ -1,4 +1,4 @@
-// Decides which messages a stream gives up, by size and by age. It takes whole chunks, and only committed messages.
+// Decides which messages a stream discards, by size and by age. Discards only whole chunks and only committed messages.
 #pragma once
 
 #include <cstdint>
@@ -20,17 +20,19 @@ class StreamRetention {
   void on_committed(const Now& now);
   // When apply() has work.
   Instant deadline() const { return max_bytes_ || max_age_ms_ ? due_at_ : kNever; }
-  // Advances the log's first offset, by a bounded number of messages. Requires: all below it are removed.
+  // Advances the log's first offset according to the retention limits, by a bounded number of messages. Requires: all
+  // messages below the current first offset are already removed.
   void apply(StreamLog& log, const Now& now);
 
  private:
-  // Both return the position of the first message that stays, at most `end` or the end of its chunk.
+  // cut_by_size() and cut_by_age() return the position of the first message to keep. The result is at most `end`, or
+  // the end of the chunk that contains `end`.
   Position cut_by_size(const StreamLog& log, Position end) const;
   Position cut_by_age(const StreamLog& log, Position end, const Now& now);
 
   std::optional<std::int64_t> max_bytes_;
   std::optional<std::int64_t> max_age_ms_;
-  Instant appended_at_;  // no message has arrived later
+  Instant appended_at_;  // an upper bound on the arrival time of the newest message
   Instant due_at_ = 0;
 };
 

@@ -8,13 +8,14 @@
 
 namespace warren::broker {
 
-// Requires: it outlives the streams.
+// The state shared by the streams of one shard. Requires: it outlives the streams.
 struct StreamContext {
   SessionRef commit_session;  // Service::stream_commits on this shard
   ChunkCache cache = {};
-  ByteBuffer encoded_offsets = {};       // keeps its memory from batch to batch
-  WorkBudget work = {};                  // for the readers of all streams; the host refills it in each step
-  RoundRobin<QueueId> interrupted = {};  // have found it spent; the host ends another batch for each
+  ByteBuffer encoded_offsets = {};  // scratch buffer, reused across batches
+  WorkBudget work = {};             // the work budget for the readers of all streams; QueueHost refills it in each step
+  // The streams that ran out of `work`; QueueHost calls end_batch() on each again.
+  RoundRobin<QueueId> interrupted = {};
 
   bool can_continue() const { return !interrupted.empty() && !work.spent(); }
 };

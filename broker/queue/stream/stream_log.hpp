@@ -16,24 +16,24 @@
 
 namespace warren::broker {
 
-// The deadline of a stream's message is its arrival plus a century. So the WAL, chunks and mirrors carry the time of
-// arrival, and the clocks of the nodes need not agree.
+// A stream message's deadline field holds its arrival time plus this century. The WAL, chunks and mirrors thus carry
+// the arrival time as they carry any deadline, and the clocks of the nodes need not agree.
 inline constexpr std::int64_t kStreamDeadline_ms = std::int64_t{100} * 365 * 24 * 3600 * 1000;
 constexpr WallMs arrival_of(WallMs deadline) { return deadline - kStreamDeadline_ms; }
 
-// A message in memory, or a stored chunk.
+// One piece of a stream's log, as passed to a visitor: either a message in memory or a stored chunk.
 struct LogPiece {
-  PositionRange range;                       // the visited part of it
-  const QueuedMessage* queued = nullptr;     // null: a chunk
-  const ChunkIndex::Chunk* chunk = nullptr;  // null: a message
-  Position first = 0;                        // of the whole piece; it names a chunk
+  PositionRange range;                       // the part of the piece within the visited range
+  const QueuedMessage* queued = nullptr;     // null if the piece is a chunk
+  const ChunkIndex::Chunk* chunk = nullptr;  // null if the piece is a message in memory
+  Position first = 0;                        // the first position of the whole piece; identifies a chunk
 
   std::uint64_t messages() const { return chunk == nullptr ? 1 : chunk->live; }
-  // An estimate if messages were removed from the chunk.
+  // The total body size of the piece. It is an estimate if messages were removed from the chunk.
   std::uint64_t body_bytes() const {
     return chunk == nullptr ? queued->message->body_bytes() : chunk->body_bytes * chunk->live / chunk->messages;
   }
-  // The arrival of its oldest message.
+  // The arrival time of the piece's oldest message.
   WallMs arrival(const Now& now) const {
     return arrival_of(chunk == nullptr ? to_wall(queued->deadline, now) : chunk->earliest_deadline);
   }
@@ -50,10 +50,11 @@ class StreamLog final : public QueueMessages {
   // Readers see the positions from first_readable() on and below readable_end().
   Position first_readable() const { return offsets_.position_of(offsets_.first()); }
   Position readable_end() const;
-  // Returns a position before which all messages have arrived earlier than `time`. It is at most one chunk too low.
+  // Returns a position before which all messages arrived earlier than `time`. It may be up to one chunk before the
+  // first message that arrived at or after `time`.
   Position seek(WallMs time, const Now& now) const;
-  // Calls visit(const LogPiece&) for the positions from `from` on and below `end`, ascending. Returns false as soon as
-  // it does.
+  // Calls visit(const LogPiece&) for the positions in [from, end), in ascending order. Stops and returns false as soon
+  // as `visit` returns false.
   template <class Function>
   bool visit(Position from, Position end, Function&& visit) const;
 
@@ -62,25 +63,28 @@ class StreamLog final : public QueueMessages {
   std::size_t messages_in_memory() const { return in_memory_.size(); }
   std::size_t heap_bytes() const;
   bool is_durable() const { return is_durable_; }
-  // Whether changes have records for the WAL or for mirrors, for which a confirm waits.
+  // Whether changes are written to the WAL or sent to mirrors, so that confirms must wait for them.
   bool is_recorded() const { return is_durable_ || is_mirrored_; }
   SenderTable& track_senders() { return storage_->senders(ref_.epoch); }
 
   void append(MessageRef message, WalBypass bypass, const Now& now, QueueEffects& effects);
   // Removes the messages at from..end-1.
   void remove(Position from, Position end);
-  // Records the offsets. `mirrors_have_map`: a majority of the members has caught up with this owner.
+  // Writes the offset map to the WAL and the replication records. `mirrors_have_map`: a majority of the members has
+  // caught up with this owner.
   void record_offsets(bool mirrors_have_map, QueueEffects& effects);
-  // Writes the other records of this batch and the erased chunks to the effects.
+  // Adds this batch's remaining records, those not written by append() or record_offsets(), and the erased chunks to
+  // `effects`.
   void flush(QueueEffects& effects);
-  // Removes everything for good.
+  // Permanently removes all messages.
   void clear(QueueEffects& effects);
   // Moves all messages out.
   QueueContents take_contents();
 
   void set_mirrored(bool on) { storage_->set_mirrored(is_mirrored_ = on); }
   void apply_settings(const QueueSettings& settings);
-  // Messages that leave memory go to this cache. Null: there is no reader. `now`: for their deadlines.
+  // Sets the cache that receives messages when they are paged out; null while the stream has no reader. `now` is used
+  // to convert their deadlines.
   void set_cache(ChunkCache* cache, const Now& now);
   void check_invariants() const;
 
@@ -103,20 +107,20 @@ class StreamLog final : public QueueMessages {
   void take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) override;
 
  private:
-  // Finds the first message in memory at or behind the position.
+  // Returns the index in in_memory_ of the first message at or after the position.
   std::size_t index_of(Position position) const {
     return in_memory_.partition_point([position](const QueuedMessage& one) { return one.position < position; });
   }
   PositionSet positions_in(Position from, Position end) const;
-  // Covers all pieces that overlap from..end-1.
+  // Sums the body sizes of all pieces that overlap [from, end), counting a partly covered chunk in full.
   std::uint64_t sum_body_bytes(Position from, Position end) const;
   void drop_from_memory(Position from, Position end);
 
   Ring<QueuedMessage> in_memory_;          // ascending; exactly the messages that are in no stored chunk
-  std::unique_ptr<QueueStorage> storage_;  // never null; has the offsets as they were last recorded
+  std::unique_ptr<QueueStorage> storage_;  // never null; holds the offset map as it was last recorded
   OffsetMap offsets_;
   Position next_position_;        // above all messages; its offset is at least the committed one
-  std::size_t memory_bytes_ = 0;  // footprints of in_memory_
+  std::size_t memory_bytes_ = 0;  // the memory size of the messages in in_memory_
   std::uint64_t body_bytes_ = 0;
   std::size_t chunk_bytes_max_ = 0;
   ChunkCache* cache_ = nullptr;

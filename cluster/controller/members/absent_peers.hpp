@@ -7,13 +7,15 @@
 
 namespace warren::cluster {
 
-// The lists are in order of identity, and have no node whose process has ended according to the catalog.
+// The peers that this node cannot use at present. Each list is sorted by node id, and omits nodes whose process has
+// ended according to the catalog.
 struct AbsentPeers {
-  // Listed as running, but unable to answer for a while. Majorities and elections count them as if they were down.
+  // Peers that the catalog lists as running, but that have been unable to answer for a while. Queue majorities and
+  // elections treat them as down.
   std::vector<NodeId> unreachable = {};
-  // Clients wait for these no longer: the process seems to have ended, or the wait limit has passed.
+  // Peers that clients no longer wait for: the process seems to have ended, or the wait limit has passed.
   std::vector<NodeId> given_up = {};
-  // Their processes have just seemed to end. The catalog is about to delete their transient queues.
+  // Peers whose process seems to have just ended. The catalog is about to delete their transient queues.
   std::vector<NodeId> ending = {};
 
   friend bool operator==(const AbsentPeers&, const AbsentPeers&) = default;

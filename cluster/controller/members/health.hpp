@@ -1,9 +1,10 @@
-// Finds nodes that run but are sick, and moves the leadership away from them (decision 73). A node whose disk hangs
-// still sends heartbeats, so the failure detector sees nothing, and yet every confirm of its queues waits for it.
+// Detects nodes that are running but unhealthy, and moves leadership away from them (decision 73). A node whose disk
+// hangs still sends heartbeats, so the failure detector notices nothing, yet every publisher confirm for its queues
+// waits for that disk.
 //
-// The leader judges, because such a node may be unable to. A disk is always compared with those of the other nodes, so
-// nothing moves when all are slow. A node counts as healthy again only after a while, and no queue returns to it by
-// itself, so one that is sick now and then causes one move.
+// The Raft leader decides, because the affected node may be unable to. A disk is always compared with the other nodes'
+// disks, so nothing moves when all are slow. A node counts as healthy again only after a delay, and no queue returns to
+// it by itself, so an intermittently unhealthy node causes only one move.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +16,7 @@
 
 namespace warren::cluster {
 
-// Periodic. The disks of the other nodes are known from their heartbeats.
+// A periodic input with this node's disk status. The status of the other nodes' disks comes from their heartbeats.
 struct CheckHealth {
   DiskStatus own_disk;
 };
@@ -25,10 +26,10 @@ class HealthMonitor {
   void step(const CheckHealth& input, const ClusterView& view, Instant now, StepEffects& effects);
 
  private:
-  // A difference between what the leader sees and what the catalog says. It is proposed when it has lasted, which keeps
-  // one slow sync from moving queues.
+  // A difference between a node's health as the leader observes it and as the catalog records it. The leader proposes
+  // the change only if the difference persists, so that one slow fsync does not move queues.
   struct Dissent {
-    bool is_worse = false;  // than in the catalog
+    bool is_worse = false;  // the observed health is worse than the recorded health
     Instant since = 0;
   };
 
@@ -37,16 +38,16 @@ class HealthMonitor {
     Instant seen_at = 0;
   };
 
-  // Returns the longest recent wait of the node, reduced by its age. A busy disk answers now and then, and does not
-  // wait in that moment.
+  // Records the node's current disk wait, and returns its longest recent wait, discounted by age. The current value
+  // alone would mislead, because a busy disk shows no wait at the moments when it responds.
   std::uint32_t note_wait(NodeId node, std::uint32_t wait_ms, Instant now);
   void judge(const broker::NodeDefinition& node, broker::NodeHealth seen, const ClusterView& view, Instant now,
              StepEffects& effects);
   void hand_over_leadership(const ClusterView& view, Instant now, StepEffects& effects);
 
-  std::map<NodeId, Dissent> dissents_;    // empty unless this node leads
+  std::map<NodeId, Dissent> dissents_;    // by node; empty unless this node is the leader
   std::map<NodeId, Wait> longest_waits_;  // see note_wait()
-  ProposalSeq proposal_ = 0;              // the last one; there is one at a time
+  ProposalSeq proposal_ = 0;              // the latest SetNodeHealth proposal; only one is pending at a time
   Instant next_hand_over_at_ = 0;
 };
 

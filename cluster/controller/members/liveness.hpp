@@ -1,5 +1,5 @@
-// Which nodes run: feeds the failure detector, and turns what it finds into proposals that mark nodes as down
-// (docs/internals/failover.md, steps 1 and 2). Also keeps the status that each node sends with its heartbeats.
+// Tracks which nodes are running: feeds the failure detector, and turns its findings into proposals that mark nodes as
+// down (docs/internals/failover.md, steps 1 and 2). Also stores the status that each node sends with its heartbeats.
 #pragma once
 
 #include <algorithm>
@@ -18,13 +18,14 @@
 
 namespace warren::cluster {
 
-// The connection to this process of another node was closed, and its port refuses the next one (see Outages).
+// The connection to a peer's process was closed and its port refuses new connections, which suggests that the process
+// has ended (see Outages).
 struct ProcessRefuses {
   NodeId node;
   std::uint64_t incarnation = 0;
 };
-// A process of another node has connected. If it is not the one in the catalog, this proves that that one has ended.
-// After a power failure there is no other proof, because no connection was closed.
+// A peer's process has connected. If its incarnation differs from the one in the catalog, that proves that the listed
+// process has ended. After a power failure there is no other proof, because no connection was closed.
 struct ProcessConnected {
   NodeId node;
   std::uint64_t incarnation = 0;
@@ -57,9 +58,10 @@ class Liveness {
   void step(const SignOfLife& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const ProcessRefuses& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const ProcessConnected& input, const ClusterView& view, Instant now, StepEffects& effects);
-  // Informs the other nodes at once, so that nodes that stop together do not count on each other.
+  // Tells the other nodes at once that this node is shutting down, so that nodes that stop together do not rely on each
+  // other.
   void step(const ProcessStops& input, const ClusterView& view, Instant now, StepEffects& effects);
-  // Updates which nodes can commit, and marks ended processes.
+  // Re-evaluates whether a quorum is reachable. On the leader, also proposes NodeDown for processes that have ended.
   void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const GroupChanged&, const ClusterView& view, Instant now, StepEffects& effects) {
     update_quorum(view, now, effects);
@@ -68,13 +70,13 @@ class Liveness {
   void step(const LogReplaced&, const ClusterView&, Instant, StepEffects&) { is_disc_alive_ = false; }
   Instant deadline() const { return deadline_; }
 
-  // The next heartbeat sends them.
+  // The setters below update this node's status, which the next heartbeat sends to the peers.
   void set_alarms(std::uint8_t alarms) { own_status_.alarms = alarms; }
   void set_replaying(bool on) { own_status_.is_replaying = on; }
   void set_space(SpaceStatus space) { own_status_.space = std::move(space); }
   void set_disk_status(DiskStatus disk) { own_status_.disk = disk; }
   void set_listeners(std::vector<ListenerInfo> listeners) {
-    listeners.resize(std::min(listeners.size(), kListenersMax));  // peers decode no more
+    listeners.resize(std::min(listeners.size(), kListenersMax));  // peers cannot decode a longer list
     own_status_.listeners = std::move(listeners);
   }
   void set_connections(broker::session::ClientTotals counts) { own_status_.connections = std::move(counts); }
@@ -84,14 +86,15 @@ class Liveness {
   const Outages& outages() const { return outages_; }
   const PeerStatuses& peer_statuses() const { return peer_statuses_; }
   bool is_disc_alive() const { return is_disc_alive_; }
-  // This node decides that alone, so that no client waits without end for a commit that needs a majority. A new process
-  // of a peer is no help until the catalog lists it.
+  // Returns the peers that this node cannot use at present. The node decides this locally, so that no client waits
+  // forever for a commit that needs a majority. A restarted peer counts as absent until the catalog lists its new
+  // process.
   AbsentPeers absent_peers(const broker::Catalog& catalog, Instant now) const;
   // The last status of a node; null if it is not running or not reachable.
   const NodeStatus* status_of(NodeId node, const broker::Catalog& catalog) const;
   // Union of the alarms of all other running nodes.
   std::uint8_t peer_alarms(const broker::Catalog& catalog) const;
-  // The running nodes with the alarm of a failed disk, this one included.
+  // The running nodes that have raised the disk failure alarm, including this node.
   std::vector<NodeId> failed_disks(const broker::Catalog& catalog) const;
   broker::session::ClientTotals peer_connections(const broker::Catalog& catalog) const;
 
@@ -110,11 +113,12 @@ class Liveness {
   NodeStatus own_status_;
   std::map<NodeId, Instant> unreachable_since_;
   std::map<NodeId, Instant> out_of_step_since_;  // see find_out_of_step()
-  // Nodes that seem to have ended, and since when no majority has been in sight that could mark them as down.
+  // For each node whose process seems to have ended: since when there has been no prospect of a majority that could
+  // mark it as down.
   std::map<NodeId, Instant> replaceable_since_;
-  std::set<NodeId> excluded_;     // down since a forced recovery has continued without them
-  Instant nodes_changed_at_ = 0;  // when the catalog last changed a node, for example by a part of a failover
-  bool is_disc_alive_ = false;    // as reported to Raft
+  std::set<NodeId> excluded_;     // down nodes that a forced recovery has left out of the Raft group
+  Instant nodes_changed_at_ = 0;  // when the catalog last changed a node's state, for example during a failover
+  bool is_disc_alive_ = false;    // whether a disc voter is alive, as last reported to Raft
 };
 
 }  // namespace warren::cluster

@@ -13,15 +13,16 @@
 namespace warren::cluster {
 
 // The cluster has two lists of nodes. Operators change the one in the catalog; Raft has its own configuration, which
-// changes by one member at a time. The leader closes the gap: it removes members that the catalog has dropped, adds
-// nodes as learners, promotes them, and makes voters resign. A node is added only on its own request, which has the
-// member id under which it will vote.
+// changes by one member at a time. The leader reconciles them: it removes members that the catalog has dropped, adds
+// nodes as learners, promotes them, and makes voters resign. A node is added only on its own request, which contains
+// the member id under which it will vote.
 //
-// While the two lists differ, the catalog alone does not say to which nodes this one needs a connection. So the class
-// also remembers nodes that are newer than the catalog, and removed nodes that may still vote.
+// While the two lists differ, the catalog alone does not say which nodes this node must connect to. So the class also
+// remembers nodes that joined too recently to be in the local catalog, and removed nodes that may still vote.
 class Membership {
  public:
-  // The id of every membership change, of which only one is pending at a time.
+  // The Raft proposal id used for all membership changes. One id suffices, because only one change is pending at a
+  // time.
   static constexpr raft::ProposalId kChangeId = ~raft::ProposalId{0};
 
   explicit Membership(std::vector<broker::NodeDefinition> known_nodes) : known_nodes_(std::move(known_nodes)) {}
@@ -37,20 +38,21 @@ class Membership {
   void step(const Received<MembershipRequest>& request, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const Received<NodeList>& list, const ClusterView& view, Instant now, StepEffects& effects);
 
-  // While this is on, no node is added: Raft has no snapshot yet that it could send.
+  // While `on` is true, no node is added to the Raft group, because Raft has no up-to-date snapshot to send to it.
   void hold_requests(bool on) { holds_requests_ = on; }
-  // The catalog has removed that node. It stays a peer until the leader has removed it from the Raft group, too.
+  // Call it when the catalog has removed `node`. It stays a peer until the leader has also removed it from the Raft
+  // group.
   void on_node_removed(const broker::NodeDefinition& node) { removed_nodes_.add(node); }
-  // This configuration is in force at the last entry that the catalog has.
+  // Call it when a configuration entry is applied. Forgets the removed nodes that are no longer in the Raft group.
   void on_configuration_applied(const raft::Configuration& group) { removed_nodes_.keep_members(group); }
   void restore(std::vector<NodeInfo> removed) { removed_nodes_.restore(std::move(removed)); }
 
   const std::vector<NodeInfo>& removed_nodes() const { return removed_nodes_.all(); }
   // All other nodes of the cluster that this node knows.
   std::vector<broker::NodeDefinition> peers(const ClusterView& view) const;
-  // For the failure detector.
+  // Returns this node and all its peers, as input for the failure detector.
   ClusterMembers cluster_members(const ClusterView& view) const;
-  // Whether this node may know any other one. A removed node, this one or another, may still be needed as a voter.
+  // Whether this node may have any peer. Removed nodes count, because they may still be needed as voters.
   bool has_peers(const broker::Catalog& catalog, NodeId self) const {
     const auto is_other = [&](const auto& node) { return node.id != self; };
     return catalog.node_count() > 1 || std::ranges::any_of(known_nodes_, is_other) ||
@@ -67,17 +69,17 @@ class Membership {
   raft::MembershipChange next_change(const ClusterView& view);
   bool is_untried(Op op, NodeId node) const;
 
-  // Nodes from the start of the process, from the catalog and from the lists of peers. Those that the catalog is too
-  // old to have count as peers.
+  // The nodes known at startup, from the catalog, or from peers' node lists. Those that joined too recently to be in
+  // the local catalog count as peers too.
   std::vector<broker::NodeDefinition> known_nodes_;
   RemovedNodes removed_nodes_;
   std::map<NodeId, raft::MemberId> requests_;  // nodes that request membership, and their member ids
-  bool holds_requests_ = false;                // they wait until Raft has a snapshot for them
+  bool holds_requests_ = false;                // `requests_` must wait until Raft has a snapshot for new members
   bool is_change_pending_ = false;
   // The changes that were proposed since the last update. If Raft rejects one, the next is tried, so that one
   // impossible change does not block the rest.
   std::vector<std::pair<Op, NodeId>> tried_;
-  NodeId transfer_target_;  // last target of a leader that was removed from the catalog
+  NodeId transfer_target_;  // the last node to which this leader, once removed from the catalog, offered leadership
   Instant transferred_at_ = 0;
 };
 

@@ -1,12 +1,14 @@
-// Which voters resign when nodes stop in order, so that the remaining ones keep a majority (decision 54).
+// Decides which voters resign when nodes shut down gracefully, so that the remaining voters keep a majority (decision
+// 54).
 //
-// If two of three nodes simply stopped, the third one could commit nothing, not even its own stop. So before the
-// majority is lost, voters become learners, one at a time. The first stop changes nothing, because two voters of three
-// remain. At the second one, first the node that is gone resigns, and then the one that is stopping; the third node is
-// the only voter then.
+// If two of three nodes simply stopped, the third could commit nothing, not even its own stop. So before the majority
+// is lost, voters become learners, one at a time. The first stop changes nothing, because two of three voters remain.
+// At the second stop, the node that is already gone resigns first, and then the node that is stopping, which leaves the
+// third node as the only voter.
 //
-// Every node computes the plan from its own view: the leader carries it out, and a stopping voter stays until there is
-// none. A wrong view costs availability only, because each resignation is an ordinary membership change of Raft.
+// Every node computes the plan from its own view: the leader carries it out, and a stopping voter keeps running until
+// the plan is empty. A wrong view costs only availability, because each resignation is an ordinary Raft membership
+// change.
 #pragma once
 
 #include <vector>
@@ -18,7 +20,7 @@ namespace warren::cluster {
 struct ResignationPlan {
   // The disc voter that remains and must lead. None: no voter has to resign, or none can.
   NodeId leader = {};
-  // Any one of these may resign next. Empty while a stopping voter still hands over its queues.
+  // The voters that may resign next, in any order. Empty while a stopping voter is still handing over its queues.
   std::vector<NodeId> next = {};
 
   explicit operator bool() const { return static_cast<bool>(leader); }
@@ -26,7 +28,7 @@ struct ResignationPlan {
 
 ResignationPlan plan_resignations(const ClusterView& view);
 
-// Whether the member is a disc voter that is reachable and does not stop.
+// Whether the member is a disc voter that is reachable and not shutting down.
 bool is_staying_disc_voter(const raft::Member& member, const ClusterView& view);
 
 }  // namespace warren::cluster

@@ -10,7 +10,7 @@ namespace warren::cluster {
 // Whether everything that a command creates or changes disappears when its node stops.
 bool is_transient(const broker::Command& command, const broker::Catalog& catalog);
 raft::EntryType entry_type_of(const broker::Command& command);
-// Whether further commands may have to complete it (Catalog::rest_of).
+// Whether the command may be applied in several parts, so that follow-up commands must finish it (Catalog::rest_of).
 bool may_have_parts(const broker::Command& command);
 
 }  // namespace warren::cluster

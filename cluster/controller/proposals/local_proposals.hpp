@@ -20,53 +20,59 @@ namespace warren::cluster {
 // Identifies an operator's request; chosen by the caller. Zero: none.
 using AdminRequestId = std::uint64_t;
 
-// A DeleteOwnedQueue. The queue confirms nothing until it has the final result, so the proposal cannot just be given up
-// once a leader may have it. It is *withdrawn*: a command without effect takes its number. Every node applies only the
-// first entry with that number, so after either one the result is known.
+// Tracks a proposed DeleteOwnedQueue. The queue confirms no publishes until it gets the final result, so the proposal
+// cannot simply be abandoned once a leader may have received it. Instead it is *withdrawn*: a no-op command is proposed
+// under the same sequence number. Every node applies only the first entry with that number, so the result is known as
+// soon as either entry is applied.
 //
-// A partition waits in the same way for its VetoDeletion. That is never withdrawn: the partition needs it in any case.
+// A partition waits in the same way for its VetoDeletion. A veto is never withdrawn, because the partition needs it in
+// any case.
 struct PendingDeletion {
   enum class Kind : std::uint8_t { requested, automatic, veto };
 
   QueueRef queue;
   Kind kind = Kind::requested;
-  std::optional<broker::ClientError> withdrawn_for = {};  // none: it is not withdrawn
-  bool is_reported = false;                               // the queue has got a result that is not final
+  // The error that caused the withdrawal; nullopt: not withdrawn.
+  std::optional<broker::ClientError> withdrawn_for = {};
+  bool is_reported = false;  // the queue has been sent a provisional result
 };
 
 struct LocalProposal {
   ProposalSeq seq = 0;
   raft::EntryType type = raft::EntryType::none;
   std::string log_command;
-  SessionRef session;  // waits for a ProposalReply; for a deletion, the shard of the queue
+  SessionRef session;  // the session that waits for a ProposalReply; for a deletion, the queue's shard
   broker::ChannelRef channel;
   AdminRequestId admin_request = 0;
   std::optional<PendingDeletion> deletion;
-  // Until it is applied, the command if it may have parts. Then the next part, if there is one.
+  // For a command that may be applied in several parts: the command itself until it is applied, and then the next part,
+  // if there is one.
   std::optional<broker::Command> part;
   NodeId marks_down;  // the proposal marks this node as down
-  // Only for a declaration that the catalog refuses while this node is marked as down: how often it had been so when
-  // the proposal was made. `part` has the command.
+  // Set only for the declaration of a transient queue, which the catalog rejects while this node is marked as down: the
+  // node's NodeDefinition::down_count when the proposal was made. `part` holds the command, so that it can be retried.
   std::optional<std::uint64_t> down_count;
   Instant created_at = 0;
   Instant sent_at = 0;
-  bool sent = false;       // to the current leader
-  bool was_sent = false;   // to any leader
+  bool sent = false;       // sent to the current leader
+  bool was_sent = false;   // sent to any leader so far
   bool committed = false;  // the leader has committed it
-  bool applied = false;    // on this node
-  raft::Index index = 0;   // of the applied entry
+  bool applied = false;    // applied on this node
+  raft::Index index = 0;   // log index of the applied entry
   Instant applied_at = 0;
   bool changed = false;
-  std::optional<broker::ClientError> error;  // from the catalog
+  std::optional<broker::ClientError> error;  // set if the catalog rejected the command
 
   bool has_requester() const { return static_cast<bool>(session.id) || admin_request != 0 || deletion; }
   // Whether an AMQP client waits for the result, and not an operator or the broker.
   bool has_client() const { return session.id || (deletion && deletion->kind != PendingDeletion::Kind::automatic); }
   // The user who requested it; empty: the broker.
   std::string user() const;
-  // Removing a node decides about the cluster as it is now, so it does not wait for a quorum to return.
+  // Whether this is an operator's RemoveNode. Such a request is based on the cluster's current state, so it fails at
+  // once instead of waiting for a lost quorum to return.
   bool removes_node() const;
-  // Definitions are done when a disc node has them, topology when it is applied.
+  // Whether the proposal is finished. It must be applied here; a definition change with a requester must also be
+  // acknowledged by the leader, which means that a disc node has stored it.
   bool is_done() const { return applied && (committed || type == kTopology || !has_requester()); }
 };
 
@@ -76,21 +82,21 @@ class LocalProposals {
   LocalProposal* find(ProposalSeq seq);
   bool contains(ProposalSeq seq) const;
   bool is_unapplied(ProposalSeq seq) const;
-  LocalProposal take(ProposalSeq seq);  // requires: it exists
+  LocalProposal take(ProposalSeq seq);  // requires: the proposal is pending
 
-  // A new leader needs all uncommitted proposals again.
+  // Marks all uncommitted proposals as unsent, so that they are sent again to a new leader.
   void mark_unsent();
   bool has_down_proposal(NodeId node) const;
   void drop_down_proposals();
   ProposalSeq last_seq() const { return last_seq_; }
-  // Every proposal below this number has its result.
+  // The lowest sequence number that is still pending; all earlier proposals are finished.
   ProposalSeq lowest_pending() const { return proposals_.empty() ? last_seq_ + 1 : proposals_.front().seq; }
   std::deque<LocalProposal>& all() { return proposals_; }
   const std::deque<LocalProposal>& all() const { return proposals_; }
   std::size_t size() const { return proposals_.size(); }
 
  private:
-  std::deque<LocalProposal> proposals_;  // by number
+  std::deque<LocalProposal> proposals_;  // sorted by `seq`
   ProposalSeq last_seq_ = 0;
 };
 

@@ -24,7 +24,7 @@ struct PendingRemoval {
 class PendingRemovals {
  public:
   void add(PendingRemoval removal, Instant now) { items_.push_back({std::move(removal), now + kDownWithin_ms, false}); }
-  // The node reports that it serves clients.
+  // Records that the node reports serving clients, so that pending requests to remove it are rejected.
   void on_serving(NodeId node);
 
   struct Finished {
@@ -32,11 +32,12 @@ class PendingRemovals {
     std::vector<PendingRemoval> rejected;  // the node serves clients, or was not marked as down in time
   };
   Finished take_finished(const broker::Catalog& catalog, Instant now);
-  // Nothing can be removed at present: returns all requests.
+  // Removes and returns all requests, so that the caller can fail them when no removal can be committed.
   std::vector<PendingRemoval> take_all();
 
  private:
-  // Detecting a failed node takes about one second, and longer under load or with an election.
+  // How long a request waits for the node to be marked as down. Detecting a failed node takes about one second, and
+  // longer under load or during an election.
   static constexpr Instant kDownWithin_ms = 5000;
 
   struct Item {

@@ -1,5 +1,5 @@
-// Proposals of catalog commands: those of this node, which it sends to the leader until they have a result, and on the
-// leader those of the other nodes.
+// Proposals of catalog commands. Sends this node's proposals to the Raft leader until they have a result. On the
+// leader, also handles the proposals that other nodes forward.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ namespace warren::cluster {
 // The error for changes of definitions while no disc node is running.
 std::optional<broker::ClientError> no_disc_error();
 
-// The message with the final result for the sender of a proposal. None: it wants none.
+// Builds the message that reports a proposal's final result to its sender; nullopt if the sender expects no reply.
 std::optional<broker::SessionMessage> result_message(const broker::CatalogProposal& proposal,
                                                      std::optional<broker::ClientError> error, bool changed);
 
@@ -36,7 +36,7 @@ struct CommandApplied {
 struct BatchApplied {
   raft::Index last = 0;
 };
-// A snapshot with these proposals has replaced the catalog.
+// A snapshot has replaced the catalog. `proposals` lists the proposals that are already applied in that snapshot.
 struct SnapshotApplied {
   std::vector<AppliedProposals> proposals;
 };
@@ -58,15 +58,15 @@ class Proposals {
 
   // ---- results ----
 
-  // From the leader.
+  // Handles the leader's results for the proposals that this node forwarded.
   void step(const Received<ForwardResults>& results, const ClusterView& view, Instant now, StepEffects& effects);
-  // For the leader.
+  // On the leader: passes another node's proposals to Raft.
   void step(Received<ForwardProposals> forward, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const raft::ProposalResult& result, const ClusterView& view, Instant now, StepEffects& effects);
 
   // ---- committed commands (applied.cpp) ----
 
-  // Returns false if the command was applied before, because a proposal may be sent twice.
+  // Records the command as applied. Returns false for a duplicate, which occurs because proposals may be sent twice.
   bool begin_apply(const LogCommand& command) { return dedup_.record(command); }
   void step(CommandApplied input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const BatchApplied& input, const ClusterView& view, Instant now, StepEffects& effects);
@@ -75,16 +75,17 @@ class Proposals {
 
   // ---- state ----
 
-  // Adds a proposal of the controller itself. SendProposals must follow.
+  // Adds a proposal that the controller itself makes. The caller must then step SendProposals.
   void add(const OwnCommand& own, const ClusterView& view, Instant now);
-  // This node was paused or cut off until now, so its queues may have missed that clients tried to use them.
+  // Postpones the expiry of this node's unused queues. Call it when the node has been paused or cut off, because its
+  // queues may have missed clients' attempts to use them.
   void on_isolated(Instant now);
-  // Another node reports that it serves clients.
+  // Records that another node reports serving clients, so that pending requests to remove it are rejected.
   void on_serving(NodeId node) { pending_removals_.on_serving(node); }
   void restore(std::vector<AppliedProposals> applied) { dedup_.restore(std::move(applied)); }
   const std::vector<AppliedProposals>& applied() const { return dedup_.all(); }
   const LocalProposals& pending() const { return pending_; }
-  // Why entries of this type cannot be committed at present; none: they can.
+  // The error that prevents entries of this type from being committed now; nullopt if they can be committed.
   std::optional<broker::ClientError> rejection_reason(raft::EntryType type, const ClusterView& view) const;
 
  private:
@@ -98,19 +99,21 @@ class Proposals {
   LocalProposal& add(raft::EntryType type, std::string user, const broker::Command& command, const ClusterView& view,
                      Instant now);
   raft::Proposal track(ForwardOrigin origin, raft::EntryType type, std::string log_command);
-  // Like rejection_reason, but none while a short loss of the quorum may still end.
+  // Like rejection_reason(), but returns nullopt during the grace period after a loss of quorum.
   std::optional<broker::ClientError> lasting_rejection_reason(raft::EntryType type, const ClusterView& view,
                                                               Instant now) const;
-  // Like lasting_rejection_reason, but also none while the quorum lacks only nodes for which clients wait.
+  // Like lasting_rejection_reason(), but also returns nullopt while the nodes missing from the quorum may still return
+  // within the clients' wait limit.
   std::optional<broker::ClientError> client_rejection_reason(raft::EntryType type, const ClusterView& view,
                                                              Instant now) const;
-  // Why a queue of this node must not be deleted as unused now; none: it may.
+  // Why an unused queue of this node must not be deleted automatically now; nullopt if it may be deleted.
   std::optional<broker::ClientError> reason_to_keep(const broker::DeleteOwnedQueue& deletion, const ClusterView& view,
                                                     Instant now) const;
-  // Why the requester of a pending proposal must not wait any longer; none: it may.
+  // The error with which a pending proposal should fail now; nullopt if its requester may keep waiting.
   std::optional<broker::ClientError> reason_to_fail(const LocalProposal& own, const ClusterView& view, Instant now,
                                                     StepEffects& effects);
-  // Reports the error to the requester of a pending proposal. Withdraws a deletion first.
+  // Reports the error to the requester of a pending proposal. A queue deletion that a leader may have received is
+  // withdrawn first (see PendingDeletion).
   void fail(ProposalSeq seq, broker::ClientError why, const ClusterView& view, StepEffects& effects);
   void reject_unreachable(const ClusterView& view, Instant now, StepEffects& effects);
   void check_pending_removals(const ClusterView& view, Instant now, StepEffects& effects);
@@ -131,8 +134,8 @@ class Proposals {
   RejectionLimiter rejection_limiter_;
   std::map<raft::ProposalId, ForwardOrigin> forwarded_;  // by the id given to Raft
   raft::ProposalId last_id_ = 0;
-  Instant last_applied_at_ = 0;                    // of a proposal of this node
-  Instant expiry_resumes_at_ = 0;                  // no queue of this node expires before
+  Instant last_applied_at_ = 0;                    // when a proposal of this node was last applied
+  Instant expiry_resumes_at_ = 0;                  // no queue of this node expires before this time
   std::map<NodeId, raft::Index> applied_by_peer_;  // the last applied index that each peer has reported, in this log
   std::set<NodeId> proposers_to_notify_;           // other nodes whose commands were applied since the last notice
 };

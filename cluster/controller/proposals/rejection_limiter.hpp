@@ -13,7 +13,8 @@ namespace warren::cluster {
 
 class RejectionLimiter {
  public:
-  // Counts a rejected change. Returns it at most once a second, with the number of changes left out before it.
+  // Counts a rejected change. At most once a second, returns an event to report, which includes the number of
+  // rejections suppressed since the previous event.
   std::optional<DefinitionRejected> record(std::string_view reason, std::string_view user, Instant now);
 
  private:
@@ -21,7 +22,7 @@ class RejectionLimiter {
   std::uint64_t suppressed_ = 0;
 };
 
-// The log line.
+// Formats the log line for a rejected definition change.
 std::string rejection_log_line(const DefinitionRejected& refused);
 
 }  // namespace warren::cluster

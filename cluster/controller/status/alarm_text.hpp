@@ -14,7 +14,7 @@ std::vector<std::string> alarm_names(std::uint8_t alarms);
 // A log line for each alarm in `changed`; `alarms` is the node's current set.
 std::vector<std::string> alarm_log_lines(std::string_view node, std::uint8_t changed, std::uint8_t alarms);
 
-// A log line for each alarm in `before` that no node has `now`.
+// Returns a log line for each alarm that has cleared across the cluster: one that is set in `before` but not in `now`.
 std::vector<std::string> alarm_cleared_lines(std::uint8_t before, std::uint8_t now);
 
 }  // namespace warren::cluster

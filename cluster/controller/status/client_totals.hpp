@@ -7,7 +7,7 @@
 
 namespace warren::cluster {
 
-// Vhosts and users whose clients are counted across the cluster. Further ones are counted per shard.
+// The maximum number of vhosts and users whose clients are counted cluster-wide. Any others are counted per shard.
 inline constexpr std::size_t kClientCountsMax = 1024;
 
 // All arguments are sorted by ClientTotal::key(). Subtracting requires that `sum` contains `part`.

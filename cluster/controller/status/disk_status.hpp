@@ -1,4 +1,4 @@
-// How the disk of a node responds, and the meter that finds that out.
+// The responsiveness of a node's disk, and the meter that measures it.
 #pragma once
 
 #include <array>
@@ -10,12 +10,12 @@
 namespace warren::cluster {
 
 struct DiskStatus {
-  // The median of the recent small syncs of the WAL; 0: there were none.
+  // The median duration of recent small fsyncs of the WAL; 0 if there were none.
   std::uint32_t sync_us = 0;
-  // How long the disk has owed an answer beyond the time that its work should take, or has failed every write.
-  // In the first ten seconds of an operation, a sync of another writer counts as an answer.
+  // How long a disk operation has been overdue, beyond the time expected for its size, or how long writes have been
+  // failing. During an operation's first ten seconds, a completed fsync by another writer restarts this time.
   std::uint32_t wait_ms = 0;
-  // The last write of some writer has returned an error. Peers do not get this; they see the alarm that follows.
+  // Whether the last write of any writer failed. This flag is not sent to peers; they see the resulting alarm.
   bool has_errors = false;
   friend bool operator==(const DiskStatus&, const DiskStatus&) = default;
 
@@ -26,15 +26,17 @@ struct DiskStatus {
   }
 };
 
-// Several writers use a disk, each with one operation at a time. Times are on any monotonic clock.
+// Computes a DiskStatus from the operations of several writers, each of which runs one operation at a time. Times may
+// come from any monotonic clock.
 class DiskMeter {
  public:
   using Time = std::int64_t;   // microseconds
   using Writer = std::size_t;  // a small number
 
-  // The writer waits until this many bytes are durable.
+  // Records that the writer has begun an operation that makes `bytes` bytes durable.
   void begin(Writer writer, std::uint64_t bytes, Time now);
-  // `is_wal_sync`: the duration counts for sync_us. A failure counts as a wait that lasts until the next success.
+  // Records the end of the writer's operation. `is_wal_sync`: its duration is a sample for DiskStatus::sync_us. A
+  // failure counts as a wait that lasts until the writer's next success.
   void end(Writer writer, bool has_succeeded, bool is_wal_sync, Time now);
   DiskStatus status(Time now) const;
 
@@ -43,25 +45,25 @@ class DiskMeter {
   static constexpr Time kNone = std::numeric_limits<Time>::max();
 
   struct Operation {
-    Time began_at = kNone;       // kNone: none is running
-    Time failing_since = kNone;  // kNone: the last one has succeeded
+    Time began_at = kNone;       // kNone: no operation is running
+    Time failing_since = kNone;  // kNone: the last operation succeeded
     std::uint64_t bytes = 0;
   };
 
   std::vector<Operation> writers_;
-  std::array<Time, kSamples> durations_{};  // of the last small syncs
+  std::array<Time, kSamples> durations_{};  // ring buffer with the durations of the latest small fsyncs
   std::size_t sync_count_ = 0;
   Time synced_at_{};
 };
 
-// Takes the pauses of a process out of DiskStatus::wait_ms. A sync cannot return while its process is paused, however
-// fast the disk is. The thread that measures is paused too, so a late measurement reveals the pause.
+// Excludes pauses of the whole process from DiskStatus::wait_ms. An fsync cannot return while its process is paused,
+// however fast the disk is. The measuring thread is paused too, so a late measurement reveals the pause.
 class PauseFilter {
  public:
   // `period`: the intended time between two measurements.
   PauseFilter(DiskMeter::Time period, DiskMeter::Time now) : period_(period), measured_at_(now) {}
 
-  // Returns the status with a wait that has grown by at most two periods since the last call.
+  // Returns `measured`, with `wait_ms` capped so that it grows by at most two periods per call.
   DiskStatus apply(DiskStatus measured, DiskMeter::Time now);
 
  private:

@@ -15,7 +15,7 @@ struct PeerReachability {
   std::string node;
   bool reachable = false;
 };
-// A partition from `node` began or ended; `partial` if other nodes still reach it.
+// A network partition between this node and `node` began or ended. `partial`: other nodes can still reach `node`.
 struct NetsplitChange {
   std::string node;
   bool began = false;
@@ -36,7 +36,7 @@ struct DefinitionRejected {
   std::string user;
   std::uint64_t suppressed = 0;  // rejected since the last event
 };
-// Divergent messages of a queue were republished to its owner.
+// A queue's divergent messages, which were accepted on the losing side of a split brain, were republished to its owner.
 struct DivergentReplayed {
   std::string vhost;
   std::string queue;
@@ -47,13 +47,13 @@ struct DivergentReplayed {
 using NodeEvent =
     std::variant<PeerReachability, NetsplitChange, PauseChange, AlarmChange, DefinitionRejected, DivergentReplayed>;
 
-// An event without the headers that all events have.
+// The routing key and the specific headers of an event. The headers common to all events are not included.
 struct EventMessage {
   std::string_view key;
   amqp::Table headers;
 };
 
-// `self` is the name of the observing node.
+// Converts an event to its routing key and headers. `self` is the name of the observing node.
 EventMessage describe(const NodeEvent& event, std::string_view self);
 
 }  // namespace warren::cluster

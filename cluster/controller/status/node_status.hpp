@@ -35,14 +35,14 @@ struct NodeStatus {
   std::uint8_t alarms = 0;  // a set of broker::session::Alarm
   std::string version = {};
   std::vector<ListenerInfo> listeners = {};
-  broker::session::ClientTotals connections = {};  // of vhosts and users with a limit
+  broker::session::ClientTotals connections = {};  // client counts for the vhosts and users that have a limit
   bool serves = false;                             // accepts clients (start_app)
-  bool is_stopping = false;                        // the process ends within seconds
-  raft::LogId last_log = {};                       // end of its log; zero: it has no definitions
-  Revision revision = {};                          // of its catalog; zero: it has none yet
+  bool is_stopping = false;                        // the process is shutting down gracefully
+  raft::LogId last_log = {};                       // the node's last Raft log entry; zero: it holds no definitions
+  Revision revision = {};                          // the node's catalog revision; zero: no catalog yet
   DiskStatus disk = {};
-  std::uint64_t generation = 0;  // of its log
-  bool is_replaying = false;     // its disk has divergent messages that it has not republished yet
+  std::uint64_t generation = 0;  // the generation of the node's Raft log
+  bool is_replaying = false;     // the node has divergent messages on disk that it has not republished yet
   SpaceStatus space = {};
 
   template <class Self, class Visitor>

@@ -11,9 +11,9 @@ namespace warren::cluster {
 
 class PeerStatuses {
  public:
-  // Stores the status and returns the alarms that changed. Texts that are too long are dropped.
+  // Stores the peer's status, and returns the set of alarms that changed. Overlong strings in the status are dropped.
   std::uint8_t on_status(NodeId from, NodeStatus state);
-  // From a node that is blocked by its disk. The rest of its status stays.
+  // Updates only the disk status, from the KeepAlive of a peer that is blocked by its disk.
   void on_disk_status(NodeId from, DiskStatus disk);
   // Null if the node has not sent a status.
   const NodeStatus* find(NodeId node) const;

@@ -1,4 +1,5 @@
-// The facts about a node by which the planner starts only copies that fit (docs/internals/placement.md).
+// A node's free disk space and queue sizes, which let the planner create only replicas that fit
+// (docs/internals/placement.md).
 #pragma once
 
 #include <algorithm>
@@ -12,8 +13,8 @@
 
 namespace warren::cluster {
 
-// Estimates of what one copy of each queue of an owner needs on a disk. They travel with every heartbeat, so only the
-// largest queues are named.
+// The estimated disk space for one replica of each queue that a node owns. The estimates are sent with every heartbeat,
+// so only the largest queues are listed individually.
 struct QueueSizes {
   static constexpr std::size_t kNamedMax = 32;
 
@@ -30,14 +31,15 @@ struct QueueSizes {
   };
 
   std::vector<Named> named = {};  // the largest first
-  std::uint64_t other_bytes = 0;  // what to assume for each of the other queues
+  std::uint64_t other_bytes = 0;  // the size to assume for each queue that is not in `named`
   friend bool operator==(const QueueSizes&, const QueueSizes&) = default;
 
   std::uint64_t bytes_of(QueueId queue) const {
     const auto found = std::ranges::find(named, queue, &Named::queue);
     return found == named.end() ? other_bytes : found->bytes;
   }
-  // Orders `named`, and leaves out all but the largest. Those that are left out then count as the largest of them.
+  // Sorts `named` by size and keeps the kNamedMax largest queues. Raises `other_bytes` to the size of the largest queue
+  // that was dropped.
   void keep_largest() {
     const auto end = named.begin() + static_cast<std::ptrdiff_t>(std::min(named.size(), kNamedMax + 1));
     std::ranges::partial_sort(named, end, std::greater{},
@@ -61,9 +63,9 @@ struct QueueSizes {
 };
 
 struct SpaceStatus {
-  bool is_measured = false;      // false for a node of version 0.4, which gets copies of any size
-  std::uint64_t room_bytes = 0;  // that new copies may take on its disk
-  QueueSizes queues = {};        // of those that it owns
+  bool is_measured = false;      // false for a version 0.4 node, which is given replicas of any size
+  std::uint64_t room_bytes = 0;  // disk space available for new replicas
+  QueueSizes queues = {};        // sizes of the queues that the node owns
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
