@@ -1,11 +1,11 @@
-# Warren with the user, paths, variables and commands of the image rabbitmq:3-management.
+# A Warren image with the same user, paths, environment variables and commands as rabbitmq:3-management.
 #
 #   docker build -t warren:0.5.0 .
 ARG BASE=debian:13-slim
 
 FROM $BASE AS build
 WORKDIR /src
-# The packages come first, so that a change of the sources does not install them again.
+# Install the build dependencies first, so that this layer stays cached when the sources change.
 COPY tools/install tools/lib.sh tools/
 RUN tools/install dpkg-dev
 COPY . .
@@ -13,7 +13,7 @@ RUN tools/package
 
 FROM $BASE
 COPY --from=build /src/build/package/*.deb /tmp/warren.deb
-# Shovels and federation links verify other brokers with the CA certificates. Entry points of derived images call gosu.
+# Shovels and federation links need the CA certificates to verify other brokers. Entry points of derived images call gosu.
 RUN groupadd --system --non-unique --gid 999 rabbitmq \
  && useradd --system --non-unique --uid 999 --gid 999 --home-dir /var/lib/rabbitmq rabbitmq \
  && apt-get update && apt-get install -y --no-install-recommends /tmp/warren.deb ca-certificates gosu \
@@ -29,16 +29,16 @@ RUN groupadd --system --non-unique --gid 999 rabbitmq \
  && ln -s /usr/bin/rabbitmqadmin /usr/local/bin/ \
  && ln -s /usr/local/bin/docker-entrypoint.sh /
 COPY etc/container/ /usr/local/bin/
-# COPY keeps the modes of the clone, whatever its umask was.
+# COPY preserves the file modes of the checkout, which depend on its umask.
 RUN chmod 755 /usr/local/bin/*
 
-# /dev/shm stays writable with a read-only root.
+# /dev/shm remains writable when the root file system is read-only.
 ENV HOME=/var/lib/rabbitmq WARREN_RUN_DIR=/dev/shm/warren RABBITMQ_NODENAME=rabbit \
     RABBITMQ_CONFIG_FILE=/etc/rabbitmq/rabbitmq.conf RABBITMQ_MNESIA_BASE=/var/lib/rabbitmq/mnesia \
     WARREN_PLATFORM=container
-# The container starts as root, so that rabbitmq-server can take over mounted folders. The node then runs as this user.
+# The container starts as root so that rabbitmq-server can take ownership of mounted directories. The node then runs as this user.
 ENV WARREN_RUN_AS=rabbitmq
-# Derived Dockerfiles use these. Warren does not.
+# These variables are only for derived Dockerfiles. Warren ignores them.
 ENV RABBITMQ_HOME=/opt/rabbitmq RABBITMQ_DATA_DIR=/var/lib/rabbitmq RABBITMQ_VERSION=3.13.7
 VOLUME /var/lib/rabbitmq /var/backups/warren
 EXPOSE 5671 5672 15671 15672 15691 15692 25672

@@ -1,9 +1,10 @@
-# Three nodes on one machine. It needs Docker Compose 2.23.1 or later.
+# A three-node cluster on one machine. Requires Docker Compose 2.23.1 or later.
 #
 #   docker compose up --wait
 #
-# AMQP is on the ports 5672 to 5674 of localhost, the web interface on 15672 to 15674. User and password are guest. Before the
-# first start of a cluster that other machines may reach, set the five WARREN_ variables, for example in a file .env.
+# AMQP listens on localhost ports 5672 to 5674, and the management UI on ports 15672 to 15674. The username and password are both
+# guest. If other machines will connect to the cluster, set the five WARREN_* variables before the first start, for example in a
+# .env file.
 name: warren
 
 x-node: &node
@@ -42,9 +43,9 @@ configs:
       cluster_formation.classic_config.nodes.2 = rabbit@warren2
       cluster_formation.classic_config.nodes.3 = rabbit@warren3
       cluster_formation.target_cluster_size_hint = 3
-      # A durable queue has a copy on each node, unless its client names another type.
+      # Durable queues are replicated to all three nodes, unless the client declares another queue type.
       default_queue_type = quorum
-      # A web page that points its own name at this machine must not reach the HTTP API. Addresses and names without a dot always work.
+      # Protects the HTTP API against DNS rebinding. IP addresses and host names without a dot are always allowed.
       management.allowed_hosts.1 = ${WARREN_HOST:-localhost}
 
 volumes: {data1: {}, data2: {}, data3: {}, backups: {}}

@@ -128,4 +128,4 @@ if has_tests
   endforeach
 endif
 
-summary({'web interface': has_web, 'tests': has_tests}, bool_yn: true)
+summary({'management UI': has_web, 'tests': has_tests}, bool_yn: true)

@@ -26,35 +26,37 @@ struct Feature {
 // Without it, each queue has its own copy of a large body in a batch between nodes, and each dead letter in the WAL.
 // A long body is then also sent in one piece, and never bypasses the WAL (decision 13).
 inline constexpr Feature kSharedBodies = {
-    "shared_bodies", 2, "a large body for several queues is sent between nodes and written to the WAL once"};
+    "shared_bodies", 2,
+    "a large message body routed to several queues is sent between nodes and written to the WAL only once"};
 
 // Without it, a conversion can end the election of a mirrored classic queue in favour of a damaged copy.
 inline constexpr Feature kGuardedConversions = {
-    "guarded_conversions", 2, "after a restart or failover, a mirrored queue is converted only with a mirror in sync"};
+    "guarded_conversions", 2,
+    "after a restart or failover, a mirrored queue can be converted only if a mirror is in sync"};
 
 // Without it, a node that returns after an election loses the messages that the winner has lacked.
 inline constexpr Feature kRetainedCopies = {
-    "retained_copies", 2, "a node keeps its copy of a queue until the owner has compared it and has no need for it"};
+    "retained_copies", 2, "a node keeps its replica of a queue until the owner has compared it and no longer needs it"};
 
 // Without it, the age of a waiting message counts from the last restart of its node, or the last catch-up of its copy.
 inline constexpr Feature kArrivalTimes = {
-    "arrival_times", 2, "the times at which messages have arrived are stored, and sent to mirrors that catch up"};
+    "arrival_times", 2, "message arrival times are stored, and are sent to mirrors that are catching up"};
 
 // Without it, a consumer of another node that does not read gets thousands of messages, however long their headers are.
 inline constexpr Feature kPropertyWindows = {
-    "property_windows", 2, "long properties count towards the deliveries that may be on their way to a consumer"};
+    "property_windows", 2, "large message properties count toward the limit on in-flight deliveries to a consumer"};
 
 // Without it, partitions that a policy adds to existing queues can exceed vhost_definitions_max.
 inline constexpr Feature kLimitedPartitions = {
-    "limited_partitions", 2, "a policy adds no partitions while the definitions of its vhost are at their limit"};
+    "limited_partitions", 2, "a policy does not add partitions while its vhost is at the definitions limit"};
 
 // Without it, a direct reply from another node is accepted from any vhost, provided that it has the secret address.
 inline constexpr Feature kReplyVhosts = {
-    "reply_vhosts", 3, "direct replies between nodes name their vhost, and are delivered only within it"};
+    "reply_vhosts", 3, "direct replies between nodes carry their vhost, and are delivered only within that vhost"};
 
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
-    {"first_level", kFirstFeatureLevel, "everything that the first release of Warren has"},
+    {"first_level", kFirstFeatureLevel, "all features of the first release of Warren"},
     kSharedBodies,
     kGuardedConversions,
     kRetainedCopies,
@@ -69,7 +71,7 @@ inline constexpr Feature kFeatures[] = {
 inline std::string outdated_node_text(std::string_view node, FeatureLevel own, FeatureLevel committed) {
   return std::string(node) + " has feature level " + std::to_string(own) + ", but the cluster has committed level " +
          std::to_string(committed) +
-         "; install a version with that level on it; a downgrade is no longer possible (docs/guides/upgrading.md)";
+         "; install a version that supports that level; a downgrade is no longer possible (docs/guides/upgrading.md)";
 }
 
 }  // namespace warren

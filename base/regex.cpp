@@ -114,7 +114,7 @@ Result<Regex, std::string> Regex::compile(std::string_view pattern) {
 
 Result<Regex, std::string> Regex::parse(std::string_view pattern) {
   Result<Regex, std::string> regex = compile(pattern);
-  if (regex && regex->is_exponential()) return std::string("nested quantifiers match the same text in too many ways");
+  if (regex && regex->is_exponential()) return std::string("nested quantifiers would cause excessive backtracking");
   return regex;
 }
 

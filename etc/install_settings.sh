@@ -1,9 +1,9 @@
 #!/bin/sh
-# install_settings.sh FILE FOLDER: a step of `meson install`. Unlike install_data(), it keeps a file that is there already.
+# install_settings.sh FILE DIRECTORY: a step of `meson install`. Unlike install_data(), it does not overwrite an existing file.
 set -eu
 target=${DESTDIR:-}$2/$(basename "$1")
 if [ -e "$target" ]; then
-  echo "Keeping $target"
+  echo "Keeping existing $target"
 else
   install -D -m 644 "$1" "$target"
 fi

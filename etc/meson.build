@@ -1,4 +1,4 @@
-# What `meson install` installs beside the programs.
+# The files that `meson install` installs in addition to the binaries.
 prefix = get_option('prefix')
 bindir = prefix / get_option('bindir')
 datadir = prefix / get_option('datadir')
@@ -22,7 +22,7 @@ foreach name : rabbitmq_names
   install_symlink(name, pointing_to: 'warrenctl', install_dir: bindir)
 endforeach
 
-# The programs write their own manual pages and completions.
+# The binaries generate their own manual pages and shell completions.
 if meson.is_cross_build()
   subdir_done()
 endif
@@ -38,7 +38,7 @@ foreach shell, place : {
     install: true, install_dir: place[0])
 endforeach
 foreach name : rabbitmq_names
-  # It has other commands than warrenctl.
+  # rabbitmqadmin's commands differ from those of warrenctl.
   if name == 'rabbitmqadmin'
     continue
   endif
@@ -48,12 +48,12 @@ endforeach
 
 manual_page = find_program('manual_page.sh')
 pages = {
-  'warren': [warren, meson.project_version(), 'a node of the AMQP broker'],
-  'warren-perf': [warren_perf, meson.project_version(), 'a load generator for AMQP brokers'],
-  'warren-logdump': [warren_logdump, meson.project_version(), 'prints the files of a data directory'],
+  'warren': [warren, meson.project_version(), 'AMQP 0-9-1 message broker', '--help-settings'],
+  'warren-perf': [warren_perf, meson.project_version(), 'load generator for AMQP brokers'],
+  'warren-logdump': [warren_logdump, meson.project_version(), 'print the contents of a Warren data directory'],
 }
 foreach name : ['warrenctl'] + rabbitmq_names
-  pages += {name: name == 'rabbitmqadmin' ? [warrenctl, meson.project_version(), 'a client of the HTTP API'] : [warrenctl]}
+  pages += {name: name == 'rabbitmqadmin' ? [warrenctl, meson.project_version(), 'command-line client for the HTTP API'] : [warrenctl]}
 endforeach
 foreach name, arguments : pages
   custom_target(name + '.8', command: [manual_page, name, arguments], capture: true, output: name + '.8',

@@ -50,7 +50,7 @@ void BackendQueue::add(const RequestKey& key, access::BackendRequest request, As
   job->askers.push_back(std::move(asker));
   joinable_[key] = job.get();
   for (const JobPtr& surplus : waiting_.push(source_of(job->request), job, waiting_bytes(job->request)))
-    drop(*surplus, {BackendReply::Status::busy, "too many requests wait for it"});
+    drop(*surplus, {BackendReply::Status::busy, "too many requests are waiting for this backend"});
 }
 
 BackendQueue::JobPtr BackendQueue::start_next(Instant now) {
@@ -63,8 +63,8 @@ BackendQueue::JobPtr BackendQueue::start_next(Instant now) {
     JobPtr job = waiting_.pop_if(has_room).value_or(nullptr);
     if (job == nullptr) break;
     if (now - job->asked_at >= limits_.timeout_ms || std::ranges::all_of(job->askers, has_left)) {
-      drop(*job,
-           BackendReply::failure(fmt::format("earlier requests have occupied it for {} ms", now - job->asked_at)));
+      drop(*job, BackendReply::failure(
+                     fmt::format("timed out after waiting {} ms behind earlier requests", now - job->asked_at)));
       continue;
     }
     ++running_;

@@ -46,7 +46,7 @@ std::string without_password(std::string text, const access::UserQuestion* login
   for (std::size_t at = encoded.find("%20"); at != encoded.npos; at = encoded.find("%20", at))
     encoded.replace(at, 3, "+");
   has_it |= text.find(encoded) != text.npos;
-  return has_it ? "(its reason has the password)" : text;
+  return has_it ? "(hidden because it contains the password)" : text;
 }
 
 }  // namespace
@@ -73,23 +73,25 @@ Secret form_of(const access::BackendRequest& request) {
 BackendReply read_service_answer(const access::BackendRequest& request, unsigned status, std::string_view body) {
   if (status != 200 && status != 201)
     return BackendReply::failure(
-        fmt::format("the service has answered with status {}; 'allow' and 'deny' both need 200", status));
+        fmt::format("the service responded with status {}; both 'allow' and 'deny' require status 200", status));
   const auto* login = std::get_if<access::UserQuestion>(&request.question);
   const std::vector<std::string_view> words = words_of(body);
   const std::string verdict = words.empty() ? "" : in_lower_case(words.front());
   if (verdict == "deny") {
     const std::string reason =
         without_password(fmt::format("{}", fmt::join(words.begin() + 1, words.end(), " ")), login);
-    return BackendReply::refusal(fmt::format("the service denies it{}{:.200}", reason.empty() ? "" : ": ", reason));
+    return BackendReply::refusal(fmt::format("the service denied access{}{:.200}", reason.empty() ? "" : ": ", reason));
   }
   if (verdict != "allow")
-    return BackendReply::failure(fmt::format("the answer of the service begins with neither 'allow' nor 'deny': {:.20}",
+    return BackendReply::failure(fmt::format("the service's response begins with neither 'allow' nor 'deny': {:.20}",
                                              without_password(words.empty() ? "" : std::string(words.front()), login)));
   BackendReply reply{BackendReply::Status::granted};
   if (login == nullptr) return reply;
   const auto is_too_long = [](std::string_view word) { return word.size() > limits::kShortStringBytesMax; };
   if (words.size() > limits::kUserTagsMax + 1 || std::ranges::any_of(words, is_too_long))
-    return BackendReply::failure("the answer of the service has too many tags, or one that is too long");
+    return BackendReply::failure(
+        fmt::format("the service's response contains more than {} tags, or a tag longer than {} bytes",
+                    limits::kUserTagsMax, limits::kShortStringBytesMax));
   reply.identity.name = login->name;
   for (std::size_t i = 1; i < words.size(); ++i) reply.identity.tags.push_back(in_lower_case(words[i]));
   return reply;

@@ -28,13 +28,14 @@ MaybeError check_identifier(std::string_view what, std::string_view text, std::s
                             std::string_view punctuation) {
   if (is_identifier(text, bytes_max, punctuation)) return {};
   return Error{Status::invalid,
-               fmt::format("{} must have 1 to {} letters, digits or any of {}", what, bytes_max, punctuation)};
+               fmt::format("{} must consist of 1 to {} letters, digits or any of {}", what, bytes_max, punctuation)};
 }
 
 MaybeError check_printable(std::string_view what, std::string_view text, std::size_t bytes_max) {
   const auto is_printable = [](char c) { return c > ' ' && c <= '~'; };
   if (!text.empty() && text.size() <= bytes_max && std::ranges::all_of(text, is_printable)) return {};
-  return Error{Status::invalid, fmt::format("{} must have 1 to {} ASCII characters without spaces", what, bytes_max)};
+  return Error{Status::invalid,
+               fmt::format("{} must consist of 1 to {} ASCII characters without spaces", what, bytes_max)};
 }
 
 }  // namespace
@@ -49,9 +50,8 @@ MaybeError check_metadata_size(const Metadata& metadata, std::uint64_t bytes_max
   std::size_t bytes = 0;
   for (const Label& label : metadata) bytes += std::max<std::size_t>(1, label.key.size() + label.value.size());
   if (bytes <= bytes_max && metadata.size() <= kLabelsMax) return {};
-  return Error{Status::invalid,
-               fmt::format("the metadata has more than {} bytes (registry.metadata_size_max) or {} keys", bytes_max,
-                           kLabelsMax)};
+  return Error{Status::invalid, fmt::format("the metadata exceeds {} bytes (registry.metadata_size_max) or {} keys",
+                                            bytes_max, kLabelsMax)};
 }
 
 std::optional<BeatTimes> beat_times(const Metadata& metadata) {
@@ -81,8 +81,8 @@ Value make_value(Name name, std::string content, std::string_view type) {
 MaybeError check_service_name(const Name& service) {
   if (MaybeError error = check_identifier("the group", service.group, 128, "_-.:")) return error;
   if (service.name.starts_with('@') || service.name.find("@@") != service.name.npos)
-    return Error{Status::invalid, "the name of a service must not begin with @ or contain @@"};
-  return check_printable("the name of a service", service.name, 512);
+    return Error{Status::invalid, "the service name must not begin with @ or contain @@"};
+  return check_printable("the service name", service.name, 512);
 }
 
 MaybeError check_value_name(const Name& value) {
@@ -97,7 +97,9 @@ MaybeError check(const Instance& instance) {
     return Error{Status::invalid, fmt::format("the weight must be from 0 to {}", kWeightMax),
                  Error::Cause::invalid_weight};
   if (!beat_times(instance.metadata))
-    return Error{Status::invalid, "the times of beats must be milliseconds, and the interval the shortest"};
+    return Error{Status::invalid,
+                 "the heartbeat interval and timeouts must be positive integers (milliseconds), and the interval must "
+                 "not exceed the timeouts"};
   return check_metadata_size(instance.metadata, kMetadataBytesMax);
 }
 
@@ -110,7 +112,7 @@ MaybeError check(const ServiceSettings& settings) {
 MaybeError check(const Value& value) {
   if (value.content.empty()) return Error{Status::invalid, "the content must not be empty"};
   if (!is_utf8(value.content)) return Error{Status::invalid, "the content must be UTF-8"};
-  if (value.application.size() > 128) return Error{Status::invalid, "the application has more than 128 bytes"};
+  if (value.application.size() > 128) return Error{Status::invalid, "the application name is longer than 128 bytes"};
   return check_identifier("the type", value.type, 32, "_-");
 }
 

@@ -35,7 +35,7 @@ std::shared_ptr<TlsServer> open_tls(asio::io_context& context, const Settings& s
 
 Networks read_proxy_networks(const Settings& settings) {
   auto networks = Networks::parse(settings.amqp.proxy_networks);
-  if (!networks) throw std::runtime_error("invalid network of trusted proxies: " + networks.error());
+  if (!networks) throw std::runtime_error("invalid network in proxy_protocol.networks: " + networks.error());
   return *std::move(networks);
 }
 

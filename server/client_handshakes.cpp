@@ -62,7 +62,7 @@ void ClientHandshakes::start(tcp::socket socket, const TlsServer* tls) {
   if (pending_.empty()) check_deadlines();
   pending_.emplace(client->number, client);
   if (settings_.proxy_protocol && !proxies_.contains(client->connected_from.address()))
-    return refuse(client, "it is not a trusted proxy (proxy_protocol)");
+    return refuse(client, "the client is not a trusted proxy (see proxy_protocol.networks)");
   continue_with(client);
 }
 
@@ -140,11 +140,12 @@ bool ClientHandshakes::read_proxy_header(PendingClient& client, Error& error) {
 void ClientHandshakes::on_error(const PendingClientRef& client, const Error& error) {
   const TlsSession* const tls = client->tls.get();
   if (tls != nullptr && tls->peer_is_plaintext())
-    return refuse(client, "it does not use TLS, which this port requires");
+    return refuse(client, "the client does not use TLS, which this port requires");
   if (tls != nullptr && !tls->failure().empty()) return refuse(client, tls->failure());
   // A connection that closes without sending anything only probed the port.
   if (tls == nullptr || SSL_in_before(tls->get()) == 1) return drop(client);
-  refuse(client, error == asio::error::eof ? "it closed the connection during the TLS handshake" : error.message());
+  refuse(client,
+         error == asio::error::eof ? "the client closed the connection during the TLS handshake" : error.message());
 }
 
 void ClientHandshakes::on_done(const PendingClientRef& client) {

@@ -67,7 +67,7 @@ Result<std::vector<manage::DefinitionsFile>, std::string> read_definitions_files
     const std::uintmax_t bytes = error ? 0 : fs::file_size(one, error);
     if (error) break;
     if (bytes > manage::limits::kDefinitionsBytesMax)
-      return fmt::format("definitions file {} has more than {} bytes", one.string(),
+      return fmt::format("definitions file {} is larger than the limit of {} bytes", one.string(),
                          manage::limits::kDefinitionsBytesMax);
     std::ifstream file(one, std::ios::binary);
     if (!file) return fmt::format("definitions file {} cannot be read", one.string());

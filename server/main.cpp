@@ -73,7 +73,7 @@ int report_valid(const warren::server::Settings& settings) {
   const std::vector<std::string> unusable = warren::server::check_named_files(settings);
   for (const std::string& error : unusable) fmt::print("{}\n", error);
   fmt::print("{}: the configuration is valid{}\n", settings.config_file,
-             unusable.empty() ? "" : ", but a node cannot use all files that it names");
+             unusable.empty() ? "" : ", but some of the files that it refers to cannot be used");
   return 0;
 }
 
@@ -83,8 +83,8 @@ int main(int argc, char** argv) {
   warren::set_table_hash_key(warren::manage::random_value<warren::RandomKey>());
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   for (const std::string& argument : arguments) {
-    if (argument == "--help") {
-      fmt::print("{}", warren::server::usage());
+    if (argument == "--help" || argument == "--help-settings") {
+      fmt::print("{}", argument == "--help" ? warren::server::usage() : warren::server::settings_help());
       return 0;
     }
     if (argument == "--version") {

@@ -58,8 +58,8 @@ void keep_former_name(Settings& settings) {
   const auto stored = read_identity(folder);
   if (!stored || stored->identity.name != settings.former_name) return;
   if (is_in_base && read_identity(settings.data_dir)) return;
-  settings.notices.push_back(
-      fmt::format("the name {} has no effect: the data belongs to {}", settings.name, settings.former_name));
+  settings.notices.push_back(fmt::format("the node name {} has no effect: the data directory belongs to {}",
+                                         settings.name, settings.former_name));
   settings.data_dir = folder;
   set_node_name(settings, std::string(settings.former_name));
 }
@@ -409,9 +409,9 @@ void Server::reload() {
     resources_->set_limits(*settings);
     log_writer_.configure(settings->log);
     log_notices(*settings);
-    log("configuration reloaded: memory watermark, disk limit and log are in effect");
+    log("configuration reloaded: the memory watermark, disk limit and log settings are in effect");
     if (const std::vector<std::string> names = settings_awaiting_restart(settings_, *settings); !names.empty())
-      log({fmt::format("changed settings that wait for a restart: {}", fmt::join(names, ", ")), LogLevel::notice});
+      log({fmt::format("changed settings that require a restart: {}", fmt::join(names, ", ")), LogLevel::notice});
   }
   if (start_.is_serving) notify_service_manager("READY=1");
 }

@@ -55,16 +55,17 @@ manage::SecretStatus Server::secret_status() const {
 
 manage::NodeReply Server::reload_secrets() {
   if (!secret_file_->has_file())
-    return manage::AdminError{"the cluster secret of this node comes from a variable, so it changes only at a restart",
-                              manage::kDataError,
-                              "invalid_secret_file",
-                              {}};
+    return manage::AdminError{
+        "this node's cluster secret comes from an environment variable, so changing it requires a restart",
+        manage::kDataError,
+        "invalid_secret_file",
+        {}};
   const Result<bool, std::string> has_changed = secret_file_->reload();
   if (!has_changed) {
     log({"settings: cluster secret not reloaded: " + has_changed.error(), LogLevel::error});
     return manage::AdminError{has_changed.error(), manage::kDataError, "invalid_secret_file", {}};
   }
-  if (!*has_changed) return std::string("The file has not changed");
+  if (!*has_changed) return std::string("The cluster secret file has not changed");
   const manage::ClusterSecrets& secrets = secret_file_->in_use();
   peer_driver_->peers().on_secrets_changed();
   // The registry is a state machine, so it gets the change as an input.
@@ -73,7 +74,7 @@ manage::NodeReply Server::reload_secrets() {
   threads_.front()->run_input(std::move(for_registry));
   const char* accepted = secrets.size() == 1 ? "one secret" : "two secrets";
   log(fmt::format("settings: cluster secret reloaded: this node accepts {}", accepted));
-  return fmt::format("The node accepts {} now", accepted);
+  return fmt::format("The node now accepts {}", accepted);
 }
 
 }  // namespace warren::server

@@ -24,7 +24,7 @@ void Server::open_http() {
   site.on_sign_on = std::bind_front(&LoginBackends::sign_on, logins_.get());
   site.starts_on_loopback = !site.settings.listeners.empty() && !site.settings.has_address && !has_remote_user();
   if (site.starts_on_loopback) {
-    log("admin: HTTP API: listens on loopback only, until a user may log in from another host");
+    log("admin: HTTP API: listening on loopback only, until a user is allowed to log in from another host");
     peer_driver_->watch_catalog([this] {
       if (!has_remote_user()) return false;
       http_server_->leave_loopback([this] { asio::post(context_, [this] { publish_listeners(); }); });
@@ -67,7 +67,7 @@ void Server::run_admin_task(registry::nacos::AdminTask task, std::string user, s
                             std::function<void(registry::nacos::HttpReply)> done) {
   auto run = [this, task = std::move(task), user = std::move(user), address = std::move(address), done] {
     if (user == settings_.registry.anonymous_user && !is_open_to_anonymous(task, user, admin_->catalog()))
-      return done({403, {"the anonymous user needs all permissions in the vhost for this"}});
+      return done({403, {"this operation requires the anonymous user to have all permissions in the vhost"}});
     const auto request = operation_for(task, user, admin_->catalog(), admin_->node_registry().store(),
                                        manage::random_value<std::uint64_t>());
     if (!request) return done(request.error());

@@ -70,8 +70,8 @@ void ShardThread::start(std::chrono::microseconds poll_time, std::function<void(
     run_event_loop(context_, poll_time);
     stalls_.leave(index_);
     if (const std::uint64_t lost = shard_.waiting_publishes(); lost != 0)
-      log({fmt::format("queue_unavailable: this node stops, and loses up to {} messages that were published without "
-                       "confirms and still wait for their queues",
+      log({fmt::format("queue_unavailable: this node is stopping, and loses up to {} messages that were published "
+                       "without confirms and are still waiting for their queues",
                        lost),
            LogLevel::warning, LogCategory::queue});
     ended();

@@ -44,7 +44,7 @@ std::uint64_t announced_body_bytes(const amqp::Frame& header) {
 }
 
 Failure protocol_failure() {
-  return {0, "the peer does not follow AMQP 0-9-1; check the port, and whether it needs TLS"};
+  return {0, "the peer does not speak AMQP 0-9-1; check the port, and whether it requires TLS"};
 }
 
 }  // namespace
@@ -67,7 +67,7 @@ Client::Client(Uri uri, std::string name, const Now& now, Handler on_event, std:
 void Client::on_bytes(std::string_view input) {
   using Status = amqp::FrameReader::ReadStatus;
   received_at_ = now_.instant_ms;
-  if (!uri_.is_local() && output().size() > kUnsentBytesMax) fail({0, "the broker does not read"});
+  if (!uri_.is_local() && output().size() > kUnsentBytesMax) fail({0, "the broker is not reading from the connection"});
   reader_.feed(input);
   amqp::Frame frame;
   while (state_ != State::closed) {
@@ -109,12 +109,12 @@ void Client::on_content(const amqp::Frame& frame) {
   const Step step =
       is_header ? incoming_.order.header(frame.payload, header) : incoming_.order.body(frame.payload, frame.last);
   if (step == Step::error && is_header && announced_body_bytes(frame) > limits::kBodyBytesCeiling)
-    return fail({0, fmt::format("the broker has announced a message of {} bytes, but max_message_size is {}",
+    return fail({0, fmt::format("the broker announced a message of {} bytes, but max_message_size is {}",
                                 announced_body_bytes(frame), body_limit_)});
   if (step == Step::error || frame.channel != kDataChannel) return fail(protocol_failure());
   if (is_header) {
     if (amqp::PropertiesView view; !amqp::scan_properties(header.properties, view))
-      return fail({0, "the broker has sent a message whose properties cannot be decoded"});
+      return fail({0, "the broker sent a message whose properties cannot be decoded"});
     const auto [exchange, key] = exchange_and_key(incoming_.method);
     incoming_.body_bytes = header.body_bytes;
     incoming_.wanted_bytes =
@@ -299,8 +299,8 @@ Instant Client::deadline() const {
 }
 
 void Client::tick() {
-  if (reply_deadline() <= now_.instant_ms) fail({0, "timeout: the broker has not answered"});
-  if (silence_deadline() <= now_.instant_ms) fail({0, "timeout: the broker has missed its heartbeats"});
+  if (reply_deadline() <= now_.instant_ms) fail({0, "timeout: the broker did not respond"});
+  if (silence_deadline() <= now_.instant_ms) fail({0, "timeout: missed heartbeats from the broker"});
   if (heartbeat_due_at() <= now_.instant_ms) amqp::append_heartbeat(output_);
 }
 

@@ -179,9 +179,9 @@ void Link::set_running() {
   status_.state = LinkState::running;
   status_.reason.clear();
   status_.changed_at = environment_.now.wall_s;
-  environment_.effects.emplace_back(LogLine(
-      fmt::format("{} runs from {} to {}", subject_of(plan_.key), source().uri().shown, destination().uri().shown),
-      LogLevel::info, LogCategory::federation));
+  environment_.effects.emplace_back(LogLine(fmt::format("{} is running from {} to {}", subject_of(plan_.key),
+                                                        source().uri().shown, destination().uri().shown),
+                                            LogLevel::info, LogCategory::federation));
 }
 
 void Link::fail_at(const End& end, std::string_view reason) {
@@ -334,7 +334,7 @@ LinkStatus Link::status() const {
   status.local_connection = local_name(ends_[1]);
   status.pending = relay_->size();
   status.reason = relay_->refusal();
-  if (!is_reading_ && !status.reason.empty()) status.reason += "; all later messages wait";
+  if (!is_reading_ && !status.reason.empty()) status.reason += "; all later messages are held up";
   if (const std::optional<std::string>& why = ends_[1].client->blocked()) {
     status.state = LinkState::blocked;
     status.reason = "the destination is blocked: " + *why;

@@ -22,8 +22,9 @@ constexpr std::size_t kMigrationPartsMax = 64;
 
 // Why a parameter without an id does not run.
 std::string unchecked_reason(const ParameterDefinition& parameter) {
-  if (parameter.author.empty()) return "it was stored by a version of Warren that did not run it; set it again";
-  return fmt::format("its author, user '{}', was deleted; set it again", parameter.author);
+  if (parameter.author.empty())
+    return "it was stored by a version of Warren that did not run it; set the parameter again";
+  return fmt::format("its author, user '{}', was deleted; set the parameter again", parameter.author);
 }
 
 JsonValue value_of(const ParameterDefinition& parameter) {
@@ -149,7 +150,7 @@ void Planner::place(Plan plan) {
   const bool is_federation = plan.key.kind == LinkKind::exchange || plan.key.kind == LinkKind::queue;
   if (is_federation && ++links_ > kLinksPerVhostMax)
     plan.definition =
-        fmt::format("a vhost has at most {} federation links; further ones are not listed", kLinksPerVhostMax);
+        fmt::format("a vhost can have at most {} federation links; additional links are not listed", kLinksPerVhostMax);
   if (std::ranges::count(nodes_, plan.node) == 0) {
     const auto weight = [hash = hash_of(plan.key)](NodeId node) { return broker::hash_number(hash ^ node.value); };
     plan.node = nodes_.empty() ? NodeId() : *std::ranges::max_element(nodes_, {}, weight);
@@ -262,8 +263,8 @@ void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefi
   const ParameterDefinition* found = parameter(kUpstreamComponent, plan.key.upstream);
   if (found == nullptr) return;
   if (upstream_bytes_ > kUpstreamBytesPerVhostMax) {
-    plan.definition =
-        fmt::format("the upstreams of all links of a vhost have at most {} MiB", kUpstreamBytesPerVhostMax >> 20);
+    plan.definition = fmt::format("the upstream definitions of all links in a vhost can total at most {} MiB",
+                                  kUpstreamBytesPerVhostMax >> 20);
     return place(std::move(plan));
   }
   JsonValue value = value_of(*found);
@@ -277,7 +278,9 @@ void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefi
   define(plan, decisive, read_upstream(value, vhost_name_, decisive.author), catalog_);
   if (found->id == 0) plan.definition = unchecked_reason(*found);
   if (is_set_restricted && has_restricted_author(*found, catalog_) && set->author != found->author)
-    plan.definition = "an upstream and the set that overrides its keys need the same author, or an administrator";
+    plan.definition =
+        "an upstream and the upstream set that overrides its keys must have the same author, unless one was set by an "
+        "administrator";
   const auto* upstream = std::get_if<Upstream>(&plan.definition);
   if (upstream != nullptr) plan.key.source = plan.key.kind == LinkKind::queue ? upstream->queue : upstream->exchange;
   if (plan.key.source.empty()) plan.key.source = plan.key.name;

@@ -257,7 +257,7 @@ void Supervisor::track_former_queues(Entry& entry, Plan& next) {
 void Supervisor::report_abandoned_queue(const Entry& entry, const Plan& former) {
   if (entry.plan.node != self_) return;
   environment_.effects.emplace_back(
-      LogLine(fmt::format("{}: its former queue '{}' stays at {}; delete it unless it is still in use",
+      LogLine(fmt::format("{}: its former queue '{}' remains on {}; delete it unless it is still in use",
                           subject_of(former.key), former.own_queue, former.settings()->sources.front().shown),
               LogLevel::warning, LogCategory::federation));
 }
@@ -320,7 +320,7 @@ void Supervisor::repeat_cleanup(Cleanup cleanup) {
   environment_.effects.emplace_back(
       LogLine(fmt::format("{}: cannot delete its former queue '{}' at {}; {}", subject_of(cleanup.plan.key),
                           cleanup.plan.own_queue, cleanup.plan.settings()->sources.front().shown,
-                          gives_up ? "delete it yourself" : fmt::format("trying again in {} s", pause_ms / 1000)),
+                          gives_up ? "delete it manually" : fmt::format("trying again in {} s", pause_ms / 1000)),
               LogLevel::warning, LogCategory::federation));
   if (!gives_up) cleanups_.emplace(environment_.now.instant_ms + pause_ms, std::move(cleanup));
 }
@@ -400,7 +400,7 @@ bool Supervisor::visit(LinkKey& cursor, const WorkBudget& work, const Visitor& v
     LinkStatus status{
         .plan = entry.plan, .is_here = entry.plan.node == self_ || !entry.plan.node, .changed_at = entry.planned_at};
     if (!entry.plan.node) status.reason = "no node can run it: all are down or in maintenance";
-    if (must_yield(entry.plan)) status.reason = "this node does not reach a majority of the cluster";
+    if (must_yield(entry.plan)) status.reason = "this node cannot reach a majority of the cluster";
     if (const auto* error = std::get_if<std::string>(&entry.plan.definition)) status.reason = *error;
     if (!status.reason.empty()) status.state = LinkState::terminated;
     visitor(status, nullptr, entry.plan);

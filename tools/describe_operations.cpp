@@ -13,7 +13,7 @@ namespace {
 bool write_text(const std::string& path, const std::string& text) {
   std::ofstream file(path);
   if (file << text << std::flush) return true;
-  fmt::print(stderr, "describe-operations: {}: cannot be written\n", path);
+  fmt::print(stderr, "describe-operations: cannot write {}\n", path);
   return false;
 }
 
@@ -24,7 +24,7 @@ int main(int count, char** words) {
   const std::string_view mode = count == 3 ? words[1] : "";
   if (mode == "--table") return write_text(words[2], manage::command_table_source()) ? manage::kOk : manage::kDataError;
   if (mode != "--docs") {
-    fmt::print(stderr, "usage: describe-operations --table FILE.cpp | --docs TOP_OF_THE_SOURCES\n");
+    fmt::print(stderr, "usage: describe-operations --table FILE.cpp | --docs SOURCE_ROOT\n");
     return manage::kUsage;
   }
   for (const manage::ReferencePage& page : manage::reference_pages())

@@ -64,7 +64,7 @@ has_contents_of() {
     libcli11-dev) has_header CLI/Version.hpp ;;
     libnghttp2-dev) has_header nghttp2/nghttp2.h ;;
     libprotozero-dev) has_header protozero/version.hpp ;;
-    # The build works without these: more slowly, or without the web interface.
+    # The build works without these: more slowly, or without the management UI.
     ccache | esbuild | node-mithril | libjs-chart.js) ;;
     libclang-rt-*) has_program clang++ ;;
     node-typescript) has_program tsc ;;
@@ -92,7 +92,7 @@ as_root() {
 install_packages() {
   local requirement package packages=() log
   if [ "$(id -u)" != 0 ]; then
-    echo "installing packages needs root: $*" >&2
+    echo "installing packages requires root: $*" >&2
     has_program sudo && as_root true ||
       die "cannot become root with sudo; run this as root, and then try again: $ROOT/tools/install ${*@Q}" 69
   fi
@@ -110,7 +110,7 @@ install_packages() {
   as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o DPkg::Lock::Timeout=600 --no-install-recommends \
     install "${packages[@]}" >"$log" 2>&1 || {
     tail -n 5 "$log" >&2
-    die "apt-get cannot install ${packages[*]}; see its last lines above, or $log" 69
+    die "apt-get cannot install ${packages[*]}; see the output above, or $log" 69
   }
   rm -f "$log"
 }
@@ -124,7 +124,7 @@ ensure_packages() {
   else
     for requirement; do has_contents_of "${requirement%%|*}" || missing+=("${requirement%%|*}"); done
     [ ${#missing[@]} = 0 ] ||
-      die "this system has no apt; install its counterparts of these Debian packages, and try again: ${missing[*]}" 69
+      die "this system has no apt; install the equivalents of these Debian packages, and try again: ${missing[*]}" 69
   fi
 }
 
@@ -151,6 +151,6 @@ parallel_compilers() {
 # Builds warren and warrenctl.
 build_programs() {
   ensure_packages "${BUILD_PACKAGES[@]}"
-  [ -x "$ROOT/build/release/warren" ] || echo "building warren and warrenctl; the first time this takes some minutes" >&2
+  [ -x "$ROOT/build/release/warren" ] || echo "building warren and warrenctl; the first build takes several minutes" >&2
   "$ROOT/tools/build" release warren warrenctl
 }

@@ -22,8 +22,9 @@ namespace {
 constexpr int kUsage = 64;
 constexpr int kNoInput = 66;
 constexpr std::string_view kHelp =
-    "usage: warren-logdump [--quote BYTES] PATH...\nPrints a WAL segment, a directory of WALs, the directory "
-    "store or a whole data directory. Changes nothing.\n  --quote BYTES  how much of each body is printed; default: "
+    "usage: warren-logdump [--quote BYTES] PATH...\nPrints a WAL segment, a directory of WALs, the store directory\nor "
+    "an entire data directory, without modifying anything.\n  --quote BYTES  how many bytes of each message body to "
+    "print; default: "
     "40\nExits with 1 if "
     "anything is corrupt; errors are printed where they were found. Files of a running node may look\ncorrupt while "
     "they are written.\n";
@@ -85,7 +86,7 @@ int main(int count, char** words) {
   for (const std::string& path : options->paths) {
     std::error_code error;
     if (fs::exists(path, error)) continue;
-    fmt::print(stderr, "warren-logdump: there is no {}\n", path);
+    fmt::print(stderr, "warren-logdump: {} does not exist\n", path);
     return kNoInput;
   }
   bool is_intact = true;

@@ -40,7 +40,7 @@ int main(int argc, char** argv) {
   try {
     const warren::perf::RunResult outcome = warren::perf::run(*plan);
     fmt::print("{}\n", warren::to_json(outcome.result));
-    if (!outcome.intact) return report_error("messages were lost, repeated, reordered or corrupted", kNotIntact);
+    if (!outcome.intact) return report_error("messages were lost, duplicated, reordered or corrupted", kNotIntact);
   } catch (const std::exception& error) { return report_error(error.what(), kUnavailable); }
   return 0;
 }

@@ -96,7 +96,7 @@ void Login::ask(std::size_t index, const Context& context) {
   else if (to.backend == Backend::oauth2 && !looks_like_token(question.password))
     answer = BackendReply::refusal("the password is not a signed token");
   else if (to.backend != Backend::oauth2 && question.name.size() > limits::kExternalNameBytesMax)
-    answer = BackendReply::refusal(fmt::format("the name has more than {} bytes", limits::kExternalNameBytesMax));
+    answer = BackendReply::refusal(fmt::format("the user name is longer than {} bytes", limits::kExternalNameBytesMax));
   if (answer) return take_answer(index, *answer, context);
   context.requests.push_back({options_.first_id + static_cast<RequestId>(index), to, credentials_.address,
                               std::move(question), options_.is_explained});

@@ -176,7 +176,7 @@ CheckError check_queue_owner(const Catalog& catalog, const QueueDefinition& want
                         (wanted.durable || catalog.node_running(wanted.owner)) &&
                         (!wanted.exclusive() || catalog.node_running(wanted.exclusive_owner.node));
   if (is_valid) return {};
-  return precondition_failed("the node of " + describe_queue(wanted.name, vhost_name(catalog, wanted.vhost)) +
+  return precondition_failed("the node hosting " + describe_queue(wanted.name, vhost_name(catalog, wanted.vhost)) +
                              " is not running");
 }
 

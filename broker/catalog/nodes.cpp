@@ -23,17 +23,17 @@ ClientError unknown_node(NodeId node) {
 
 CheckError check_name(std::string_view subject, std::string_view name) {
   if (name.size() <= limits::kShortStringBytesMax) return {};
-  return precondition_failed("the " + std::string(subject) + " has at most " +
+  return precondition_failed("the " + std::string(subject) + " can be at most " +
                              std::to_string(limits::kShortStringBytesMax) + " bytes");
 }
 
 CheckError check_new_node(const Catalog& catalog, const AddNode& wanted) {
   if (wanted.name.empty() || wanted.kind == NodeKind::none)
     return precondition_failed("a node needs a name and a type");
-  if (CheckError error = check_name("name of a node", wanted.name)) return error;
-  if (CheckError error = check_name("host of a node", wanted.host)) return error;
+  if (CheckError error = check_name("node name", wanted.name)) return error;
+  if (CheckError error = check_name("node's host name", wanted.host)) return error;
   if (catalog.node_count() < limits::kNodesMax) return {};
-  return precondition_failed("a cluster has at most " + std::to_string(limits::kNodesMax) + " nodes");
+  return precondition_failed("a cluster can have at most " + std::to_string(limits::kNodesMax) + " nodes");
 }
 
 CheckError check_level(const Catalog& catalog, std::string_view node, FeatureLevel level) {
@@ -44,7 +44,7 @@ CheckError check_level(const Catalog& catalog, std::string_view node, FeatureLev
 // A command for one process of a node may arrive when the node runs the next one.
 CheckError check_process(const NodeDefinition& node, std::uint64_t incarnation) {
   if (incarnation == 0 || incarnation == node.incarnation) return {};
-  return precondition_failed("node '" + node.name + "' has restarted meanwhile; try again");
+  return precondition_failed("node '" + node.name + "' has restarted in the meantime; try again");
 }
 
 NodeExit exit_of(const NodeDown& command) { return command.orderly ? NodeExit::shutdown : NodeExit::failure; }
@@ -77,7 +77,7 @@ CheckError Catalog::NodeCommands::execute(const AddNode& command) {
       std::ranges::find(catalog_.nodes_, command.name, [](const auto& held) { return std::string_view(held->name); });
   if (known != catalog_.nodes_.end()) {
     if ((*known)->kind != command.kind)
-      return precondition_failed("node '" + command.name + "' is already a member with another type");
+      return precondition_failed("node '" + command.name + "' is already a member with a different node type");
     if ((*known)->incarnation == 0) return {};
     // A late repetition of an earlier command does not name the last process, so it cannot replace the member.
     if ((*known)->running || (*known)->incarnation != command.replaces)
@@ -113,9 +113,9 @@ CheckError Catalog::NodeCommands::execute(const AddNode& command) {
 CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr) return unknown_node(command.node);
-  if (CheckError error = check_name("host of a node", command.host)) return error;
-  if (CheckError error = check_name("zone of a node", command.zone)) return error;
-  if (command.incarnation == 0) return precondition_failed("the process of a node needs an incarnation");
+  if (CheckError error = check_name("node's host name", command.host)) return error;
+  if (CheckError error = check_name("node's zone", command.zone)) return error;
+  if (command.incarnation == 0) return precondition_failed("the node did not report its process incarnation");
   if (CheckError error = check_level(catalog_, node->name, command.feature_level)) return error;
   const bool another = node->incarnation != command.incarnation;
   const bool moved = node->host != command.host || node->cluster_port != command.cluster_port;
@@ -292,7 +292,7 @@ CheckError Catalog::NodeCommands::execute(const SetNodeHealth& command) {
 }
 
 CheckError Catalog::NodeCommands::execute(const SetClusterName& command) {
-  if (CheckError error = check_name("name of a cluster", command.name)) return error;
+  if (CheckError error = check_name("cluster name", command.name)) return error;
   if (catalog_.cluster_name_ == command.name) return {};
   catalog_.cluster_name_ = command.name;
   changes_.push_back(ClusterNameChanged{});

@@ -11,12 +11,12 @@ namespace warren::broker {
 
 CheckError check_parameter(const SetParameter& wanted) {
   const auto too_long = [](std::string_view what, std::size_t bytes_max) {
-    return precondition_failed("the " + std::string(what) + " of a parameter has at most " + std::to_string(bytes_max) +
-                               " bytes");
+    return precondition_failed("the " + std::string(what) + " of a parameter can be at most " +
+                               std::to_string(bytes_max) + " bytes");
   };
   if (wanted.name.empty()) return precondition_failed("a parameter must have a name");
   if (wanted.vhost.empty() != wanted.component.empty())
-    return precondition_failed("a parameter has a component if it belongs to a virtual host, and else none");
+    return precondition_failed("a virtual host parameter must have a component, and a global parameter must not");
   if (wanted.name.size() > limits::kParameterNameBytesMax) return too_long("name", limits::kParameterNameBytesMax);
   if (wanted.component.size() > limits::kComponentBytesMax) return too_long("component", limits::kComponentBytesMax);
   if (wanted.value.size() > limits::kParameterBytesMax) return too_long("value", limits::kParameterBytesMax);
@@ -62,8 +62,8 @@ Tenants::ApplyResult Tenants::execute(const SetParameter& command) {
     if (former.id == command.id) progress = former.progress;
   }
   if (found == parameters->end() && parameters->size() >= limits::kParametersMax)
-    return precondition_failed("there are at most " + std::to_string(limits::kParametersMax) +
-                               " parameters in a virtual host, and as many global ones");
+    return precondition_failed("there can be at most " + std::to_string(limits::kParametersMax) +
+                               " parameters per virtual host, and the same number of global parameters");
   const VhostId vhost = command.vhost.empty() ? VhostId() : this->vhost(command.vhost)->definition.id;
   insert(ParameterDefinition{.vhost = vhost,
                              .component = command.component,

@@ -22,10 +22,10 @@ CheckError check_user(const UserDefinition& user) {
   using amqp::ReplyCode;
   if (user.name.size() > limits::kUserNameBytesMax)
     return ClientError{ReplyCode::precondition_failed,
-                       "the name of a user has at most " + std::to_string(limits::kUserNameBytesMax) + " bytes"};
+                       "a user name can be at most " + std::to_string(limits::kUserNameBytesMax) + " bytes"};
   if (user.tags.size() > limits::kUserTagsMax)
     return ClientError{ReplyCode::precondition_failed,
-                       "a user has at most " + std::to_string(limits::kUserTagsMax) + " tags"};
+                       "a user can have at most " + std::to_string(limits::kUserTagsMax) + " tags"};
   return {};
 }
 
@@ -51,13 +51,13 @@ CheckError check_vhost_metadata(const VhostMetadata& wanted) {
   const bool short_tags = std::ranges::all_of(
       wanted.tags, [](const std::string& tag) { return tag.size() <= limits::kShortStringBytesMax; });
   if (!short_tags || wanted.tags.size() > limits::kVhostTagsMax)
-    return precondition_failed("a virtual host has at most " + std::to_string(limits::kVhostTagsMax) +
+    return precondition_failed("a virtual host can have at most " + std::to_string(limits::kVhostTagsMax) +
                                " tags of at most 255 bytes");
   if (wanted.description.size() > limits::kDescriptionBytesMax)
-    return precondition_failed("the description of a virtual host has at most " +
+    return precondition_failed("a virtual host description can be at most " +
                                std::to_string(limits::kDescriptionBytesMax) + " bytes");
   if (wanted.default_queue_type.size() > limits::kShortStringBytesMax)
-    return precondition_failed("the name of a queue type has at most 255 bytes");
+    return precondition_failed("a queue type name can be at most 255 bytes");
   if (!is_supported(default_type_of(wanted)))
     return precondition_failed("the default queue type '" + wanted.default_queue_type +
                                "' is not supported by this server; use 'classic', 'quorum', 'stream' or none");

@@ -18,11 +18,10 @@ inline constexpr std::size_t kTopicPermissionNamesBytesMax = 194;
 inline std::optional<ClientError> check_name_lengths(const SetTopicPermission& command) {
   const std::size_t bytes = command.user.size() + command.exchange.size();
   if (bytes <= kTopicPermissionNamesBytesMax) return std::nullopt;
-  return ClientError{
-      amqp::ReplyCode::precondition_failed,
-      fmt::format("in a topic permission, the user name and the exchange name may together be at most {} "
-                  "bytes long, but they are {}",
-                  kTopicPermissionNamesBytesMax, bytes)};
+  return ClientError{amqp::ReplyCode::precondition_failed,
+                     fmt::format("in a topic permission, the combined length of the user name and the exchange name "
+                                 "can be at most {} bytes, but is {}",
+                                 kTopicPermissionNamesBytesMax, bytes)};
 }
 
 }  // namespace warren::broker

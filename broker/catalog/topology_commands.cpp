@@ -152,10 +152,10 @@ CheckError Catalog::TopologyCommands::execute(const DeleteQueue& command) {
   std::size_t budget = limits::kRemovedPerCommandMax;
   QueueRecord* queue = topology_.queue(command.queue);
   if (queue != nullptr && queue->definition.is_hidden())
-    return precondition_failed("a partition is deleted only with its queue");
+    return precondition_failed("a partition cannot be deleted separately from its queue");
   const bool has_condition = queue != nullptr && command.agreed_under != 0;
   if (has_condition && command.agreed_under != agreement_fingerprint(catalog_, queue->definition))
-    return precondition_failed("the queue was used, or its partitions have changed, during its deletion; try again");
+    return precondition_failed("the queue was used, or its partitions changed, while it was being deleted; try again");
   // The deletion would have several parts, and a veto between two of them would leave the queue without some bindings.
   if (has_condition &&
       std::distance(queue->incoming.begin(), queue->incoming.end()) >= static_cast<std::ptrdiff_t>(budget))

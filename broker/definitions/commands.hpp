@@ -96,7 +96,7 @@ struct SetUserLimits {
   UserLimits limits;
 };
 
-// Ends a login to the web interface, whose cookie is valid until `end_s`.
+// Ends a login to the management UI, whose cookie is valid until `end_s`.
 struct EndLogin {
   std::string user;
   std::uint64_t end_s = 0;

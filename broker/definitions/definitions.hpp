@@ -105,7 +105,7 @@ struct UserDefinition {
   std::string password_hash;  // see base/password; empty matches no password
   std::vector<std::string> tags;
   UserLimits limits = {};
-  // The logins to the web interface that the user has ended early, by the times at which they would expire; ascending.
+  // The logins to the management UI that the user has ended early, by the times at which they would expire; ascending.
   // If the list is full, all logins that expire before its first one have ended too.
   std::vector<std::uint64_t> ended_logins = {};
 

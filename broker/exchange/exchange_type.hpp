@@ -131,7 +131,7 @@ class ExchangeType {
 
   // Tells an operator why route() does not add this binding.
   virtual std::string explain_mismatch(const Binding&, const RoutingInput&) const {
-    return "the exchange does not choose this binding for this message";
+    return "the exchange does not select this binding for this message";
   }
 
  private:

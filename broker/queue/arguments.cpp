@@ -115,8 +115,8 @@ std::optional<ClientError> check_dead_letter_names(const QueueDefinition& wanted
   for (const std::string_view name : {"x-dead-letter-exchange", "x-dead-letter-routing-key"}) {
     const Value* value = wanted.arguments.find(name);
     if (value == nullptr || value->text() == nullptr || value->text()->size() <= limits::kShortStringBytesMax) continue;
-    return precondition_failed(invalid(name, resource(wanted.name, vhost)) + ": it has " +
-                               std::to_string(value->text()->size()) + " bytes, but at most " +
+    return precondition_failed(invalid(name, resource(wanted.name, vhost)) + ": the value is " +
+                               std::to_string(value->text()->size()) + " bytes long, but at most " +
                                std::to_string(limits::kShortStringBytesMax) + " are allowed");
   }
   return {};

@@ -12,17 +12,17 @@ namespace {
 std::string_view cause_of(RemovalReason reason) {
   switch (reason) {
     case RemovalReason::dead_letter_unroutable: return "its dead-letter exchange is missing or routes them to no queue";
-    case RemovalReason::dead_letter_cycle:
-      return "their dead letters would return in a cycle to a queue where they died";
+    case RemovalReason::dead_letter_cycle: return "dead-lettering them would form a cycle";
     case RemovalReason::dead_letter_unconfirmed:
-      return "they were dead letters that are published only once, and it has rejected them or has not answered";
+      return "they were dead-lettered to it at most once, and it rejected them or did not confirm them";
     case RemovalReason::delayed_unroutable: return "no binding matched when they were due";
-    case RemovalReason::damaged: return "they are damaged on the disk";
-    case RemovalReason::unsynced_promotion: return "a mirror that was not in sync has become its owner";
+    case RemovalReason::damaged: return "they are damaged on disk";
+    case RemovalReason::unsynced_promotion: return "a mirror that was not in sync was promoted to owner";
     case RemovalReason::divergent_discarded:
-      return "the losing side of a partition has accepted them, and the winning side does not have the queue";
+      return "they were accepted by the losing side of a network partition, and the queue does not exist on the "
+             "winning side";
     case RemovalReason::queue_unavailable:
-      return "they were published without confirms while its node or its majority was unavailable";
+      return "they were published without confirms while its node or a majority of its replicas was unavailable";
     default: return {};
   }
 }
@@ -37,7 +37,7 @@ void set_subject(RemovalIncident& incident, const QueueDefinition& queue, std::s
 
 std::string describe(const RemovalIncident& incident, std::uint64_t messages) {
   const std::string_view cause = cause_of(incident.reason);
-  if (incident.is_kept) return fmt::format("keeps dead messages and tries again, because {}", cause);
+  if (incident.is_kept) return fmt::format("is holding dead-lettered messages and will retry, because {}", cause);
   // A mirror knows only what it lacked at the owner's last batch.
   const bool is_lower_bound = incident.reason == RemovalReason::unsynced_promotion;
   // A message without an answer may have arrived.
@@ -78,7 +78,7 @@ RemovalIncident& RemovalRecorder::add_to_incident(RemovalReason reason, bool is_
   }
   if (incident == incidents_.end()) {
     incident = incidents_.insert(incidents_.end(), {.reason = reason, .is_kept = is_kept, .queue = queue});
-    if (!queue) incident->subject = "the rest of the queues";
+    if (!queue) incident->subject = "the group of remaining queues";
   }
   incident->messages += messages;
   incident->is_logged = false;

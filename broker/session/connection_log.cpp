@@ -69,7 +69,7 @@ void log_login_failure(const SessionState& session, std::string_view reason, Ses
 
 void log_refused_access(const SessionState& session, std::string_view reason, SessionContext& context) {
   add(session, LogLevel::warning, LogCategory::connection,
-      fmt::format("Backend {} has not granted an access to user '{}' on connection {}: {}",
+      fmt::format("Backend {} did not grant access to user '{}' on connection {}: {}",
                   name_of(session.rights.user()->entry().authz.backend), session.user(), describe(session), reason),
       context);
 }

@@ -22,7 +22,7 @@ constexpr Instant kLateRenewal_ms = 5000;
 std::string fault_of_renewal(const access::LoginResult& result, const SessionState& session, const Catalog& catalog) {
   if (result.user == nullptr) return result.reason;
   if (result.user->account() != session.account())
-    return fmt::format("the token is that of another user, '{}'", result.user->name());
+    return fmt::format("the token belongs to another user, '{}'", result.user->name());
   if (access::Rights(result.user).check(catalog, {session.vhost, session.vhost_name}) == access::Verdict::refused)
     return fmt::format("the token has no scope for vhost '{}'", session.vhost_name);
   return {};

@@ -78,7 +78,7 @@ bool is_within_offer(Number offered, Number chosen, Number least) {
 // `user`: as for LoginThrottle.
 void count_guess(access::LoginThrottle::User user, const ClientAddress& peer, SessionContext& context) {
   if (context.logins == nullptr || !context.logins->record_failure(peer.address, user, context.now.instant_ms)) return;
-  const std::string who = user ? fmt::format("of user '{:.255}'", *user) : "with tokens";
+  const std::string who = user ? fmt::format("for user '{:.255}'", *user) : "with tokens";
   context.log.push_back(
       {fmt::format("too many failed logins {} from {}: further attempts are delayed", who, peer.address),
        LogLevel::warning, LogCategory::connection});
@@ -241,7 +241,7 @@ Handshake::Result Handshake::on_tune_ok(const amqp::ConnectionTuneOk& method, Se
       !is_within_offer(settings.frame_max, method.frame_max, limits::kFrameBytesMin)) {
     log_problem(session,
                 fmt::format("failed to negotiate connection parameters: negotiated channel_max = {}, frame_max = {}, "
-                            "allowed are at most {} and {} to {}",
+                            "but channel_max must be at most {} and frame_max from {} to {}",
                             method.channel_max, method.frame_max, settings.channel_max, limits::kFrameBytesMin,
                             settings.frame_max),
                 context);
@@ -276,7 +276,7 @@ Handshake::Result Handshake::open_vhost(std::string_view name, access::Verdict a
     return {};
   }
   if (verdict == access::Verdict::refused && session.rights.user()->entry().authz.backend == access::Backend::oauth2)
-    log_refused_access(session, "no scope of the token names this vhost; explain_login shows which ones count",
+    log_refused_access(session, "the token has no scope for this vhost; run explain_login to see which scopes apply",
                        context);
   if (verdict == access::Verdict::refused)
     return refuse(fmt::format("access to vhost '{}' refused for user '{}'", vhost->name, session.user()));

@@ -91,7 +91,7 @@ class InputThrottle {
     session.send(0, amqp::ConnectionBlocked{.reason = memory && disk ? "low on memory & low on disk"
                                                       : memory       ? "low on memory"
                                                       : disk         ? "low on disk"
-                                                                     : "a disk fails or hangs"});
+                                                                     : "a disk is failing or unresponsive"});
   }
 
   bool is_paused_ = false;

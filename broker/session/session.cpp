@@ -175,7 +175,7 @@ bool Session::read_header(std::string_view& bytes, SessionContext& context) {
     return true;
   }
   log_problem(session_,
-              header.starts_with(kTlsHandshakeRecord) ? "it uses TLS, which this port does not"
+              header.starts_with(kTlsHandshakeRecord) ? "the client uses TLS, but this is not a TLS port"
                                                       : "bad_header: the client does not speak AMQP 0-9-1",
               context);
   session_.output.bytes().append(amqp::kProtocolHeader);  // our version

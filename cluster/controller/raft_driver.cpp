@@ -102,9 +102,9 @@ RaftReports RaftDriver::step(raft::Input input, Instant now, StepEffects& effect
   time_commit(status, now);
   if (status.has_diverged && !status_.has_diverged)
     effects.output.log_lines.push_back(
-        {"raft: this node cannot follow the leader, whose log lacks entries that are committed here. Another node has "
-         "probably been put back to an old snapshot of its disk. Stop this node, and save its data folder for "
-         "'warrenctl restore_queue'. Then replace the node",
+        {"raft: this node cannot follow the leader, whose log lacks entries that are committed here. Another node was "
+         "probably restored from an old disk snapshot. Stop this node, save its data directory for 'warrenctl "
+         "restore_queue', and then replace the node",
          LogLevel::error, LogCategory::raft});
   status_ = std::move(status);
   deadline_ = step.wake_at;

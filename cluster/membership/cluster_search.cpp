@@ -67,7 +67,7 @@ void ClusterSearch::log_status(Instant now, ClusterSearchEffects& effects) {
   log_at_ = now + kLogAgain_ms;
   std::string line = "formation: waiting for " + status;
   if (!formation_.has_found_cluster())
-    line += fmt::format(". 'warrenctl -n {} force_boot' bootstraps a cluster without waiting", settings_.name);
+    line += fmt::format(". To bootstrap a cluster without waiting, run 'warrenctl -n {} force_boot'", settings_.name);
   effects.log.push_back({std::move(line), needed_data_.empty() ? LogLevel::info : LogLevel::error});
   logged_status_ = std::move(status);
 }
@@ -131,11 +131,10 @@ void ClusterSearch::on_rejoin_response(const std::string& seed, const std::strin
     return formation_.on_failure(seed, {response->error}, now);
   }
   if (!response->error.empty()) return on_rejected(seed, response->error, now, effects);
-  effects.log.push_back(
-      {fmt::format(
-           "formation: the cluster has a member of this name, but this data folder is new: joining as a new member{}{}",
-           response->lost_data_warning.empty() ? "" : ". ", response->lost_data_warning),
-       LogLevel::warning});
+  effects.log.push_back({fmt::format("formation: the cluster already has a member with this node's name, but the data "
+                                     "directory is new: joining as a new member{}{}",
+                                     response->lost_data_warning.empty() ? "" : ". ", response->lost_data_warning),
+                         LogLevel::warning});
   is_joining_ = true;
   ask_to_join(seed, effects);
 }

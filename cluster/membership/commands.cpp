@@ -24,7 +24,7 @@ constexpr ErrorText kErrorTexts[] = {
      "this command requires the 'rabbit' app to be stopped on the target node. Stop it with 'warrenctl stop_app'."},
     {with_itself, "with_itself", "cannot cluster node with itself: {0}"},
     {node_unreachable, "node_unreachable",
-     "unable to perform an operation on node '{0}': it is unreachable or has another cluster secret"},
+     "unable to perform an operation on node '{0}': it is unreachable or uses a different cluster secret"},
     {clustering_only_disc_node, "clustering_only_disc_node",
      "{{:clustering_only_disc_node, 'You cannot cluster a node if it is the only disc node in its existing  "
      "cluster.'}}"},

@@ -30,7 +30,7 @@ std::string seed_name(std::string_view configured) {
 
 std::string wrong_responder_text(std::string_view seed, const FormationResponse& response) {
   if (!is_node_name(seed) || seed_name(seed) == response.name) return {};
-  return fmt::format("node {} answers there", response.name);
+  return fmt::format("its address belongs to node {}", response.name);
 }
 
 std::vector<std::string> stateful_set_seeds(std::string_view node, std::uint32_t first, std::uint32_t count) {
@@ -77,7 +77,7 @@ void Formation::on_response(const std::string& seed, const FormationResponse& an
     // A node that is listed under its own name is not this seed too. They share a host, and the port of the seed is
     // unknown until it has started, so the request went to the default one.
     const bool is_other_node = is_node_name(seed) && seeds_.contains(self_.name);
-    return is_other_node ? on_failure(seed, {"it has not started, or the list needs its port"}, now)
+    return is_other_node ? on_failure(seed, {"it has not started, or its port is missing from the seed list"}, now)
                          : on_own_address(seed);
   }
   Peer& peer = found->second;
@@ -191,13 +191,13 @@ std::string Formation::describe_missing(Instant now) const {
   const std::string names = join_names(errors);
   if (source_ == SeedSource::local)
     return names.empty() ? "the node that started first, which bootstraps the cluster" : names;
-  if (seeds_.empty()) return "an address of cluster_formation.dns.hostname";
+  if (seeds_.empty()) return "cluster_formation.dns.hostname to resolve to an address";
   const std::string missing = names.empty() ? "" : "; missing: " + names;
-  if (has_found_cluster_) return "a member of its cluster to add it" + missing;
+  if (has_found_cluster_) return "a cluster member to add this node" + missing;
   if (const std::string* other = find_dissenter(now))
-    return fmt::format("the same first seed node on all nodes: {} lists another one{}", *other, missing);
-  if (own_seeds_.contains(self_.first_seed)) return names.empty() ? "more addresses of other nodes" : names;
-  return fmt::format("{}, which bootstraps the cluster, or a member to join{}", self_.first_seed, missing);
+    return fmt::format("all nodes to list the same first seed node: {} lists a different one{}", *other, missing);
+  if (own_seeds_.contains(self_.first_seed)) return names.empty() ? "the addresses of more nodes" : names;
+  return fmt::format("{}, which bootstraps the cluster, or any existing cluster member{}", self_.first_seed, missing);
 }
 
 }  // namespace warren::cluster

@@ -92,26 +92,28 @@ void FormationService::rejoin(std::uint64_t rpc_id, const RejoinRequest& request
   const broker::NodeDefinition* known = view.catalog().find_node(name);
   if (known == nullptr || known->incarnation == 0) return reply({});
   if (known->running) {
-    const std::string advice = view.waits_for().empty() ? "if it does run, give this node another name"
-                                                        : fmt::format(
-                                                              "if it stopped last and has lost its data, another node "
-                                                              "needs force_boot: see 'warrenctl -n {} doctor'",
-                                                              self_.name);
+    const std::string advice = view.waits_for().empty()
+                                   ? "if that process really is running, give this node a different name"
+                                   : fmt::format(
+                                         "if it was the last node to stop and has lost its data, another node needs "
+                                         "force_boot: see 'warrenctl -n {} doctor'",
+                                         self_.name);
     return reply(fmt::format("the previous process of node {} is still marked as running; {}", name, advice));
   }
   std::string queues = describe_queues(only_copies_of(view.catalog(), known->id));
   if (!queues.empty() && !request.is_forced) {
     const RejoinResponse refusal{
-        .error =
-            fmt::format("the data folder is empty, but node {0} had the only copy of {1}. Stop the node, and start "
-                        "it with its data. If that is lost, 'warrenctl -n {0} force_boot' joins without it",
-                        name, queues),
+        .error = fmt::format(
+            "the data directory is empty, but node {0} had the only replica of {1}. Stop the node and restart it with "
+            "its data. If the data is lost, run 'warrenctl -n {0} force_boot' to join without it",
+            name, queues),
         .needs_data = true};
     return effects.replies.push_back({rpc_id, encode(refusal)});
   }
   if (!queues.empty())
     queues = fmt::format(
-        "Only node {} held these queues: {}. 'warrenctl delete_queue' deletes them, so that they can be declared again",
+        "Only node {} held these queues: {}. Delete them with 'warrenctl delete_queue' so that they can be declared "
+        "again",
         name, queues);
   pending_rejoins_[rpc_id] = {name, std::move(queues)};
   // The new member must not raise the level: its JoinRequest is checked next, and its NodeUp announces its own.

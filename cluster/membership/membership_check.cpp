@@ -71,11 +71,11 @@ void MembershipCheck::report_majority(const std::string& no_majority, Instant no
   const Change change = majority_.update(no_majority.empty(), now);
   if (change == Change::regained) effects.log.emplace_back("controller: a majority of the cluster is reachable again");
   if (change != Change::lost) return;
-  effects.log.push_back(
-      {fmt::format("controller: no majority: {}. Definitions cannot be changed, and queues of missing nodes are "
-                   "unreachable. If these nodes are lost for good, 'warrenctl -n {} force_boot' continues without them",
-                   no_majority, self_.name),
-       LogLevel::error});
+  effects.log.push_back({fmt::format("controller: no majority: {}. Definitions cannot be changed, and queues on the "
+                                     "missing nodes are unreachable. If those nodes are permanently lost, run "
+                                     "'warrenctl -n {} force_boot' to continue without them",
+                                     no_majority, self_.name),
+                         LogLevel::error});
 }
 
 void MembershipCheck::query_seeds(const MembershipView& view, MembershipCheckEffects& effects) {
@@ -133,9 +133,10 @@ void MembershipCheck::on_seed_response(const std::string& seed, const FormationR
     // If both founders are unused, the first by name stays.
     if (response.is_unused_founder && self_.name < response.name) return;
     effects.has_found_cluster = true;
-    effects.log.push_back(
-        {fmt::format("formation: seed node {} has a cluster; this node gives up its unused one, and joins", seed),
-         LogLevel::warning});
+    effects.log.push_back({fmt::format("formation: seed node {} already belongs to a cluster; this node is discarding "
+                                       "its own unused cluster and joining that one",
+                                       seed),
+                           LogLevel::warning});
     return;
   }
   if (!is_elsewhere) {
@@ -148,8 +149,8 @@ void MembershipCheck::on_seed_response(const std::string& seed, const FormationR
   seeds_elsewhere_.insert(seed);
   if (was_elsewhere) return;
   effects.log.push_back(
-      {fmt::format("formation: this node is not in the cluster of seed node {}, but in another one ({}). 'warrenctl -n "
-                   "{} join_cluster {}' moves it there, without its data",
+      {fmt::format("formation: this node is not in the cluster of seed node {}, but in a different cluster ({}). To "
+                   "move it to the seed node's cluster, which deletes its data, run 'warrenctl -n {} join_cluster {}'",
                    seed, names_of(view.controller().peers(), self_.name), self_.name, seed),
        LogLevel::warning});
 }

@@ -53,7 +53,7 @@ std::optional<MembershipFailure> loss_of_last_copies(const broker::Catalog& cata
   });
   if (queues.empty()) return std::nullopt;
   return MembershipFailure{MembershipErrorKind::would_lose,
-                           "node " + node.name + " may have the last copies of messages of these damaged queues:",
+                           "node " + node.name + " may hold the last copies of messages from these damaged queues:",
                            node.name, std::move(queues)};
 }
 
@@ -190,7 +190,7 @@ void MembershipOperations::on(const CheckWaiting& input, const MembershipView& v
   const std::string missing = view.no_majority();
   waiting_.no_majority_since = missing.empty() ? kNever : std::min(waiting_.no_majority_since, input.now);
   if (missing.empty() || input.now < waiting_.no_majority_since + kStartWithoutMajority_ms) return;
-  reply_to_waiting(error_with(fmt::format("node {} starts as soon as it reaches a majority of its cluster: {}",
+  reply_to_waiting(error_with(fmt::format("node {} will start as soon as it reaches a majority of its cluster: {}",
                                           self_.name, missing)),
                    effects);
 }
@@ -237,7 +237,7 @@ void MembershipOperations::on_checked(const RpcResult& result, const MembershipV
   MembershipFailure error = unreachable_error(member, result);
   if (who == nullptr) return fail(std::move(error), effects);
   if (who->is_forming) {
-    error.message = fmt::format("node {} has no cluster yet", who->name);
+    error.message = fmt::format("node {} has not formed or joined a cluster yet", who->name);
     return fail(std::move(error), effects);
   }
   if (member.find('@') != std::string::npos && who->name != plain_name(member)) {
@@ -335,8 +335,8 @@ void MembershipOperations::store(NodeIdentity identity, MembershipEffects& effec
 void MembershipOperations::on(const IdentityStored& input, const MembershipView&, MembershipEffects& effects) {
   if (!input.error.empty()) return fail(error_with(input.error), effects);
   effects.restart = true;
-  reply_to_waiting(error_with(fmt::format("node {} has changed its cluster before this command was done", self_.name)),
-                   effects);
+  reply_to_waiting(
+      error_with(fmt::format("node {} joined or left a cluster before this command completed", self_.name)), effects);
   effects.replies.push_back({change_->request, Done{}});
 }
 

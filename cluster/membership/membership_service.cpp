@@ -34,7 +34,7 @@ JoinResponse MembershipService::join_response(std::string_view name) const {
   JoinResponse answer;
   const broker::NodeDefinition* node = catalog_.find_node(name);
   if (node == nullptr) {
-    answer.error = "the node was removed while it joined";
+    answer.error = "the node was removed while it was joining";
     return answer;
   }
   answer.node_id = node->id.value;

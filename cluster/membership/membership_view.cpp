@@ -114,22 +114,23 @@ std::string MembershipView::force_boot_refusal() const {
   if (serving != nullptr && kind() == broker::NodeKind::disc && controller_.status().leader &&
       controller_.is_majority_reachable() && !controller_.status().has_diverged)
     return fmt::format(
-        "node {} serves clients with a majority of the cluster: run start_app, or stop the other nodes first",
+        "node {} is serving clients with a majority of the cluster: run start_app, or stop the other nodes first",
         serving->name);
   const broker::NodeDefinition* best = most_current_node();
   if (best != nullptr && best->id == self_.self) return {};
   if (best != nullptr && kind() == broker::NodeKind::disc)
-    return fmt::format("node {} runs, and has changes that this node lacks: run force_boot there, or stop it first",
-                       best->name);
+    return fmt::format(
+        "node {} is running and has changes that this node lacks: run force_boot there, or stop that node first",
+        best->name);
   if (best == nullptr && kind() == broker::NodeKind::witness)
     return "this node is a witness: run force_boot on a disc node";
   if (best == nullptr)
-    return "this node is no disc node and has not received the definitions since its start: run force_boot on a disc "
-           "node";
+    return "this node is not a disc node and has not received the definitions since it started: run force_boot on a "
+           "disc node";
   if (best->kind == broker::NodeKind::disc)
-    return fmt::format("this node is no disc node, and the disc node {} runs: run force_boot on a disc node",
+    return fmt::format("this node is not a disc node, and disc node {} is running: run force_boot on a disc node",
                        best->name);
-  return fmt::format("node {} is the most current ram node: run force_boot there", best->name);
+  return fmt::format("node {} is the most up-to-date ram node: run force_boot there", best->name);
 }
 
 std::string MembershipView::no_majority() const {
@@ -152,7 +153,7 @@ std::string MembershipView::waits_for() const {
   if (is_app_running() || !controller_.serves()) return {};
   if (const std::string missing = no_majority(); !missing.empty()) return "a majority of its cluster: " + missing;
   if (controller_.status().has_diverged)
-    return "an operator: its cluster has lost committed changes that this node has";
+    return "an operator to intervene: the cluster has lost committed changes that this node still holds";
   if (controller_.is_paused()) return "all nodes to reach each other again (cluster_partition_handling)";
   if (!controller_.view().has_live_disc_member()) return "a disc node of its cluster";
   if (controller_.status().leader) return "its cluster to admit it";
@@ -161,7 +162,7 @@ std::string MembershipView::waits_for() const {
   for (const NodeId node : unreachable_peers())
     missing += (missing.empty() ? "" : ", ") + controller_.view().name_of(node);
   if (missing.empty()) return "its cluster to elect a leader";
-  return fmt::format("its cluster to elect a leader; if this lasts, {} must start first", missing);
+  return fmt::format("its cluster to elect a leader; if this persists, {} must start first", missing);
 }
 
 }  // namespace warren::cluster

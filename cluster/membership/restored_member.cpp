@@ -50,10 +50,11 @@ RoleHandover hand_over_roles(const broker::Catalog& catalog, NodeId self) {
 
 std::string restored_member_waits_for(const broker::Catalog& catalog, const RoleHandover& handover) {
   const broker::QueueDefinition* queue = handover.commands.empty() ? handover.undecided : nullptr;
-  if (queue == nullptr) return "its cluster and the mirrors of its queues, because it has the data of a backup";
+  if (queue == nullptr) return "its cluster and the mirrors of its queues, because it was restored from a backup";
   return fmt::format(
-      "a decision about queues without an in-sync mirror, such as '{}' in vhost '{}'. 'warrenctl start_app' keeps the "
-      "messages of the backup; the policy key ha-promote-on-failure: always keeps those of a mirror",
+      "a decision about queues without an in-sync mirror, such as '{}' in vhost '{}'. Run 'warrenctl start_app' to "
+      "keep the messages from the backup, or set the policy key ha-promote-on-failure: always to keep a mirror's "
+      "messages",
       queue->name, catalog.vhost(queue->vhost)->name);
 }
 

@@ -204,7 +204,7 @@ void ForcedRecovery::step(const Received<GenerationNotice>& notice, const Cluste
     const bool yields = takes_precedence(other, generation_);
     const std::string name = view.name_of(notice.from);
     effects.output.log_lines.push_back(
-        {fmt::format("partition: node {} forced a recovery too; {} discards its generation", name,
+        {fmt::format("partition: node {} also forced a recovery; {} discards its generation", name,
                      yields ? "this node" : "that node"),
          LogLevel::warning});
     if (!yields) return send_generation(notice.from, effects);

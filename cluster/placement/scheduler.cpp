@@ -51,7 +51,7 @@ std::string move_log_line(const ClusterView& view, const broker::QueueDefinition
   std::string subject = broker::describe_queue(queue.name, view.catalog.vhost(queue.vhost)->name);
   if (queue.is_partition()) subject = fmt::format("partition {} of {}", queue.partitioning->number, subject);
   std::string change;
-  if (planned.adds_copy) change += fmt::format(", gets a copy on node {}", view.name_of(move.to));
+  if (planned.adds_copy) change += fmt::format(", gets a replica on node {}", view.name_of(move.to));
   if (move.takes_over) change += fmt::format(", will be owned by node {}", view.name_of(move.to));
   if (move.from) change += fmt::format(", leaves node {}", view.name_of(move.from));
   return fmt::format("placement: {} ({}){}", subject, describe(planned.aim), change.substr(1));
@@ -147,8 +147,9 @@ void MoveScheduler::report_lack_of_room(const Planner& planner, const ClusterVie
     without_room_.insert(node);
     if (reported.contains(node)) continue;
     effects.output.log_lines.push_back(
-        {fmt::format("placement: node {} gets no copies of some queues, because its disk has no room for them",
-                     view.name_of(node)),
+        {fmt::format(
+             "placement: skipping node {} for some queue replicas, because it does not have enough free disk space",
+             view.name_of(node)),
          LogLevel::warning, LogCategory::mirroring});
   }
 }
@@ -163,7 +164,8 @@ void MoveScheduler::finish_decommission(const broker::NodeDefinition& node, cons
   }
   if (node.running && now < removable_at_.try_emplace(node.id, now + kRemoveAfterDrain_ms).first->second) return;
   removable_at_.erase(node.id);
-  effects.output.log_lines.emplace_back(fmt::format("placement: removing node {}, which no queue needs", node.name));
+  effects.output.log_lines.emplace_back(
+      fmt::format("placement: removing node {}, which is no longer needed by any queue", node.name));
   last_proposal_ = effects.propose({broker::RemoveNode{node.id, node.incarnation, true}});
 }
 

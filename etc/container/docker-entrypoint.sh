@@ -1,4 +1,4 @@
 #!/bin/sh
-# RabbitMQ's image has an entry point of this name, and derived images call it. Here rabbitmq-server does its work.
+# Derived images call RabbitMQ's entry point by this name. In this image, the setup is done by rabbitmq-server.
 case ${1:-} in -*) set -- rabbitmq-server "$@" ;; esac
 exec "$@"

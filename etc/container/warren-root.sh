@@ -17,7 +17,7 @@ must_drop_root() {
 # Exits with advice if root is not allowed to switch users.
 require_capabilities() {
   setpriv --reuid "$WARREN_RUN_AS" true || {
-    echo "without the capabilities SETUID, SETGID and CHOWN, the container needs --user 999:999" >&2
+    echo "cannot drop root privileges: add the SETUID, SETGID and CHOWN capabilities, or run the container with --user 999:999" >&2
     exit 1
   }
 }
@@ -76,7 +76,7 @@ enter_parent() {
 
 # take_over_tree PATH: creates a directory if it is missing, and gives it to the node's user with its contents. These keep
 # their owner:
-#   - RabbitMQ's data, for the way back;
+#   - RabbitMQ's data, so that a rollback remains possible;
 #   - a read-only mount: Warren reports it if it needs to write there;
 #   - a file with several hard links, because another of its names may be outside the directory;
 #   - a cookie that is a symlink, so that root can follow it at the next start, too.

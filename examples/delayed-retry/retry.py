@@ -1,10 +1,10 @@
-"""Delayed retries: a task that fails is tried again after a growing pause, and parked after its fourth attempt.
+"""Delayed retries: a failed task is retried with an increasing delay, and parked after its fourth attempt.
 
-    python3 retry.py work                          # measures files until Ctrl-C
+    python3 retry.py work                          # prints file sizes until Ctrl-C
     python3 retry.py send retry.py missing.txt     # the second task fails, unless you create that file in time
 
 `warrenctl redrive files.parked` gives the parked tasks another four attempts.
-AMQP_URL names the node. The default is that of `tools/run`.
+Set AMQP_URL to the broker's URL. It defaults to the node that `tools/run` starts.
 """
 
 import os
@@ -16,11 +16,11 @@ URL = os.environ.get("AMQP_URL", "amqp://localhost:5672")
 QUEUE, PARKED = "files", "files.parked"
 ARGUMENTS = {
     "x-queue-type": "quorum",
-    # A task that comes back waits 0.5 s the first time, then 1 s, then 1.5 s. Other tasks pass it meanwhile.
+    # A requeued task waits 0.5 s the first time, then 1 s, then 1.5 s. Other tasks are delivered in the meantime.
     "x-delayed-retry-type": "all",
     "x-delayed-retry-min": 500,
     "x-delayed-retry-max": 60_000,
-    # After three retries, it goes through the default exchange to the parking queue.
+    # After three retries, the task is dead-lettered to the parking queue through the default exchange.
     "x-delivery-limit": 3,
     "x-dead-letter-exchange": "",
     "x-dead-letter-routing-key": PARKED,

@@ -1,10 +1,10 @@
-"""Order per key: several workers share a partitioned queue, and the events of each account stay in order.
+"""Per-key ordering: several workers share a partitioned queue, and the events of each account stay in order.
 
     python3 accounts.py work                              # prints events until Ctrl-C; start two to four workers
-    python3 accounts.py send alice opened paid closed     # sends three events of the account alice
+    python3 accounts.py send alice opened paid closed     # sends three events for the account alice
     python3 accounts.py send bob opened closed
 
-AMQP_URL names the node. The default is that of `tools/run`.
+Set AMQP_URL to the broker's URL. It defaults to the node that `tools/run` starts.
 """
 
 import os
@@ -17,7 +17,7 @@ QUEUE = "accounts"
 
 
 def send(channel, account, events):
-    # Each publish waits for its confirm, and an error ends the program. So no event overtakes one that has failed.
+    # Each publish waits for its confirm, and an error ends the program, so no event can overtake a failed one.
     channel.confirm_delivery()
     properties = pika.BasicProperties(delivery_mode=2, headers={"x-partition-key": account})
     for event in events:
@@ -25,7 +25,7 @@ def send(channel, account, events):
 
 
 def work(channel):
-    # The broker gives an account to one worker at a time. The worker must handle its messages one after the other.
+    # The broker assigns each account to one worker at a time. The worker must process its messages sequentially.
     channel.basic_qos(prefetch_count=10)
     for delivery, properties, body in channel.consume(QUEUE):
         print(properties.headers["x-partition-key"], body.decode(), flush=True)
@@ -35,7 +35,7 @@ def work(channel):
 if __name__ == "__main__":
     with pika.BlockingConnection(pika.URLParameters(URL)) as connection:
         channel = connection.channel()
-        # Each partition has one active worker, so a fifth worker would only stand by.
+        # Each partition has one active worker, so a fifth worker would be on standby.
         channel.queue_declare(QUEUE, durable=True, arguments={"x-queue-type": "quorum", "x-partitions": 4})
         match sys.argv[1:]:
             case ["send", account, *events]:

@@ -1,9 +1,9 @@
 """Publish and subscribe: every subscriber gets its own copy of the messages that match its pattern.
 
-    python3 news.py subscribe 'sport.*'               # prints messages until Ctrl-C; '#' matches all
+    python3 news.py subscribe 'sport.*'               # prints messages until Ctrl-C; '#' matches everything
     python3 news.py publish sport.tennis 'Match point'
 
-AMQP_URL names the node. The default is that of `tools/run`.
+Set AMQP_URL to the broker's URL. It defaults to the node that `tools/run` starts.
 """
 
 import os
@@ -17,12 +17,12 @@ EXCHANGE = "news"
 
 def publish(channel, topic, text):
     channel.confirm_delivery()
-    channel.basic_publish(EXCHANGE, topic, text)  # not mandatory: to have no subscriber is no error
+    channel.basic_publish(EXCHANGE, topic, text)  # not mandatory: having no subscribers is not an error
 
 
 def subscribe(channel, pattern):
-    # An exclusive queue ends with its connection, so a subscriber misses what is published while it is away.
-    # If it must miss nothing, give it a durable queue with a name of its own, and publish persistent messages.
+    # An exclusive queue is deleted when its connection closes, so a disconnected subscriber misses messages.
+    # To avoid that, give each subscriber its own named durable queue, and publish persistent messages.
     queue = channel.queue_declare("", exclusive=True).method.queue
     channel.queue_bind(queue, EXCHANGE, pattern)
     print("subscribed to", pattern, flush=True)

@@ -1,9 +1,9 @@
-"""A remote procedure call: the client sends a request, and waits for the reply of one of the servers.
+"""A remote procedure call: the client sends a request and waits for one of the servers to reply.
 
     python3 rpc.py serve             # answers until Ctrl-C; start as many servers as you like
-    python3 rpc.py call 'hello' 5    # prints HELLO, or gives up after 5 seconds
+    python3 rpc.py call 'hello' 5    # prints HELLO, or times out after 5 seconds
 
-AMQP_URL names the node. The default is that of `tools/run`.
+Set AMQP_URL to the broker's URL. It defaults to the node that `tools/run` starts.
 """
 
 import os
@@ -18,12 +18,12 @@ REPLY_TO = "amq.rabbitmq.reply-to"  # not a real queue: the broker passes replie
 
 
 def serve(channel):
-    channel.basic_qos(prefetch_count=1)  # a request goes to a server that is free
+    channel.basic_qos(prefetch_count=1)  # each request goes to an idle server
     for delivery, request, body in channel.consume(QUEUE):
         reply = pika.BasicProperties(correlation_id=request.correlation_id)
         if request.reply_to:
             channel.basic_publish("", request.reply_to, body.decode().upper(), reply)
-        channel.basic_ack(delivery.delivery_tag)  # if this server fails earlier, another one gets the request
+        channel.basic_ack(delivery.delivery_tag)  # if this server fails first, the request is redelivered
 
 
 def call(channel, text, timeout_s):
@@ -39,7 +39,7 @@ def call(channel, text, timeout_s):
 
     # The consumer must exist before the request is published, and on the same channel.
     channel.basic_consume(REPLY_TO, on_reply, auto_ack=True)
-    # The request expires when the caller gives up, so that no server begins it later.
+    # The request expires when the caller times out, so that no server starts processing it afterwards.
     request = pika.BasicProperties(reply_to=REPLY_TO, correlation_id=call_id, expiration=str(int(timeout_s * 1000)))
     channel.basic_publish("", QUEUE, text, request)
     channel.connection.call_later(timeout_s, give_up)

@@ -1,13 +1,13 @@
-"""A service that is found by its name, with the Python client of Nacos.
+"""Service discovery: registers a service and looks it up by name, using the Nacos Python client.
 
-Start Warren with `tools/run --config examples/service-by-name/registry.conf`. Then, in this folder:
+Start Warren with `tools/run --config examples/service-by-name/registry.conf`. Then, in this directory:
 
     python3 -m venv venv && venv/bin/pip install -r requirements.txt
-    venv/bin/python greeter.py serve    # answers on a free port until Ctrl-C; start as many as you like
+    venv/bin/python greeter.py serve    # listens on a free port until Ctrl-C; start as many as you like
     venv/bin/python greeter.py call     # calls one of them
 
-NACOS_SERVERS lists the registry ports of the nodes, separated by commas. The client changes to another node by itself.
-It works only on a host that has an IPv4 address besides 127.0.0.1.
+NACOS_SERVERS is a comma-separated list of the nodes' registry addresses. The client fails over automatically.
+It requires the host to have an IPv4 address other than 127.0.0.1.
 """
 
 import asyncio
@@ -48,7 +48,7 @@ async def call(naming):
 
 async def main(action):
     builder = nacos.ClientConfigBuilder().server_address(SERVERS).username("guest").password("guest")
-    builder.load_cache_at_start(False)  # the list that an earlier run has saved may be outdated
+    builder.load_cache_at_start(False)  # the list cached by an earlier run may be stale
     naming = await nacos.NacosNamingService.create_naming_service(builder.build())
     try:
         await action(naming)

@@ -1,11 +1,11 @@
-"""Replay of a stream: reading removes nothing, so each reader chooses where it begins.
+"""Stream replay: reading does not remove messages, so each consumer chooses where to start.
 
     python3 history.py append created paid shipped
     python3 history.py read first    # prints all events with their offsets, and then new ones until Ctrl-C
-    python3 history.py read 2        # begins at the offset 2
-    python3 history.py read 15m      # begins 15 minutes ago
+    python3 history.py read 2        # starts at offset 2
+    python3 history.py read 15m      # starts 15 minutes ago
 
-AMQP_URL names the node. The default is that of `tools/run`.
+Set AMQP_URL to the broker's URL. It defaults to the node that `tools/run` starts.
 """
 
 import os
@@ -24,11 +24,11 @@ def append(channel, events):
 
 
 def read(channel, start):
-    # The broker does not remember a reader's place. To continue later, store the last offset and begin at the next one.
+    # The broker does not track a consumer's offset. To resume later, store the last offset and start at the next one.
     channel.basic_qos(prefetch_count=100)
     for delivery, properties, body in channel.consume(STREAM, arguments={"x-stream-offset": start}):
         print(properties.headers["x-stream-offset"], body.decode(), flush=True)
-        channel.basic_ack(delivery.delivery_tag)  # makes room for the next message, and removes nothing
+        channel.basic_ack(delivery.delivery_tag)  # frees a prefetch slot; the message stays in the stream
 
 
 if __name__ == "__main__":

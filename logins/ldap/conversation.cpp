@@ -89,7 +89,7 @@ BackendReply Conversation::answer(const access::UserQuestion& question) {
   // RFC 4513, 5.1.2: a directory may take this for an anonymous bind, and report success.
   if (question.password && question.password->empty()) return BackendReply::refusal("the password is empty");
   if (question.name.empty() || has_zero_byte(question.name))
-    return BackendReply::refusal("the name is empty or invalid");
+    return BackendReply::refusal("the user name is empty or contains a NUL byte");
   variables_ = variables_of(question.name);
   password_ = question.password.value_or(Secret());
   if (Answer<Done> found = find_user(); !found) return std::move(found.error());
@@ -161,7 +161,7 @@ Answer<std::string> Conversation::look_up_dn(const SearchAccount& account, const
       account, {rules_.dn_lookup_base, SearchScope::subtree, equality_filter(rules_.dn_lookup_attribute, value)});
   if (!found) return std::move(found.error());
   if (found->size() == 1) return std::move(found->front().dn);
-  lookup_fault_ = fmt::format("{} entries below '{}' have this {}, so the name is taken for the DN", found->size(),
+  lookup_fault_ = fmt::format("{} entries below '{}' have this {}, so the user name is used as the DN", found->size(),
                               rules_.dn_lookup_base, rules_.dn_lookup_attribute);
   trace_.add("{}", lookup_fault_);
   return fallback;
@@ -171,7 +171,8 @@ Answer<Done> Conversation::bind_as(const SearchAccount& account) {
   const bool is_user = account.kind == SearchAccount::Kind::as_user;
   if (bound_ != nullptr && (bound_ == &account || (is_user && bound_->kind == account.kind))) return Done{};
   if (is_user && password_.empty())
-    return BackendReply::refusal("a user without a password needs an account in auth_ldap.other_bind");
+    return BackendReply::refusal(
+        "looking up a user without a password requires a bind account in auth_ldap.other_bind");
   Answer<Done> bound =
       is_user ? directory_.bind(bind_name(), password_, false) : directory_.bind(account.dn, account.password, true);
   bound_ = bound ? &account : nullptr;
@@ -181,7 +182,7 @@ Answer<Done> Conversation::bind_as(const SearchAccount& account) {
 }
 
 Answer<Entries> Conversation::search(const SearchAccount& account, const Directory::Search& wanted) {
-  if (has_zero_byte(wanted.base)) return BackendReply::refusal("a name has a zero byte");
+  if (has_zero_byte(wanted.base)) return BackendReply::refusal("the search DN contains a NUL byte");
   if (Answer<Done> bound = bind_as(account); !bound) return std::move(bound.error());
   return directory_.search(wanted);
 }
@@ -216,7 +217,7 @@ Answer<bool> Conversation::evaluate(const LdapQuery::Choice& query) {
     trace_.add("for: {} is '{}'", name, value);
     return evaluate(query.queries[i]);
   }
-  return BackendReply::refusal("no row of a query 'for' applies");
+  return BackendReply::refusal("no clause of the 'for' query applies");
 }
 
 Answer<bool> Conversation::evaluate(const LdapQuery::Comparison& query) {
@@ -228,10 +229,12 @@ Answer<bool> Conversation::evaluate(const LdapQuery::Comparison& query) {
   for (std::size_t i = 0; query.is_match && !is_true && i < right->size(); ++i) {
     const Result<Regex, std::string> pattern = Regex::compile((*right)[i]);
     if (!pattern)
-      return BackendReply::refusal(fmt::format("'{:.200}' is no regular expression: {}", (*right)[i], pattern.error()));
+      return BackendReply::refusal(
+          fmt::format("'{:.200}' is not a valid regular expression: {}", (*right)[i], pattern.error()));
     // A longer text would not match, and so pass under a negation.
     if (std::ranges::any_of(*left, [](const std::string& one) { return one.size() > Regex::kNameBytesMax; }))
-      return BackendReply::refusal("a value is too long for a query 'match'");
+      return BackendReply::refusal(
+          fmt::format("a value is too long for a 'match' query (limit: {} bytes)", Regex::kNameBytesMax));
     is_true = std::ranges::any_of(*left, [&](const std::string& one) { return pattern->matches(one); });
   }
   trace_.add("{} '{}', '{}': {}", query.is_match ? "match" : "equals", fmt::join(*left, "' or '"),

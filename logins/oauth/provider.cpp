@@ -58,14 +58,14 @@ std::string with_query(std::string_view url, std::string_view fields) {
 Result<ProviderMetadata, std::string> read_provider_metadata(std::string_view text, std::string_view url) {
   const JsonMap fields = object_or_empty(text);
   ProviderMetadata metadata{.issuer = std::string(text_of(fields, "issuer"))};
-  if (metadata.issuer.empty()) return std::string("the answer is not a JSON object with the member 'issuer'");
+  if (metadata.issuer.empty()) return std::string("the response is not a JSON object with an 'issuer' field");
   for (const auto& [name, found] : {std::pair{"jwks_uri", &metadata.keys_url},
                                     {"authorization_endpoint", &metadata.authorization_url},
                                     {"token_endpoint", &metadata.token_url},
                                     {"end_session_endpoint", &metadata.end_session_url}}) {
     *found = text_of(fields, name);
     if (!found->empty() && (!is_http_url(*found) || (url.starts_with("https:") && !found->starts_with("https:"))))
-      return fmt::format("'{}' is '{:.200}', which is not a URL for HTTPS", name, *found);
+      return fmt::format("'{}' is '{:.200}', which is not an HTTPS URL", name, *found);
   }
   return metadata;
 }
@@ -105,8 +105,8 @@ Result<JsonMap, std::string> read_token_response(unsigned status, std::string_vi
                                                  const ProviderMetadata& provider, const SignOnClient& client) {
   const JsonMap response = object_or_empty(body);
   if (status != 200 || text_of(response, "access_token").empty())
-    return fmt::format("the provider has given no token: status {} {:.100} {:.200}", status, text_of(response, "error"),
-                       text_of(response, "error_description"));
+    return fmt::format("the provider did not return a token: status {} {:.100} {:.200}", status,
+                       text_of(response, "error"), text_of(response, "error_description"));
   JsonMap tokens{{"access_token", text_of(response, "access_token")}};
   if (!text_of(response, "refresh_token").empty()) tokens["refresh_token"] = text_of(response, "refresh_token");
   if (const std::int64_t seconds = lifetime_in(response); seconds > 0) tokens["expires_in"] = seconds;

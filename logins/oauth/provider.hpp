@@ -1,4 +1,4 @@
-// The messages of an OpenID provider: its metadata, and the code flow of the web interface's single sign-on.
+// The messages of an OpenID provider: its metadata, and the code flow of the management UI's single sign-on.
 #pragma once
 
 #include <map>
@@ -30,7 +30,7 @@ std::string with_query(std::string_view url, std::string_view fields);
 // `url`: where the text came from. Metadata from HTTPS may name only HTTPS. The error is a reason for the operator.
 Result<ProviderMetadata, std::string> read_provider_metadata(std::string_view text, std::string_view url);
 
-// The keys management.oauth_* that describe the web interface as a client of the provider.
+// The keys management.oauth_* that describe the management UI as a client of the provider.
 struct SignOnClient {
   std::string id = {};
   Secret secret = {};  // empty: a public client

@@ -113,7 +113,7 @@ std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> public_key_in(std::string_vi
 }  // namespace
 
 std::string load_signature_library() {
-  return jose().is_complete() ? "" : "the backend oauth2 needs the library libjose: install libjose0";
+  return jose().is_complete() ? "" : "the oauth2 backend requires the libjose library: install libjose0";
 }
 
 Result<SigningKey, std::string> SigningKey::from_jwk(const JsonMap& jwk) {
@@ -127,14 +127,14 @@ Result<SigningKey, std::string> SigningKey::from_jwk(const JsonMap& jwk) {
     return from_jwk({{"kty", "oct"}, {"k", encode_base64url(value)}, {"alg", text_of(jwk, "alg")}});
   if (type_name == "RSA" && !jwk.contains("n") && !value.empty()) return from_pem(value);
   const KeyType* type = key_type_named(type_name);
-  if (type == nullptr) return fmt::format("the type of the key is '{:.20}', and not RSA, EC or oct", type_name);
+  if (type == nullptr) return fmt::format("the key type is '{:.20}', but must be RSA, EC or oct", type_name);
   if (type_name == "oct" && decode_base64url(text_of(jwk, "k")).value_or("").size() < kSecretBytesMin)
-    return fmt::format("a shared secret needs at least {} bytes", kSecretBytesMin);
+    return fmt::format("a shared secret must be at least {} bytes long", kSecretBytesMin);
   std::shared_ptr<json_t> copy = owned_json(jose().json_object());
   set_text(copy.get(), "kty", type_name);
   for (const std::string_view member : type->members)
     if (text_of(jwk, member).empty() || !set_text(copy.get(), member, text_of(jwk, member)))
-      return fmt::format("the key lacks the member '{}'", member);
+      return fmt::format("the key is missing the field '{}'", member);
   // Some providers have other words there, such as "SHA256withRSA".
   const std::string_view algorithm = text_of(jwk, "alg");
   const bool is_known = std::ranges::count(type->algorithms, algorithm) != 0;
@@ -148,18 +148,18 @@ Result<SigningKey, std::string> SigningKey::from_text(std::string_view text) {
 
 Result<SigningKey, std::string> SigningKey::from_pem(std::string_view text) {
   const auto key = text.empty() ? public_key_in(" ") : public_key_in(text);
-  if (key == nullptr) return std::string("it is neither a public key or certificate in PEM, nor a JWK");
+  if (key == nullptr) return std::string("it is not a PEM public key, a PEM certificate or a JWK");
   const std::shared_ptr<json_t> jwk =
       owned_json(jose().jose_openssl_jwk_from_EVP_PKEY(silent_library().get(), key.get()));
   const char* type = jose().json_string_value(jose().json_object_get(jwk.get(), "kty"));
-  if (type == nullptr || key_type_named(type) == nullptr) return std::string("it is a key for neither RSA nor ECDSA");
+  if (type == nullptr || key_type_named(type) == nullptr) return std::string("it is neither an RSA nor an ECDSA key");
   return SigningKey(jwk, type, {});
 }
 
 Result<Done, std::string> SigningKey::verify(const SignedToken& token) const {
   if (std::ranges::count(key_type_named(type_)->algorithms, token.algorithm) == 0 ||
       (!algorithm_.empty() && token.algorithm != algorithm_))
-    return fmt::format("the signature has the algorithm '{:.20}', and key '{:.100}' is for {}", token.algorithm,
+    return fmt::format("the signature uses the algorithm '{:.20}', but key '{:.100}' is for {}", token.algorithm,
                        token.key_id, algorithm_.empty() ? type_ : algorithm_);
   // libjose reads the header itself. With this member, it accepts only the algorithm that was checked here.
   const std::shared_ptr<json_t> key = owned_json(jose().json_copy(jwk_.get()));
@@ -178,7 +178,7 @@ Result<SigningKeys, std::string> read_key_set(std::string_view text, std::string
   const Result<JsonValue, std::string> document = read_json(text);
   if (!document || !document->is_object() || !document->get_object().contains("keys") ||
       !document->at("keys").is_array())
-    return std::string("the answer is not a JSON object with the list 'keys'");
+    return std::string("the response is not a JSON object with a 'keys' array");
   SigningKeys keys;
   for (const JsonValue& one : list_of(document->get_object(), "keys")) {
     const JsonMap* jwk = one.if_object();

@@ -51,15 +51,15 @@ std::optional<WallMs> time_in(const JsonValue& value) {
 Result<WallMs, std::string> check_times(const JsonMap& claims, const TokenRules& rules, WallMs now) {
   if (const JsonValue* claim = claims.if_contains("nbf")) {
     const std::optional<WallMs> begin = time_in(*claim);
-    if (!begin) return fmt::format("the claim 'nbf' is {}, which is not a time", shown_claim(claims, "nbf"));
+    if (!begin) return fmt::format("the claim 'nbf' is {}, but must be a timestamp", shown_claim(claims, "nbf"));
     if (*begin > now + kClockSlack_ms)
       return fmt::format("the token is not valid for another {} s", (*begin - now) / 1000);
   }
   const JsonValue* claim = claims.if_contains("exp");
   if (claim == nullptr && !rules.requires_end) return kNever;
   const std::optional<WallMs> end = claim == nullptr ? std::nullopt : time_in(*claim);
-  if (!end) return fmt::format("the claim 'exp' is {}, and must be a time", shown_claim(claims, "exp"));
-  if (*end <= now) return fmt::format("the token has expired {} s ago", (now - *end) / 1000);
+  if (!end) return fmt::format("the claim 'exp' is {}, but must be a timestamp", shown_claim(claims, "exp"));
+  if (*end <= now) return fmt::format("the token expired {} s ago", (now - *end) / 1000);
   return *end;
 }
 
@@ -74,7 +74,7 @@ std::string_view name_in(const JsonMap& claims, const TokenRules& rules, Trace& 
   candidates.insert(candidates.end(), {"sub", "client_id"});
   for (const std::string_view claim : candidates)
     if (const std::string_view name = text_of(claims, claim); !name.empty()) {
-      trace.add("the name is in the claim '{}'", claim);
+      trace.add("the user name is taken from the claim '{}'", claim);
       return name;
     }
   return {};
@@ -152,10 +152,10 @@ Result<Done, std::string> read_scopes(const JsonValue& claims, const TokenRules&
     if (!whole.starts_with(prefix)) {
       trace.add("scope '{:.255}' is ignored: it does not begin with '{}'", whole, prefix);
     } else if (scope.starts_with(kTag) && scope.size() <= kTag.size() + limits::kShortStringBytesMax) {
-      trace.add("scope '{}' gives a tag", whole);
+      trace.add("scope '{}' grants a tag", whole);
       user.tags.emplace_back(scope.substr(kTag.size()));
     } else if (scopes->add(scope, find_claim)) {
-      trace.add("scope '{}' gives a permission", whole);
+      trace.add("scope '{}' grants a permission", whole);
       ++permissions;
     } else if (!unusable_claim.empty()) {
       trace.add("scope '{:.255}' is ignored: the claim '{}' is missing, empty or not a string", whole, unusable_claim);
@@ -169,8 +169,8 @@ Result<Done, std::string> read_scopes(const JsonValue& claims, const TokenRules&
   }
   if (permissions == 0 && user.tags.empty())
     trace.add(
-        "no scope gives a permission or a tag; if the token has them in another claim than 'scope', name it in "
-        "auth_oauth2.additional_scopes_key");
+        "no scope grants a permission or a tag; if the scopes are in a claim other than 'scope', set "
+        "auth_oauth2.additional_scopes_key to that claim");
   user.scopes = std::move(scopes);
   return Done{};
 }
@@ -179,16 +179,17 @@ Result<Done, std::string> read_scopes(const JsonValue& claims, const TokenRules&
 
 Result<SignedToken, std::string> split_token(std::string_view text, const TokenRules& rules) {
   if (text.size() > limits::kTokenBytesMax)
-    return fmt::format("the token has more than {} bytes", limits::kTokenBytesMax);
+    return fmt::format("the token is longer than {} bytes", limits::kTokenBytesMax);
   if (std::ranges::count(text, '.') != 2) return std::string("the token does not have three parts");
   if (text.find_first_of(" \t\r\n") != text.npos)
-    return std::string("the token contains white space, such as a line break at its end");
+    return std::string("the token contains whitespace, such as a trailing line break");
   const std::size_t first = text.find('.');
   const std::size_t last = text.rfind('.');
   const std::optional<JsonMap> header = object_in(text.substr(0, first));
-  if (!header) return std::string("the header of the token is not a JSON object");
+  if (!header) return std::string("the token's header is not a JSON object");
   // RFC 7515, 4.1.11.
-  if (header->contains("crit")) return std::string("the token needs extensions ('crit'), and Warren has none");
+  if (header->contains("crit"))
+    return std::string("the token requires extensions ('crit'), which Warren does not support");
   const std::string_view algorithm = text_of(*header, "alg");
   if (!rules.algorithms.empty() && std::ranges::count(rules.algorithms, algorithm) == 0)
     return fmt::format("the algorithm '{:.20}' is not in auth_oauth2.algorithms", algorithm);
@@ -200,21 +201,21 @@ Result<SignedToken, std::string> split_token(std::string_view text, const TokenR
 Result<access::Identity, std::string> read_claims(const SignedToken& token, const TokenRules& rules,
                                                   std::span<const std::string> issuers, WallMs now, Trace& trace) {
   std::optional<JsonMap> decoded = object_in(token.claims);
-  if (!decoded) return std::string("the claims of the token are not a JSON object");
+  if (!decoded) return std::string("the token's claims are not a JSON object");
   const JsonValue value = *std::move(decoded);
   const JsonMap& claims = value.get_object();
   if (trace.is_on()) trace.add("claims: {:.4000}", to_json(value));
   const Result<WallMs, std::string> end = check_times(claims, rules, now);
   if (!end) return end.error();
   if (!issuers.empty() && std::ranges::count(issuers, text_of(claims, "iss")) == 0)
-    return fmt::format("the issuer of the token is {}, and not '{}' (auth_oauth2.accepted_issuers)",
+    return fmt::format("the token's issuer is {}, but must be '{}' (auth_oauth2.accepted_issuers)",
                        shown_claim(claims, "iss"), fmt::join(issuers, "' or '"));
   if (rules.verifies_audience && !has_audience(claims, rules.resource_server_id))
-    return fmt::format("the audience of the token is {}, and lacks '{}' (auth_oauth2.resource_server_id)",
+    return fmt::format("the token's audience is {}, but must include '{}' (auth_oauth2.resource_server_id)",
                        shown_claim(claims, "aud"), rules.resource_server_id);
   access::Identity user{.name = std::string(name_in(claims, rules, trace)), .ends_at_ms = *end};
   if (user.name.size() > limits::kExternalNameBytesMax)
-    return fmt::format("the name in the token has more than {} bytes", limits::kExternalNameBytesMax);
+    return fmt::format("the user name in the token is longer than {} bytes", limits::kExternalNameBytesMax);
   if (const auto read = read_scopes(value, rules, user, trace); !read) return read.error();
   return user;
 }

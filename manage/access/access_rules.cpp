@@ -28,7 +28,8 @@ void examine_vhost(const broker::Catalog& catalog, const broker::VhostDefinition
   const auto queues = static_cast<std::uint32_t>(catalog.limited_queue_count(vhost.id));
   if (vhost.limits.connections == 0u)
     problems.add("vhost_closed", Severity::warning, [&] {
-      return problem("allows no connections", "Remove the limit.", set_limits({{}, vhost.limits.queues}));
+      return problem("allows no connections, because its max-connections limit is 0", "Remove the limit.",
+                     set_limits({{}, vhost.limits.queues}));
     });
   if (vhost.limits.queues && queues >= *vhost.limits.queues)
     problems.add("vhost_queue_limit", Severity::warning, [&] {
@@ -37,7 +38,7 @@ void examine_vhost(const broker::Catalog& catalog, const broker::VhostDefinition
     });
   if (vhost.metadata.tracing)
     problems.add("tracing_on", Severity::notice, [&] {
-      return problem("copies every message for tracing", "Switch tracing off.",
+      return problem("copies every message for tracing", "Turn tracing off.",
                      ctl_command({"trace_off", "-p", vhost.name}));
     });
 }
@@ -66,8 +67,8 @@ void find_user_problems(const broker::Catalog& catalog, const access::LoginRules
     });
     if (has_user || !has_all_permissions) return;
     problems.add("vhost_without_users", Severity::notice, [&] {
-      return Problem{fmt::format("No user may connect to vhost '{}'.", vhost.name),
-                     {{"Give permissions to a user; replace USER.",
+      return Problem{fmt::format("No user has permission to connect to vhost '{}'.", vhost.name),
+                     {{"Grant permissions to a user (replace USER).",
                        {ctl_command({"set_permissions", "-p", vhost.name}, {"USER", ".*", ".*", ".*"})}}}};
     });
   });
@@ -76,8 +77,8 @@ void find_user_problems(const broker::Catalog& catalog, const access::LoginRules
     has_administrator |= std::ranges::count(user.tags, "administrator") != 0;
     if (has_all_permissions && user.tags.empty() && !permitted.contains(user.name))
       problems.add("user_without_permissions", Severity::notice, [&] {
-        return Problem{fmt::format("User '{}' may not connect to any vhost.", user.name),
-                       {{"Give permissions to the user; replace VHOST.",
+        return Problem{fmt::format("User '{}' has no permissions in any vhost.", user.name),
+                       {{"Grant permissions to the user (replace VHOST).",
                          {ctl_command({"set_permissions", "-p", "VHOST"}, {user.name, ".*", ".*", ".*"})}}}};
       });
     if (user.limits.connections == 0u)
@@ -88,8 +89,9 @@ void find_user_problems(const broker::Catalog& catalog, const access::LoginRules
   });
   if (!has_administrator && has_all_permissions)
     problems.add("no_administrator", Severity::notice, [] {
-      return Problem{"No user may administer the cluster over HTTP.",
-                     {{"Tag a user; replace USER.", {ctl_command({"set_user_tags"}, {"USER", "administrator"})}}}};
+      return Problem{"No user has the administrator tag, which is required to administer the cluster over HTTP.",
+                     {{"Give a user the administrator tag (replace USER).",
+                       {ctl_command({"set_user_tags"}, {"USER", "administrator"})}}}};
     });
 }
 

@@ -20,7 +20,8 @@ namespace {
 Result<std::optional<std::uint32_t>, std::string> read_limit(std::string_view name, const JsonValue& value) {
   const std::optional<std::int64_t> number = integer_in(value);
   if (!number || *number > std::numeric_limits<std::uint32_t>::max())
-    return fmt::format("the limit {} must be a number", name);
+    return fmt::format("the limit {} must be a number no greater than {}", name,
+                       std::numeric_limits<std::uint32_t>::max());
   if (*number < 0) return std::optional<std::uint32_t>();
   return std::optional(static_cast<std::uint32_t>(*number));
 }
@@ -125,13 +126,13 @@ bool limited_user_exists(const JsonMap& path, const broker::Catalog& catalog) {
 
 const Operation kLimitOperations[] = {
     {.name = "set_vhost_limits",
-     .meaning = "Limits a virtual host, as a JSON object of max-connections and max-queues; -1 is no limit",
+     .meaning = "Sets virtual host limits from a JSON object with max-connections and max-queues; -1 means no limit",
      .arguments = {{"definition", Presence::required, ValueType::any}},
      .takes_vhost = true,
      .banner = "Setting vhost limits to \"{definition}\" for vhost \"{vhost}\" ...",
      .run = set_vhost_limits},
     {.name = "set_vhost_limit",
-     .meaning = "Sets max-connections or max-queues of a virtual host; -1 and DELETE remove the limit",
+     .meaning = "Sets the max-connections or max-queues limit of a virtual host; -1 or DELETE removes the limit",
      .arguments = {{.name = "name", .accepted = one_of("max-connections, max-queues")},
                    {"value", Presence::required, ValueType::integer}},
      .takes_vhost = true,
@@ -148,8 +149,8 @@ const Operation kLimitOperations[] = {
      .banner = "Clearing vhost \"{vhost}\" limits ...",
      .run = clear_vhost_limits},
     {.name = "list_vhost_limits",
-     .meaning = "Lists the limits of one virtual host, or of all that have limits",
-     .options = {{.name = "global", .meaning = "of all virtual hosts"}},
+     .meaning = "Lists the limits of one virtual host, or of all virtual hosts that have limits",
+     .options = {{.name = "global", .meaning = "include all virtual hosts"}},
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing limits for vhost \"{vhost}\" ...",
@@ -162,12 +163,12 @@ const Operation kLimitOperations[] = {
                  .respond = respond_plain_list,
                  .is_open_to_monitors = true}}},
     {.name = "set_user_limits",
-     .meaning = "Limits a user, as a JSON object of max-connections and max-channels; -1 is no limit",
+     .meaning = "Sets user limits from a JSON object with max-connections and max-channels; -1 means no limit",
      .arguments = {{"username"}, {"definition", Presence::required, ValueType::any}},
      .banner = "Setting user limits to \"{definition}\" for user \"{username}\" ...",
      .run = set_user_limits},
     {.name = "set_user_limit",
-     .meaning = "Sets max-connections or max-channels of a user; -1 and DELETE remove the limit",
+     .meaning = "Sets the max-connections or max-channels limit of a user; -1 or DELETE removes the limit",
      .arguments = {{"username"},
                    {.name = "name", .accepted = one_of("max-connections, max-channels")},
                    {"value", Presence::required, ValueType::integer}},
@@ -179,14 +180,14 @@ const Operation kLimitOperations[] = {
                  .preset = "value=-1",
                  .id = "clear_user_limit"}}},
     {.name = "clear_user_limits",
-     .meaning = "Removes one limit of a user, or all",
+     .meaning = "Removes one or all of a user's limits",
      .arguments = {{"username"}, {"limit"}},
      .banner = "Clearing \"{limit}\" limit for user \"{username}\" ...",
      .run = clear_user_limits},
     {.name = "list_user_limits",
-     .meaning = "Lists the limits of one user, or of all that have limits",
-     .options = {{.name = "user", .value = "username", .meaning = "of this user"},
-                 {.name = "global", .meaning = "of all users"}},
+     .meaning = "Lists the limits of one user, or of all users that have limits",
+     .options = {{.name = "user", .value = "username", .meaning = "only this user"},
+                 {.name = "global", .meaning = "include all users"}},
      .shape = ResultShape::rows,
      .banner = "Listing limits of users ...",
      .columns = {"user", object_column({"limits", "value", parsed_json})},

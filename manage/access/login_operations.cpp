@@ -75,10 +75,10 @@ struct Explanation {
 Result<std::deque<access::Question>, AdminError> questions_in(const JsonMap& arguments) {
   const bool is_queue = arguments.contains("queue");
   const bool is_exchange = arguments.contains("exchange");
-  if (is_queue && is_exchange) return invalid_argument("give a queue or an exchange, not both");
-  if (arguments.contains("routing_key") && !is_exchange) return invalid_argument("a routing key needs an exchange");
+  if (is_queue && is_exchange) return invalid_argument("specify --queue or --exchange, not both");
+  if (arguments.contains("routing_key") && !is_exchange) return invalid_argument("--routing-key requires --exchange");
   if (arguments.contains("permission") != (is_queue || is_exchange))
-    return invalid_argument("a queue or an exchange and a permission need each other");
+    return invalid_argument("--permission must be used together with --queue or --exchange");
   std::deque<access::Question> questions;
   if (arguments.contains("vhost") || is_queue || is_exchange) questions.push_back({vhost_in(arguments)});
   if (!is_queue && !is_exchange) return questions;
@@ -88,7 +88,7 @@ Result<std::deque<access::Question>, AdminError> questions_in(const JsonMap& arg
   if (is_exchange && name.empty()) name = kDefaultExchangeName;
   questions.push_back({vhost_in(arguments), is_queue ? Resource::queue : Resource::exchange, *permission, name});
   if (!arguments.contains("routing_key")) return questions;
-  if (permission == Permission::configure) return invalid_argument("a routing key needs the permission write or read");
+  if (permission == Permission::configure) return invalid_argument("--routing-key requires --permission write or read");
   questions.push_back({vhost_in(arguments), Resource::topic, *permission, name, text_in(arguments, "routing_key")});
   return questions;
 }
@@ -112,7 +112,7 @@ std::string scope_for(const access::Access& wanted) {
 // Describes the rule that decides an access that needs no backend.
 std::string local_rule_for(const access::Principal& user, const access::Access& wanted,
                            const broker::Catalog& catalog) {
-  if (!user.has_catalog_permissions()) return "it needs a scope that matches " + scope_for(wanted);
+  if (!user.has_catalog_permissions()) return "the token needs a scope that matches " + scope_for(wanted);
   if (wanted.resource == Resource::topic) {
     const auto* found = catalog.tenants().topic_permission(wanted.vhost_id, user.account(), wanted.name);
     if (found == nullptr) return "the local user has no topic permissions for this exchange, so all keys are allowed";
@@ -138,7 +138,7 @@ RequestStep explain_accesses(const std::shared_ptr<Explanation>& explanation, co
     return is_granted ? explain_accesses(explanation, now) : explanation->end(true);
   };
   const broker::VhostDefinition* vhost = context.catalog.find_vhost(question.vhost);
-  if (vhost == nullptr) return conclude(BackendReply::refusal("there is no such vhost"), context);
+  if (vhost == nullptr) return conclude(BackendReply::refusal("the vhost does not exist"), context);
   const access::Access wanted{vhost->id,           vhost->name,   question.resource,
                               question.permission, question.name, question.routing_key};
   const broker::Exchange* exchange =
@@ -172,10 +172,11 @@ RequestStep explain_result(const std::shared_ptr<Explanation>& explanation, cons
   lines.push_back(fmt::format("The login is accepted: user '{}', tags [{}], permissions from {}.", user.name(),
                               fmt::join(user.tags(context.catalog), ", "), name_of(user.entry().authz.backend)));
   if (user.identity().ends_at_ms != kNever)
-    lines.push_back(fmt::format("It ends with its token, in {} s.", user.identity().ends_at_ms / 1000 - context.now_s));
+    lines.push_back(
+        fmt::format("The login expires with its token, in {} s.", user.identity().ends_at_ms / 1000 - context.now_s));
   if (context.rules.logins.is_loopback_only(user.identity().name, user.entry()))
-    lines.emplace_back("From other hosts than the node's it is refused (loopback_users).");
-  if (explanation->questions.empty()) lines.emplace_back("No access was checked; add --vhost for that.");
+    lines.emplace_back("This user can only log in from localhost (loopback_users).");
+  if (explanation->questions.empty()) lines.emplace_back("No permissions were checked; add --vhost to check them.");
   return explain_accesses(explanation, context);
 }
 
@@ -199,19 +200,18 @@ const Operation kLoginOperations[] = {
      .banner = "Authenticating user \"{username}\" ...",
      .run = authenticate_user},
     {.name = "explain_login",
-     .meaning =
-         "Tries a login, and perhaps an access, and shows each step of each backend; reads a missing password or "
-         "token from the input",
+     .meaning = "Tests authentication, and optionally authorization, showing each step of each backend; reads the "
+                "password or token from standard input if omitted",
      .arguments = {{"username"}, {"password"}},
-     .options = {{"queue", 0, "name", "checks the access to this queue"},
-                 {"exchange", 0, "name", "checks the access to this exchange"},
+     .options = {{"queue", 0, "name", "check access to this queue"},
+                 {"exchange", 0, "name", "check access to this exchange"},
                  {.name = "permission",
                   .value = "permission",
-                  .meaning = "for that queue or exchange: configure, write or read",
+                  .meaning = "the permission to check: configure, write or read",
                   .accepted = one_of("configure, write, read")},
-                 {"routing_key", 0, "key", "checks this key too, as for a topic exchange"},
-                 {"address", 0, "address", "of the client (127.0.0.1)"},
-                 {"certificate", 0, {}, "as after a login by certificate; the password does not count"}},
+                 {"routing_key", 0, "key", "also check topic permissions for this routing key"},
+                 {"address", 0, "address", "the client's IP address (default: 127.0.0.1)"},
+                 {"certificate", 0, {}, "simulate client certificate authentication; the password is ignored"}},
      .takes_vhost = true,
      .shape = ResultShape::report,
      .run = explain_login,

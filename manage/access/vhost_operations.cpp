@@ -28,7 +28,7 @@ broker::VhostMetadata change_metadata(broker::VhostMetadata metadata, const Json
 RequestStep add_vhost(const JsonMap& arguments, const AdminContext& context) {
   const std::string name = text_in(arguments, "name");
   if (name.empty() || name.size() > warren::limits::kShortStringBytesMax)
-    return refuse("a virtual host name must have 1 to 255 bytes", kDataError, "bad_argument");
+    return refuse("a virtual host name must be 1 to 255 bytes long", kDataError, "bad_argument");
   const broker::VhostMetadata metadata = change_metadata({}, arguments);
   if (const auto error = broker::check_vhost_metadata(metadata)) return AdminResult(admin_error(*error));
   ImportDefinitions import{{{ImportStage::vhosts, {}, broker::AddVhost{name}}}};
@@ -93,7 +93,7 @@ RequestStep delete_vhost(const JsonMap& arguments, const AdminContext& context) 
 RequestStep put_vhost(const JsonMap& arguments, const AdminContext& context) {
   // The arguments have the names of a definitions file.
   JsonMap vhost = arguments;
-  // RabbitMQ's web interface sends this spelling.
+  // RabbitMQ's management UI sends this spelling.
   if (const JsonValue* type = arguments.if_contains("defaultqueuetype")) vhost.emplace("default_queue_type", *type);
   JsonMap definitions{{"vhosts", JsonList{JsonValue(std::move(vhost))}}};
   return NodeCommandStep{ImportFile{to_json(definitions), {}, context.salt}};
@@ -126,11 +126,11 @@ RequestStep list_vhosts(const JsonMap& arguments, const AdminContext& context) {
 }
 
 const std::initializer_list<Option> kVhostMetadata = {
-    {.name = "description", .value = "text", .meaning = "a text for people"},
-    {.name = "tags", .value = "tags", .meaning = "words for tools, with commas in between"},
+    {.name = "description", .value = "text", .meaning = "a free-form description"},
+    {.name = "tags", .value = "tags", .meaning = "a comma-separated list of tags"},
     {.name = "default_queue_type",
      .value = "type",
-     .meaning = "of queues declared without x-queue-type: classic, quorum or stream"}};
+     .meaning = "the type for queues declared without x-queue-type: classic, quorum or stream"}};
 
 const Operation kVhostOperations[] = {
     {.name = "add_vhost",
@@ -140,7 +140,7 @@ const Operation kVhostOperations[] = {
      .banner = "Adding vhost \"{name}\" ...",
      .run = add_vhost},
     {.name = "put_vhost",
-     .meaning = "Creates or changes a virtual host; the user gets all permissions in a new one",
+     .meaning = "Creates or updates a virtual host; the authenticated user is granted full permissions in a new one",
      .arguments = {{"name"},
                    {"description", Presence::optional},
                    {"default_queue_type", Presence::optional},
@@ -151,7 +151,7 @@ const Operation kVhostOperations[] = {
      .run = put_vhost,
      .routes = {{"PUT", "/api/vhosts/{name}", respond_put, vhost_exists}}},
     {.name = "update_vhost_metadata",
-     .meaning = "Changes the description, the tags or the default queue type of a virtual host",
+     .meaning = "Updates the description, tags or default queue type of a virtual host",
      .arguments = {{"name"}},
      .options = kVhostMetadata,
      .banner = "Updating metadata of vhost \"{name}\" ...",
@@ -162,40 +162,40 @@ const Operation kVhostOperations[] = {
      .banner = "Setting tags for vhost \"{name}\" to {tags} ...",
      .run = set_vhost_tags},
     {.name = "trace_on",
-     .meaning = "Copies all messages of a virtual host to its exchange amq.rabbitmq.trace",
+     .meaning = "Enables the firehose tracer, which copies all messages in a virtual host to amq.rabbitmq.trace",
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Starting tracing for vhost \"{vhost}\" ...",
      .run = trace_on},
     {.name = "trace_off",
-     .meaning = "Ends the copies of trace_on",
+     .meaning = "Disables the firehose tracer for a virtual host",
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Stopping tracing for vhost \"{vhost}\" ...",
      .run = trace_off},
     {.name = "delete_vhost",
-     .meaning = "Deletes a virtual host with everything in it",
+     .meaning = "Deletes a virtual host and everything in it",
      .arguments = {{"name"}},
      .banner = "Deleting vhost \"{name}\" ...",
      .run = delete_vhost,
      .routes = {{"DELETE", "/api/vhosts/{name}"}}},
     {.name = "enable_vhost_protection_from_deletion",
-     .meaning = "Makes delete_vhost fail for a virtual host",
+     .meaning = "Protects a virtual host from deletion",
      .arguments = {{"name"}},
      .banner = "Protecting vhost \"{name}\" from deletion ...",
      .run = set_protection<true>},
     {.name = "disable_vhost_protection_from_deletion",
-     .meaning = "Allows the deletion of a virtual host again",
+     .meaning = "Removes deletion protection from a virtual host",
      .arguments = {{"name"}},
      .banner = "Removing deletion protection from vhost \"{name}\" ...",
      .run = set_protection<false>},
     {.name = "restart_vhost",
-     .meaning = "Succeeds if the virtual host exists: it always runs on every running node",
+     .meaning = "Only checks that the virtual host exists, because virtual hosts are always running on every node",
      .takes_vhost = true,
      .banner = "Trying to restart vhost '{vhost}' ...",
      .run = restart_vhost},
     {.name = "start_vhost",
-     .meaning = "Succeeds if the node runs: every virtual host runs on every running node",
+     .meaning = "Only checks that the node is running, because a running node always serves every virtual host",
      .arguments = {{"node"}},
      .takes_vhost = true,
      .is_command = false,

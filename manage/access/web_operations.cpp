@@ -1,4 +1,4 @@
-// Operations for the web interface: its login, the state of the nodes, and what its forms may offer.
+// Operations for the management UI: its login, the state of the nodes, and what its forms may offer.
 #include <utility>
 
 #include "broker/access/rights.hpp"
@@ -27,7 +27,7 @@ JsonList node_states(const ClusterStatus& status) {
 }
 
 RequestStep get_login(const JsonMap&, const AdminContext& context) {
-  if (context.user->is_operator()) return refuse("the request has no user", kUsage, "no_user");
+  if (context.user->is_operator()) return refuse("the request is not authenticated as a user", kUsage, "no_user");
   const access::Principal& user = *context.user->principal();
   const ClusterStatus status = context.cluster_status();
   JsonList permissions;
@@ -83,7 +83,8 @@ RequestStep change_own_password(const JsonMap& arguments, const AdminContext& co
 // password, with its limits for wrong guesses.
 RequestStep require_present_password(const ApiRequest& request, const AdminContext& context) {
   if (request.login_end_s != 0)
-    return refuse("the request must have the present password, not a login cookie", kUnavailable, "not_authorised");
+    return refuse("the request must authenticate with the current password, not a login cookie", kUnavailable,
+                  "not_authorised");
   Result<JsonMap, AdminError> arguments = arguments_of(request);
   if (!arguments) return AdminResult(std::move(arguments.error()));
   return first_step(*request.route->operation, *std::move(arguments), context);
@@ -105,7 +106,7 @@ RequestStep get_known_keys(const JsonMap&, const AdminContext&) { return AdminRe
 
 const Operation kWebOperations[] = {
     {.name = "change_login",
-     .meaning = "Sets the login cookie of the web interface for the password of the request, or ends that login",
+     .meaning = "Logs in to the management UI by setting a cookie for the request's credentials, or logs out",
      .is_command = false,
      .app = AppState::any,
      .run = change_login,
@@ -114,23 +115,23 @@ const Operation kWebOperations[] = {
          {{.method = "POST", .path = "/api/web-login", .respond = respond_cookie, .issues_token = true, .id = "log_in"},
           {.method = "DELETE", .path = "/api/web-login", .respond = respond_cookie, .list = log_out, .id = "log_out"}}},
     {.name = "get_login",
-     .meaning = "Shows the user of the request, the node that answers it, and the states and alarms of all nodes",
+     .meaning = "Shows the authenticated user, the responding node, and the state and alarms of every node",
      .is_command = false,
      .app = AppState::any,
      .run = get_login,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/web-login"}}},
     {.name = "change_own_password",
-     .meaning = "Changes the password of the user of the request, which must have the present one and not a cookie",
+     .meaning = "Changes the authenticated user's password; requires the current password rather than a login cookie",
      .arguments = {{"password"}},
      .is_command = false,
      .run = change_own_password,
      .required_tag = RequiredTag::management,
      .routes = {{.method = "PUT", .path = "/api/web-login/password", .list = require_present_password}}},
     {.name = "get_rights",
-     .meaning = "Shows whether the user of the request may configure, write and read a queue or exchange of this name",
+     .meaning = "Shows the authenticated user's configure, write and read permissions for a queue or exchange name",
      .arguments = {{"name"}},
-     .options = {{"exchange", 0, {}, "the name is that of an exchange, which a backend may treat differently"}},
+     .options = {{"exchange", 0, {}, "the name refers to an exchange, which a backend may treat differently"}},
      .takes_vhost = true,
      .is_command = false,
      .app = AppState::any,
@@ -138,7 +139,7 @@ const Operation kWebOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/rights/{vhost}/{name}"}}},
     {.name = "get_known_keys",
-     .meaning = "Lists the arguments of queues and exchanges and the keys of policies, with their types and meanings",
+     .meaning = "Lists the supported queue arguments, exchange arguments and policy keys, with types and descriptions",
      .is_command = false,
      .app = AppState::any,
      .run = get_known_keys,

@@ -112,7 +112,7 @@ RequestStep report_closed(const Rows& rows, const JsonMap&, const AdminContext& 
   for (const MemberStatus& member : context.cluster_status().members) {
     const broker::NodeDefinition* node = context.catalog.find_node(member.name);
     if (!member.is_reachable && node != nullptr && (node->running || node->may_return))
-      text += fmt::format("\nNode {} did not answer, and may still have some", member.name);
+      text += fmt::format("\nNode {} did not respond and may still have open connections", member.name);
   }
   return AdminResult(JsonValue(text));
 }
@@ -201,7 +201,7 @@ RequestStep query_queues(Rows rows, const JsonMap& arguments, const AdminContext
 
 const Operation kClientOperations[] = {
     {.name = "list_connections",
-     .meaning = "Lists connections of clients",
+     .meaning = "Lists client connections",
      .arguments = {{"columns", Presence::rest}},
      .shape = ResultShape::rows,
      .banner = "Listing connections ...",
@@ -222,7 +222,7 @@ const Operation kClientOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/connections/{name}", respond_connection}}},
     {.name = "list_channels",
-     .meaning = "Lists channels of clients",
+     .meaning = "Lists client channels",
      .arguments = {{"columns", Presence::rest}},
      .shape = ResultShape::rows,
      .banner = "Listing channels ...",
@@ -248,7 +248,7 @@ const Operation kClientOperations[] = {
     {.name = "list_consumers",
      .meaning = "Lists consumers",
      .arguments = {{"columns", Presence::rest}},
-     .options = {{.name = "global", .meaning = "of all virtual hosts"}},
+     .options = {{.name = "global", .meaning = "include all virtual hosts"}},
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing consumers in vhost {vhost} ...",
@@ -273,28 +273,28 @@ const Operation kClientOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/queues/{vhost}/{queue}/unacked"}}},
     {.name = "close_connection",
-     .meaning = "Closes a connection of a client, given by its name or pid",
+     .meaning = "Closes a client connection, identified by its name or pid",
      .arguments = {{"name"}, {"reason"}},
      .banner = "Closing connection {name}, reason: {reason}...",
      .run = close_connection,
      .required_tag = RequiredTag::management,
      .routes = {{"DELETE", "/api/connections/{name}"}}},
     {.name = "close_all_connections",
-     .meaning = "Closes the connections of clients in a virtual host",
+     .meaning = "Closes all client connections in a virtual host",
      .arguments = {{"reason"}},
-     .options = {{.name = "global", .meaning = "of all virtual hosts"}},
+     .options = {{.name = "global", .meaning = "include all virtual hosts"}},
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Closing connections in vhost {vhost}, reason: {reason}...",
      .run = close_all_connections},
     {.name = "close_all_user_connections",
-     .meaning = "Closes the connections of a user",
+     .meaning = "Closes all of a user's connections",
      .arguments = {{"username"}, {"reason"}},
      .shape = ResultShape::text,
      .banner = "Closing connections of user {username}, reason: {reason}...",
      .run = close_all_user_connections},
     {.name = "close_user_connections",
-     .meaning = "Closes the connections of a user; only administrators may name another user",
+     .meaning = "Closes all of a user's connections; only administrators can specify another user",
      .arguments = {{"username"}, {"reason", Presence::optional}},
      .is_command = false,
      .run = close_user_connections,

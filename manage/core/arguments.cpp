@@ -94,13 +94,13 @@ std::vector<Parameter> parameters_of(const Operation& operation) {
 Result<JsonValue, AdminError> typed_value(const Parameter& parameter, const JsonValue& value) {
   const std::string_view name = parameter.name;
   switch (parameter.type) {
-    case ValueType::text: return value_or_error(as_text(value), fmt::format("not_string: '{}' must be a text", name));
+    case ValueType::text: return value_or_error(as_text(value), fmt::format("not_string: '{}' must be a string", name));
     case ValueType::boolean:
       return value_or_error(as_boolean(value), fmt::format("not_boolean: '{}' must be true or false", name));
     case ValueType::integer:
-      return value_or_error(as_integer(value), fmt::format("not_integer: '{}' must be a whole number", name));
+      return value_or_error(as_integer(value), fmt::format("not_integer: '{}' must be an integer", name));
     case ValueType::list:
-      return value_or_error(as_list(value), fmt::format("not_list: '{}' must be a list of texts", name));
+      return value_or_error(as_list(value), fmt::format("not_list: '{}' must be a list of strings", name));
     case ValueType::object: return value_or_error(as_object(value), fmt::format("{} must be a JSON object", name));
     case ValueType::json:
     case ValueType::any: break;
@@ -118,7 +118,7 @@ Result<JsonMap, AdminError> typed_words(const Operation& operation, const JsonMa
     const bool is_option =
         std::ranges::find(operation.options, parameter.name, &Option::name) != operation.options.end();
     if (!value && is_option && parameter.type == ValueType::integer)
-      return AdminError{fmt::format("the option '{}' needs a whole number", parameter.name), kUsage, "bad_option", {}};
+      return AdminError{fmt::format("the option '{}' requires an integer", parameter.name), kUsage, "bad_option", {}};
     if (!value) return std::move(value.error());
     arguments[parameter.name] = std::move(*value);
   }

@@ -18,7 +18,7 @@ AdminError app_must_run() {
 AdminError app_must_stop() { return admin_error(cluster::membership_error(cluster::MembershipErrorKind::app_running)); }
 
 AdminError timed_out() {
-  return {"the cluster did not respond in time; the outcome is unknown, check it with a listing",
+  return {"the cluster did not respond in time; the outcome is unknown, so check whether the change took effect",
           kTemporary,
           "timeout",
           {}};
@@ -66,7 +66,8 @@ AdminError admin_error(const registry::Error& error) {
     case invalid: return invalid_argument(error.text);
     case forbidden: return {error.text, kUnavailable, "not_authorised", {}};
     case not_found: return {error.text, kDataError, "not_found", {}};
-    case conflict: return {"the value has changed: it does not have the expected MD5", kDataError, "conflict", {}};
+    case conflict:
+      return {"the config has changed: its MD5 does not match the expected one", kDataError, "conflict", {}};
     case full: return {error.text, kUnavailable, "registry_full", {}};
     case unavailable: break;
   }

@@ -35,8 +35,7 @@ const Operation* find_operation(std::string_view name) {
 
 RequestStep first_step(const OperationRequest& request, const AdminContext& context) {
   if (is_for_other_node(request, context.node))
-    return AdminResult(
-        not_forwarded(request.node, fmt::format("the request has reached node {} instead", context.node)));
+    return AdminResult(not_forwarded(request.node, fmt::format("the request reached node {} instead", context.node)));
   const Operation* operation = find_operation(request.operation);
   if (operation == nullptr || !operation->is_command)
     return refuse(fmt::format("unknown operation '{}'", request.operation), kUsage, "unknown_operation");

@@ -18,12 +18,16 @@ const Operation* find_operation(std::string_view name);
 RequestStep first_step(const OperationRequest& request, const AdminContext& context);
 
 // Options of several files: for queue_in(), and for QueuePatterns.
-inline constexpr Option kPartitionOption{
-    .name = "partition", .value = "number", .meaning = "of a partitioned queue", .type = ValueType::integer};
+inline constexpr Option kPartitionOption{.name = "partition",
+                                         .value = "number",
+                                         .meaning = "the partition number, for a partitioned queue",
+                                         .type = ValueType::integer};
 inline constexpr Option kVhostPatternOption{
-    .name = "vhost_pattern", .value = "pattern", .meaning = "only queues of these virtual hosts (.*)"};
+    .name = "vhost_pattern",
+    .value = "pattern",
+    .meaning = "only queues in virtual hosts that match this pattern (default: .*)"};
 inline constexpr Option kQueuePatternOption{
-    .name = "queue_pattern", .value = "pattern", .meaning = "only queues of these names (.*)"};
+    .name = "queue_pattern", .value = "pattern", .meaning = "only queues whose names match this pattern (default: .*)"};
 
 // ---- the rows of each file, by folder ----
 

@@ -142,9 +142,9 @@ JsonMap ProblemList::report(const std::function<bool(std::string_view vhost)>& i
       for (std::size_t i = 0; i < shown.size(); i += group_size) text += group_text({&shown[i], group_size});
       if (more == 0) continue;
       omitted[rule] = more;
-      text += fmt::format("... and {} more of {}\n\n", more, rule);
+      text += fmt::format("... and {} more findings of {}\n\n", more, rule);
     }
-  text += by_rule_.empty() ? "No problems found." : "Apply one remedy, then run doctor again.";
+  text += by_rule_.empty() ? "No problems found." : "Apply one suggested fix, then run doctor again.";
   return {
       {"failed", has_failed}, {"problems", std::move(problems)}, {"omitted", std::move(omitted)}, {"message", text}};
 }

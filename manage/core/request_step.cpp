@@ -20,13 +20,12 @@ namespace warren::manage {
 namespace {
 
 AdminError still_starting(const AdminContext& context) {
-  return {
-      fmt::format("this command requires the 'rabbit' app to be running on the target node. Node {} is starting, and "
-                  "waits for {}",
-                  context.node, context.condition.waits_for),
-      kUsage,
-      "app_not_running",
-      {}};
+  return {fmt::format("this command requires the 'rabbit' app to be running on the target node. Node {} is starting "
+                      "and is waiting for {}",
+                      context.node, context.condition.waits_for),
+          kUsage,
+          "app_not_running",
+          {}};
 }
 
 std::optional<AdminError> check_state(AppState required, const AdminContext& context) {
@@ -40,7 +39,8 @@ std::optional<AdminError> check_alarms(Adds adds, std::uint8_t alarms) {
   const bool lacks_memory = adds != Adds::nothing && (alarms & broker::session::kMemoryAlarm) != 0;
   const bool lacks_disk = adds == Adds::messages && (alarms & broker::session::kDiskAlarm) != 0;
   if (!lacks_memory && !lacks_disk) return std::nullopt;
-  return AdminError{fmt::format("a node has a {} alarm; try again when it has ended", lacks_memory ? "memory" : "disk"),
+  return AdminError{fmt::format("a {} alarm is in effect in the cluster; try again after it clears",
+                                lacks_memory ? "memory" : "disk"),
                     kTemporary,
                     "alarm",
                     {}};
@@ -51,7 +51,7 @@ std::optional<AdminError> check_names(const JsonMap& arguments) {
   for (const std::string_view name : {"vhost", "queue", "exchange", "source", "type", "routing_key"})
     if (text_of(arguments, name).size() > warren::limits::kShortStringBytesMax)
       return invalid_argument(
-          fmt::format("'{}' must have at most {} bytes", name, warren::limits::kShortStringBytesMax));
+          fmt::format("'{}' must be at most {} bytes long", name, warren::limits::kShortStringBytesMax));
   return std::nullopt;
 }
 
@@ -218,7 +218,11 @@ RequestStep rows_result(Rows rows) {
     for (const Row& row : all) bytes += bytes_of(row);
     if (bytes > limits::kResponseBytesMax)
       return AdminError{
-          "the result is too large: request fewer columns or one virtual host", kUnavailable, "too_long", {}};
+          fmt::format("the result is too large (limit: {} MiB): request fewer columns or one virtual host",
+                      limits::kResponseBytesMax >> 20),
+          kUnavailable,
+          "too_long",
+          {}};
     std::ranges::sort(all, {}, &Row::sort_key);
     JsonList list;
     list.reserve(all.size());
@@ -228,8 +232,9 @@ RequestStep rows_result(Rows rows) {
 }
 
 AdminError too_many_samples() {
-  return {fmt::format("a list has at most {} samples of a counter in all: request fewer samples, or one object",
-                      limits::kSampledMax),
+  return {fmt::format(
+              "a list can include at most {} samples per counter in total: request fewer samples or a single object",
+              limits::kSampledMax),
           kUsage,
           "bad_request",
           {}};

@@ -162,7 +162,8 @@ RequestStep list_global_parameters(const JsonMap&, const AdminContext& context) 
 std::optional<AdminError> check_format(const JsonMap& arguments) {
   const std::string_view format = text_of(arguments, "format");
   if (format.empty() || format == "json") return std::nullopt;
-  return AdminError{fmt::format("definitions have the format json, not {}", format), kUsage, "bad_argument", {}};
+  return AdminError{
+      fmt::format("the only supported definitions format is json, not {}", format), kUsage, "bad_argument", {}};
 }
 
 RequestStep run_export(const JsonMap& arguments, const AdminContext& context) {
@@ -180,8 +181,8 @@ RequestStep run_import(const JsonMap& arguments, const AdminContext& context) {
       ImportFile{text_in(arguments, "definitions"), std::string(vhost), context.salt, flag_of(arguments, "balanced")}};
 }
 
-constexpr Option kOnlyVhost{"vhost", 'p', "vhost", "only the definitions of this virtual host, without its name"};
-constexpr Option kFileFormat{.name = "format", .value = "format", .meaning = "json, the only one"};
+constexpr Option kOnlyVhost{"vhost", 'p', "vhost", "only this virtual host; the file omits the virtual host name"};
+constexpr Option kFileFormat{.name = "format", .value = "format", .meaning = "the file format; only json is supported"};
 
 const Operation kDefinitionOperations[] = {
     {.name = "set_parameter",
@@ -203,8 +204,8 @@ const Operation kDefinitionOperations[] = {
      .routes = {{"DELETE", "/api/parameters/{component}/{vhost}/{name}"}}},
     {.name = "list_parameters",
      .meaning = "Lists the runtime parameters of a virtual host",
-     .options = {{.name = "global", .meaning = "of all virtual hosts"},
-                 {.name = "hide_passwords", .meaning = "shows URIs without their logins and options"}},
+     .options = {{.name = "global", .meaning = "include all virtual hosts"},
+                 {.name = "hide_passwords", .meaning = "show URIs without their credentials and query parameters"}},
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing runtime parameters for vhost \"{vhost}\" ...",
@@ -239,8 +240,8 @@ const Operation kDefinitionOperations[] = {
      .routes = {{"GET", "/api/global-parameters", respond_plain_list},
                 {"GET", "/api/global-parameters/{name}", respond_object}}},
     {.name = "export_definitions",
-     .meaning = "Writes users, virtual hosts, queues and all other definitions to a file, as JSON; '-' is "
-                "standard output",
+     .meaning =
+         "Exports users, virtual hosts, queues and all other definitions to a JSON file; '-' means standard output",
      .arguments = {{"file", Presence::optional}},
      .options = {kOnlyVhost, kFileFormat},
      .shape = ResultShape::text,
@@ -253,13 +254,13 @@ const Operation kDefinitionOperations[] = {
                 {"GET", "/api/all-configuration", respond_definitions}}},
     // In a request, `definitions` is the content of the file.
     {.name = "import_definitions",
-     .meaning = "Adds the definitions in a file of Warren or RabbitMQ; without a file, reads standard "
-                "input",
+     .meaning = "Imports a Warren or RabbitMQ definitions file; reads standard input if no file is given",
      .arguments = {{"definitions", Presence::optional}},
      .options = {kOnlyVhost,
                  kFileFormat,
-                 {.name = "balanced", .meaning = "spreads the new queues over the nodes"},
-                 {.name = "skip_if_unchanged", .meaning = "accepted for old scripts; equal objects stay"}},
+                 {.name = "balanced", .meaning = "distribute the new queues across the nodes"},
+                 {.name = "skip_if_unchanged",
+                  .meaning = "accepted for compatibility; identical objects are always left unchanged"}},
      .adds = Adds::definitions,
      .run = run_import,
      .routes =

@@ -42,7 +42,7 @@ void refuse_other_limits(ObjectReader& object, const JsonValue& limits, std::str
   if (!limits.is_object()) return;
   for (const auto& [key, value] : limits.get_object())
     if (key != "max-connections" && key != second_key)
-      object.fail(fmt::format("Warren has no limit '{}'", std::string_view(key)));
+      object.fail(fmt::format("unknown limit '{}'", std::string_view(key)));
 }
 
 }  // namespace
@@ -66,7 +66,7 @@ class ImportReader::Reader {
     if (!value)
       error_ = value.error();
     else if (value->if_object() == nullptr)
-      error_ = "a definitions file must have one JSON object";
+      error_ = "a definitions file must contain a single JSON object";
     else
       file_ = std::move(value->as_object());
   }
@@ -152,8 +152,7 @@ class ImportReader::Reader {
     if (!only_.empty()) return only_;
     if (!object.has("vhost")) {
       object.fail(
-          "'vhost' is missing. A file with the definitions of one virtual host can only be imported into "
-          "a virtual host");
+          "'vhost' is missing. To import a file exported from a single virtual host, specify the target virtual host");
       return std::string();
     }
     std::string vhost = object.text("vhost");
@@ -193,15 +192,16 @@ class ImportReader::Reader {
     user.tags = object.words("tags");
     const std::string password = object.text("password", {});
     if (!user.password_hash.empty() && hashing_algorithm(user.password_hash).empty())
-      object.fail("'password_hash' is not base64 of a salt and its SHA-256, SHA-512 or MD5 digest");
+      object.fail("'password_hash' must be the base64 encoding of a salt followed by a SHA-256, SHA-512 or MD5 digest");
     // Every user gets another salt.
     if (user.password_hash.empty() && !password.empty()) {
       if (const auto reason = rules_.passwords.check(password)) object.fail(*reason);
       user.password_hash = hash_password(password, salt_ + static_cast<std::uint32_t>(users_.size()));
     }
-    if (user.tags.size() > warren::limits::kUserTagsMax) object.fail("too many tags");
+    if (user.tags.size() > warren::limits::kUserTagsMax)
+      object.fail(fmt::format("too many tags: the maximum is {}", warren::limits::kUserTagsMax));
     for (const std::string& tag : user.tags)
-      if (tag.size() > warren::limits::kShortStringBytesMax) object.fail("a tag has at most 255 bytes");
+      if (tag.size() > warren::limits::kShortStringBytesMax) object.fail("a tag must be at most 255 bytes long");
     if (object.has("limits")) {
       ObjectReader limits(object.value("limits"), "limits");
       const std::string name = user.name;
@@ -350,7 +350,7 @@ class ImportReader::Reader {
     if (object.has("partitions")) {
       const amqp::Value count(object.number("partitions", 0));
       queue.partitioning.edit().count = broker::partition_count(&count);
-      if (queue.partitioning->count == 0) object.fail("a queue has 1 to 256 partitions");
+      if (queue.partitioning->count == 0) object.fail("the number of partitions must be from 1 to 256");
     }
     if (object.has("partitions") || queue.arguments.find(broker::kPartitionsArgument) != nullptr)
       fail_if(object, broker::check_partitionable(queue, vhost));
@@ -370,7 +370,7 @@ class ImportReader::Reader {
     if (kind != "queue" && kind != "exchange") object.fail("'destination_type' must be queue or exchange");
     bind.kind = kind == "exchange" ? broker::DestinationKind::exchange : broker::DestinationKind::queue;
     if (bind.routing_key.size() > warren::limits::kShortStringBytesMax)
-      object.fail("'routing_key' must have at most 255 bytes");
+      object.fail("'routing_key' must be at most 255 bytes long");
     const ObjectKey destination{vhost, bind.destination};
     const bool has_destination = bind.kind == broker::DestinationKind::exchange
                                      ? type_of_exchange(destination) != nullptr

@@ -43,7 +43,8 @@ void ImportRun::on_reply(const std::optional<broker::ClientError>& error) {
 }
 
 void ImportRun::fail(const std::string& reason) {
-  if (error_.empty()) error_ = fmt::format("the import stopped, and earlier definitions stay: {}", reason);
+  if (error_.empty())
+    error_ = fmt::format("the import stopped partway, and the definitions imported so far remain: {}", reason);
   next_ = commands_.size();
 }
 
@@ -98,7 +99,7 @@ bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) 
 std::string warning_about(const broker::Command& command) {
   const auto* parameter = std::get_if<broker::SetParameter>(&command);
   if (parameter == nullptr || parameter->component.empty() || parameter->id != 0) return {};
-  return fmt::format("the {} '{}' in vhost '{}' is stored, but has no effect: Warren has no such component",
+  return fmt::format("the {} '{}' in vhost '{}' is stored, but has no effect: Warren does not support this component",
                      parameter->component, parameter->name, parameter->vhost);
 }
 

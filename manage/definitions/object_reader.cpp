@@ -59,7 +59,7 @@ std::string ObjectReader::text(std::string_view name, std::string_view fallback)
   const JsonValue* value = find(name);
   if (value == nullptr) return std::string(fallback);
   if (const auto* text = value->if_string()) return std::string(*text);
-  fail_type(name, "text");
+  fail_type(name, "a string");
   return std::string();
 }
 
@@ -85,7 +85,7 @@ std::int64_t ObjectReader::number(std::string_view name, std::int64_t fallback) 
     const auto read = std::from_chars(text->data(), end, parsed);
     if (read.ec == std::errc() && read.ptr == end) return parsed;
   }
-  fail_type(name, "a whole number");
+  fail_type(name, "an integer");
   return 0;
 }
 
@@ -116,7 +116,7 @@ std::vector<std::string> ObjectReader::words(std::string_view name) {
     for (const JsonValue& element : *list) {
       const auto* word = element.if_string();
       if (word == nullptr) {
-        fail_type(name, "a list of texts");
+        fail_type(name, "a list of strings");
         return words;
       }
       add(*word);
@@ -128,7 +128,7 @@ std::vector<std::string> ObjectReader::words(std::string_view name) {
       add(left.substr(0, comma));
     }
   } else {
-    fail_type(name, "a list of texts");
+    fail_type(name, "a list of strings");
   }
   return words;
 }
@@ -142,7 +142,7 @@ const JsonValue& ObjectReader::value(std::string_view name) const {
 std::string read_name(ObjectReader& object, std::string_view field, std::size_t bytes_max) {
   std::string name = object.text(field);
   if (name.empty() || name.size() > bytes_max)
-    object.fail(fmt::format("'{}' must have 1 to {} bytes", field, bytes_max));
+    object.fail(fmt::format("'{}' must be 1 to {} bytes long", field, bytes_max));
   return name;
 }
 
@@ -162,7 +162,8 @@ std::string read_pattern(ObjectReader& object, std::string_view field) {
 
 std::optional<std::uint32_t> read_limit(ObjectReader& limits, std::string_view name) {
   const std::int64_t limit = limits.number(name, -1);
-  if (limit > std::numeric_limits<std::uint32_t>::max()) limits.fail(fmt::format("'{}' is too large", name));
+  if (limit > std::numeric_limits<std::uint32_t>::max())
+    limits.fail(fmt::format("'{}' is too large: the maximum is {}", name, std::numeric_limits<std::uint32_t>::max()));
   return limit < 0 ? std::nullopt : std::optional(static_cast<std::uint32_t>(limit));
 }
 
@@ -173,7 +174,8 @@ broker::PolicyDefinition read_policy_fields(ObjectReader& fields, broker::Policy
   policy.pattern = fields.text("pattern");
   policy.priority = fields.number("priority", 0);
   policy.definition = fields.table("definition");
-  if (!broker::parse_apply_to(fields.text("apply-to", "all"), policy.apply_to)) fields.fail("'apply-to' is not valid");
+  if (!broker::parse_apply_to(fields.text("apply-to", "all"), policy.apply_to))
+    fields.fail("'apply-to' is not valid: use all, exchanges, queues, classic_queues, quorum_queues or streams");
   fail_if(fields, broker::check_new_policy(policy));
   return policy;
 }

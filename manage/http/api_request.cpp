@@ -105,7 +105,7 @@ std::optional<HttpResponse> read_body(ApiRequest& request, std::string_view cont
   for (const auto& [name, value] : *form) {
     if (value.size() > kFormFieldBytesMax)
       return bad_request(
-          fmt::format("a field of the form other than 'file' has more than {} bytes", kFormFieldBytesMax));
+          fmt::format("form fields other than 'file' must be at most {} bytes long", kFormFieldBytesMax));
     request.body[name] = value;
   }
   return std::nullopt;

@@ -203,7 +203,10 @@ Result<JsonMap, AdminError> page_of(JsonList objects, const QueryParameters& que
   work.refill(kFilterUnitsMax);
   for (JsonValue& object : objects) {
     if (work.spent())
-      return AdminError{"the regular expression needs too many steps", kDataError, "invalid_pagination_parameters", {}};
+      return AdminError{"the regular expression is too expensive to evaluate; use a simpler one",
+                        kDataError,
+                        "invalid_pagination_parameters",
+                        {}};
     if (filter->matches(text_of(*object.if_object(), "name"))) matching.push_back(std::move(object));
   }
   if (auto error = page->check(matching.size())) return *std::move(error);

@@ -1,5 +1,7 @@
 #include "manage/http/multipart.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <optional>
 
@@ -56,7 +58,7 @@ Result<FormFields, std::string> read_form(std::string_view content_type, std::st
   while (!body.starts_with("--")) {
     const std::size_t header_end = body.find("\r\n\r\n");
     if (!body.starts_with("\r\n") || header_end == std::string_view::npos || fields.size() >= kFieldsMax)
-      return std::string("the form has an invalid field");
+      return fmt::format("the form has an invalid field, or more than {} fields", kFieldsMax);
     const std::string_view header = body.substr(2, std::max<std::size_t>(header_end, 2) - 2);
     body.remove_prefix(header_end + 4);
     const std::size_t end = body.find(delimiter);

@@ -82,8 +82,8 @@ struct Redirect {
 constexpr Redirect kRedirects[] = {{"/api", "/api/index.html"}, {"/cli", "/cli/index.html"}};
 
 constexpr std::string_view kToolsText =
-    "<p>The program <code>warrenctl --url http://USER:PASSWORD@HOST:PORT</code> administers this node over HTTP. "
-    "RabbitMQ's <a href=\"rabbitmqadmin\">rabbitmqadmin</a> works too.</p>";
+    "<p>Use <code>warrenctl --url http://USER:PASSWORD@HOST:PORT</code> to administer this node over HTTP. RabbitMQ's "
+    "<a href=\"rabbitmqadmin\">rabbitmqadmin</a> works too.</p>";
 constexpr std::string_view kNoRabbitmqadmin =
     "rabbitmqadmin is not part of Warren. Get it from "
     "https://raw.githubusercontent.com/rabbitmq/rabbitmq-server/v3.13.7/deps/rabbitmq_management/bin/rabbitmqadmin. "
@@ -101,7 +101,7 @@ HttpResponse page(std::string_view title, std::string_view content) {
 
 // A table of all routes.
 std::string reference(std::span<const Route> routes) {
-  std::string text = "<table><tr><th>Method</th><th>Path</th><th>Tag of the user</th></tr>\n";
+  std::string text = "<table><tr><th>Method</th><th>Path</th><th>Required user tag</th></tr>\n";
   for (const Route& route : routes)
     text += fmt::format("<tr><td>{}</td><td>{}</td><td>{}</td></tr>\n", route.method, route.path,
                         tag_name(required_tag(route)));
@@ -110,7 +110,7 @@ std::string reference(std::span<const Route> routes) {
 
 // Returns the response to GET for a path outside the API; none: there is no such page.
 std::optional<HttpResponse> find_page(std::span<const Route> routes, std::string_view path) {
-  // The port for metrics has other routes, which the web interface cannot use.
+  // The port for metrics has other routes, which the management UI cannot use.
   if (routes.data() == manage::routes().data())
     for (const WebAsset& asset : web_assets())
       if (asset.path == path)

@@ -11,12 +11,13 @@ constexpr Metric delayed_metric(std::string_view name, MetricType type, std::str
 }
 
 constexpr Metric kDelayedMetrics[] = {
-    delayed_metric("exchange_messages_delayed", MetricType::gauge, "Messages that a delayed exchange holds",
+    delayed_metric("exchange_messages_delayed", MetricType::gauge, "Messages held by a delayed exchange",
                    [](const DelayedStats& one) -> double { return one.held.stats->ready; }),
-    delayed_metric("exchange_delayed_overdue_seconds", MetricType::gauge, "For how long its first message has been due",
+    delayed_metric("exchange_delayed_overdue_seconds", MetricType::gauge,
+                   "How long the next message of a delayed exchange has been overdue",
                    [](const DelayedStats& one) { return one.held.stats->overdue_ms / 1000.0; }),
     delayed_metric("exchange_delayed_unroutable_total", MetricType::counter,
-                   "Messages that had no queue when they were due",
+                   "Delayed messages that were unroutable when they became due",
                    [](const DelayedStats& one) -> double {
                      return one.held.traffic == nullptr ? 0 : one.held.traffic->counts.now.drop_unroutable;
                    }),

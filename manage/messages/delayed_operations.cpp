@@ -56,7 +56,7 @@ RequestStep list_delayed(const JsonMap& arguments, const AdminContext& context) 
 
 const Operation kDelayedOperations[] = {
     {.name = "list_delayed",
-     .meaning = "Lists the delayed exchanges with the messages that they hold, and the nodes that store these",
+     .meaning = "Lists delayed exchanges, the number of messages they hold, and the nodes that store them",
      .arguments = {{"exchange", Presence::optional}},
      .takes_vhost = true,
      .shape = ResultShape::rows,

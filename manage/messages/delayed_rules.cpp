@@ -24,13 +24,14 @@ void find_delayed_problems(const ExaminedQueue& examined, ProblemList& problems)
   };
   if (stats.overdue_ms > kOverdueReportedAfter_ms)
     add("delayed_overdue", Severity::warning,
-        {fmt::format("holds a message that has been due for {} s.", stats.overdue_ms / 1000),
-         {{"Look for a bound queue that is full or down. Without one, more is due than the node can read and route.",
+        {fmt::format("holds a message that is {} s overdue.", stats.overdue_ms / 1000),
+         {{"Check for a bound queue that is full or down. If there is none, messages are becoming due faster than the "
+           "node can read and route them.",
            {ctl_command({"list_queues", "-p", vhost, "name", "state", "messages"})}}}});
   const std::optional<std::int64_t> limit = broker::delayed_limit(examined.catalog, queue);
   if (limit && std::cmp_greater_equal(stats.ready, *limit))
     add("delayed_limit_reached", Severity::warning,
-        {fmt::format("holds {}, and rejects further delayed ones.", counted(stats.ready, "message")),
+        {fmt::format("holds {} and is rejecting new delayed messages.", counted(stats.ready, "message")),
          {{fmt::format("Raise the policy key {}, or the argument {}.", broker::kMaxDelayedKey,
                        broker::kMaxDelayedArgument)},
           {"Or remove the messages.",

@@ -63,7 +63,7 @@ Result<std::vector<QueueId>, AdminError> selected_partitions(const broker::Queue
   });
   if (selected.empty()) return invalid_argument(fmt::format("queue '{}' has no such partition", queue.name));
   if (is_down)
-    return AdminError{fmt::format("the node of queue '{}' is down", queue.name), kTemporary, "node_down", {}};
+    return AdminError{fmt::format("the node that owns queue '{}' is down", queue.name), kTemporary, "node_down", {}};
   return selected;
 }
 
@@ -100,7 +100,7 @@ Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& ar
   if (is_stream && kind == QueryKind::job_start)
     return invalid_argument(fmt::format("'{}' is a stream: only retention removes its messages", name));
   if (!is_stream && (arguments.contains("offset") || arguments.contains("since")))
-    return invalid_argument(fmt::format("'offset' and 'since' are for streams, and '{}' is none", name));
+    return invalid_argument(fmt::format("'offset' and 'since' apply only to streams, and '{}' is not a stream", name));
   Result<std::vector<QueueId>, AdminError> partitions = selected_partitions(*queue, arguments, context.catalog);
   if (!partitions) return std::move(partitions.error());
   Result<MessageQuery, AdminError> messages = read_message_query(arguments, context.now_s);
@@ -133,7 +133,7 @@ std::optional<AdminError> complete_job(ShardQuery& query, const JsonMap& argumen
   MessageQuery& job = query.messages;
   if (job.action == JobAction::purge) {
     if (!job.filter.empty() || job.count != 0 || context.catalog.queue(query.queue)->is_delayed()) return std::nullopt;
-    return invalid_argument("give a filter or a count; purge_queue removes all messages");
+    return invalid_argument("specify a filter or a count; to remove all messages, use purge_queue");
   }
   // A client reaches any queue by its name through the default exchange.
   if (auto error =
@@ -160,7 +160,7 @@ RequestStep start_job(const JsonMap& arguments, const AdminContext& context) {
   const auto partitions = static_cast<std::uint32_t>(step->query.only.size());
   if (partitions == 1) return *std::move(step);
   MessageQuery& job = step->query.messages;
-  if (job.count != 0) return AdminResult(invalid_argument("the queue is partitioned: 'count' needs 'partition'"));
+  if (job.count != 0) return AdminResult(invalid_argument("the queue is partitioned, so 'count' requires 'partition'"));
   job.rate = job.rate == 0 ? 0 : std::max(1u, job.rate / partitions);
   // Owners number their jobs by the millisecond.
   job.shown_id = static_cast<std::uint64_t>(context.now_s) * 1000 + context.salt % 1000;
@@ -206,7 +206,9 @@ constexpr Option kHasHeaders{.name = "headers",
 constexpr Option kHasKey{.name = "routing_key", .value = "key", .meaning = "only messages with this routing key"};
 constexpr Option kHasText{.name = "body", .value = "text", .meaning = "only messages whose body contains this text"};
 constexpr Option kOlderThan{
-    .name = "older_than", .value = "age", .meaning = "by x-death or timestamp; such as 90s, 15m, 2h or 7d"};
+    .name = "older_than",
+    .value = "age",
+    .meaning = "only messages older than this (by x-death or timestamp), such as 90s, 15m, 2h or 7d"};
 constexpr Option kNewerThan{.name = "newer_than", .value = "age", .meaning = "the opposite of --older-than"};
 
 constexpr Option kInPartition{.name = "partition",
@@ -217,18 +219,19 @@ constexpr Option kInPartition{.name = "partition",
 
 constexpr Option kBrowsedCount{.name = "count",
                                .value = "number",
-                               .meaning = "at most this many messages (20)",
+                               .meaning = "at most this many messages (default: 20)",
                                .type = ValueType::integer,
                                .accepted = integers_from(1, kBrowsedMax)};
 constexpr Option kAfterCursor{
-    .name = "after", .value = "cursor", .meaning = "continue behind the message with this cursor"};
+    .name = "after", .value = "cursor", .meaning = "continue after the message with this cursor"};
 constexpr Option kTruncate{.name = "truncate",
                            .value = "bytes",
-                           .meaning = "show only the first bytes of each payload (4096)",
+                           .meaning = "truncate each payload to this many bytes (default: 4096)",
                            .type = ValueType::integer,
                            .accepted = integers_from(0, kShownPayloadBytesMax)};
 constexpr Option kDryRun{.name = "dry_run", .meaning = "only count the messages"};
-constexpr Option kNoWaitForJob{.name = "no_wait", .meaning = "do not wait for the end; see list_message_jobs"};
+constexpr Option kNoWaitForJob{.name = "no_wait",
+                               .meaning = "do not wait for the job to finish; see list_message_jobs"};
 
 const std::initializer_list<Option> kJobOptions = {
     kHasHeaders,
@@ -253,7 +256,7 @@ const std::initializer_list<Option> kJobOptions = {
 
 const Operation kInspectionOperations[] = {
     {.name = "browse_queue",
-     .meaning = "Shows ready messages of a queue, and changes nothing",
+     .meaning = "Shows the ready messages in a queue without consuming them",
      .arguments = {{"queue"}},
      .options = {kHasHeaders,
                  kHasKey,
@@ -265,12 +268,12 @@ const Operation kInspectionOperations[] = {
                  kAfterCursor,
                  {.name = "offset",
                   .value = "number",
-                  .meaning = "begin at this offset of a stream",
+                  .meaning = "start at this stream offset",
                   .type = ValueType::integer,
                   .accepted = integers_from(0)},
                  {.name = "since",
                   .value = "time",
-                  .meaning = "begin at this time of arrival in a stream: an age, or seconds since 1970"},
+                  .meaning = "start at this arrival time in a stream: an age or a Unix timestamp"},
                  kTruncate},
      .takes_vhost = true,
      .shape = ResultShape::tables,
@@ -279,7 +282,7 @@ const Operation kInspectionOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{.method = "POST", .path = "/api/queues/{vhost}/{queue}/browse", .is_strict = true}}},
     {.name = "explain_route",
-     .meaning = "Shows which bindings match a message and why other bindings do not, and publishes nothing",
+     .meaning = "Shows which bindings match a message and why the others do not, without publishing it",
      .arguments = {{"exchange"}, {"routing_key", Presence::optional}},
      .options = {{.name = "headers",
                   .value = "name=value|json",
@@ -293,7 +296,7 @@ const Operation kInspectionOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"POST", "/api/exchanges/{vhost}/{exchange}/explain"}}},
     {.name = "redrive",
-     .meaning = "Moves dead letters back to the queues in which they died",
+     .meaning = "Moves dead-lettered messages back to the queues they came from",
      .arguments = {{"queue"}},
      .options = kJobOptions,
      .takes_vhost = true,
@@ -337,7 +340,7 @@ const Operation kInspectionOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/message-jobs/{vhost}"}, {"GET", "/api/message-jobs/{vhost}/{queue}"}}},
     {.name = "cancel_message_job",
-     .meaning = "Stops the redrive, move_messages or purge_messages of a queue",
+     .meaning = "Cancels the redrive, move_messages or purge_messages job running on a queue",
      .arguments = {{"queue"}},
      .takes_vhost = true,
      .banner = "Cancelling the job of queue '{queue}' in vhost '{vhost}' ...",
@@ -345,7 +348,7 @@ const Operation kInspectionOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"DELETE", "/api/message-jobs/{vhost}/{queue}", respond_done}}},
     {.name = "browse_delayed",
-     .meaning = "Shows messages that a delayed exchange holds, and changes nothing",
+     .meaning = "Shows the messages held by a delayed exchange without removing them",
      .arguments = {{"exchange"}},
      .options = {kHasHeaders, kHasKey, kHasText, kBrowsedCount, kAfterCursor, kTruncate},
      .takes_vhost = true,
@@ -355,7 +358,7 @@ const Operation kInspectionOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{.method = "POST", .path = "/api/delayed/{vhost}/{exchange}/browse", .is_strict = true}}},
     {.name = "purge_delayed",
-     .meaning = "Removes the messages that a delayed exchange holds, or those that match a filter",
+     .meaning = "Removes all messages held by a delayed exchange, or only those that match a filter",
      .arguments = {{"exchange"}},
      .options = {kHasHeaders, kHasKey, kHasText, kDryRun, kNoWaitForJob},
      .takes_vhost = true,
@@ -365,7 +368,7 @@ const Operation kInspectionOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{.method = "POST", .path = "/api/delayed/{vhost}/{exchange}/purge", .is_strict = true}}},
     {.name = "cancel_purge_delayed",
-     .meaning = "Stops the purge_delayed of an exchange",
+     .meaning = "Cancels the purge_delayed job running on an exchange",
      .arguments = {{"exchange"}},
      .takes_vhost = true,
      .banner = "Cancelling the purge of exchange '{exchange}' in vhost '{vhost}' ...",

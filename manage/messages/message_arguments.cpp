@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "amqp/json_values.hpp"
+#include "base/limits.hpp"
 #include "manage/core/errors.hpp"
 
 namespace warren::manage {
@@ -67,7 +68,10 @@ Result<amqp::Table, AdminError> read_headers(const JsonMap& arguments) {
   } else if (given != nullptr && *given != JsonValue("")) {
     return invalid_argument("'headers' must be name=value or a JSON object");
   }
-  if (!amqp::is_encodable(headers)) return invalid_argument("the headers are nested too deep, or a name is too long");
+  if (!amqp::is_encodable(headers))
+    return invalid_argument(
+        fmt::format("the headers are nested more than {} levels deep, or a name is longer than {} bytes",
+                    warren::limits::kTableDepthMax, warren::limits::kShortStringBytesMax));
   return headers;
 }
 
@@ -91,11 +95,11 @@ Result<MessageQuery, AdminError> read_message_query(const JsonMap& arguments, Wa
   };
   if (arguments.contains("headers") && !parse_conditions(arguments, filter.headers))
     error = "'headers' must be name=value, or a JSON object with 1 to 16 names";
-  read("routing_key", "a key that is not empty", [&](auto text) {
+  read("routing_key", "a string of 1 to 16384 bytes", [&](auto text) {
     filter.routing_key = text;
     return true;
   });
-  read("body", "a text of 1 to 16384 bytes", [&](auto text) {
+  read("body", "a string of 1 to 16384 bytes", [&](auto text) {
     filter.body_text = text;
     return true;
   });
@@ -104,14 +108,14 @@ Result<MessageQuery, AdminError> read_message_query(const JsonMap& arguments, Wa
   read_number("count", "a positive number", 1, INT64_MAX, query.count);
   read_number("rate", "a positive number", 1, UINT32_MAX, query.rate);
   read("after", "the cursor of a message", [&](auto text) { return parse_cursor(text, query); });
-  read_number("offset", "a number from 0 on", 0, INT64_MAX, query.from_offset);
-  read("since", "an age such as 15m, or seconds since 1970", [&](auto text) {
+  read_number("offset", "a number of at least 0", 0, INT64_MAX, query.from_offset);
+  read("since", "an age such as 15m, or a Unix timestamp in seconds", [&](auto text) {
     std::uint32_t time_s = 0;
     if (!parse_whole(text, time_s)) return parse_age(text, now_s, query.arrived_since_s);
     query.arrived_since_s = time_s;
     return true;
   });
-  read_number("truncate", "a number of up to 1048576", 0, kShownPayloadBytesMax, query.payload_bytes);
+  read_number("truncate", "a number from 0 to 1048576", 0, kShownPayloadBytesMax, query.payload_bytes);
   if (!error.empty()) return invalid_argument(std::move(error));
   return query;
 }

@@ -94,7 +94,7 @@ RequestStep get_messages(const JsonMap& arguments, const AdminContext&) {
 
 AdminResult was_received(const AmqpReplies& replies, const JsonMap&) {
   if (replies.back().id == amqp::BasicGetOk::id) return JsonValue("ok");
-  return AdminError{"the message was not received", kUnavailable, "not_alive", {}};
+  return AdminError{"the test message was not received", kUnavailable, "not_alive", {}};
 }
 
 // Works during an alarm too: it takes its message back, and a probe that fails would restart a node that needs
@@ -130,7 +130,7 @@ const Operation kMessageOperations[] = {
                  .respond = respond_row,
                  .absent_reason = "exchange_not_found"}}},
     {.name = "get_messages",
-     .meaning = "Gets up to 5000 messages; ackmode: ack_requeue_true keeps them, ack_requeue_false removes them",
+     .meaning = "Fetches up to 5000 messages; ackmode ack_requeue_true requeues them, ack_requeue_false removes them",
      .arguments = {{"queue"},
                    {.name = "count", .type = ValueType::integer, .accepted = integers_from(0)},
                    {.name = "ackmode",
@@ -139,7 +139,7 @@ const Operation kMessageOperations[] = {
                    {.name = "encoding", .accepted = one_of("auto, base64")}},
      .options = {{.name = "truncate",
                   .value = "bytes",
-                  .meaning = "show only the first bytes of each payload",
+                  .meaning = "truncate each payload to this many bytes",
                   .type = ValueType::integer}},
      .takes_vhost = true,
      .shape = ResultShape::rows,
@@ -150,7 +150,7 @@ const Operation kMessageOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{.method = "POST", .path = "/api/queues/{vhost}/{queue}/get", .absent_reason = "queue_not_found"}}},
     {.name = "check_aliveness",
-     .meaning = "Fails unless a message can be published to and received from a virtual host",
+     .meaning = "Checks that a test message can be published and consumed in a virtual host",
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Passing a message through vhost '{vhost}' ...",

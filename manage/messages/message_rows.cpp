@@ -38,7 +38,8 @@ Result<Properties, std::string> read_properties(const JsonMap& map) {
     properties.has_headers = true;
     properties.headers = amqp_table(object->get_object());
     if (!amqp::is_encodable(properties.headers))
-      return std::string("the headers are nested too deep, or a name is too long");
+      return fmt::format("the headers are nested more than {} levels deep, or a name is longer than {} bytes",
+                         warren::limits::kTableDepthMax, warren::limits::kShortStringBytesMax);
   }
   return properties;
 }

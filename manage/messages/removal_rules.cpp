@@ -25,17 +25,17 @@ constexpr RemovalRule kRemovalRules[] = {
     {RemovalReason::dead_letter_cycle, Severity::warning,
      "End the chain of dead-letter exchanges in a queue without a TTL or a length limit."},
     {RemovalReason::dead_letter_unconfirmed, Severity::warning,
-     "Keep this queue available and below its length limit. Dead letters are repeated until they are confirmed if "
-     "they are persistent, both queues are durable, and the source has neither at-most-once nor a full backlog."},
+     "Keep this queue available and below its length limit. Dead letters are retried until confirmed only if they are "
+     "persistent, both queues are durable, and the source queue neither uses at-most-once nor has a full backlog."},
     {RemovalReason::delayed_unroutable, Severity::notice, "Bind a queue, or give the exchange an alternate exchange."},
-    {RemovalReason::damaged, Severity::warning, "Check the disk, and publish again what is missing."},
+    {RemovalReason::damaged, Severity::warning, "Check the disk, and republish the missing messages."},
     {RemovalReason::queue_unavailable, Severity::warning,
-     "Publish again what is missing. A publisher with confirms gets a nack instead. Publishes wait for a silent node "
-     "for cluster_publish_timeout."},
+     "Republish the missing messages. A publisher that uses confirms receives a nack instead. Publishes wait up to "
+     "cluster_publish_timeout for an unresponsive node."},
     {RemovalReason::unsynced_promotion, Severity::notice,
-     "Publish again what is missing. With ha-sync-mode automatic, new mirrors get the older messages too."},
+     "Republish the missing messages. With ha-sync-mode automatic, new mirrors also receive existing messages."},
     {RemovalReason::divergent_discarded, Severity::notice,
-     "If the queue is still needed, declare it and publish these messages again."},
+     "If the queue is still needed, declare it and republish these messages."},
 };
 
 }  // namespace

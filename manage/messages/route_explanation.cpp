@@ -42,7 +42,7 @@ class RouteExplainer {
     JsonList names;
     for (std::size_t i = 0; i < std::min(queues_.size(), kExplainedMax); ++i)
       names.emplace_back(catalog_.queue(queues_[i].id)->name);
-    if (omitted_ != 0) text_ += fmt::format("... and {} more bindings; --queue selects some\n", omitted_);
+    if (omitted_ != 0) text_ += fmt::format("... and {} more bindings; use --queue to narrow the list\n", omitted_);
     text_ += queues_.empty() ? "The message reaches no queue."
                              : fmt::format("The message reaches these queues: {}", to_json(names));
     return JsonMap{

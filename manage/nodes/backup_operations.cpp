@@ -1,4 +1,6 @@
 // Operations that back up and restore a cluster or a node.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -16,8 +18,8 @@ namespace {
 // The node creates the folder with its own rights, which users of the HTTP API do not have.
 RequestStep backup(const JsonMap& arguments, const AdminContext& context) {
   if (!context.user->is_operator())
-    return AdminResult(
-        AdminError{"backups are made on the node's host, not over HTTP", kUnavailable, "not_authorised", {}});
+    return AdminResult(AdminError{
+        "backups can only be started on the node's host, not over HTTP", kUnavailable, "not_authorised", {}});
   const std::string folder = text_in(arguments, "directory");
   if (!folder.starts_with('/')) return AdminResult(invalid_argument("the directory must be an absolute path"));
   const WriteBackup command{folder, flag_of(arguments, "node_only"), flag_of(arguments, "skip_unavailable")};
@@ -28,17 +30,18 @@ RequestStep backup(const JsonMap& arguments, const AdminContext& context) {
 
 AdminResult were_all_accepted(const AmqpReplies& replies, const JsonMap&) {
   if (std::ranges::count(replies, amqp::BasicNack::id, &AmqpReply::id) == 0) return JsonValue();
-  return AdminError{"the queue has refused messages, because it is full or unavailable", kUnavailable, "refused", {}};
+  return AdminError{"the queue rejected messages because it is full or unavailable", kUnavailable, "refused", {}};
 }
 
 // The messages keep their exchange, routing key and user id, for which no permission is checked.
 RequestStep restore_messages(const JsonMap& arguments, const AdminContext& context) {
   if (!context.user->is_operator())
-    return AdminResult(
-        AdminError{"messages are restored on a node's host, not over HTTP", kUnavailable, "not_authorised", {}});
+    return AdminResult(AdminError{
+        "messages can only be restored on a node's host, not over HTTP", kUnavailable, "not_authorised", {}});
   const std::string_view queue = text_of(arguments, "queue");
   if (queue.size() > warren::limits::kShortStringBytesMax)
-    return AdminResult(invalid_argument("the name of the queue is too long"));
+    return AdminResult(invalid_argument(
+        fmt::format("the queue name must be at most {} bytes long", warren::limits::kShortStringBytesMax)));
   AmqpStep step{{}, vhost_in(arguments), were_all_accepted};
   step.changes_definitions = true;
   step.task.is_migration = true;
@@ -51,7 +54,7 @@ RequestStep restore_messages(const JsonMap& arguments, const AdminContext& conte
   for (std::size_t count = 0; count == 0 || !reader.at_end(); ++count) {
     broker::MessageParts message;
     if (count == limits::kRestoredMessagesMax || !broker::read_whole_message(reader, message))
-      return AdminResult(invalid_argument("the messages are not a batch of restore_queue"));
+      return AdminResult(invalid_argument("the messages are not a valid batch as sent by restore_queue"));
     step.task.publish({.ticket = broker::session::kRedeliveredTicket,
                        .exchange = message.exchange,
                        .routing_key = message.routing_key},
@@ -62,28 +65,30 @@ RequestStep restore_messages(const JsonMap& arguments, const AdminContext& conte
 
 constexpr Option kRestoreToVhost{
     .name = "to_vhost", .value = "vhost", .meaning = "restore into this virtual host instead"};
-constexpr Option kRestoreAppends{.name = "append", .meaning = "add the messages to a queue that has messages already"};
+constexpr Option kRestoreAppends{.name = "append", .meaning = "append the messages to a queue that is not empty"};
 constexpr Option kRestoreDryRun{.name = "dry_run", .meaning = "only list what would be restored"};
 
 const Operation kBackupOperations[] = {
     {.name = "backup",
      .meaning = "Writes the definitions and the messages of all durable queues to a new directory on the node's host",
      .arguments = {{"directory"}},
-     .options = {{.name = "node_only", .meaning = "copy only this node's data, to restore it as the same member"},
+     .options = {{.name = "node_only",
+                  .meaning = "copy only this node's data, to restore it as the same cluster member"},
                  {.name = "skip_unavailable",
-                  .meaning = "leave out the messages of unavailable queues, and name them"}},
+                  .meaning = "skip the messages of unavailable queues, and list those queues"}},
      .app = AppState::any,
      .shape = ResultShape::report,
      .banner = "Writing a backup to {directory} on node {node} ...",
      .run = backup},
     {.name = "restore",
-     .meaning = "Checks a backup and copies it to an empty data directory; without one, lists its time and queues",
+     .meaning = "Verifies a backup and copies it to an empty data directory; if none is given, shows the backup's time "
+                "and queues",
      .arguments = {{"directory"}, {"data_directory", Presence::optional}},
      .app = AppState::any,
      .shape = ResultShape::text,
      .run = kRunByTool},
     {.name = "restore_queue",
-     .meaning = "Copies a queue into the running cluster, from a backup or the data directory of a stopped node",
+     .meaning = "Restores a queue into the running cluster from a backup or from a stopped node's data directory",
      .arguments = {{"directory"}, {"queue"}},
      .options = {{.name = "to_queue", .value = "queue", .meaning = "restore under this name, and without bindings"},
                  kRestoreToVhost,
@@ -95,7 +100,7 @@ const Operation kBackupOperations[] = {
      .columns = {"vhost", "name", "action", "messages"},
      .run = kRunByTool},
     {.name = "restore_vhost",
-     .meaning = "Does the same as restore_queue with all durable queues and exchanges of a virtual host",
+     .meaning = "Restores all durable queues and exchanges of a virtual host, like restore_queue",
      .arguments = {{"directory"}, {"name"}},
      .options = {kRestoreToVhost, kRestoreAppends, kRestoreDryRun},
      .shape = ResultShape::rows,
@@ -104,7 +109,7 @@ const Operation kBackupOperations[] = {
      .run = kRunByTool},
     // `messages`: a sequence of broker::append_message(), in base64.
     {.name = "restore_messages",
-     .meaning = "Adds one encoded batch of messages to a queue; restore_queue and restore_vhost call it",
+     .meaning = "Adds one encoded batch of messages to a queue; used by restore_queue and restore_vhost",
      .arguments = {{"queue"}, {"messages"}},
      .takes_vhost = true,
      .adds = Adds::messages,

@@ -18,31 +18,31 @@ void find_backup_problems(const ProcessStatus& process, const broker::Catalog& c
   const std::int64_t awaited_s = backups.newest_s ? backups.interval_s : 0;
   if (age_s > awaited_s + std::min(2 * backups.interval_s, kBackupDelayMax_s))
     problems.add("backup_overdue", Severity::warning, [&] {
-      const std::string cause = backups.last_error.empty() ? "" : " The last attempt has failed: " + backups.last_error;
-      return Problem{fmt::format("Node {} has made no backup for {}.{}", process.node, duration_text(age_s), cause),
-                     {{fmt::format("Remove the cause. {} must be writable, with room for one more backup than "
-                                   "backup.keep. The node tries again by itself.",
-                                   backups.directory)}},
-                     {},
-                     true};
+      const std::string cause = backups.last_error.empty() ? "" : " The last attempt failed: " + backups.last_error;
+      return Problem{
+          fmt::format("Node {} has not completed a backup for {}.{}", process.node, duration_text(age_s), cause),
+          {{fmt::format("Make sure that {} is writable and has room for one more backup than backup.keep. The node "
+                        "retries automatically.",
+                        backups.directory)}},
+          {},
+          true};
     });
   if (backups.of_other_cluster.empty() || !process.app_running) return;
   const std::string newest = fmt::format("{}/{}", backups.directory, backups.of_other_cluster);
   if (catalog.queue_count() == 0)
     return problems.add("backup_not_restored", Severity::warning, [&] {
-      return Problem{
-          fmt::format("This cluster has no queues, but node {} has the backup {} of an earlier one.", process.node,
-                      newest),
-          {{.text = "If the data of that cluster was lost, restore the backup (docs/guides/backups.md).",
-            .pod_text = "If the data of that cluster was lost, install the release again with the value restore.from "
-                        "(docs/guides/kubernetes-recovery.md)."},
-           {"Otherwise move its backups out of that folder."}},
-          {},
-          true};
+      return Problem{fmt::format("This cluster has no queues, but node {} has a backup of a previous cluster in {}.",
+                                 process.node, newest),
+                     {{.text = "If that cluster's data was lost, restore the backup (docs/guides/backups.md).",
+                       .pod_text = "If that cluster's data was lost, reinstall the Helm release with the value "
+                                   "restore.from (docs/guides/kubernetes-recovery.md)."},
+                      {"Otherwise, move the old backups out of that directory."}},
+                     {},
+                     true};
     });
   problems.add("backups_of_other_cluster", Severity::notice, [&] {
-    return Problem{fmt::format("Node {} has backups of an earlier cluster, the newest in {}.", process.node, newest),
-                   {{"Delete them when you no longer need them. The node never does."}},
+    return Problem{fmt::format("Node {} has backups of a previous cluster; the newest is {}.", process.node, newest),
+                   {{"Delete them when you no longer need them. The node never deletes them."}},
                    {},
                    true};
   });

@@ -82,12 +82,12 @@ StopEffects effects_of_stop(const MemberStatus& member, const NodeQueues& held, 
   const auto add = [&](bool is_harmless, std::size_t queues, std::string_view text) {
     if (queues != 0) effects.add(is_harmless, fmt::format("{} {}.", counted(queues, "queue"), text));
   };
-  add(false, held.truncated, "may lose messages, because no mirror is in sync");
+  add(false, held.truncated, "may lose messages because no mirror is in sync");
   add(false, held.unavailable, "will be unavailable until the node is back, and will keep only persistent messages");
-  add(false, held.paused + held.needed_members, "will have no majority of in-sync members, and will not serve");
+  add(false, held.paused + held.needed_members, "will lack a majority of in-sync replicas and become unavailable");
   add(false, held.deleted, "will be deleted (transient or exclusive)");
   add(true, held.failing_over,
-      why == nullptr ? "will move to an in-sync mirror" : "may be unavailable despite an in-sync mirror");
+      why == nullptr ? "will fail over to an in-sync mirror" : "may be unavailable despite an in-sync mirror");
   add(true, held.only_mirrors, "will have no in-sync mirror");
   if (effects.texts.empty()) effects.add(true, "No queue is affected.");
   return effects;
@@ -127,7 +127,8 @@ JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& cata
                  {"mirrors_in_sync", held.mirrors_in_sync}};
     text += fmt::format("{} ({}, {}): {}, {}, {} in sync\n", member.name, member.kind, member_state(member),
                         counted(held.queues(), "queue"), counted(held.mirrors, "mirror"), held.mirrors_in_sync);
-    if (!member.reaches.empty()) text += fmt::format("  gets heartbeats from {}\n", fmt::join(member.reaches, ", "));
+    if (!member.reaches.empty())
+      text += fmt::format("  receives heartbeats from {}\n", fmt::join(member.reaches, ", "));
     if (member.is_reachable) {
       const StopEffects effects = effects_of_stop(member, held, cluster);
       node["if_stopped"] =
@@ -136,7 +137,7 @@ JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& cata
     }
     nodes.emplace_back(std::move(node));
   }
-  text += fmt::format("\nEvents since the start of {}, newest first (UTC):", cluster.node);
+  text += fmt::format("\nEvents since {} started, newest first (UTC):", cluster.node);
   for (const JsonValue& event : timeline)
     text += fmt::format("\n  {:%F %T}  {}", fmt::gmtime(integer_of(event.get_object(), "time").value_or(0) / 1000),
                         text_of(event.get_object(), "text"));

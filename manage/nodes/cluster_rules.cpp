@@ -15,12 +15,12 @@ bool reaches(const MemberStatus& one, const MemberStatus& other) {
 }
 
 Remedy start_node(const MemberStatus& member) {
-  return {"Start the node. If it runs, repair the network to its cluster port.",
+  return {"Start the node. If it is already running, check network connectivity to its cluster port.",
           {"systemctl start warren"},
           {},
           member.name,
-          "Find out why its pod does not run. If you have lowered replicas without a decommission, raise them again. "
-          "If it runs, check the network policies."};
+          "Find out why its pod is not running. If you scaled down without decommissioning the node, scale back up. If "
+          "the pod is running, check the network policies."};
 }
 
 class ClusterRules {
@@ -58,8 +58,9 @@ class ClusterRules {
         if (!reaches(one, other) && (is_alive || other.is_reachable))
           problems_.add("link_down", Severity::critical, [&] {
             return Problem{
-                fmt::format("Node {} gets no heartbeats from node {}, which runs.", one.name, other.name),
-                {{fmt::format("Repair the network between their cluster ports {} and {}. They reconnect by themselves.",
+                fmt::format("Node {} receives no heartbeats from node {}, which is running.", one.name, other.name),
+                {{fmt::format("Restore network connectivity between their cluster ports, {} and {}. The nodes "
+                              "reconnect automatically.",
                               definition(one).cluster_port, definition(other).cluster_port)}}};
           });
       }
@@ -71,7 +72,7 @@ class ClusterRules {
         std::ranges::count(members, "ram", &MemberStatus::kind) == 0)
       return;
     problems_.add("single_disc_node", Severity::notice, [&] {
-      Problem problem{"Only one node is a disc node. Without it, definitions cannot be changed.",
+      Problem problem{"Only one node is a disc node. While it is down, definitions cannot be changed.",
                       {{"Add a disc node."}}};
       const auto spare = std::ranges::find_if(members, [&](const MemberStatus& one) {
         return one.kind == "ram" && one.running &&
@@ -97,8 +98,10 @@ class ClusterRules {
     if (versions.size() <= 1 && outdated.empty()) return;
     problems_.add("mixed_versions", Severity::notice, [&] {
       std::string text = "The upgrade is not complete.";
-      if (versions.size() > 1) text += fmt::format(" Nodes run the versions {}.", fmt::join(versions, " and "));
-      if (!outdated.empty()) text += fmt::format(" New features wait for {}.", fmt::join(outdated, ", "));
+      if (versions.size() > 1) text += fmt::format(" Nodes are running versions {}.", fmt::join(versions, " and "));
+      if (!outdated.empty())
+        text +=
+            fmt::format(" New features are unavailable until these nodes are upgraded: {}.", fmt::join(outdated, ", "));
       return Problem{std::move(text), {{"Finish the upgrade, one node at a time."}}};
     });
   }
@@ -109,12 +112,12 @@ class ClusterRules {
       catalog_.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
         if (catalog_.node(queue.owner) != nullptr) return;
         problems_.add("queue_without_node", Severity::critical, [&] {
-          return Problem{fmt::format("Queue '{}' in vhost '{}' is unavailable: its node has returned without its data.",
+          return Problem{fmt::format("Queue '{}' in vhost '{}' is unavailable: its node has rejoined without its data.",
                                      queue.name, vhost.name),
-                         {{"Delete the queue, so that clients can declare it again. If you have a backup or the former "
-                           "data directory, restore_queue then brings its messages back.",
+                         {{"Delete the queue so that clients can redeclare it. If you have a backup or the old data "
+                           "directory, you can then recover its messages with restore_queue.",
                            {ctl_command({"delete_queue", "-p", vhost.name}, {queue.name})},
-                           "the bindings of the queue"}},
+                           "the queue's bindings"}},
                          vhost.name};
         });
       });
@@ -140,25 +143,26 @@ class ClusterRules {
     Problem problem{"No disc node is running, so definitions cannot be changed.", {start_node(disc)}};
     if (const broker::NodeDefinition* ram = most_current(broker::NodeKind::ram))
       problem.remedies.push_back(
-          {"Only if all disc nodes are lost for good, turn the most current ram node into a disc node. Do not stop its "
-           "process before: the definitions are only in memory. Its clients must reconnect.",
+          {"Only if all disc nodes are permanently lost, turn the most up-to-date ram node into a disc node. Do not "
+           "stop its process first, because the definitions exist only in memory. Its clients must reconnect.",
            {ctl_command({"-n", ram->name, "stop_app"}), ctl_command({"-n", ram->name, "force_boot"}),
             ctl_command({"-n", ram->name, "start_app"})},
-           "the definitions and messages that only the missing nodes have",
+           "the definitions and messages that exist only on the missing nodes",
            ram->name});
     return problem;
   }
 
   Problem no_leader() const {
-    Problem problem{fmt::format("Node {} reaches a majority, but it has elected no leader. The node that stopped last "
-                                "may be missing, or ram nodes that were killed have lost changes that no disk has.",
-                                cluster_.node),
-                    {{"Start the missing nodes, if there are any. An election takes a few seconds."}}};
+    Problem problem{
+        fmt::format("Node {} can reach a majority, but no leader has been elected. The node that stopped last may be "
+                    "missing, or killed ram nodes may have lost changes that were not on any disk.",
+                    cluster_.node),
+        {{"Start any missing nodes. An election takes a few seconds."}}};
     if (const broker::NodeDefinition* disc = most_current(broker::NodeKind::disc))
       problem.remedies.push_back(
-          {"If no other node can start and this lasts, continue with the most current disc node.",
+          {"If the problem persists and no other node can be started, force the most up-to-date disc node to continue.",
            {ctl_command({"-n", disc->name, "force_boot"})},
-           "the changes since that node stopped, and the messages that only later owners have",
+           "the changes made since that node stopped, and the messages that exist only on later queue owners",
            disc->name});
     return problem;
   }
@@ -167,19 +171,20 @@ class ClusterRules {
     Problem problem{
         fmt::format("Node {} has no majority: {}. Definitions cannot be changed, and queues do not fail over.",
                     cluster_.node, cluster_.no_majority),
-        {{"Start the missing nodes, or repair the network."}}};
+        {{"Start the missing nodes, or restore network connectivity."}}};
     if (const broker::NodeDefinition* disc = most_current(broker::NodeKind::disc))
       problem.remedies.push_back(
-          {"Only if they are lost for good and do not run, or have lost their data, continue without them.",
+          {"Continue without the missing nodes only if they are permanently down or have lost their data.",
            {ctl_command({"-n", disc->name, "force_boot"})},
-           "the definitions and messages that only the missing nodes have"});
+           "the definitions and messages that exist only on the missing nodes"});
     return problem;
   }
 
   Problem link_refused(const MemberStatus& member) const {
     return {fmt::format("Nodes {} and {} refuse to connect: {}.", cluster_.node, member.name, member.refusal),
-            {{"Correct that, and restart the node. Each member needs its own data directory, the same cluster secret, "
-              "and the same use of TLS between nodes. If a node has started without its data, run doctor there."}}};
+            {{"Fix the cause and restart the node. Every node needs its own data directory and the same cluster "
+              "secret, and either all or none must use inter-node TLS. If a node has started without its data, run "
+              "doctor on that node."}}};
   }
 
   Problem node_down(const MemberStatus& member, bool can_remove) const {
@@ -187,13 +192,14 @@ class ClusterRules {
     Problem problem{fmt::format("Node {} is down or unreachable.", member.name), {start_node(member)}};
     if (held.queues() != 0) problem.text += fmt::format(" Unavailable queues: {}.", held.queues());
     if (held.members != 0)
-      problem.text += fmt::format(" Quorum queues and streams that lack a copy: {}.", held.members);
+      problem.text += fmt::format(" Quorum queues and streams missing a replica: {}.", held.members);
     if (!can_remove || member.running) return problem;
     std::string loss;
-    if (held.queues() != 0) loss = fmt::format("its queues ({}), with the messages that no mirror has", held.queues());
+    if (held.queues() != 0)
+      loss = fmt::format("its queues ({}), including the messages that are not on any mirror", held.queues());
     if (held.last_copies != 0)
-      loss += fmt::format("{}the messages that damaged queues ({}) could get back from it",
-                          loss.empty() ? "" : ", and ", held.last_copies);
+      loss += fmt::format("{}the messages that damaged queues ({}) could recover from it", loss.empty() ? "" : ", and ",
+                          held.last_copies);
     problem.remedies.push_back(
         {"If it will never return, remove it. Keep its data directory for restore_queue.",
          {held.durable + held.last_copies == 0 ? ctl_command({"forget_cluster_node"}, {member.name})

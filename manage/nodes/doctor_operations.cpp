@@ -76,10 +76,10 @@ RequestStep report_decommission(const AdminContext& context) {
   ProblemList problems;
   problems.add("node_decommissioned", Severity::notice, [&] {
     return Problem{
-        fmt::format("Node {} has been decommissioned, and has no queues.", context.node),
-        {{.text = "Shut it down, and disable its service.",
+        fmt::format("Node {} has been decommissioned and hosts no queues.", context.node),
+        {{.text = "Shut the node down and disable its service.",
           .commands = {ctl_command({"-n", context.node, "shutdown"})},
-          .pod_text = "Lower the value replicas of the release, and then delete the volume claims of this pod."}}};
+          .pod_text = "Lower replicas in the Helm values, then delete this pod's persistent volume claims."}}};
   });
   problems.fit_remedies(context.rules.platform, context.node);
   return AdminResult(JsonValue(problems.report([](std::string_view) { return true; }, true)));
@@ -102,7 +102,7 @@ RequestStep report_cluster(const JsonMap&, const AdminContext&) {
 
 const Operation kDoctorOperations[] = {
     {.name = "doctor",
-     .meaning = "Lists the problems of the cluster with the commands that repair them; fails unless all are notices",
+     .meaning = "Diagnoses cluster problems and suggests fixes; fails if any problem is more severe than a notice",
      .app = AppState::any,
      .shape = ResultShape::report,
      .banner = "Examining the cluster of node {node} ...",

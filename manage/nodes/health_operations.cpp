@@ -111,7 +111,7 @@ AdminResult check_listener(const ClusterStatus& status, std::string_view kind, c
 AdminResult check_port_listener(const ClusterStatus& status, const JsonMap& arguments) {
   const std::int64_t port = *integer_of(arguments, "port");
   if (port < 0 || port > std::numeric_limits<std::uint16_t>::max())
-    return invalid_argument(fmt::format("'{}' is not a port", port));
+    return invalid_argument(fmt::format("the port must be between 0 and 65535, but is '{}'", port));
   return check_listener(status, "port", port, [](const Listener& one) { return one.port; });
 }
 
@@ -134,17 +134,17 @@ std::string broker_state(const AdminContext& context) {
                                      : "not running or has not fully booted yet (check with is_running)";
   const NodeCondition& condition = context.condition;
   std::string text = fmt::format("RabbitMQ on node {} is {}", context.node, state);
-  if (!condition.waits_for.empty()) text += fmt::format("\nIt waits for {}", condition.waits_for);
+  if (!condition.waits_for.empty()) text += fmt::format("\nIt is waiting for {}", condition.waits_for);
   if (context.app_running && !condition.no_majority.empty())
-    text += fmt::format("\nIt reaches no majority of its cluster: {}", condition.no_majority);
+    text += fmt::format("\nIt cannot reach a majority of its cluster: {}", condition.no_majority);
   return text;
 }
 
 RequestStep check_majority(const JsonMap&, const AdminContext& context) {
   if (context.condition.no_majority.empty())
-    return AdminResult(JsonValue(fmt::format("Node {} reaches a majority of its cluster", context.node)));
+    return AdminResult(JsonValue(fmt::format("Node {} can reach a majority of its cluster", context.node)));
   return AdminResult(AdminError{
-      fmt::format("Node {} reaches no majority of its cluster: {}", context.node, context.condition.no_majority),
+      fmt::format("Node {} cannot reach a majority of its cluster: {}", context.node, context.condition.no_majority),
       kUnavailable,
       "no_majority",
       {}});
@@ -202,19 +202,19 @@ const Operation kHealthOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/health/checks/local-alarms", respond_health}}},
     {.name = "check_running",
-     .meaning = "Fails when the broker does not run, or its node reaches no majority of the cluster",
+     .meaning = "Fails when the broker is not running or the node cannot reach a majority of its cluster",
      .app = AppState::any,
      .shape = ResultShape::text,
      .banner = "Checking if RabbitMQ is running on node {node} ...",
      .run = check_running},
     {.name = "check_majority",
-     .meaning = "Fails when the node does not reach a majority of its cluster",
+     .meaning = "Fails when the node cannot reach a majority of its cluster",
      .app = AppState::any,
      .shape = ResultShape::text,
-     .banner = "Checking if node {node} reaches a majority of its cluster ...",
+     .banner = "Checking if node {node} can reach a majority of its cluster ...",
      .run = check_majority},
     {.name = "is_running",
-     .meaning = "Reports whether the broker runs",
+     .meaning = "Reports whether the broker is running",
      .app = AppState::any,
      .shape = ResultShape::text,
      .banner = "Asking node {node} for its status ...",
@@ -225,7 +225,7 @@ const Operation kHealthOperations[] = {
      .banner = "Asking node {node} to report its protocol listeners ...",
      .run = cluster_status_step<list_listeners>},
     {.name = "check_port_listener",
-     .meaning = "Fails when the node does not listen on a port",
+     .meaning = "Fails when the node is not listening on the given port",
      .arguments = {{.name = "port", .type = ValueType::integer, .accepted = kPortNumbers}},
      .shape = ResultShape::text,
      .banner = "Asking node {node} if there's an active listener on port {port} ...",
@@ -233,7 +233,7 @@ const Operation kHealthOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/health/checks/port-listener/{port}", respond_health}}},
     {.name = "check_protocol_listener",
-     .meaning = "Fails when the node does not listen for a protocol",
+     .meaning = "Fails when the node has no listener for the given protocol",
      .arguments = {{"protocol"}},
      .shape = ResultShape::text,
      .banner = "Asking node {node} if there's an active listener for protocol {protocol} ...",
@@ -248,13 +248,14 @@ const Operation kHealthOperations[] = {
      .timeout_s = 30,
      .run = kRunByTool},
     {.name = "set_vm_memory_high_watermark",
-     .meaning = "Sets the memory limit until the process ends: a fraction of memory, or 'absolute' and bytes",
+     .meaning =
+         "Sets the memory high watermark until the node restarts: a fraction of total memory, or 'absolute' and a size",
      .arguments = {{"limit"}, {"amount", Presence::optional}},
      .banner = "Setting memory threshold on {node} to {limit_in_words} ...",
      .run = set_memory_watermark},
     {.name = "set_disk_free_limit",
-     .meaning = "Sets the limit of free disk space until the process ends: bytes, or 'mem_relative' and a multiple "
-                "of memory",
+     .meaning = "Sets the free disk space limit until the node restarts: a size, or 'mem_relative' and a multiple of "
+                "total memory",
      .arguments = {{"limit"}, {"amount", Presence::optional}},
      .banner = "Setting disk free limit on {node} to {limit_in_words} ...",
      .run = set_disk_free_limit},

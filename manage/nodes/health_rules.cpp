@@ -14,25 +14,27 @@ void find_health_problems(const MemberStatus& member, ProblemList& problems) {
   if (member.health == "failed_disk" || std::ranges::count(member.alarms, "disk_failure") != 0)
     problems.add("failed_disk", Severity::critical, [&] {
       return Problem{
-          fmt::format("The writes of node {} fail or hang. Publishers that need its disk are blocked.", member.name),
-          {{"Repair the disk, or free space on it. The node then continues by itself. Its log has the errors of failed "
-            "writes; those that hang show only in the log of the kernel."}}};
+          fmt::format("Disk writes on node {} are failing or hanging. Publishers that need its disk are blocked.",
+                      member.name),
+          {{"Repair the disk or free up space on it; the node then recovers automatically. Failed writes are reported "
+            "in the node's log, hung writes only in the kernel log."}}};
     });
   else if (member.health == "slow_disk")
     problems.add("slow_disk", Severity::warning, [&] {
       return Problem{
-          fmt::format("The syncs of node {} take much longer than those of the other nodes, so it gives up its "
-                      "replicated queues.",
+          fmt::format("Node {} has much higher fsync latency than the other nodes, so it is handing over ownership of "
+                      "its replicated queues.",
                       member.name),
-          {{"Check the disk, and what else uses it. When it is fast again, give the node its share of the queues.",
+          {{"Check the disk and other processes that use it. Once latency is back to normal, rebalance the queues.",
             {ctl_command({"rebalance", "all"})}}}};
     });
   else if (member.health == "partly_reachable")
     problems.add("partly_reachable", Severity::warning, [&] {
       return Problem{
-          fmt::format("Node {} reaches only some of the running nodes, so it gives up its replicated queues.",
+          fmt::format("Node {} can reach only some of the running nodes, so it is handing over ownership of its "
+                      "replicated queues.",
                       member.name),
-          {{"Repair the network. Then give the node its share of the queues.", {ctl_command({"rebalance", "all"})}}}};
+          {{"Restore network connectivity, then rebalance the queues.", {ctl_command({"rebalance", "all"})}}}};
     });
 }
 

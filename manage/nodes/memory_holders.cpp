@@ -30,20 +30,21 @@ void MemoryHolders::report(const broker::Catalog& catalog, std::string_view node
     const auto add = [&](std::uint64_t bytes, const std::string& purpose, const char* advice) {
       if (bytes < bytes_min) return;
       problems.add("memory_holder", Severity::notice, [&] {
-        return Problem{fmt::format("Vhost '{}' holds {} MB of a shard of node {} in {}.", vhost.name,
+        return Problem{fmt::format("Vhost '{}' uses {} MB on one worker thread of node {} for {}.", vhost.name,
                                    bytes / kBytesPerMegabyte, node, purpose),
                        {{advice}},
                        vhost.name};
       });
     };
     if (const auto use = queues_.find(vhost.id); use != queues_.end())
-      add(use->second.bytes, fmt::format("messages, most of all in queue '{}'", use->second.largest_name),
+      add(use->second.bytes, fmt::format("messages, with the largest share in queue '{}'", use->second.largest_name),
           "Consume or purge the messages.");
     if (const auto use = connections_.find(vhost.id); use != connections_.end())
       add(use->second.bytes,
-          fmt::format("incomplete messages and transactions, most of all in connection '{}'", use->second.largest_name),
+          fmt::format("incomplete messages and transactions, with the largest share on connection '{}'",
+                      use->second.largest_name),
           "Close the connection.");
-    add(catalog.topology_bytes(vhost.id), "definitions", "Delete queues, exchanges and bindings that are not needed.");
+    add(catalog.topology_bytes(vhost.id), "definitions", "Delete unneeded queues, exchanges and bindings.");
   });
 }
 

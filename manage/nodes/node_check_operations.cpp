@@ -52,7 +52,7 @@ JsonList expiring_listeners(const ProcessStatus& status, std::int64_t end_s) {
 }
 
 std::string describe_expiring(const JsonList& listeners) {
-  std::string text = "Certificates expire:";
+  std::string text = "Certificate expiration dates:";
   for (const JsonValue& listener : listeners) {
     const JsonMap& map = *listener.if_object();
     for (const std::string_view file : {"certfile", "cacertfile"})
@@ -83,7 +83,8 @@ RequestStep check_certificates(const JsonMap& arguments, const AdminContext&) {
   std::string unit(arguments.contains("unit") ? text_of(arguments, "unit") : "weeks");
   std::ranges::transform(unit, unit.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? char(c + ('a' - 'A')) : c; });
   if (within < 0 || within > kPeriodsMax)
-    return refuse(fmt::format("invalid period '{}'", within), kUsage, "bad_argument");
+    return refuse(fmt::format("invalid period '{}': must be between 0 and {}", within, kPeriodsMax), kUsage,
+                  "bad_argument");
   if (std::ranges::find(kTimeUnits, unit, &TimeUnit::name) == std::end(kTimeUnits))
     return AdminResult(
         AdminError{fmt::format("unit '{}' is not supported. Please use one of: days, weeks, months, years", unit),
@@ -142,7 +143,7 @@ AdminResult check_member(const ClusterStatus& status, const JsonMap& arguments) 
   if (member == status.members.end())
     return AdminError{fmt::format("node {} is not in the cluster", name), kUnavailable, "not_found", {}};
   if (!member->running)
-    return AdminError{fmt::format("node {} does not run", name), kUnavailable, "app_not_running", {}};
+    return AdminError{fmt::format("node {} is not running", name), kUnavailable, "app_not_running", {}};
   std::string text;
   for (const std::string& resource : member->alarms)
     (text += text.empty() ? "" : "\n") += alarm_message(resource, member->name);
@@ -205,10 +206,10 @@ RequestStep check_target_cluster_size(const JsonMap&, const AdminContext& contex
 
 const Operation kNodeCheckOperations[] = {
     {.name = "check_certificate_expiration",
-     .meaning = "Fails when a certificate of a listener expires soon",
+     .meaning = "Fails when a listener's TLS certificate is about to expire",
      .options = {{.name = "within",
                   .value = "period",
-                  .meaning = "number of units (4)",
+                  .meaning = "length of the period, in the given unit (4)",
                   .type = ValueType::integer,
                   .accepted = integers_from(0, kPeriodsMax)},
                  {.name = "unit",
@@ -221,21 +222,21 @@ const Operation kNodeCheckOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/health/checks/certificate-expiration/{within}/{unit}", respond_health}}},
     {.name = "check_virtual_hosts",
-     .meaning = "Fails when a virtual host does not run on the node",
+     .meaning = "Fails when a virtual host is not running on the node",
      .shape = ResultShape::text,
      .banner = "Checking if all vhosts are running on node {node} ...",
      .run = check_virtual_hosts,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/health/checks/virtual-hosts", respond_health}}},
     {.name = "check_if_metadata_store_is_initialized",
-     .meaning = "Fails until the node has the definitions of its cluster",
+     .meaning = "Fails until the node has loaded the cluster's definitions",
      .shape = ResultShape::text,
      .banner = "Checking if the metadata store of node {node} is initialized ...",
      .run = check_catalog,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/health/checks/metadata-store/initialized", respond_health}}},
     {.name = "check_if_metadata_store_is_initialized_with_data",
-     .meaning = "Fails until the node has the definitions of its cluster, with a virtual host",
+     .meaning = "Fails until the node has loaded the cluster's definitions and they include a virtual host",
      .shape = ResultShape::text,
      .banner = "Checking if the metadata store of node {node} has data ...",
      .run = check_catalog_has_data,
@@ -252,7 +253,7 @@ const Operation kNodeCheckOperations[] = {
      .banner = "Certificates of node {node} ...",
      .run = list_certificates},
     {.name = "node_health_check",
-     .meaning = "Fails when the node does not run or has a resource alarm",
+     .meaning = "Fails when the node is not running or has a resource alarm",
      .arguments = {{"member", Presence::optional}},
      .shape = ResultShape::text,
      .banner = "Performing a health check of node {node} ...",
@@ -261,14 +262,14 @@ const Operation kNodeCheckOperations[] = {
      .routes = {{"GET", "/api/healthchecks/node", respond_health},
                 {"GET", "/api/healthchecks/node/{member}", respond_health}}},
     {.name = "check_in_service",
-     .meaning = "Fails unless the broker runs and is not in maintenance mode",
+     .meaning = "Fails unless the broker is running and is not in maintenance mode",
      .is_command = false,
      .app = AppState::any,
      .run = check_process<check_in_service>,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/health/checks/is-in-service", respond_health}}},
     {.name = "check_connection_limit",
-     .meaning = "Fails when the node has as many connections as connection_max permits",
+     .meaning = "Fails when the node has reached its connection_max limit",
      .is_command = false,
      .app = AppState::any,
      .run = check_process<check_connection_limit>,
@@ -282,7 +283,7 @@ const Operation kNodeCheckOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/health/checks/ready-to-serve-clients", respond_health}}},
     {.name = "check_target_cluster_size",
-     .meaning = "Fails while fewer nodes run than target_cluster_size_hint says",
+     .meaning = "Fails while fewer than target_cluster_size_hint nodes are running",
      .app = AppState::any,
      .shape = ResultShape::text,
      .run = check_target_cluster_size,

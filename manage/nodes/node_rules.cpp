@@ -19,18 +19,21 @@ void examine_service(const ProcessStatus& process, ProblemList& problems) {
   };
   if (!process.app_running && process.waits_for.empty())
     problems.add("app_stopped", Severity::critical,
-                 fixed_by("runs, but an operator has stopped its broker", "Start the broker.", "start_app"));
+                 fixed_by("is running, but an operator has stopped its broker", "Start the broker.", "start_app"));
   if (!process.waits_for.empty())
     problems.add("node_waiting", Severity::critical, [&] {
-      return Problem{fmt::format("Node {} serves no clients. It waits for {}.", process.node, process.waits_for),
-                     {{"Provide that, and repair any other problem. The node then continues by itself."}}};
+      return Problem{
+          fmt::format("Node {} is not serving clients. It is waiting for {}.", process.node, process.waits_for),
+          {{"Resolve what the node is waiting for, and any other reported problem. The node then continues "
+            "automatically."}}};
     });
   if (process.draining)
     problems.add("node_draining", Severity::warning,
-                 fixed_by("is in maintenance mode and serves no clients", "End the maintenance.", "revive"));
+                 fixed_by("is in maintenance mode and is not serving clients", "Take the node out of maintenance mode.",
+                          "revive"));
   if (process.app_running && process.has_suspended_listeners)
     problems.add("listeners_suspended", Severity::warning,
-                 fixed_by("accepts no new clients", "Resume its listeners.", "resume_listeners"));
+                 fixed_by("is not accepting new client connections", "Resume its listeners.", "resume_listeners"));
 }
 
 void examine_alarms(const ProcessStatus& process, ProblemList& problems) {
@@ -40,27 +43,28 @@ void examine_alarms(const ProcessStatus& process, ProblemList& problems) {
       const std::string limit = fmt::format("{}MB", process.memory_resident_bytes * 5 / 4 / kMegabyte + 64);
       return Problem{
           fmt::format("Node {} has reached its memory limit of {} MB. It uses {} MB, of which {} MB are messages. "
-                      "Publishers of all nodes are blocked.",
+                      "Publishers are blocked on all nodes.",
                       node, process.memory_limit_bytes / kMegabyte, process.memory_resident_bytes / kMegabyte,
                       process.memory_used_bytes / kMegabyte),
           {{"If the host has free memory, raise the limit. Also set vm_memory_high_watermark in the configuration.",
             {ctl_command({"-n", node, "set_vm_memory_high_watermark", "absolute", limit})},
             {},
             {},
-            "Raise resources.limits.memory of the release. The limit of the node follows that of its pod."},
-           {"Or delete queues and close connections that are not needed. The notices memory_holder name the "
-            "largest."}}};
+            "Raise resources.limits.memory in the Helm values. The node derives its memory limit from the pod's."},
+           {"Or delete unneeded queues and close unneeded connections. The memory_holder notices list the largest "
+            "ones."}}};
     });
   if (std::ranges::count(process.alarms, "disk") != 0)
     problems.add("disk_alarm", Severity::critical, [&] {
       const std::uint64_t free = process.disk_free_bytes / kMegabyte;
       Problem problem{
           fmt::format(
-              "Node {} has a disk alarm: {} MB are free, the limit is {} MB. Publishers of all nodes are blocked.",
+              "Node {} has a disk alarm: {} MB are free, and the limit is {} MB. Publishers are blocked on all nodes.",
               node, free, process.disk_free_limit_bytes / kMegabyte),
-          {{.text = fmt::format("Consume messages, or free space on the disk of {}.", process.data_directory),
-            .pod_text =
-                "Consume messages, or enlarge the volume claim of its pod (docs/guides/kubernetes-recovery.md)."}}};
+          {{.text =
+                fmt::format("Consume messages, or free up space on the disk that contains {}.", process.data_directory),
+            .pod_text = "Consume messages, or expand the pod's persistent volume claim "
+                        "(docs/guides/kubernetes-recovery.md)."}}};
       if (free >= 100 && process.disk_free_bytes < process.disk_free_limit_bytes)
         problem.remedies.push_back({"Or lower the limit. Also set disk_free_limit in the configuration.",
                                     {ctl_command({"-n", node, "set_disk_free_limit", fmt::format("{}MB", free / 2)})}});
@@ -71,9 +75,9 @@ void examine_alarms(const ProcessStatus& process, ProblemList& problems) {
 void examine_limits(const ProcessStatus& process, ProblemList& problems) {
   if (is_near_limit(process.connections, process.connection_limit.value_or(0)))
     problems.add("connection_limit", Severity::warning, [&] {
-      return Problem{fmt::format("Node {} has {} of at most {} connections.", process.node, process.connections,
+      return Problem{fmt::format("Node {} has {} connections, and its limit is {}.", process.node, process.connections,
                                  *process.connection_limit),
-                     {{"Close connections that are not needed, or raise connection_max for the next start."}}};
+                     {{"Close unneeded connections, or raise connection_max and restart the node."}}};
     });
   // The node keeps up to a quarter for its peers and files.
   if (is_near_limit(process.descriptors_used * 4 / 3, process.descriptors_limit))
@@ -81,8 +85,8 @@ void examine_limits(const ProcessStatus& process, ProblemList& problems) {
       return Problem{
           fmt::format("Node {} uses {} of {} file descriptors.", process.node, process.descriptors_used,
                       process.descriptors_limit),
-          {{.text = "Close connections that are not needed, or raise LimitNOFILE of the service for the next start.",
-            .pod_text = "Close connections that are not needed, or add replicas."}}};
+          {{.text = "Close unneeded connections, or raise LimitNOFILE in the systemd unit and restart the node.",
+            .pod_text = "Close unneeded connections, or add more pods."}}};
     });
 }
 
@@ -98,12 +102,12 @@ void examine_certificates(const ProcessStatus& process, ProblemList& problems) {
   }
   for (const auto& file : expiring)
     problems.add("certificate_expiring", Severity::warning, [&] {
-      return Problem{
-          fmt::format("A certificate in {} of node {} is valid until {} UTC.", file.first, process.node, file.second),
-          {{"Replace the file and reload the node. Connections stay open.",
-            {"systemctl reload warren"},
-            {},
-            process.node}}};
+      return Problem{fmt::format("A certificate in {} on node {} is valid only until {} UTC.", file.first, process.node,
+                                 file.second),
+                     {{"Replace the file and reload the node. Connections stay open.",
+                       {"systemctl reload warren"},
+                       {},
+                       process.node}}};
     });
 }
 
@@ -113,10 +117,10 @@ void examine_stalls(const ProcessStatus& process, ProblemList& problems) {
   if (!stall) return;
   problems.add("shard_stalled", Severity::notice, [&] {
     return Problem{
-        fmt::format("A shard of node {} stood still for {} ms within the last five minutes: it was {}.", process.node,
-                    stall->total_ms(), stall->cause()),
+        fmt::format("A worker thread on node {} stalled for {} ms within the last five minutes: it was {}.",
+                    process.node, stall->total_ms(), stall->cause()),
         {{"If it was not scheduled, look for a CPU limit, an overloaded host or a paused machine. If it was in a file "
-          "operation, look for a busy disk or swapping. A long step is a fault of Warren: please report it."}}};
+          "operation, look for a busy disk or swapping. Any other stall is a bug in Warren; please report it."}}};
   });
 }
 
@@ -124,9 +128,9 @@ void examine_stalls(const ProcessStatus& process, ProblemList& problems) {
 void examine_settings(const ProcessStatus& process, ProblemList& problems) {
   if (process.setting_notices.empty()) return;
   problems.add("setting_without_effect", Severity::notice, [&] {
-    return Problem{
-        fmt::format("Node {} has settings without effect: {}.", process.node, fmt::join(process.setting_notices, "; ")),
-        {{"Remove or replace them, and restart the node.", {"systemctl restart warren"}, {}, process.node}}};
+    return Problem{fmt::format("Node {} has settings that have no effect: {}.", process.node,
+                               fmt::join(process.setting_notices, "; ")),
+                   {{"Remove or replace them, and restart the node.", {"systemctl restart warren"}, {}, process.node}}};
   });
 }
 

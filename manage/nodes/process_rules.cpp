@@ -21,23 +21,24 @@ struct FaultRule {
 
 constexpr FaultRule kFaultRules[] = {
     {LastingFault::data_damaged, "data_damaged", Severity::warning,
-     "Check the disk. Definitions and replicated queues are repaired from other nodes; publish again what other "
-     "queues of this node lack. This report ends after a day.",
+     "Check the disk. Definitions and replicated queues are repaired from other nodes; republish any messages missing "
+     "from this node's other queues. This finding clears after a day.",
      nullptr},
     {LastingFault::copies_lost, "copies_lost", Severity::warning,
-     "Publish the messages again, or take them from a backup. This report ends after a day.", nullptr},
+     "Republish the messages, or restore them from a backup. This finding clears after a day.", nullptr},
     {LastingFault::data_folder_temporary, "data_folder_temporary", Severity::warning,
-     "Make a backup with --node-only before the node stops, and restore it to a data folder outside of /tmp and "
+     "Take a backup with --node-only before the node stops, and restore it to a data directory outside /tmp and "
      "/var/tmp.",
      nullptr},
     {LastingFault::index_repaired, "index_repaired", Severity::notice,
-     "Check the disk, unless the power has failed. This report ends after a day.", nullptr},
-    {LastingFault::listener_failed, "listener_failed", Severity::warning, "Remove the cause, and restart the node.",
+     "Check the disk, unless there was a power failure. This finding clears after a day.", nullptr},
+    {LastingFault::listener_failed, "listener_failed", Severity::warning, "Fix the cause and restart the node.",
      "systemctl restart warren"},
     {LastingFault::import_failed, "import_failed", Severity::warning,
-     "Correct the file of load_definitions, and restart the node.", "systemctl restart warren"},
+     "Fix the load_definitions file and restart the node.", "systemctl restart warren"},
     {LastingFault::log_unwritable, "log_unwritable", Severity::warning,
-     "Make the file writable, and reload the node. Until then it logs to standard error.", "systemctl reload warren"},
+     "Make the log file writable and reload the node. Until then, the node logs to standard error.",
+     "systemctl reload warren"},
 };
 
 // A remedy whose command, if there is one, runs on the host of the node.
@@ -57,7 +58,7 @@ void examine_log_line(const ProcessStatus& process, const LoggedProblem& logged,
   problems.add("repeated_warning", Severity::notice, [&] {
     return confidential(
         fmt::format("Node {} has logged {} lines like this: {}", process.node, logged.count, logged.text),
-        {"Remove the cause that the line names. This report ends a minute after the last such line."});
+        {"Fix the cause given in the log line. This finding clears a minute after the last such line."});
   });
 }
 
@@ -67,16 +68,16 @@ void examine_files(const ProcessStatus& process, const ProcessFindings& findings
     problems.add("configuration_invalid", Severity::warning, [&] {
       return confidential(fmt::format("The configuration of node {} is invalid, so its next start will fail: {}",
                                       process.node, findings.configuration_error),
-                          on_host(process, "Correct the file, and reload the node.", kReload));
+                          on_host(process, "Fix the configuration file and reload the node.", kReload));
     });
   std::set<std::string_view> errors;  // several listeners share their files
   for (const ListenerCertificates& one : process.certificates)
     if (!one.reload_error.empty() && errors.insert(one.reload_error).second)
       problems.add("certificate_not_reloaded", Severity::warning, [&] {
-        return Problem{fmt::format("Node {} still uses its previous certificate, and cannot use the present files at "
-                                   "its next start either: {}",
+        return Problem{fmt::format("Node {} is still using its previous certificate, and will also fail to load the "
+                                   "current files at its next start: {}",
                                    process.node, one.reload_error),
-                       {on_host(process, "Correct the files, and reload the node.", kReload)}};
+                       {on_host(process, "Fix the certificate files and reload the node.", kReload)}};
       });
 }
 
@@ -85,24 +86,23 @@ void examine_secrets(const ProcessStatus& process, const SecretStatus& secrets, 
   if (!secrets.second.empty())
     problems.add("secret_change_unfinished", Severity::warning, [&] {
       return Problem{fmt::format("Node {} accepts two cluster secrets, so the old one is still valid.", node),
-                     {{"Finish the change (docs/guides/security.md). The listing shows how far each node is.",
+                     {{"Finish rotating the secret (docs/guides/security.md). This command shows each node's progress.",
                        {ctl_command({"list_cluster_secrets"})}}}};
     });
   if (secrets.is_short)
     problems.add("secret_short", Severity::warning, [&] {
-      return confidential(
-          fmt::format(
-              "The cluster secret of node {} has fewer than 20 characters. Guessing it gives control of the cluster.",
-              node),
-          {"Change it to a long random one (docs/guides/security.md). The nodes keep running.",
-           {ctl_command({"list_cluster_secrets"})}});
+      return confidential(fmt::format("The cluster secret of node {} has fewer than 20 characters. Anyone who guesses "
+                                      "it gains control of the cluster.",
+                                      node),
+                          {"Replace it with a long random secret (docs/guides/security.md). No restart is needed.",
+                           {ctl_command({"list_cluster_secrets"})}});
     });
   if (!secrets.is_file_changed && secrets.file_error.empty()) return;
   problems.add("secret_not_reloaded", Severity::warning, [&] {
     const std::string why = secrets.is_file_changed ? "the file has changed" : secrets.file_error;
     return confidential(
-        fmt::format("Node {} does not use the cluster secret file that its next start will read: {}.", node, why),
-        {"Check the file, and reload it.", {ctl_command({"-n", node, "reload_cluster_secret"})}, {}, node});
+        fmt::format("Node {} is not using the cluster secret file that it will read at its next start: {}.", node, why),
+        {"Check the file and reload it.", {ctl_command({"-n", node, "reload_cluster_secret"})}, {}, node});
   });
 }
 
@@ -110,11 +110,11 @@ void examine_seeds(const ProcessStatus& process, const ProcessFindings& findings
   for (const std::string& seed : findings.seeds_elsewhere)
     problems.add("seed_in_other_cluster", Severity::warning, [&] {
       Problem problem =
-          confidential(fmt::format("Node {} is not in the cluster of its seed node {}.", process.node, seed),
-                       {"If that is intended, remove the seed from the configuration, and restart the node."});
-      problem.remedies.push_back({"Or let the node join that cluster.",
+          confidential(fmt::format("Node {} is not in the same cluster as its seed node {}.", process.node, seed),
+                       {"If that is intended, remove the seed from the configuration and restart the node."});
+      problem.remedies.push_back({"Or join the node to that cluster.",
                                   {ctl_command({"-n", process.node, "join_cluster"}, {seed})},
-                                  "the definitions and messages that only this node has"});
+                                  "the definitions and messages that exist only on this node"});
       return problem;
     });
 }
@@ -125,9 +125,9 @@ void examine_size(const ProcessStatus& process, const ProcessFindings& findings,
   if (!process.app_running || catalog.node_count() >= process.target_cluster_size) return;
   if (!findings.seeds_elsewhere.empty()) return;
   problems.add("cluster_too_small", Severity::warning, [&] {
-    return Problem{fmt::format("Node {} expects {} members, but its cluster has {}.", process.node,
+    return Problem{fmt::format("Node {} expects {} cluster members, but its cluster has {}.", process.node,
                                process.target_cluster_size, catalog.node_count()),
-                   {{"Let the missing nodes join, unless they have a cluster with data already.",
+                   {{"Join the missing nodes to this cluster, unless they already belong to a cluster that holds data.",
                      {ctl_command({"join_cluster"}, {process.node})},
                      "the definitions and messages of the joining node",
                      "each missing node"}}};
@@ -140,10 +140,9 @@ void examine_definition_bytes(const ProcessStatus& process, std::uint64_t limit,
     if (!is_near_limit(catalog.topology_bytes(vhost.id), limit)) return;
     problems.add("vhost_definitions_limit", Severity::warning, [&] {
       return Problem{
-          fmt::format("The definitions of vhost '{}' take {} of the {} bytes that node {} allows.", vhost.name,
+          fmt::format("The definitions of vhost '{}' use {} of the {} bytes that node {} allows.", vhost.name,
                       catalog.topology_bytes(vhost.id), limit, process.node),
-          {{"Delete queues, exchanges and bindings that are not needed, or raise vhost_definitions_max for the "
-            "next start."}},
+          {{"Delete unneeded queues, exchanges and bindings, or raise vhost_definitions_max and restart the node."}},
           vhost.name};
     });
   });
@@ -156,12 +155,12 @@ void examine_suspended(const ProcessStatus& process, QueueId id, const broker::C
     return problems.add("suspension_unused", Severity::notice, [&] {
       return Problem{
           fmt::format("Node {} was started with --suspend-queue {}, but has no such queue.", process.node, id.value),
-          {{"Take the number from the report of the abort, or start the node without that option."}}};
+          {{"Use the queue number from the crash report, or start the node without that option."}}};
     });
   problems.add("queue_suspended", Severity::critical, [&] {
     return about_queue(catalog, *queue,
-                       {fmt::format("is suspended on node {}, and serves no clients there.", process.node),
-                        {{"Inspect or delete it, and start the node again without --suspend-queue."}}});
+                       {fmt::format("is suspended on node {} and is not serving clients there.", process.node),
+                        {{"Inspect or delete the queue, then restart the node without --suspend-queue."}}});
   });
 }
 
@@ -180,9 +179,10 @@ void examine_passwords(const ProcessFindings& findings, const broker::Catalog& c
     if (user == nullptr || findings.loopback_users.contains(name)) continue;
     if (!is_fast_hash(user->password_hash) || !password_matches(user->password_hash, name)) continue;
     problems.add("default_password", Severity::notice, [&] {
-      return confidential(fmt::format("User '{0}' may log in from other hosts with the password '{0}'.", name),
-                          {"Change the password here and in its clients; replace PASSWORD.",
-                           {ctl_command({"change_password"}, {name, "PASSWORD"})}});
+      return confidential(
+          fmt::format("User '{0}' can log in from other hosts with the password '{0}'.", name),
+          {"Change the password, and update the clients that use it. Replace PASSWORD with the new password.",
+           {ctl_command({"change_password"}, {name, "PASSWORD"})}});
     });
   }
 }
@@ -191,28 +191,27 @@ void examine_backends(const ProcessStatus& process, const LoginRisks& risks, Pro
   for (const BackendStatus& backend : process.auth_backends)
     if (!backend.last_error.empty())
       problems.add("auth_backend_down", Severity::critical, [&] {
-        return confidential(
-            fmt::format("Node {} has got no valid answer from the backend {}, so its users may be refused: {}",
-                        process.node, backend.name, backend.last_error),
-            {"Repair the backend, or its settings. The node tries it with every login. To try one, replace USER and "
-             "VHOST.",
-             {ctl_command({"explain_login", "--vhost", "VHOST"}, {"USER"})},
-             {},
-             process.node});
+        return confidential(fmt::format("Node {} received no valid response from the authentication backend {}, so its "
+                                        "users may be unable to log in: {}",
+                                        process.node, backend.name, backend.last_error),
+                            {"Fix the backend or its settings. The node retries it on every login. To test a login, "
+                             "replace USER and VHOST in this command.",
+                             {ctl_command({"explain_login", "--vhost", "VHOST"}, {"USER"})},
+                             {},
+                             process.node});
       });
   for (const std::string& backend : risks.unprotected_backends)
     problems.add("auth_backend_without_tls", Severity::warning, [&] {
-      return confidential(fmt::format("Node {} reaches the backend {} without verified TLS. Others on that network can "
-                                      "read passwords, and forge answers.",
+      return confidential(fmt::format("Node {} connects to the authentication backend {} without verified TLS. Others "
+                                      "on that network can read passwords and forge responses.",
                                       process.node, backend),
-                          {"Use https URLs, or auth_ldap.use_starttls, without verify_none (docs/guides/logins.md). "
-                           "Then restart the node."});
+                          {"Use https URLs or auth_ldap.use_starttls, and do not use verify_none "
+                           "(docs/guides/logins.md). Then restart the node."});
     });
   if (risks.has_unrestricted_ldap)
     problems.add("ldap_allows_all", Severity::warning, [&] {
       return confidential(
-          fmt::format("On node {}, every user of the directory has all permissions in all virtual hosts.",
-                      process.node),
+          fmt::format("On node {}, every LDAP user has all permissions in all virtual hosts.", process.node),
           {"Set auth_ldap.queries.vhost_access or auth_ldap.queries.resource_access (docs/guides/logins.md). Then "
            "restart the node."});
     });
@@ -235,10 +234,10 @@ void find_process_problems(const ProcessStatus& process, const ProcessFindings& 
   if (process.app_running && accepts_remote_clients(process)) examine_passwords(findings, catalog, problems);
   for (const std::string& peer : findings.stalled_peers)
     problems.add("peer_stalled", Severity::critical, [&] {
-      return Problem{fmt::format("Node {} does not process what node {} sends it, so publishes to its queues are "
-                                 "rejected.",
-                                 peer, process.node),
-                     {{"Check the load and the disk of that node, and the speed of the network between the two."}}};
+      return Problem{
+          fmt::format("Node {} is not processing traffic from node {}, so publishes to its queues are rejected.", peer,
+                      process.node),
+          {{"Check the load and disk on the stalled node, and the network throughput between the two nodes."}}};
     });
 }
 

@@ -34,7 +34,7 @@ Result<const QueueDefinition*, AdminError> find_queue(const JsonMap& arguments, 
 Result<const QueueDefinition*, AdminError> find_partitioned(const JsonMap& arguments, const AdminContext& context) {
   Result<const QueueDefinition*, AdminError> queue = find_queue(arguments, context);
   if (!queue || (*queue)->is_partition()) return queue;
-  return invalid_argument(phrase(arguments) + " is not partitioned; set_partitions partitions it");
+  return invalid_argument(phrase(arguments) + " is not partitioned; use set_partitions to partition it");
 }
 
 // ---- list_partitions ----
@@ -58,7 +58,7 @@ std::string waits_of(const broker::Catalog& catalog, const broker::SlotMap& slot
   std::vector<std::string> waits;
   if (owners_row == nullptr) waits.push_back(fmt::format("node {}", node_name(catalog, partition.owner)));
   if (partition.move.to)
-    waits.push_back(fmt::format("its copy on node {}, to move there", node_name(catalog, partition.move.to)));
+    waits.push_back(fmt::format("its replica on node {}, to move there", node_name(catalog, partition.move.to)));
   for (const broker::PartitionNumber source : slots.sources()) {
     const std::string arriving = slots_text(
         slots, [&](const SlotRange& range) { return range.is_arriving(state.number) && range.source == source; });
@@ -178,7 +178,7 @@ RequestStep move_slots(const JsonMap& arguments, const AdminContext& context) {
   const std::int64_t to = integer_of(arguments, "partition").value_or(-1);
   const broker::PartitionNumber count = (*queue)->partitioning->count;
   if (to < 0 || to >= count)
-    return AdminResult(invalid_argument(fmt::format("{} has the partitions 0 to {}", phrase(arguments), count - 1)));
+    return AdminResult(invalid_argument(fmt::format("{} has only partitions 0 to {}", phrase(arguments), count - 1)));
   return propose(broker::MoveSlots{(*queue)->ref.id, *first, *last, static_cast<broker::PartitionNumber>(to)});
 }
 
@@ -189,7 +189,8 @@ RequestStep set_partitions(const JsonMap& arguments, const AdminContext& context
   const amqp::Value wanted(integer_of(arguments, "count").value_or(0));
   const broker::PartitionNumber count = broker::partition_count(&wanted);
   if (count == 0)
-    return AdminResult(invalid_argument(fmt::format("a queue has 1 to {} partitions", broker::kPartitionsMax)));
+    return AdminResult(
+        invalid_argument(fmt::format("the number of partitions must be between 1 and {}", broker::kPartitionsMax)));
   if (auto error = broker::check_partitionable(**queue, vhost_in(arguments)))
     return AdminResult(invalid_argument(error->text));
   return propose(broker::SetPartitions{(*queue)->ref.id, count});
@@ -197,7 +198,7 @@ RequestStep set_partitions(const JsonMap& arguments, const AdminContext& context
 
 const Operation kPartitionOperations[] = {
     {.name = "list_partitions",
-     .meaning = "Lists the partitions of a queue with their slots, and what they wait for",
+     .meaning = "Lists the partitions of a queue with their slots, and what each is waiting for",
      .arguments = {{"queue"}, {"columns", Presence::rest}},
      .takes_vhost = true,
      .shape = ResultShape::rows,
@@ -221,7 +222,7 @@ const Operation kPartitionOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/key-slot/{key}", respond_row}}},
     {.name = "move_slots",
-     .meaning = "Gives slots of a queue to another of its partitions; slots: one, or FIRST-LAST",
+     .meaning = "Moves hash slots to another partition of a queue; slots: a single slot, or FIRST-LAST",
      .arguments = {{"queue"},
                    {"slots"},
                    {.name = "partition", .type = ValueType::integer, .accepted = integers_from(0)}},
@@ -237,7 +238,7 @@ const Operation kPartitionOperations[] = {
      .arguments = {{"queue"},
                    {.name = "count", .type = ValueType::integer, .accepted = integers_from(1, broker::kPartitionsMax)}},
      .takes_vhost = true,
-     .banner = "Giving queue '{queue}' in vhost '{vhost}' {count} partitions ...",
+     .banner = "Setting the number of partitions of queue '{queue}' in vhost '{vhost}' to {count} ...",
      .adds = Adds::definitions,
      .run = set_partitions,
      .required_tag = RequiredTag::policymaker,

@@ -19,7 +19,7 @@ std::string time_text(WallSeconds time_s) { return fmt::format("{:%FT%T}Z", fmt:
 std::string_view wait_text(broker::HandOvers::Wait wait) {
   using enum broker::HandOvers::Wait;
   switch (wait) {
-    case publishers: return "publishes on their way";
+    case publishers: return "in-flight publishes";
     case backlog: return "the delivery of older messages";
     case acks: return "acks of older messages";
     case commit: break;

@@ -31,7 +31,7 @@ class PartitionRules {
     if (obstacle && !queue_.exclusive() && policy->settings.find(broker::kPartitionsKey) != nullptr)
       add("partition_policy_without_effect", Severity::notice,
           fmt::format("The policy key 'partitions' has no effect, because {}.", obstacle->text),
-          {"Declare the queue without that property, or leave it out of the policy."});
+          {"Declare the queue without that property, or exclude the queue from the policy."});
     if (queue_.is_partition() && policy->settings.find("expires") != nullptr)
       add("partition_policy_without_effect", Severity::notice,
           whole_subject() + " is partitioned, so the policy key 'expires' has no effect.",
@@ -45,9 +45,11 @@ class PartitionRules {
     if (are_slots_stuck ||
         (active != nullptr && !partition.may_serve(active) && is_long_ago(partition.active_since_s())))
       add("hand_over_stuck", Severity::warning,
-          fmt::format("{} has not handed {} over for more than {} s, so later messages of these keys wait.", subject(),
-                      are_slots_stuck ? "slots" : "itself to its next consumer", kStuckAfter_s),
-          {"See what it waits for. Add a consumer if it has none, or close the channel that does not ack.",
+          fmt::format("{} has been waiting to hand over {} for more than {} s, so newer messages with the affected "
+                      "keys are delayed.",
+                      subject(), are_slots_stuck ? "slots" : "to its next consumer", kStuckAfter_s),
+          {"Check what the partition is waiting for. Add a consumer if it has none, or close the channel that is not "
+           "acknowledging messages.",
            {listing()}});
   }
 
@@ -55,10 +57,10 @@ class PartitionRules {
     const std::optional<broker::Slot> slot = partition.hot_slot();
     if (slot && examined_.queue.depth().ready >= kHotBacklogMin)
       add("hot_key", Severity::notice,
-          fmt::format(
-              "{} has a backlog, and most of its recent messages have slot {}. More partitions do not spread one key.",
-              subject(), *slot),
-          {"Publish with finer keys, or with none if the order does not matter."});
+          fmt::format("{} has a backlog, and most of its recent messages hash to slot {}. Adding partitions does not "
+                      "spread the load of a single key.",
+                      subject(), *slot),
+          {"Publish with more fine-grained keys, or without a key if ordering does not matter."});
   }
 
   // Requires: this is partition 0.
@@ -69,7 +71,7 @@ class PartitionRules {
         return add(
             "partitions_skewed", Severity::notice,
             fmt::format("{} has {} slots in partition {}, more than twice its share.", whole_subject(), slots, number),
-            {"Give some of them to other partitions with move_slots.", {listing()}});
+            {"Move some of the slots to other partitions with move_slots.", {listing()}});
   }
 
  private:

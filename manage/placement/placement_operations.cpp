@@ -22,7 +22,7 @@ RequestStep propose_if_it_fits(broker::Command command, bool is_dry_run, const P
                                const AdminContext& context) {
   if (broker::are_members_suspended(context.catalog))
     return refuse(
-        "no queue can move while this node continues without the other one of two; start that node, or "
+        "queues cannot move while this node is running without its peer in a two-node cluster; start the peer, or "
         "remove it with forget_cluster_node",
         kUnavailable, "members_suspended");
   if (auto error = use.check_room(context.catalog, preview)) return AdminResult(*std::move(error));
@@ -87,7 +87,7 @@ std::optional<AdminError> check_can_be_emptied(NodeId id, const PlanPreview& pre
   std::string text =
       fmt::format("cannot decommission node {}:\n  {}", node->name, fmt::join(stuck_texts(catalog, preview), "\n  "));
   if (!node->running)
-    text += "\nStart the node. If it is lost for good, 'forget_cluster_node --accept-loss' gives these queues up.";
+    text += "\nStart the node. If it is permanently lost, 'forget_cluster_node --accept-loss' abandons these queues.";
   return AdminError{std::move(text), kUnavailable, "queues_cannot_move", {}};
 }
 
@@ -152,17 +152,18 @@ HttpResponse respond_plan(const ApiRequest& request, const AdminResult& result) 
   return is_dry_run ? respond_value(request, result) : respond_done(request, result);
 }
 
-constexpr Option kOnlyPlan{.name = "dry_run", .meaning = "only list the moves, and the shares after them"};
-constexpr Option kNoWaitForMoves{.name = "no_wait", .meaning = "do not wait for the end; see placement_status"};
+constexpr Option kOnlyPlan{.name = "dry_run", .meaning = "only list the planned moves and the resulting distribution"};
+constexpr Option kNoWaitForMoves{.name = "no_wait", .meaning = "do not wait for completion; see placement_status"};
 
 const Operation kPlacementOperations[] = {
     {.name = "rebalance",
-     .meaning =
-         "Moves queues with their messages until all nodes have even shares; type: all, classic, quorum or stream",
+     .meaning = "Moves queues and their messages until they are spread evenly across the nodes; type: all, classic, "
+                "quorum or stream",
      .arguments = {{"type"}},
      .options = {kVhostPatternOption,
                  kQueuePatternOption,
-                 {.name = "owners_only", .meaning = "choose other owners among the present copies, and copy nothing"},
+                 {.name = "owners_only",
+                  .meaning = "only transfer ownership among existing replicas; copy no messages"},
                  kOnlyPlan,
                  kNoWaitForMoves},
      .shape = ResultShape::tables,
@@ -170,18 +171,18 @@ const Operation kPlacementOperations[] = {
      .run = rebalance,
      .routes = {{.method = "POST", .path = "/api/rebalance/queues", .respond = respond_plan, .preset = "type=all"}}},
     {.name = "cancel_rebalance",
-     .meaning = "Ends a rebalance, and takes back the moves in progress; completed moves stay",
+     .meaning = "Cancels a rebalance and rolls back the moves in progress; completed moves are kept",
      .banner = "Cancelling the rebalance ...",
      .run = cancel_rebalance,
      .routes = {{"DELETE", "/api/rebalance/queues", respond_done}}},
     {.name = "post_upgrade",
-     .meaning = "Distributes the owners of replicated queues over the nodes, as the last step of an upgrade",
+     .meaning = "Rebalances the owners of replicated queues across the nodes, as the last step of an upgrade",
      .options = {kOnlyPlan, kNoWaitForMoves},
      .shape = ResultShape::tables,
      .banner = "Executing post upgrade checks...",
      .run = post_upgrade},
     {.name = "decommission",
-     .meaning = "Moves all queues away from a node with their messages, and then removes it from the cluster",
+     .meaning = "Moves all queues and their messages off a node, then removes the node from the cluster",
      .arguments = {{"member"}},
      .options = {kOnlyPlan, kNoWaitForMoves},
      .shape = ResultShape::tables,
@@ -189,14 +190,14 @@ const Operation kPlacementOperations[] = {
      .run = decommission,
      .routes = {{"POST", "/api/nodes/{member}/decommission", respond_plan}}},
     {.name = "cancel_decommission",
-     .meaning = "Keeps a node that is being decommissioned; the queues that have left it stay where they are",
+     .meaning = "Cancels the decommissioning of a node; queues that have already moved stay where they are",
      .arguments = {{"member"}},
-     .banner = "Cancelling the decommission of node {member} ...",
+     .banner = "Cancelling the decommissioning of node {member} ...",
      .run = cancel_decommission,
      .routes = {{"DELETE", "/api/nodes/{member}/decommission", respond_done}}},
     {.name = "placement_status",
      .meaning =
-         "Shows the share of each node, the moves in progress with the bytes and time left, and what they wait for",
+         "Shows how queues are distributed across the nodes, the progress of running moves, and what is blocking them",
      .app = AppState::any,
      .shape = ResultShape::report,
      .banner = "Describing the placement of queues, as node {node} sees it ...",
@@ -204,12 +205,12 @@ const Operation kPlacementOperations[] = {
      .required_tag = RequiredTag::monitoring,
      .routes = {{"GET", "/api/placement"}}},
     {.name = "move_state",
-     .meaning = "Shows the owner of a queue, and from which node to which one it is moving",
+     .meaning = "Shows the owner of a queue, and the source and destination nodes if it is moving",
      .arguments = {{"queue"}},
      .options = {kPartitionOption},
      .takes_vhost = true,
      .shape = ResultShape::rows,
-     .banner = "Asking for the move of queue '{queue}' in vhost '{vhost}' ...",
+     .banner = "Showing the move state of queue '{queue}' in vhost '{vhost}' ...",
      .columns = {"vhost", "name", "owner", "from", "to", "state", "bytes_left", "time_left_s"},
      .run = show_move_state},
 };

@@ -48,7 +48,7 @@ std::string_view why_stuck(const cluster::LayoutQueue& queue) {
   if (!queue.is_available && queue.kind == cluster::QueueKind::with_members) return "it has no majority";
   if (!queue.is_available) return "its owner is down";
   if (queue.has_fixed_nodes) return "its policy gives it no mirror that could take over";
-  return "the nodes that could take it are down, sick, in maintenance mode, or have an alarm";
+  return "the nodes that could take it are down, unhealthy, in maintenance mode, or have an alarm";
 }
 
 // Reasons why a rebalance or a decommission does not continue.
@@ -69,7 +69,8 @@ std::vector<std::string> waits_of(const PlanPreview& preview, const AdminContext
   if (is_asked && !context.condition.no_majority.empty())
     waits.push_back("the cluster has no majority: " + context.condition.no_majority);
   if (is_asked && broker::are_members_suspended(catalog))
-    waits.emplace_back("this node continues without the other one of two; start that, or run forget_cluster_node");
+    waits.emplace_back(
+        "this node is running without its peer in a two-node cluster; start the peer, or run forget_cluster_node");
   return waits;
 }
 
@@ -105,9 +106,10 @@ std::string placement_text(const JsonMap& report) {
   for (const JsonValue& value : list_of(report, "shares")) {
     const JsonMap& share = value.get_object();
     const std::string_view zone = text_of(share, "zone");
-    lines.push_back(fmt::format(
-        "{} ({}{}{}): has {}, owns {}", text_of(share, "node"), text_of(share, "state"), zone.empty() ? "" : ", zone ",
-        zone, counted(integer_of(share, "copies").value_or(0), "copy", "copies"), to_json(share.at("owned"))));
+    lines.push_back(fmt::format("{} ({}{}{}): hosts {}, owns {}", text_of(share, "node"), text_of(share, "state"),
+                                zone.empty() ? "" : ", zone ", zone,
+                                counted(integer_of(share, "copies").value_or(0), "replica"),
+                                to_json(share.at("owned"))));
   }
   lines.push_back(fmt::format("\nLast rebalance: {}. Moves left: {}.", text_of(report, "rebalance"),
                               to_json(report.at("moves_left"))));
@@ -122,7 +124,7 @@ std::string placement_text(const JsonMap& report) {
     lines.push_back(fmt::format("{}: {}{}", line, text_of(move, "state"), progress_text(move)));
   }
   for (const JsonValue& wait : list_of(report, "waits_for"))
-    lines.push_back(fmt::format("Waiting, because {}.", std::string_view(wait.get_string())));
+    lines.push_back(fmt::format("Waiting because {}.", std::string_view(wait.get_string())));
   return fmt::format("{}", fmt::join(lines, "\n"));
 }
 

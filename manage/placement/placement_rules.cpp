@@ -16,7 +16,8 @@ namespace {
 constexpr std::ptrdiff_t kUnevenMovesMin = 10;
 
 Remedy rebalance_all() {
-  return {"Move queues with their messages. They keep working meanwhile.", {ctl_command({"rebalance", "all"})}};
+  return {"Rebalance the queues. They stay available while they and their messages move.",
+          {ctl_command({"rebalance", "all"})}};
 }
 
 void examine_shares(const PlanPreview& preview, const broker::Catalog& catalog, ProblemList& problems) {
@@ -29,8 +30,8 @@ void examine_shares(const PlanPreview& preview, const broker::Catalog& catalog, 
     return preview.shares_before[node].copies + preview.shares_before[node].owned;
   };
   const auto describe = [&](std::size_t node) {
-    return fmt::format("{} has {} and owns {}", node_name(catalog, preview.nodes[node].id),
-                       counted(preview.shares_before[node].copies, "copy", "copies"),
+    return fmt::format("{} hosts {} and owns {}", node_name(catalog, preview.nodes[node].id),
+                       counted(preview.shares_before[node].copies, "replica"),
                        counted(preview.shares_before[node].owned, "queue"));
   };
   const auto extremes = std::ranges::minmax(nodes, {}, load_of);
@@ -50,7 +51,7 @@ void find_placement_problems(const PlanPreview& rebalance, const broker::Catalog
     if (queue == nullptr || !reported.emplace(planned.aim, queue->whole_id()).second) continue;
     if (planned.aim == cluster::Aim::zones)
       problems.add("copies_in_one_zone", Severity::warning, [&] {
-        return about_queue(catalog, *queue, {"has more copies in one zone than it needs to.", {rebalance_all()}});
+        return about_queue(catalog, *queue, {"has more replicas in one zone than necessary.", {rebalance_all()}});
       });
     else
       problems.add("partitions_skewed", Severity::notice, [&] {

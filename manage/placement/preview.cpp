@@ -160,12 +160,13 @@ std::optional<AdminError> DiskUse::check_room(const broker::Catalog& catalog, co
     if (planned.adds_copy) arriving[planned.move.to] += bytes_of(planned.queue);
   for (const auto& [node, room] : room_bytes)
     if (arriving[node] > room)
-      return AdminError{fmt::format("node {} would get about {} MiB, but has only {} MiB until its disk alarm; nothing "
-                                    "was moved",
-                                    node_name(catalog, node), arriving[node] / kBytesPerMiB + 1, room / kBytesPerMiB),
-                        kUnavailable,
-                        "no_disk_space",
-                        {}};
+      return AdminError{
+          fmt::format(
+              "node {} would receive about {} MiB, but has only {} MiB left before its disk alarm; nothing was moved",
+              node_name(catalog, node), arriving[node] / kBytesPerMiB + 1, room / kBytesPerMiB),
+          kUnavailable,
+          "no_disk_space",
+          {}};
   return std::nullopt;
 }
 

@@ -28,7 +28,8 @@ bool accepts_value(const Operation& operation, std::string_view name, const Json
 }
 
 std::optional<std::string> unknown_columns(const std::vector<std::string_view>& columns, const JsonList& wanted) {
-  if (wanted.size() > limits::kColumnsMax) return "too many columns";
+  if (wanted.size() > limits::kColumnsMax)
+    return fmt::format("too many columns: at most {} are allowed", limits::kColumnsMax);
   std::string unknown;
   for (const JsonValue& column : wanted) {
     const auto* name = column.if_string();
@@ -73,7 +74,7 @@ std::string command_usage(const Operation& operation) {
 std::optional<AdminError> check_arguments(const Operation& operation, const JsonMap& arguments) {
   for (const auto& [name, value] : arguments)
     if (!accepts_value(operation, name, value))
-      return usage(fmt::format("invalid argument '{}' of {}: unknown name or wrong type", std::string_view(name),
+      return usage(fmt::format("invalid argument '{}' for {}: unknown name or wrong type", std::string_view(name),
                                operation.name));
   for (const Argument& argument : operation.arguments)
     if (argument.presence == Presence::required && arguments.if_contains(argument.name) == nullptr)

@@ -23,7 +23,8 @@ std::size_t request_bytes_max(std::string_view line) {
 }
 
 Result<OperationRequest, std::string> decode_request(std::string_view line) {
-  if (line.size() > request_bytes_max(line)) return std::string("the request is too long");
+  if (line.size() > request_bytes_max(line))
+    return fmt::format("the request is too long: the limit is {} bytes", request_bytes_max(line));
   auto value = read_trusted_json(line);
   if (!value) return std::move(value.error());
   const JsonMap* map = value->if_object();
@@ -41,7 +42,7 @@ AdminResult mark_incomplete(AdminResult result, const std::vector<std::string>& 
   JsonMap details;
   details["nodes"] = JsonList(unanswered.begin(), unanswered.end());
   details["rows"] = *std::move(result);
-  return AdminError{fmt::format("the listing is incomplete: no answer from {}", fmt::join(unanswered, ", ")),
+  return AdminError{fmt::format("the listing is incomplete: no response from {}", fmt::join(unanswered, ", ")),
                     kTemporary, kIncomplete, std::move(details)};
 }
 
@@ -68,7 +69,7 @@ Result<AdminResult, std::string> decode_result(std::string_view line) {
   for (auto& [name, held] : *map)
     if (name == "ok") return AdminResult(std::move(held));
   AdminError error{std::string(text_of(*map, "error")), kUnavailable, std::string(text_of(*map, "kind")), {}};
-  if (error.message.empty()) return std::string("a response must have 'ok' or 'error'");
+  if (error.message.empty()) return std::string("a response must contain 'ok' or 'error'");
   if (const auto code = integer_of(*map, "code"); code && *code > 0 && *code < 256)
     error.code = static_cast<int>(*code);
   if (const JsonValue* details = map->if_contains("details")) error.details = *details;

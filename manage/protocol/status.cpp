@@ -114,7 +114,7 @@ std::string feature_level_text(const JsonMap& cells) {
   std::string awaited;
   for (const JsonValue& node : list_of(cells, "feature_level_waits_for"))
     if (node.is_string())
-      awaited.append(awaited.empty() ? ", waits for the upgrade of " : ", ").append(node.get_string());
+      awaited.append(awaited.empty() ? ", waiting for the upgrade of " : ", ").append(node.get_string());
   return fmt::format("Feature level: {}{}", *level, awaited);
 }
 

@@ -36,7 +36,7 @@ struct StallTimes {
   // Names the largest part, in words that follow "it was".
   std::string_view cause() const {
     if (unscheduled_ms >= step_ms && unscheduled_ms >= file_ms) return "not scheduled";
-    return file_ms >= step_ms ? "in a file operation" : "in a step";
+    return file_ms >= step_ms ? "in a file operation" : "busy processing";
   }
 };
 

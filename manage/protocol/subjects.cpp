@@ -263,7 +263,7 @@ check_if_any_deprecated_features_are_used
 check_in_service
 check_connection_limit
 )"},
-    {"diagnostics", "Finding problems", R"(
+    {"diagnostics", "Troubleshooting", R"(
 doctor
 cluster_report
 report --file report.txt

@@ -21,15 +21,17 @@ constexpr Metric backlog_gauge(std::string_view name, std::string_view help, Met
 }
 
 constexpr Metric kBacklogMetrics[] = {
-    backlog_gauge("queue_oldest_message_age_seconds", "For how long the oldest ready message has been in the queue",
+    backlog_gauge("queue_oldest_message_age_seconds", "How long the oldest ready message has been in the queue",
                   MetricLabels::maximum, backlog_value<&Backlog::oldest_age_s>),
     backlog_gauge("queue_consumer_lag_seconds", "Age of the oldest ready message; 0 for a stream or without consumers",
                   MetricLabels::maximum, backlog_value<&Backlog::consumer_lag_s>),
-    backlog_gauge("queue_time_to_empty_seconds", "Until no message is ready; absent unless the queue shrinks",
+    backlog_gauge("queue_time_to_empty_seconds",
+                  "Estimated time until no messages are ready; absent unless the queue is shrinking",
                   MetricLabels::maximum, forecast_value<&Backlog::time_to_empty_s>),
-    backlog_gauge("queue_time_to_full_seconds", "Until a length limit is reached; absent if that will not happen",
+    backlog_gauge("queue_time_to_full_seconds",
+                  "Estimated time until a length limit is reached; absent if that is not expected",
                   MetricLabels::minimum, forecast_value<&Backlog::time_to_full_s>),
-    backlog_gauge("queue_growing", "1: messages arrive faster than they leave, and the oldest has waited long",
+    backlog_gauge("queue_growing", "1 if messages arrive faster than they leave and the oldest has waited a long time",
                   MetricLabels::object, backlog_value<&Backlog::is_growing>),
 };
 

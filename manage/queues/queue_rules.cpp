@@ -47,27 +47,29 @@ class QueueRules {
       add("mirror_not_in_sync", Severity::warning, [&] {
         return Problem{
             fmt::format("has only {} of its {} mirrors in sync.", queue_.in_sync.size(), queue_.mirrors.size()),
-            {{"Copy the older messages to the mirrors. The queue keeps working.", {sync_command()}}}};
+            {{"Sync the mirrors. The queue remains available during the sync.", {sync_command()}}}};
       });
     if (queue_.survives_restart() && stats_.ready != 0 && !broker::is_mirrored(policy_.get()) && has_second_node())
       add("queue_not_mirrored", Severity::notice, [&] {
-        return Problem{fmt::format("has its messages only on node {}.", node_name(catalog_, queue_.owner)),
-                       {{"Keep a mirror on a second node.", {set_policy_command(vhost(), mirror_policy())}}}};
+        return Problem{fmt::format("is not replicated: its messages are stored only on node {}.",
+                                   node_name(catalog_, queue_.owner)),
+                       {{"Mirror the queue to a second node.", {set_policy_command(vhost(), mirror_policy())}}}};
       });
   }
 
   void examine_consumers() {
     if (backlog_.is_full && settings_.overflow != broker::Overflow::drop_head)
       add("queue_full", Severity::warning, [&] {
-        return Problem{fmt::format("has reached {}, and rejects new messages.", limit_text()),
+        return Problem{fmt::format("has reached {} and is rejecting new messages.", limit_text()),
                        {{"Add consumers."}, purge()}};
       });
     if (backlog_.is_retry) return;
     const broker::Message* next = stats_.consumers == 0 ? examined_.queue.describe().next_message : nullptr;
     if (next != nullptr && next->traits().dead_lettered)
       add("dead_letters_waiting", Severity::notice, [&] {
-        return Problem{"has dead letters and no consumer.",
-                       {{"Return them to their queues when the cause is repaired.", {command("redrive")}}}};
+        return Problem{
+            "contains dead-lettered messages and has no consumer.",
+            {{"Fix the cause, then move the messages back to their original queues.", {command("redrive")}}}};
       });
     else if (!backlog_.is_growing && (backlog_.is_unread || is_large_and_left()))
       add("no_consumers", Severity::notice, [&] {
@@ -80,8 +82,8 @@ class QueueRules {
   void examine_retention() {
     if (settings_.max_age_ms || settings_.max_length_bytes || stats_.ready == 0) return;
     add("stream_without_retention", Severity::notice, [&] {
-      return Problem{"is a stream without retention, and grows until the disks are full.",
-                     {{"Keep its messages for a limited time, such as 30 days.",
+      return Problem{"is a stream without a retention limit, and will grow until the disks are full.",
+                     {{"Set a retention period, such as 30 days.",
                        {ctl_command({"set_stream_retention_policy", "-p", vhost()}, {queue_.name, "30D"})},
                        "the older messages of the stream"}}};
     });
@@ -90,19 +92,19 @@ class QueueRules {
   void examine_losses() {
     if (has_requeue_loop())
       add("requeue_loop", Severity::warning, [&] {
-        return Problem{"redelivers messages without end, because its consumers requeue them again and again.",
-                       {{"Let the consumers reject a message that they cannot process, without requeue. A dead-letter "
-                         "exchange keeps such messages."}}};
+        return Problem{"is in a redelivery loop: its consumers keep requeuing the same messages.",
+                       {{"Change the consumers to reject messages that they cannot process with requeue=false. Set a "
+                         "dead-letter exchange to keep those messages."}}};
       });
     const bool drops_head = settings_.overflow == broker::Overflow::drop_head && !settings_.dead_letter;
     if (drops_head && backlog_.is_full && count_since(kRecentIntervals, &broker::MessageCounts::publish) != 0)
       add("queue_overflowing", Severity::notice, [&] {
-        return Problem{fmt::format("has reached {}, and drops the oldest message for each new one.", limit_text()),
+        return Problem{fmt::format("has reached {} and drops the oldest message for each new one.", limit_text()),
                        {{"Add consumers, raise the limit, or set a dead-letter exchange."}}};
       });
     if (broker::has_few_epochs_left(queue_.ref.epoch))
       add("epochs_running_out", Severity::warning, [&] {
-        return Problem{"has changed its owner so often that it rejects publishes, or soon will.",
+        return Problem{"has changed owner so many times that it is rejecting publishes, or soon will.",
                        {{"Consume its messages, then delete it and declare it again."}}};
       });
   }
@@ -124,7 +126,7 @@ class QueueRules {
       const bool needs_key = exchange != nullptr && exchange->definition.type == "direct" && !key;
       return Problem{fmt::format("drops its dead letters, because exchange '{}' {}.", name,
                                  exchange == nullptr ? "does not exist" : "has no bindings"),
-                     {needs_key ? Remedy{"Bind a queue to that exchange with each routing key of the messages."}
+                     {needs_key ? Remedy{"Bind a queue to that exchange for each routing key that the messages use."}
                                 : collect_in_queue(catalog_, queue_.vhost, name, key.value_or("#"))}};
     });
   }
@@ -173,16 +175,17 @@ class QueueRules {
 
   std::string waiting_text() const {
     const std::string age = duration_text(backlog_.oldest_age_s);
-    return stats_.ready == 1 ? fmt::format("One message has waited for {}.", age)
-                             : fmt::format("{} messages wait, the oldest for {}.", stats_.ready, age);
+    return stats_.ready == 1 ? fmt::format("One message has been waiting for {}.", age)
+                             : fmt::format("{} messages are waiting, the oldest for {}.", stats_.ready, age);
   }
 
   Problem growing() const {
     const bool is_read = stats_.consumers != 0 || count_since(kRecentIntervals, &broker::MessageCounts::get) != 0 ||
                          count_since(kRecentIntervals, &broker::MessageCounts::get_no_ack) != 0;
-    Problem problem{fmt::format("grows by {:.0f} messages a minute, {}. {}", 60 * backlog_.growth_per_s,
-                                is_read ? "because its consumers fall behind" : "and has no consumer", waiting_text()),
-                    {{is_read ? "Add consumers, or find out why they are slow." : "Start its consumers."}, purge()}};
+    Problem problem{
+        fmt::format("is growing by {:.0f} messages per minute, {}. {}", 60 * backlog_.growth_per_s,
+                    is_read ? "because its consumers cannot keep up" : "and has no consumer", waiting_text()),
+        {{is_read ? "Add consumers, or find out why they are slow." : "Start its consumers."}, purge()}};
     if (backlog_.time_to_full_s > 0)
       problem.text += fmt::format(" It will be full in {}.", duration_text(*backlog_.time_to_full_s));
     return problem;
@@ -247,12 +250,12 @@ void find_unmerged_copies(const ExaminedQueue& examined, ProblemList& problems) 
     reported.push_back(copy.node);
     const bool was_damaged = broker::may_have_lost_messages(examined.definition, copy.node);
     problems.add("copy_not_merged", was_damaged ? Severity::warning : Severity::notice, [&] {
-      return about_queue(
-          examined.catalog, examined.definition,
-          {fmt::format("{} node {}, which may have messages that the other nodes have lost.",
-                       copy.gaps.empty() ? "waits for" : "has continued without",
-                       node_name(examined.catalog, copy.node)),
-           {{"Start that node with its data, and do not remove it. The queue then gets such messages back."}}});
+      return about_queue(examined.catalog, examined.definition,
+                         {fmt::format("{} node {}, which may have messages that the other nodes have lost.",
+                                      copy.gaps.empty() ? "is waiting for" : "has continued without",
+                                      node_name(examined.catalog, copy.node)),
+                          {{"Start that node with its data directory intact, and do not remove it from the cluster. "
+                            "The queue will then recover those messages."}}});
     });
   }
 }

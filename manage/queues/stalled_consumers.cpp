@@ -116,16 +116,16 @@ void StalledConsumers::add_rows(const Rows& rows) {
 }
 
 Problem StalledConsumers::describe(const Finding& finding) {
-  Problem problem{
-      finding.is_stalled
-          ? fmt::format("has ready messages, but its consumers have taken none for {} s.", kBacklogPatience_s)
-          : "has a consumer that acks nothing. It hangs, unless one message is that much work.",
-      {{"Restart the consuming application if it hangs. Its unacked messages return to the queue."}}};
+  Problem problem{finding.is_stalled ? fmt::format("has ready messages, but its consumers have taken none for {} s.",
+                                                   kBacklogPatience_s)
+                                     : "has a consumer that is not acknowledging messages. It is probably stuck, "
+                                       "unless a single message takes this long to process.",
+                  {{"Restart the consuming application if it is stuck. Its unacked messages will be requeued."}}};
   Remedy close{"Or close its connection, which has the same effect."};
   for (const Holder& one : finding.holders) {
     problem.text += fmt::format(" Connection {} has held {} unacked {} for {}.", one.name, one.messages,
                                 one.messages == 1 ? "message" : "messages", duration_text(one.oldest_s));
-    close.commands.push_back(ctl_command({"close_connection"}, {one.pid, "it acks nothing"}));
+    close.commands.push_back(ctl_command({"close_connection"}, {one.pid, "consumer is stuck"}));
   }
   if (!close.commands.empty()) problem.remedies.push_back(std::move(close));
   return problem;

@@ -18,10 +18,11 @@ constexpr std::size_t kJsonLineMax = 120;
 
 constexpr std::string_view kOpenApiIntroduction =
     "Generated from the operations in manage/ by describe-operations. Do not edit.\n\n"
-    "The user needs the tag in `x-required-tag`. `administrator` includes all tags; `monitoring` and `policymaker` "
+    "Each operation requires the user tag given in `x-required-tag`. `administrator` includes all tags; `monitoring` "
+    "and `policymaker` "
     "include `management`. Names in a path are percent-encoded: the virtual host `/` is `%2F`.\n\n"
-    "An object in a response may lack fields, for example because of the parameter `columns`, and may have others. "
-    "The header `x-unanswered-nodes` names the nodes whose rows are missing from a response.";
+    "Objects in a response may omit fields, for example when `columns` is given, and may contain additional fields. "
+    "The `x-unanswered-nodes` header lists the nodes that did not respond, whose rows are missing from the response.";
 
 // ---- paths ----
 
@@ -56,7 +57,7 @@ JsonMap described_route(const Route& route, std::string_view shown_path) {
   const std::string_view tag = tag_name(required_tag(route));
   JsonMap described{{"operationId", operation_id(route)},
                     {"summary", route.operation->meaning},
-                    {"description", fmt::format("Needs the tag `{}`.", tag)},
+                    {"description", fmt::format("Requires the `{}` tag.", tag)},
                     {"tags", route_tags(route)},
                     {"x-required-tag", tag}};
   if (JsonList parameters = openapi_parameters(route, shown_path); !parameters.empty())

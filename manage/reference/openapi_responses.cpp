@@ -116,7 +116,7 @@ JsonMap openapi_responses(const Route& route) {
   responses["429"] = component_link("responses", "TooManyLogins");
   if (route.respond == respond_operation) {
     for (const char* code : {"400", "404", "409", "503", "default"})
-      responses[code] = response_with_body("The command has failed", kind_schema(FieldKind::object));
+      responses[code] = response_with_body("The command failed", kind_schema(FieldKind::object));
     return responses;
   }
   responses["400"] = component_link("responses", "BadRequest");
@@ -132,15 +132,16 @@ JsonMap openapi_responses(const Route& route) {
 
 JsonMap openapi_shared_responses() {
   const JsonMap error = component_link("schemas", "Error");
-  return {{"BadRequest", response_with_body("An argument is missing or invalid, or the request is refused", error)},
-          {"NotAuthorised", response_with_body("The login has failed, or the user lacks a tag or a permission", error)},
-          {"NotFound", response_with_body("An object that the path names does not exist", error)},
-          {"Locked", response_with_body("The settings of the node forbid this change over HTTP", error)},
-          {"Conflict", response_with_body("The value has changed since the client has read it", error)},
-          {"TooManyLogins", response_with_body("Too many logins from this address have failed", error)},
+  return {{"BadRequest", response_with_body("An argument is missing or invalid, or the request was refused", error)},
+          {"NotAuthorised",
+           response_with_body("Authentication failed, or the user lacks a required tag or permission", error)},
+          {"NotFound", response_with_body("An object named in the path does not exist", error)},
+          {"Locked", response_with_body("The node's configuration forbids this change over HTTP", error)},
+          {"Conflict", response_with_body("The value has changed since the client read it", error)},
+          {"TooManyLogins", response_with_body("Too many failed login attempts from this address", error)},
           {"Unavailable", response_with_body("The request may succeed later, or on another node", error)},
-          {"CheckFailed", response_with_body("The check has failed", component_link("schemas", "Health"))},
-          {"OtherError", response_with_body("Another error, such as a request that is too long or too slow", error)}};
+          {"CheckFailed", response_with_body("The health check failed", component_link("schemas", "Health"))},
+          {"OtherError", response_with_body("Any other error, such as a request that is too long or too slow", error)}};
 }
 
 }  // namespace warren::manage

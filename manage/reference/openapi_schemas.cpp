@@ -154,7 +154,8 @@ JsonMap rate_schema() {
   const JsonMap sample = object_schema({{"sample", number}, {"timestamp", kind_schema(FieldKind::integer)}});
   JsonMap schema =
       object_schema({{"rate", number}, {"samples", list_schema(sample)}, {"avg_rate", number}, {"avg", number}});
-  schema["description"] = "The change of a counter per second. The other fields need parameters such as lengths_age.";
+  schema["description"] =
+      "A counter's rate of change per second. The other fields require parameters such as lengths_age.";
   return schema;
 }
 
@@ -167,7 +168,7 @@ JsonMap message_stats_schema() {
   JsonList counters;
   for (const JsonValue& object : with_rates(objects)) counters.push_back(object.at(kMessageStatsField));
   JsonMap schema = schema_of_examples(counters);
-  schema["description"] = "Counters of messages. Each kind of object has some of them.";
+  schema["description"] = "Message counters. Each kind of object reports a subset of them.";
   return schema;
 }
 

@@ -20,34 +20,33 @@ constexpr std::string_view kGenerated =
 
 constexpr std::string_view kCommandsIntroduction = R"(# Commands
 
-`warrenctl COMMAND` administers the node on this machine, and `warrenctl --node NAME COMMAND` another one. Whoever can open a node's
-control socket may run every command. With `--url http://USER:PASSWORD@HOST:PORT` the user needs the tag `administrator`; the
-[routes](http-api.md) below a command may need less.
+`warrenctl COMMAND` administers the node on this machine, and `warrenctl --node NAME COMMAND` administers another node. Anyone who can open
+a node's control socket can run every command. With `--url http://USER:PASSWORD@HOST:PORT`, the user needs the `administrator` tag; the
+[HTTP API route](http-api.md) listed under a command may require a less privileged tag.
 
-The program also runs as `rabbitmqctl`, `rabbitmq-diagnostics`, `rabbitmq-plugins`, `rabbitmq-queues`, `rabbitmq-streams` and
-`rabbitmq-upgrade`. `warrenctl help COMMAND` has an example and all options, such as `--formatter json`. The default virtual host is `/`.
-A listing warns on standard error if a node did not answer.
+The same binary also runs as `rabbitmqctl`, `rabbitmq-diagnostics`, `rabbitmq-plugins`, `rabbitmq-queues`, `rabbitmq-streams` and
+`rabbitmq-upgrade`. `warrenctl help COMMAND` shows an example and all options, such as `--formatter json`. The default virtual host is `/`.
+List commands print a warning to standard error if a node did not respond.
 )";
 
 constexpr std::string_view kApiIntroduction = R"(# HTTP API
 
-Requests use Basic authentication, by default on port 15672. Names in a path are percent-encoded: the virtual host `/` is `%2F`.
+The HTTP API listens on port 15672 by default and uses Basic authentication. Names in a path are percent-encoded: the virtual host `/` is `%2F`.
 
     curl -u guest:guest -X PUT http://localhost:15672/api/queues/%2F/orders -d '{"durable": true}'
 
-- The user needs the tag of the route. `administrator` includes all tags; `monitoring` and `policymaker` include `management`.
-  Other users than administrators also need permissions in the virtual host of the path.
-- A body is a JSON object. Booleans may also stand in the query, as in `?if-empty=true`. A text is accepted for a number, a boolean or a
-  list (`"a,b"`), and an empty list for an object.
-- Lists accept `?columns=a,b` and `?sort=a`. Those of queues, exchanges, virtual hosts, connections and channels also accept
-  `?page=1&page_size=100`.
-- A list has at most 150,000 samples of a counter, except that of queues. `get` takes no further message after 64 MiB.
-- During an alarm, routes that publish have status 503, and during a memory alarm also imports.
-- The header `x-unanswered-nodes` names the nodes whose rows are missing from a response.
-- An error has a status of 400 or above, and the body `{"error": ..., "reason": ...}`.
-- Requests and answers are those of RabbitMQ 3.13, except for the [listed differences](differences.md).
-- [openapi.json](openapi.json) describes the same routes with the types of their fields, in the format OpenAPI 3.1, for tools that
-  generate clients.
+- Each route requires a user tag. `administrator` includes all tags; `monitoring` and `policymaker` include `management`.
+  Users who are not administrators also need permissions in the virtual host named in the path.
+- A request body is a JSON object. Booleans can also be passed in the query string, as in `?if-empty=true`. A string is accepted in place
+  of a number, a boolean or a list (`"a,b"`), and an empty list in place of an object.
+- List routes accept `?columns=a,b` and `?sort=a`. The lists of queues, exchanges, virtual hosts, connections and channels also support
+  pagination with `?page=1&page_size=100`.
+- A list includes at most 150,000 samples per counter; the queue list is exempt. `get` stops fetching messages after 64 MiB.
+- Routes that publish return status 503 during a memory or disk alarm. Imports also return 503 during a memory alarm.
+- The `x-unanswered-nodes` header lists the nodes that did not respond, whose rows are missing from the response.
+- Errors return a status of 400 or above, with the body `{"error": ..., "reason": ...}`.
+- Requests and responses match RabbitMQ 3.13, except for the [listed differences](differences.md).
+- [openapi.json](openapi.json) describes the same routes and their field types in OpenAPI 3.1 format, for use with client generators.
 )";
 
 // ---- Markdown ----
@@ -70,19 +69,19 @@ std::string command_section(const Operation& operation) {
   if (!std::empty(operation.columns)) items += fmt::format("- Columns: {}\n", code_list(command_columns(operation)));
   if (!std::empty(operation.shown))
     items += fmt::format("- Shown by default: {}\n", code_list(default_columns(operation)));
-  if (operation.app == AppState::stopped) items += "- Needs a stopped broker: run `stop_app` first\n";
+  if (operation.app == AppState::stopped) items += "- Requires a stopped broker: run `stop_app` first\n";
   if (!std::empty(operation.routes))
-    items += fmt::format("- Over HTTP, with the tag `{}`: [{}](http-api.md#{})\n", tag_name(operation.required_tag),
+    items += fmt::format("- HTTP API (requires the `{}` tag): [{}](http-api.md#{})\n", tag_name(operation.required_tag),
                          route_text(*operation.routes.begin()), operation.name);
   return items.empty() ? text : text + '\n' + items;
 }
 
 std::string_view type_name(ValueType type) {
   switch (type) {
-    case ValueType::text: return "text";
+    case ValueType::text: return "string";
     case ValueType::boolean: return "boolean";
     case ValueType::integer: return "integer";
-    case ValueType::list: return "list of texts";
+    case ValueType::list: return "list of strings";
     case ValueType::object: return "object";
     case ValueType::json:
     case ValueType::any: break;

@@ -30,14 +30,15 @@ class ArchiveImport : public std::enable_shared_from_this<ArchiveImport> {
  private:
   void unpack(const std::string& base64) {
     const std::optional<std::string> zip = decode_base64(base64);
-    Result<ConfigArchive, std::string> read = std::string("the archive must be in Base64");
+    Result<ConfigArchive, std::string> read = std::string("the archive must be Base64-encoded");
     if (zip) read = read_config_archive(*zip);
     if (!read) {
       error_ = std::move(read.error());
       return;
     }
     archive_ = *std::move(read);
-    if (archive_.values.empty()) error_ = "the archive has no values: each must be a file GROUP/NAME";
+    if (archive_.values.empty())
+      error_ = "the archive contains no configs: each config must be a file named GROUP/NAME";
   }
 
   RequestStep look_up(const AdminContext& context) {
@@ -73,11 +74,11 @@ class ArchiveImport : public std::enable_shared_from_this<ArchiveImport> {
   RequestStep submit() {
     if (!conflicts_.empty()) {
       const JsonMap& first = conflicts_.front().get_object();
-      return AdminResult(AdminError{
-          fmt::format("nothing is imported: config '{}' of group '{}' exists with another text ({} in all); choose "
-                      "whether to skip or overwrite them",
-                      text_of(first, "name"), text_of(first, "group"), conflicts_.size()),
-          kDataError, "config_exists", conflicts_});
+      return AdminResult(
+          AdminError{fmt::format("nothing was imported: config '{}' of group '{}' already exists with different "
+                                 "content ({} in total); choose whether to skip or overwrite conflicting configs",
+                                 text_of(first, "name"), text_of(first, "group"), conflicts_.size()),
+                     kDataError, "config_exists", conflicts_});
     }
     const JsonMap summary{{"imported", imported_},
                           {"skipped", skipped_},
@@ -110,7 +111,8 @@ AdminResult packed_result(const std::vector<registry::ValuePtr>& values) {
 RequestStep import_config_archive(const JsonMap& arguments, const AdminContext&) {
   const std::string if_exists = arguments.contains("if_exists") ? text_in(arguments, "if_exists") : "abort";
   if (if_exists != "abort" && if_exists != "skip" && if_exists != "overwrite")
-    return AdminResult(invalid_argument(fmt::format("'{}' is none of abort, skip and overwrite", if_exists)));
+    return AdminResult(invalid_argument(
+        fmt::format("the action for existing configs must be abort, skip or overwrite, but is '{}'", if_exists)));
   return std::make_shared<ArchiveImport>(vhost_in(arguments), if_exists)->start(text_in(arguments, "archive"));
 }
 

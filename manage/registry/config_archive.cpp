@@ -33,7 +33,8 @@ ZipArchive open_zip(const ZipSource& source, int flags) {
 }
 
 std::string archive_too_large() {
-  return fmt::format("an archive has at most {} files with {} MiB in all", kArchiveFilesMax, kArchiveBytesMax >> 20);
+  return fmt::format("an archive can contain at most {} files and {} MiB in total", kArchiveFilesMax,
+                     kArchiveBytesMax >> 20);
 }
 
 // None: it is damaged, encrypted, or does not have the declared size.
@@ -154,20 +155,20 @@ class ValueListReader {
 Result<ValueList, std::string> read_value_list(std::string_view text) {
   // The library compares each of these directives with all earlier ones. Nacos writes none.
   if (text.find("%TAG ") != text.npos || text.find("%TAG\t") != text.npos)
-    return fmt::format("{} must not have %TAG", kListFile);
+    return fmt::format("{} must not contain a %TAG directive", kListFile);
   yaml_parser_t parser;
-  if (yaml_parser_initialize(&parser) == 0) return std::string("there is no memory for the archive");
+  if (yaml_parser_initialize(&parser) == 0) return std::string("not enough memory to process the archive");
   const std::unique_ptr<yaml_parser_t, decltype(&yaml_parser_delete)> cleanup(&parser, yaml_parser_delete);
   yaml_parser_set_input_string(&parser, reinterpret_cast<const unsigned char*>(text.data()), text.size());
   ValueListReader reader;
   for (bool has_ended = false; !has_ended;) {
     yaml_event_t event;
     if (yaml_parser_parse(&parser, &event) == 0)
-      return fmt::format("line {} of {} is not YAML", parser.problem_mark.line + 1, kListFile);
+      return fmt::format("line {} of {} is not valid YAML", parser.problem_mark.line + 1, kListFile);
     const bool fits = reader.on_event(event);
     has_ended = event.type == YAML_STREAM_END_EVENT;
     yaml_event_delete(&event);
-    if (!fits) return fmt::format("{} must be a list 'metadata' of records with 'group' and 'dataId'", kListFile);
+    if (!fits) return fmt::format("{} must contain a 'metadata' list of records with 'group' and 'dataId'", kListFile);
   }
   return reader.take();
 }
@@ -231,7 +232,7 @@ Result<ConfigArchive, std::string> read_config_archive(std::string_view zip) {
     const std::size_t slash = path.find('/');
     registry::Value value{.name = {{}, path.substr(0, slash), path.substr(slash + 1)}, .content = std::move(content)};
     if (value.name.name == kListFile || value.name.name == kOldListFile)
-      return fmt::format("'{}' must be at the top of the archive: zip the contents of its folder", path);
+      return fmt::format("'{}' must be at the top level of the archive: zip the contents of its directory", path);
     const auto listed = list->find(path);
     ListedValue record = listed != list->end() ? listed->second : guess_record(value.name, old_list);
     value.type = std::move(record.type);
@@ -250,7 +251,7 @@ Result<PackedArchive, std::string> write_config_archive(std::span<const registry
   for (const registry::ValuePtr& value : values) {
     // Unpacking such a path would write outside of the folder.
     if (value->name.group == ".." || value->name.name == "..")
-      return std::string("a config whose group or name is '..' cannot be a file; use export_definitions");
+      return std::string("a config whose group or name is '..' cannot be exported as a file; use export_definitions");
     list += fmt::format("- dataId: {}\n  group: {}\n  type: {}\n  appName: {}\n", as_yaml(value->name.name),
                         as_yaml(value->name.group), as_yaml(value->type), as_yaml(value->application));
     files.emplace_back(value->name.group + '/' + value->name.name, value->content);
@@ -260,7 +261,7 @@ Result<PackedArchive, std::string> write_config_archive(std::span<const registry
   if (files.size() > kArchiveFilesMax || bytes + list.size() > kArchiveBytesMax)
     return archive_too_large() + "; export one group at a time";
   std::optional<std::string> zip = pack_zip(files);
-  if (!zip) return std::string("there is no memory for the archive");
+  if (!zip) return std::string("not enough memory to process the archive");
   return PackedArchive{std::move(*zip)};
 }
 

@@ -42,7 +42,7 @@ registry::Metadata read_labels(ObjectReader& object) {
   registry::Metadata metadata;
   for (const auto& [key, value] : object.map("metadata")) {
     if (!value.is_string()) {
-      object.fail("the values of 'metadata' must be texts");
+      object.fail("the values of 'metadata' must be strings");
       return metadata;
     }
     metadata.push_back({std::string(key), std::string(value.get_string())});
@@ -72,7 +72,7 @@ void RegistryImport::read(ObjectReader& object, std::string vhost) {
   fail_on(object, registry::check_service_name(name));
   if (target_ != nullptr)
     fail_on(object, registry::check_metadata_size(read_labels(object), target_->settings().metadata_bytes_max));
-  if (name == registry::broker_service()) object.fail("this service has the nodes of the broker");
+  if (name == registry::broker_service()) object.fail("this service name is reserved for the broker's own nodes");
   if (kind == "service") return read_service(object, std::move(name));
   if (kind == "instance") return read_instance(object, std::move(name));
   if (kind == "override") return read_override(object, std::move(name));
@@ -132,7 +132,8 @@ void RegistryImport::read_override(ObjectReader& object, registry::Name name) {
   registry::Override values{0, std::move(name), read_instance_fields(object)};
   const registry::Address& address = values.instance.address;
   check_unique(object, values.service, address);
-  if (!seen_.contains({"instance", values.service, address})) return object.fail("its instance must precede it");
+  if (!seen_.contains({"instance", values.service, address}))
+    return object.fail("an override must come after its instance in the file");
   const registry::Service* service = find_service(values.service);
   const bool replaces = service != nullptr && service->overrides.contains(address);
   const registry::Override* former = replaces ? &service->overrides.at(address) : nullptr;
@@ -147,14 +148,14 @@ void RegistryImport::read_override(ObjectReader& object, registry::Name name) {
 }
 
 void RegistryImport::check_unique(ObjectReader& object, const registry::Name& name, const registry::Address& address) {
-  if (!seen_.emplace(object.text("kind"), name, address).second) object.fail("it is in the file twice");
+  if (!seen_.emplace(object.text("kind"), name, address).second) object.fail("this entry appears twice in the file");
 }
 
 void RegistryImport::check_kind(ObjectReader& object, const registry::Name& name, ServiceKind kind) {
   const registry::Service* service = find_service(name);
   const ServiceKind present = service != nullptr ? service->kind() : ServiceKind::any;
   if (kinds_.try_emplace(name, kind).first->second != kind || (present != ServiceKind::any && present != kind))
-    object.fail(fmt::format("the service takes only {} instances",
+    object.fail(fmt::format("the service accepts only {} instances",
                             kind == ServiceKind::persistent ? "ephemeral" : "persistent"));
 }
 

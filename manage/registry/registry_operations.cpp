@@ -32,8 +32,8 @@ constexpr std::size_t kShortContentBytesMax = 64 << 10;
 template <Handler kRun>
 RequestStep with_registry(const JsonMap& arguments, const AdminContext& context) {
   if (!has_registry(context))
-    return refuse(fmt::format("the registry is off on node {}: set registry.tcp.port and restart it, or ask a node "
-                              "that has this setting",
+    return refuse(fmt::format("the registry is disabled on node {}: set registry.tcp.port and restart the node, or use "
+                              "a node where it is enabled",
                               context.node),
                   kConfig, "registry_off");
   if (auto failure = unknown_vhost(arguments, context); failure && !flag_of(arguments, "global"))
@@ -160,7 +160,7 @@ RequestStep override_instance(const registry::InstanceList& list, const registry
 RequestStep set_instance(const JsonMap& arguments, const AdminContext&) {
   const std::int64_t port = *integer_of(arguments, "port");
   if (port != static_cast<std::uint16_t>(port))
-    return AdminResult(invalid_argument(fmt::format("'{}' is not a port", port)));
+    return AdminResult(invalid_argument(fmt::format("the port must be from 0 to 65535, but is '{}'", port)));
   std::optional<double> weight;
   if (arguments.contains("weight")) {
     const std::string_view text = text_of(arguments, "weight");
@@ -220,7 +220,7 @@ RequestStep set_config(const JsonMap& arguments, const AdminContext& context) {
   const std::string expected = text_in(arguments, "expected_md5");
   if (arguments.contains("expected_md5") &&
       (expected.size() != 32 || expected.find_first_not_of("0123456789abcdef") != expected.npos))
-    return AdminResult(invalid_argument("the expected MD5 must have 32 hexadecimal digits in lower case"));
+    return AdminResult(invalid_argument("the expected MD5 must be 32 lowercase hexadecimal digits"));
   const auto value = std::make_shared<registry::Value>(
       registry::Value{.name = registry_name_in(arguments, "name"), .content = text_in(arguments, "content")});
   const auto add_md5 = [value] { *value = registry::make_value(value->name, std::move(value->content), {}); };
@@ -256,9 +256,9 @@ RequestStep rollback_config(const JsonMap& arguments, const AdminContext&) {
   });
 }
 
-constexpr Option kOfGroup{"group", 0, "group", "the group (DEFAULT_GROUP)"};
+constexpr Option kOfGroup{"group", 0, "group", "the group (default: DEFAULT_GROUP)"};
 constexpr Option kOnlyGroup{"group", 0, "group", "only this group"};
-constexpr Option kOfAllVhosts{.name = "global", .meaning = "of all virtual hosts"};
+constexpr Option kOfAllVhosts{.name = "global", .meaning = "include all virtual hosts"};
 constexpr Argument kRegistryColumns{"columns", Presence::rest};
 
 const Operation kRegistryOperations[] = {
@@ -277,7 +277,7 @@ const Operation kRegistryOperations[] = {
                 {"GET", "/api/registry/services/{vhost}", respond_list},
                 {"GET", "/api/registry/services/{vhost}/{group}", respond_list}}},
     {.name = "list_instances",
-     .meaning = "Lists the instances of a service, also the disabled ones",
+     .meaning = "Lists the instances of a service, including disabled ones",
      .arguments = {{"service"}, kRegistryColumns},
      .options = {kOfGroup},
      .takes_vhost = true,
@@ -289,22 +289,22 @@ const Operation kRegistryOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/registry/services/{vhost}/{group}/{service}/instances", respond_list}}},
     {.name = "set_instance",
-     .meaning = "Sets the weight of an instance, or disables it; this wins over what the instance registers",
+     .meaning = "Sets the weight of an instance or disables it, overriding the values that it registers",
      .arguments = {{"service"}, {"ip"}, {.name = "port", .type = ValueType::integer, .accepted = kPortNumbers}},
      .options = {kOfGroup,
-                 {"cluster", 0, "cluster", "the cluster label of the instance (DEFAULT)"},
+                 {"cluster", 0, "cluster", "the cluster label of the instance (default: DEFAULT)"},
                  {.name = "weight",
                   .value = "weight",
-                  .meaning = "its share of the calls, from 0 to 10000",
+                  .meaning = "the instance's relative share of requests, from 0 to 10000",
                   .accepted = {.kind = FieldKind::number, .least = 0, .most = 10000}},
-                 {"enabled", 0, "enabled", "true, or false to hide it from clients", ValueType::boolean}},
+                 {"enabled", 0, "enabled", "true, or false to hide the instance from clients", ValueType::boolean}},
      .takes_vhost = true,
      .banner = "Setting instance {ip}:{port} of service \"{service}\" in vhost \"{vhost}\" ...",
      .run = with_registry<set_instance>,
      .required_tag = RequiredTag::management,
      .routes = {{"PUT", "/api/registry/services/{vhost}/{group}/{service}/instances/{cluster}/{ip}/{port}"}}},
     {.name = "list_configs",
-     .meaning = "Lists the configuration values in the registry, without their texts",
+     .meaning = "Lists the configuration values in the registry, without their content",
      .arguments = {kRegistryColumns},
      .options = {kOnlyGroup, kOfAllVhosts},
      .takes_vhost = true,
@@ -319,9 +319,9 @@ const Operation kRegistryOperations[] = {
                 {"GET", "/api/registry/configs/{vhost}/{group}", respond_list}}},
     // The result is an object, of which warrenctl prints "content".
     {.name = "get_config",
-     .meaning = "Prints the text of a configuration value, exactly as it is stored",
+     .meaning = "Prints the content of a configuration value, exactly as it is stored",
      .arguments = {{"name"}},
-     .options = {kOfGroup, {"entry", 0, "entry", "the text of this entry of config_history", ValueType::integer}},
+     .options = {kOfGroup, {"entry", 0, "entry", "print the content of this config_history entry", ValueType::integer}},
      .takes_vhost = true,
      .shape = ResultShape::text,
      .run = with_registry<get_config>,
@@ -329,11 +329,12 @@ const Operation kRegistryOperations[] = {
      .routes = {{"GET", "/api/registry/configs/{vhost}/{group}/{name}"},
                 {"GET", "/api/registry/configs/{vhost}/{group}/{name}/history/{entry}"}}},
     {.name = "set_config",
-     .meaning = "Sets a configuration value; without a text, reads standard input",
+     .meaning = "Sets a configuration value; reads the content from standard input if omitted",
      .arguments = {{"name"}, {"content", Presence::optional}},
      .options = {kOfGroup,
-                 {"type", 0, "type", "such as yaml, json or properties (the present one, or text)"},
-                 {"expected_md5", 0, "md5", "fails if the value exists and has another MD5"}},
+                 {"type", 0, "type",
+                  "the format, such as yaml, json or properties (default: the current type, or text)"},
+                 {"expected_md5", 0, "md5", "fail if the value exists with a different MD5"}},
      .takes_vhost = true,
      .banner = "Setting config \"{name}\" in vhost \"{vhost}\" ...",
      .adds = Adds::definitions,
@@ -341,7 +342,7 @@ const Operation kRegistryOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"PUT", "/api/registry/configs/{vhost}/{group}/{name}"}}},
     {.name = "clear_config",
-     .meaning = "Deletes a configuration value; its history stays",
+     .meaning = "Deletes a configuration value, but keeps its history",
      .arguments = {{"name"}},
      .options = {kOfGroup},
      .takes_vhost = true,
@@ -350,7 +351,7 @@ const Operation kRegistryOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"DELETE", "/api/registry/configs/{vhost}/{group}/{name}"}}},
     {.name = "config_history",
-     .meaning = "Lists the edits of a configuration value, the newest first",
+     .meaning = "Lists the changes to a configuration value, newest first",
      .arguments = {{"name"}, kRegistryColumns},
      .options = {kOfGroup},
      .takes_vhost = true,
@@ -362,7 +363,7 @@ const Operation kRegistryOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/registry/configs/{vhost}/{group}/{name}/history", respond_list}}},
     {.name = "rollback_config",
-     .meaning = "Returns a configuration value to its state before an entry of config_history, with a new edit",
+     .meaning = "Rolls a configuration value back to its state before a config_history entry, as a new change",
      .arguments = {{"name"}, {"entry", Presence::required, ValueType::integer}},
      .options = {kOfGroup},
      .takes_vhost = true,
@@ -373,18 +374,18 @@ const Operation kRegistryOperations[] = {
      .routes = {{"POST", "/api/registry/configs/{vhost}/{group}/{name}/history/{entry}/rollback"}}},
     // In a request, `archive` is the content of the file in Base64.
     {.name = "import_configs",
-     .meaning = "Sets the configuration values in a zip that Nacos or export_configs has written",
+     .meaning = "Imports configuration values from a zip archive created by Nacos or export_configs",
      .arguments = {{"archive"}},
      .options = {{.name = "if_exists",
                   .value = "action",
-                  .meaning = "for a value that exists with another text: abort, skip or overwrite (abort)",
+                  .meaning = "if a value exists with different content: abort, skip or overwrite (default: abort)",
                   .accepted = one_of("abort, skip, overwrite")}},
      .takes_vhost = true,
      .adds = Adds::definitions,
      .run = with_registry<import_config_archive>,
      .routes = {{"POST", "/api/registry/archive/{vhost}"}}},
     {.name = "export_configs",
-     .meaning = "Writes configuration values to a zip that Nacos can import; without a file, to standard output",
+     .meaning = "Exports configuration values as a Nacos-compatible zip archive, to a file or standard output",
      .arguments = {{"file", Presence::optional}},
      .options = {kOnlyGroup, {"name", 0, "name", "only these names; '*' matches any text"}},
      .takes_vhost = true,

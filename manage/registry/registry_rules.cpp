@@ -20,9 +20,8 @@ void examine_registry_limits(const ProcessStatus& process, const registry::Regis
                          std::string_view setting) {
     if (!is_near_limit(used, limit)) return;
     problems.add("registry_limit", Severity::warning, [&] {
-      return Problem{
-          fmt::format("{} has {} of at most {} {}.", subject, used, limit, unit),
-          {{fmt::format("Remove what is not needed, or raise {} on all nodes for their next start.", setting)}}};
+      return Problem{fmt::format("{} is using {} of at most {} {}.", subject, used, limit, unit),
+                     {{fmt::format("Remove what is not needed, or raise {} on all nodes and restart them.", setting)}}};
     });
   };
   const registry::RegistryStore& store = examined.store();
@@ -46,16 +45,15 @@ void examine_anonymous_user(const ProcessStatus& process, const std::string& use
                             ProblemList& problems) {
   if (catalog.find_user(user) == nullptr)
     return problems.add("registry_anonymous_user_missing", Severity::warning, [&] {
-      return Problem{
-          fmt::format("Node {} refuses registry clients without a login: its registry.anonymous_user '{}' does not "
-                      "exist.",
-                      process.node, user),
-          {{"Add the user, and let it read; replace PASSWORD and VHOST.",
-            {ctl_command({"add_user"}, {user, "PASSWORD"}),
-             ctl_command({"set_permissions", "-p", "VHOST"}, {user, "^$", "^$", "^(service|config):"})}},
-           {"Or correct the setting, and restart the node.", {kRestartService}, {}, process.node}},
-          {},
-          true};
+      return Problem{fmt::format("Node {} refuses unauthenticated registry clients, because its "
+                                 "registry.anonymous_user '{}' does not exist.",
+                                 process.node, user),
+                     {{"Create the user and grant it read access (replace PASSWORD and VHOST).",
+                       {ctl_command({"add_user"}, {user, "PASSWORD"}),
+                        ctl_command({"set_permissions", "-p", "VHOST"}, {user, "^$", "^$", "^(service|config):"})}},
+                      {"Or correct the setting, and restart the node.", {kRestartService}, {}, process.node}},
+                     {},
+                     true};
     });
   const auto is_open = [](const Listener& one) { return is_of_registry(one) && !is_on_loopback(one); };
   if (std::ranges::none_of(process.listeners, is_open)) return;
@@ -63,18 +61,19 @@ void examine_anonymous_user(const ProcessStatus& process, const std::string& use
     const broker::PermissionDefinition* permission = catalog.find_permission(vhost.id, user);
     if (permission == nullptr || !allows_registry_names(permission->write)) return;
     problems.add("registry_open_to_writes", Severity::notice, [&] {
-      return Problem{
-          fmt::format("Anyone who reaches node {} may change the registry of vhost '{}' without a login, as user '{}'.",
-                      process.node, vhost.name, user),
-          {{"Give a login to the clients that write. Then withdraw the user's permission to write, also for AMQP.",
-            {ctl_command({"set_permissions", "-p", vhost.name},
-                         {user, permission->configure, "^$", permission->read})}},
-           {"Or remove registry.anonymous_user, or set registry.tcp.ip to 127.0.0.1, and restart the node.",
-            {kRestartService},
-            {},
-            process.node}},
-          vhost.name,
-          true};
+      return Problem{fmt::format("Anyone who can reach node {} can modify the registry of vhost '{}' without "
+                                 "authentication, as user '{}'.",
+                                 process.node, vhost.name, user),
+                     {{"Give credentials to the clients that write. Then revoke the user's write permission, which "
+                       "also applies to AMQP.",
+                       {ctl_command({"set_permissions", "-p", vhost.name},
+                                    {user, permission->configure, "^$", permission->read})}},
+                      {"Or remove registry.anonymous_user, or set registry.tcp.ip to 127.0.0.1, and restart the node.",
+                       {kRestartService},
+                       {},
+                       process.node}},
+                     vhost.name,
+                     true};
     });
   });
 }
@@ -90,11 +89,11 @@ void find_registry_problems(const ProcessStatus& process, const registry::Regist
   const std::size_t persistent = examined.store().services().of_addresses(registry::Lifetime::persistent).size();
   if (persistent == 0 || settings.has_probes) return;
   problems.add("registry_without_probes", Severity::notice, [&] {
-    return Problem{fmt::format("Node {} does not probe the {} persistent instance(s) of the registry, so one that has "
-                               "failed may stay listed as healthy.",
+    return Problem{fmt::format("Node {} does not probe the {} persistent instance(s) in the registry, so a failed "
+                               "instance may still be listed as healthy.",
                                process.node, persistent),
-                   {{"Set registry.probes = true and restart the node, if all who may register instances may make it "
-                     "connect to any address.",
+                   {{"Set registry.probes = true and restart the node. Anyone who can register instances can then make "
+                     "the node connect to any address, so do this only if you trust them.",
                      {kRestartService},
                      {},
                      process.node}}};
@@ -108,8 +107,8 @@ void find_registry_gaps(const ClusterStatus& cluster, ProblemList& problems) {
   for (const MemberStatus& member : cluster.members) {
     if (!member.running || member.kind == "witness" || member.listeners.empty() || has_it(member)) continue;
     problems.add("registry_on_some_nodes", Severity::notice, [&] {
-      return Problem{fmt::format("The registry is on at node {}, but off at node {}, to which its clients cannot fail "
-                                 "over.",
+      return Problem{fmt::format("The registry is enabled on node {} but disabled on node {}, so registry clients "
+                                 "cannot fail over to that node.",
                                  example->name, member.name),
                      {{"Set registry.tcp.port, and restart the node.", {kRestartService}, {}, member.name}}};
     });

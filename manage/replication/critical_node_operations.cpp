@@ -119,8 +119,8 @@ RequestStep check_catch_up(const JsonMap& arguments, const AdminContext& context
     const auto examine = [&](const broker::QueueDefinition& queue) {
       now.catalog.for_each_node([&](const broker::NodeDefinition& node) {
         if (found.rows.empty() && (of_all || node.name == now.node) && is_repairing(now.catalog, queue, node, settings))
-          found.rows.push_back({fmt::format("Node {} is catching up: {} needs its copy to survive a failure", node.name,
-                                            queue_phrase(now.catalog, queue)),
+          found.rows.push_back({fmt::format("Node {} is catching up: {} needs this replica to survive a failure",
+                                            node.name, queue_phrase(now.catalog, queue)),
                                 {}});
       });
     };
@@ -129,15 +129,15 @@ RequestStep check_catch_up(const JsonMap& arguments, const AdminContext& context
   };
   scan.finish = [](Rows& rows, const AdminContext&) -> RequestStep {
     if (!rows.empty()) return refuse(rows.front().sort_key, kTemporary, "catching_up");
-    return AdminResult(JsonValue("No queue waits for a catch-up"));
+    return AdminResult(JsonValue("No queue is waiting for a replica to catch up"));
   };
   return run_scan(std::move(scan), context);
 }
 
 const Operation kCriticalNodeOperations[] = {
     {.name = "check_caught_up",
-     .meaning = "Fails with code 75 while the node is getting a copy that a queue needs in order to survive a failure",
-     .options = {{.name = "all_nodes", .meaning = "while any running node is"}},
+     .meaning = "Fails with exit code 75 while the node is syncing a replica that a queue needs to survive a failure",
+     .options = {{.name = "all_nodes", .meaning = "check all running nodes, not just this one"}},
      .shape = ResultShape::text,
      .banner = "Checking if node {node} has caught up ...",
      .run = check_catch_up,
@@ -165,7 +165,7 @@ const Operation kCriticalNodeOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/health/checks/node-is-quorum-critical", respond_health}}},
     {.name = "await_online_quorum_plus_one",
-     .meaning = "Waits until the cluster, its quorum queues, streams and delayed exchanges would have a majority "
+     .meaning = "Waits until the cluster and its quorum queues, streams and delayed exchanges would keep a majority "
                 "without the node",
      .banner = "Will wait for a quorum + 1 of nodes to be online, timeout: {timeout_s} seconds...",
      .timeout_s = 120,

@@ -9,11 +9,13 @@ namespace {
 Remedy remedy_for(const ExaminedReplay& replay) {
   if (replay.is_delayed) return {"Make sure that the exchange exists, has a majority, and is below its limit."};
   switch (replay.obstacle) {
-    case ReplayObstacle::owner_away: return {"Start the queue's owner, or repair the link to it."};
-    case ReplayObstacle::rejected: return {"The queue rejects them. Add consumers, or raise its length limit."};
+    case ReplayObstacle::owner_away: return {"Start the queue's owner, or restore network connectivity to it."};
+    case ReplayObstacle::rejected:
+      return {"The queue is rejecting the messages. Add consumers, or raise its length limit."};
     case ReplayObstacle::no_queue:
-      return {"Let the application declare the queue, so that it has its arguments. Or declare it without any.",
-              {ctl_command({"declare_queue", "-p", replay.vhost}, {replay.queue})}};
+      return {
+          "Let the application declare the queue with the right arguments, or declare it yourself without arguments.",
+          {ctl_command({"declare_queue", "-p", replay.vhost}, {replay.queue})}};
     case ReplayObstacle::no_vhost:
       return {"Add the vhost. The node then declares the queue.", {ctl_command({"add_vhost"}, {replay.vhost})}};
     case ReplayObstacle::none: break;
@@ -25,17 +27,17 @@ Remedy remedy_for(const ExaminedReplay& replay) {
 
 void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems) {
   problems.add("divergent_messages", Severity::warning, [&] {
-    Problem problem{fmt::format("Node {} has {} messages for {} '{}' in vhost '{}' from the losing side of a "
-                                "partition, which it has not republished yet.",
+    Problem problem{fmt::format("Node {} has {} messages for {} '{}' in vhost '{}' from the losing side of a network "
+                                "partition, and has not republished them yet.",
                                 examined.node, examined.messages, examined.is_delayed ? "delayed exchange" : "queue",
                                 examined.queue, examined.vhost),
                     {remedy_for(examined)},
                     std::string(examined.vhost)};
     if (examined.is_delayed) return problem;
     if (examined.obstacle == ReplayObstacle::owner_away || examined.obstacle == ReplayObstacle::rejected)
-      problem.remedies.push_back({"If no message is needed, delete the queue.",
+      problem.remedies.push_back({"If none of the messages are needed, delete the queue.",
                                   {ctl_command({"delete_queue", "-p", examined.vhost}, {examined.queue})},
-                                  "these messages, and the queue with its own"});
+                                  "these messages, as well as the queue and its contents"});
     return problem;
   });
 }

@@ -87,9 +87,9 @@ Result<std::vector<QueueId>, AdminError> named_member_queues(const JsonMap& argu
     return AdminError{
         fmt::format("Cannot {} a classic queue", action), kUnavailable, "classic_queue_not_supported", {}};
   if (type == broker::QueueType::quorum && queue->type != type)
-    return explained_word("not_quorum_queue",
-                          fmt::format("'{}' is a stream; streams have add_replica, delete_replica and stream_status",
-                                      text_of(arguments, "queue")));
+    return explained_word(
+        "not_quorum_queue",
+        fmt::format("'{}' is a stream; use add_replica, delete_replica or stream_status", text_of(arguments, "queue")));
   if (type && queue->type != type)
     return AdminError{fmt::format("Cannot {} a quorum queue", action), kUnavailable, "quorum_queue_not_supported", {}};
   if (arguments.contains("partition")) return std::vector{queue->ref.id};
@@ -102,8 +102,8 @@ std::optional<AdminError> check_member_change(const broker::Catalog& catalog, co
                                               MemberChange change) {
   if (change.is_member && !catalog.node_running(change.node))
     return explained_word("node_not_running",
-                          change.node ? "the node must run to become a member"
-                                      : "the cluster has no node of this name; cluster_status lists its nodes");
+                          change.node ? "the node must be running to become a member"
+                                      : "the cluster has no node with this name; cluster_status lists its nodes");
   const bool begins_to_leave =
       !change.is_member && is_member(queue, change.node) && !contains(queue.group->leaving, change.node);
   if (begins_to_leave && broker::members_of(queue).size() <= queue.group->leaving.size() + 1)

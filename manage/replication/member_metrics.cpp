@@ -11,17 +11,17 @@ constexpr Metric member_gauge(std::string_view name, std::string_view help, Metr
 }
 
 constexpr Metric kMemberMetrics[] = {
-    member_gauge("queue_members", "Members of a queue of which this node has a copy",
+    member_gauge("queue_members", "Number of members of a queue that has a replica on this node",
                  [](const MemberStats& one) -> double { return broker::members_of(one.definition).size(); }),
     member_gauge(
-        "queue_members_wanted", "Members that the queue gets if the cluster has enough nodes",
+        "queue_members_wanted", "Target number of members, provided that the cluster has enough nodes",
         [](const MemberStats& one) -> double { return cluster::target_members(one.catalog, one.definition, 0); }),
     member_gauge("queue_members_in_sync", "Members that are online and in sync",
                  [](const MemberStats& one) -> double { return serving_members(one.catalog, one.definition); }),
-    member_gauge("queue_without_majority", "1: the queue neither confirms nor delivers",
+    member_gauge("queue_without_majority", "1 if the queue has no majority, and can neither confirm nor deliver",
                  [](const MemberStats& one) -> double { return !broker::has_majority(one.catalog, one.definition); }),
     member_gauge(
-        "queue_quorum_critical", "1: the queue has no majority without this node",
+        "queue_quorum_critical", "1 if the queue would have no majority without this node",
         [](const MemberStats& one) -> double { return is_quorum_critical(one.catalog, one.definition, one.self); }),
 };
 

@@ -128,14 +128,14 @@ HttpResponse respond_accepted(const ApiRequest&, const AdminResult& result) {
 constexpr Argument kMemberNode{.name = "member", .api_name = "node"};
 constexpr Option kMembership{.name = "membership",
                              .value = "status",
-                             .meaning = "promotable or voter; either counts only when it is in sync",
+                             .meaning = "promotable or voter; either way, the member votes only once it is in sync",
                              .accepted = one_of("promotable, voter")};
-constexpr Option kNoWaitForMembers{.name = "no_wait", .meaning = "do not wait for the end; see list_members"};
-constexpr Option kErrorsOnly{.name = "errors_only", .meaning = "leave out the queues whose result is ok"};
+constexpr Option kNoWaitForMembers{.name = "no_wait", .meaning = "do not wait for completion; see list_members"};
+constexpr Option kErrorsOnly{.name = "errors_only", .meaning = "omit queues whose result is ok"};
 
 const Operation kMemberOperations[] = {
     {.name = "add_member",
-     .meaning = "Adds a node to the members of a quorum queue, and waits until it is in sync",
+     .meaning = "Adds a quorum queue member (replica) on a node, and waits until it is in sync",
      .arguments = {{"queue"}, kMemberNode},
      .options = {kMembership, kNoWaitForMembers, kPartitionOption},
      .takes_vhost = true,
@@ -143,7 +143,8 @@ const Operation kMemberOperations[] = {
      .run = set_member<QueueType::quorum, true>,
      .routes = {{"POST", "/api/queues/quorum/{vhost}/{queue}/replicas/add", respond_member_change}}},
     {.name = "delete_member",
-     .meaning = "Removes a node from the members of a quorum queue, when a majority of the rest is in sync",
+     .meaning =
+         "Removes a quorum queue member (replica) from a node, once a majority of the remaining members are in sync",
      .arguments = {{"queue"}, kMemberNode},
      .options = {kNoWaitForMembers, kPartitionOption},
      .takes_vhost = true,
@@ -151,8 +152,8 @@ const Operation kMemberOperations[] = {
      .run = set_member<QueueType::quorum, false>,
      .routes = {{"DELETE", "/api/queues/quorum/{vhost}/{queue}/replicas/delete", respond_member_change}}},
     {.name = "grow",
-     .meaning = "Adds a node to quorum queues and delayed exchanges; strategy: all, or even for those with an even "
-                "number of members",
+     .meaning = "Adds replicas of quorum queues and delayed exchanges on a node; strategy: all, or even (only those "
+                "with an even number of members)",
      .arguments = {{"member"}, {.name = "strategy", .accepted = one_of("all, even")}},
      .options = {kVhostPatternOption, kQueuePatternOption, kMembership, kErrorsOnly},
      .shape = ResultShape::rows,
@@ -161,7 +162,7 @@ const Operation kMemberOperations[] = {
      .run = set_member_of_all<true>,
      .routes = {{"POST", "/api/queues/quorum/replicas/on/{member}/grow", respond_done}}},
     {.name = "shrink",
-     .meaning = "Removes a node from the members of all quorum queues and delayed exchanges",
+     .meaning = "Removes the replicas of all quorum queues and delayed exchanges from a node",
      .arguments = {{"member"}},
      .options = {kVhostPatternOption, kQueuePatternOption, kErrorsOnly},
      .shape = ResultShape::rows,
@@ -170,8 +171,8 @@ const Operation kMemberOperations[] = {
      .run = set_member_of_all<false>,
      .routes = {{"DELETE", "/api/queues/quorum/replicas/on/{member}/shrink", respond_accepted}}},
     {.name = "convert_queue",
-     .meaning = "Changes the type of a durable queue that may be in use, and waits until its members are in sync; "
-                "type: quorum or classic",
+     .meaning = "Changes the type of a durable queue, even while it is in use, and waits until its members are in "
+                "sync; type: quorum or classic",
      .arguments = {{"queue"}, {.name = "type", .accepted = one_of("classic, quorum")}},
      .options = {kNoWaitForMembers},
      .takes_vhost = true,
@@ -179,7 +180,7 @@ const Operation kMemberOperations[] = {
      .run = convert_queue,
      .routes = {{"POST", "/api/queues/{vhost}/{queue}/convert"}}},
     {.name = "add_replica",
-     .meaning = "Adds a node to the members of a stream, and waits until it is in sync",
+     .meaning = "Adds a stream replica on a node, and waits until it is in sync",
      .arguments = {{"queue"}, kMemberNode},
      .options = {kNoWaitForMembers},
      .takes_vhost = true,
@@ -187,7 +188,7 @@ const Operation kMemberOperations[] = {
      .run = set_member<QueueType::stream, true>,
      .routes = {{"POST", "/api/queues/stream/{vhost}/{queue}/replicas/add", respond_member_change}}},
     {.name = "delete_replica",
-     .meaning = "Removes a node from the members of a stream, when a majority of the rest is in sync",
+     .meaning = "Removes a stream replica from a node, once a majority of the remaining replicas are in sync",
      .arguments = {{"queue"}, kMemberNode},
      .options = {kNoWaitForMembers},
      .takes_vhost = true,
@@ -195,9 +196,11 @@ const Operation kMemberOperations[] = {
      .run = set_member<QueueType::stream, false>,
      .routes = {{"DELETE", "/api/queues/stream/{vhost}/{queue}/replicas/delete", respond_member_change}}},
     {.name = "restart_stream",
-     .meaning = "Makes another in-sync member the owner of a stream, if it has one",
+     .meaning = "Transfers ownership of a stream to another in-sync replica, if there is one",
      .arguments = {{"queue"}},
-     .options = {{.name = "preferred_leader_node", .value = "node", .meaning = "the next owner"}},
+     .options = {{.name = "preferred_leader_node",
+                  .value = "node",
+                  .meaning = "the node that should become the owner"}},
      .takes_vhost = true,
      .shape = ResultShape::text,
      .banner = "Restarting stream {queue}...",

@@ -39,10 +39,11 @@ class MemberRules {
   void examine_seats() {
     if (queue_.group->vacant_seats == 0) return;
     add("vacant_seats", Severity::warning, [&] {
-      return Problem{fmt::format("has lost {} of its {} members with their data. They count for its majority until the "
-                                 "others are known to have every confirmed message.",
-                                 int{queue_.group->vacant_seats}, broker::seats_of(queue_)),
-                     {{"Start all other members, and stop none of them. The owner then removes the vacant seats."}}};
+      return Problem{
+          fmt::format("has lost {} of its {} members along with their data. The lost members still count toward the "
+                      "required majority until the others are known to hold every confirmed message.",
+                      int{queue_.group->vacant_seats}, broker::seats_of(queue_)),
+          {{"Start all other members and keep them running. The owner then stops counting the lost members."}}};
     });
   }
 
@@ -53,8 +54,8 @@ class MemberRules {
     if (size < wanted && spare_node() != nullptr)
       return add("members_missing", Severity::warning, [&] {
         return Problem{fmt::format("has only {} of its {} members.", size, wanted),
-                       {{"The cluster adds members by itself after a delay, unless a node has an alarm, an upgrade is "
-                         "unfinished, or the reconciliation is off. This adds one at once.",
+                       {{"The cluster adds members automatically after a delay, unless a node has an alarm, an upgrade "
+                         "is unfinished, or membership reconciliation is disabled. This command adds one immediately.",
                          {add_command(spare_node()->name)}}}};
       });
     if (!queue_.group->leaving.empty() || (size > 1 && size % 2 != 0)) return;
@@ -63,10 +64,11 @@ class MemberRules {
     if (size == 1 && (spare == nullptr || catalog_.node_count() < broker::kDefaultGroupSize)) return;
     add(size <= 2 ? "no_failure_tolerated" : "even_members", Severity::notice, [&] {
       return Problem{
-          size <= 2 ? fmt::format("stops if {} fails.", size == 1 ? "its only member" : "one of its two members")
+          size <= 2 ? fmt::format("becomes unavailable if {} fails.",
+                                  size == 1 ? "its only member" : "one of its two members")
                     : fmt::format("has {} members, which tolerate no more failures than {}.", size, size - 1),
           {spare == nullptr
-               ? Remedy{"Add a node to the cluster, and then to the members."}
+               ? Remedy{"Add a node to the cluster, then add a member on that node."}
                : Remedy{"Add a member; three tolerate one failure, five tolerate two.", {add_command(spare->name)}}}};
     });
   }
@@ -132,17 +134,19 @@ Problem MemberOutages::describe(Kind kind, const std::string& nodes, const Affec
   switch (kind) {
     case Kind::suspended:
       problem.text =
-          fmt::format("{} cannot serve: the cluster has continued without a majority of its nodes.", subject);
-      problem.remedies = {{"Start the missing nodes, or repair the network."}};
+          fmt::format("{} cannot serve clients: the cluster has continued without a majority of its nodes.", subject);
+      problem.remedies = {{"Start the missing nodes, or restore network connectivity."}};
       break;
     case Kind::without_majority:
       problem.text = fmt::format("{} can neither confirm nor deliver without {}.", subject, nodes);
-      problem.remedies = {{"Start these nodes, or repair the network."}};
+      problem.remedies = {{"Start these nodes, or restore network connectivity."}};
       break;
     case Kind::catching_up:
       problem.text =
-          fmt::format("{} {} a copy on {} that is not in sync yet.", subject, is_one ? "has" : "have", nodes);
-      problem.remedies = {{"Wait, and stop no other member. If it lasts, check that node's disk, alarms and links."}};
+          fmt::format("{} {} a replica on {} that is not in sync yet.", subject, is_one ? "has" : "have", nodes);
+      problem.remedies = {
+          {"Wait, and do not stop any other member. If the problem persists, check that node's disk, alarms and "
+           "network connectivity."}};
       break;
   }
   return problem;

@@ -119,7 +119,7 @@ constexpr ColumnSpec reported_column(const char* name) { return column_of_kind(F
 
 const Operation kMemberStatusOperations[] = {
     {.name = "list_members",
-     .meaning = "Lists the members of a quorum queue or stream, and the nodes that join or leave",
+     .meaning = "Lists the members of a quorum queue or stream, including those that are joining or leaving",
      .arguments = {{"queue"}},
      .options = {kPartitionOption},
      .takes_vhost = true,
@@ -130,7 +130,8 @@ const Operation kMemberStatusOperations[] = {
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/queues/{vhost}/{queue}/members"}}},
     {.name = "quorum_status",
-     .meaning = "Shows the members of a quorum queue in the terms of Raft: an index counts the batches of an epoch",
+     .meaning =
+         "Shows the members of a quorum queue in Raft terms; indexes count replication batches within the current term",
      .arguments = {{"queue"}},
      .options = {kPartitionOption},
      .takes_vhost = true,
@@ -165,7 +166,7 @@ const Operation kMemberStatusOperations[] = {
      .columns = {"keys", "values"},
      .run = peek},
     {.name = "reclaim_quorum_memory",
-     .meaning = "Returns the unused memory of the node to the system; a quorum queue keeps no log in memory",
+     .meaning = "Releases the node's unused memory to the operating system; quorum queues keep no log in memory",
      .arguments = {{"queue"}},
      .takes_vhost = true,
      .banner = "Will flush Raft WAL of quorum queue {queue} ...",

@@ -30,7 +30,7 @@ AdminError failure(std::string sentence, std::string kind, int code = kUnavailab
 // Each partition has mirrors of its own.
 std::optional<AdminError> check_partition_named(const JsonMap& arguments, const QueueDefinition& queue) {
   if (!queue.is_partition() || arguments.contains("partition")) return std::nullopt;
-  return invalid_argument("the queue is partitioned: name one partition with --partition");
+  return invalid_argument("the queue is partitioned: specify a partition with --partition");
 }
 
 // Returns an error if the named queue does not exist or is not mirrored.
@@ -39,7 +39,7 @@ std::optional<AdminError> check_mirrored_queue(const JsonMap& arguments, const A
   const QueueDefinition* queue = queue_in(arguments, context);
   if (queue == nullptr) return failure("not_found", "not_found");
   if (queue->has_members())
-    return failure("the members of quorum queues and streams synchronise by themselves", "not_supported");
+    return failure("the members of quorum queues and streams synchronize automatically", "not_supported");
   if (!context.catalog.has_mirror_policy(queue->ref.id)) return failure("not_mirrored", "not_mirrored");
   return check_partition_named(arguments, *queue);
 }
@@ -123,7 +123,7 @@ RequestStep verify_queue(const JsonMap& arguments, const AdminContext& context) 
         failure(fmt::format("the node that owns {} is down", phrase(*queue, context.catalog)), "queue_down"));
   const std::optional<int> within_ms = verify_timeout_ms(arguments);
   if (!within_ms)
-    return AdminResult(failure(fmt::format("the time limit must be a number of seconds, at most {}",
+    return AdminResult(failure(fmt::format("the time limit must be between 1 and {} seconds",
                                            limits::kVerifyTimeoutMax_ms / kMillisecondsPerSecond),
                                "bad_argument", kUsage));
   ShardQuery query{QueryKind::verification, {}, {}, {}, queue->ref.id, static_cast<std::uint32_t>(*within_ms)};
@@ -169,7 +169,7 @@ RequestStep on_transferred(const Rows& rows, const JsonMap& arguments, const Adm
   const NodeDefinition* node = context.catalog.find_node(text_of(arguments, "member"));
   if (node == nullptr)
     return AdminResult(admin_error(membership_error(cluster::MembershipErrorKind::not_a_cluster_node)));
-  std::string done = fmt::format("{} is owned by node {} now", phrase(queue, context.catalog), node->name);
+  std::string done = fmt::format("{} is now owned by node {}", phrase(queue, context.catalog), node->name);
   const std::optional<bool> moved = transfer_outcome(rows, queue.ref.id);
   if (moved == true) return AdminResult(JsonValue(std::move(done)));
   if (moved == false)
@@ -186,7 +186,7 @@ RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context
   if (node == nullptr)
     return AdminResult(admin_error(membership_error(cluster::MembershipErrorKind::not_a_cluster_node)));
   if (queue.owner == node->id) {
-    JsonValue text(fmt::format("{} is owned by node {} already", phrase(queue, context.catalog), node->name));
+    JsonValue text(fmt::format("{} is already owned by node {}", phrase(queue, context.catalog), node->name));
     // It is to stay there.
     if (queue.move.takes_over) return propose(broker::MoveQueue{queue.ref.id, {}}, std::move(text));
     return AdminResult(std::move(text));
@@ -206,14 +206,14 @@ RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context
 
 const Operation kMirrorOperations[] = {
     {.name = "sync_queue",
-     .meaning = "Synchronises the mirrors of a queue, and waits until all are in sync",
+     .meaning = "Synchronizes a queue's mirrors, and waits until all are in sync",
      .arguments = {{"queue"}},
      .options = {{.name = "no_wait", .meaning = "do not wait until the mirrors are in sync"}, kPartitionOption},
      .takes_vhost = true,
      .banner = "Synchronising queue '{queue}' in vhost '{vhost}' ...",
      .run = sync_queue},
     {.name = "cancel_sync_queue",
-     .meaning = "Stops the synchronisation of a queue's mirrors",
+     .meaning = "Stops synchronizing a queue's mirrors",
      .arguments = {{"queue"}},
      .options = {kPartitionOption},
      .takes_vhost = true,
@@ -221,7 +221,7 @@ const Operation kMirrorOperations[] = {
      .banner = "Stopping synchronising queue '{queue}' in vhost '{vhost}' ...",
      .run = cancel_sync_queue},
     {.name = "run_queue_action",
-     .meaning = "Starts or stops the synchronisation of a queue's mirrors; action: sync or cancel_sync",
+     .meaning = "Starts or stops synchronizing a queue's mirrors; action: sync or cancel_sync",
      .arguments = {{"queue"}, {.name = "action", .accepted = one_of("sync, cancel_sync")}},
      .options = {kPartitionOption},
      .takes_vhost = true,
@@ -237,15 +237,15 @@ const Operation kMirrorOperations[] = {
      .options = {kPartitionOption},
      .takes_vhost = true,
      .shape = ResultShape::rows,
-     .banner = "Asking for the mirrors of queue '{queue}' in vhost '{vhost}' ...",
+     .banner = "Showing the mirror sync state of queue '{queue}' in vhost '{vhost}' ...",
      .columns = {"name", "node", "mirrors", "synchronised", "syncing"},
      .run = sync_state},
     {.name = "verify_queue",
-     .meaning = "Compares a queue with its mirrors by message, and reports the first difference",
+     .meaning = "Compares a queue with its mirrors message by message, and reports the first difference",
      .arguments = {{"queue"}},
      .options = {{.name = "within",
                   .value = "seconds",
-                  .meaning = "time limit; further messages are compared by position only (10)",
+                  .meaning = "time limit; any remaining messages are compared by position only (10)",
                   .type = ValueType::integer},
                  kPartitionOption},
      .takes_vhost = true,
@@ -253,7 +253,7 @@ const Operation kMirrorOperations[] = {
      .banner = "Comparing queue '{queue}' in vhost '{vhost}' with its mirrors ...",
      .run = verify_queue},
     {.name = "transfer_queue",
-     .meaning = "Makes a node the owner of a queue; if it has no copy, the queue moves there with its messages",
+     .meaning = "Makes a node the owner of a queue; if the node has no replica, moves the queue and its messages there",
      .arguments = {{"queue"}, {.name = "member", .api_name = "node"}},
      .options = {{.name = "no_wait", .meaning = "do not wait while messages are copied; see move_state"},
                  kPartitionOption},

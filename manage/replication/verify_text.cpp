@@ -49,7 +49,7 @@ std::string difference_kind_text(VerifyDifferenceKind fault) {
     case VerifyDifferenceKind::extra: return "only the mirror has this message";
     case VerifyDifferenceKind::content: break;
   }
-  return "the mirror has another message";
+  return "the mirror has a different message";
 }
 
 // Requires: the mirror differs.
@@ -65,7 +65,7 @@ std::string remarks(const std::vector<MirrorLine>& all, const VerifyResult& comp
   std::string lines;
   for (const MirrorLine& one : all) {
     if (is(one, VerifyState::not_in_sync)) lines += fmt::format("\n  node {}: not in sync: not compared", one.node);
-    if (is(one, VerifyState::no_response)) lines += fmt::format("\n  node {}: no answer", one.node);
+    if (is(one, VerifyState::no_response)) lines += fmt::format("\n  node {}: no response", one.node);
     if (one.state == "not_running") lines += fmt::format("\n  node {}: not running: not compared", one.node);
     if (is(one, VerifyState::same) && one.mirror->compared_by_content < compared.messages)
       lines += fmt::format("\n  node {}: {} by content, {} by position only", one.node, one.mirror->compared_by_content,

@@ -41,10 +41,10 @@ PeerHandshake::Step PeerHandshake::on_preamble(std::string_view preamble) {
   const std::uint16_t version = cluster::version_of(preamble);
   if (version == 0) return failed_step({"this port is only for nodes of a Warren cluster"});
   if (version == cluster::kPeerProtocolVersion) return {};
-  return failed_step(
-      {fmt::format("cluster protocol versions differ: this node has {}, the peer {}; such versions cannot "
-                   "be in one cluster (docs/guides/upgrading.md)",
-                   cluster::kPeerProtocolVersion, version)});
+  return failed_step({fmt::format(
+      "cluster protocol versions differ: this node uses {}, the peer uses {}; these versions cannot run in "
+      "the same cluster (docs/guides/upgrading.md)",
+      cluster::kPeerProtocolVersion, version)});
 }
 
 PeerHandshake::Step PeerHandshake::on_frame(PeerFrame kind, std::string_view payload) {
@@ -55,16 +55,17 @@ PeerHandshake::Step PeerHandshake::on_frame(PeerFrame kind, std::string_view pay
   }
   if (kind == PeerFrame::hello && awaited_ == AwaitedFrame::hello) return on_hello(payload);
   if (kind == PeerFrame::proof && awaited_ == AwaitedFrame::proof) return on_proof(payload);
-  return failed_step({"the peer violates the cluster protocol"});
+  return failed_step({"the peer violated the cluster protocol"});
 }
 
 PeerHandshake::Step PeerHandshake::on_hello(std::string_view payload) {
   cluster::Hello hello;
-  if (!decode(payload, hello)) return failed_step({"the peer's hello is invalid"});
+  if (!decode(payload, hello)) return failed_step({"the peer's handshake message is invalid"});
   awaited_ = AwaitedFrame::proof;
   Step step;
   if (connecting_) {
-    if (hello.purpose != transcript_.connector.purpose) return failed_step({"the peer's hello has another purpose"});
+    if (hello.purpose != transcript_.connector.purpose)
+      return failed_step({"the peer's handshake is for a different type of connection"});
     if (!expected_.empty() && hello.name != expected_)
       return failed_step(
           {fmt::format("this address belongs to node {}, not {}", cluster::printable(hello.name), expected_)});

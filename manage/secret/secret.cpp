@@ -70,7 +70,7 @@ Result<ClusterSecrets, ErrorText> read_secrets(const std::string& path, int desc
   const ssize_t bytes = ::read(descriptor, text.data(), text.size());
   if (bytes < 0) return file_error("read", path);
   if (static_cast<std::size_t>(bytes) > kFileBytesMax)
-    return fmt::format("the cluster secret file {} has more than {} bytes", path, kFileBytesMax);
+    return fmt::format("the cluster secret file {} is larger than {} bytes", path, kFileBytesMax);
   return parse_secrets("the cluster secret file " + path, {text.data(), static_cast<std::size_t>(bytes)});
 }
 
@@ -112,14 +112,14 @@ Result<ClusterSecrets, std::string> parse_secrets(std::string_view source, std::
   text = without_trailing_space(text);
   if (text.empty()) return fmt::format("{} is empty", source);
   if (const auto lines = static_cast<std::size_t>(std::ranges::count(text, '\n')) + 1; lines > cluster::kSecretsMax)
-    return fmt::format("{} has {} lines: it must have one secret, or two during a change", source, lines);
+    return fmt::format("{} has {} lines: it must contain one secret, or two during a rotation", source, lines);
   const std::size_t line_end = text.find('\n');
   const std::string_view first = without_trailing_space(text.substr(0, line_end));
   if (first.empty()) return fmt::format("the first line of {} is empty", source);
   ClusterSecrets secrets{std::string(first)};
   if (line_end == std::string_view::npos) return secrets;
   const std::string_view second = text.substr(line_end + 1);
-  if (second == first) return fmt::format("the two lines of {} are equal", source);
+  if (second == first) return fmt::format("the two lines of {} are identical", source);
   secrets.emplace_back(std::string(second));
   return secrets;
 }
@@ -146,8 +146,8 @@ Result<bool, std::string> SecretFile::reload() {
   if (!secrets) return secrets.error();
   if (std::ranges::find_first_of(*secrets, in_use_) == secrets->end())
     return fmt::format(
-        "the cluster secret file {} has no secret that the node uses now: add the new one as a second line first "
-        "(docs/guides/security.md), or restart the node",
+        "the cluster secret file {} contains none of the secrets that the node currently uses: add the new secret as a "
+        "second line first (docs/guides/security.md), or restart the node",
         path_);
   const bool differs = *secrets != in_use_;
   in_use_ = *std::move(secrets);

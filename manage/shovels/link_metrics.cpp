@@ -11,19 +11,19 @@ constexpr Metric link_metric(std::string_view name, MetricType type, std::string
 }
 
 constexpr Metric kLinkMetrics[] = {
-    link_metric("link_up", MetricType::gauge, "Whether a shovel or link runs, and its destination takes messages",
+    link_metric("link_up", MetricType::gauge,
+                "Whether a shovel or link is running and its destination is accepting messages",
                 [](const LinkStats& one) -> double {
                   return one.status.state == shovel::LinkState::running && one.status.reason.empty();
                 }),
-    link_metric("link_messages_forwarded_total", MetricType::counter, "Messages that its destination has confirmed",
+    link_metric("link_messages_forwarded_total", MetricType::counter, "Messages confirmed by the link's destination",
                 [](const LinkStats& one) -> double { return one.status.forwarded; }),
     link_metric("link_messages_unroutable_total", MetricType::counter,
-                "Messages that it has dropped because its destination exchange routes them to no queue",
+                "Messages dropped because the link's destination exchange could not route them",
                 [](const LinkStats& one) -> double { return one.status.unroutable; }),
-    link_metric("link_messages_pending", MetricType::gauge,
-                "Messages that it has received, and that are not confirmed yet",
+    link_metric("link_messages_pending", MetricType::gauge, "Messages received by the link but not yet confirmed",
                 [](const LinkStats& one) -> double { return one.status.pending; }),
-    link_metric("link_failures_total", MetricType::counter, "Failures of its connections",
+    link_metric("link_failures_total", MetricType::counter, "Connection failures of the link",
                 [](const LinkStats& one) -> double { return one.status.failures; }),
 };
 

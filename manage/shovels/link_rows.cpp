@@ -147,13 +147,13 @@ void find_link_problems(const shovel::LinkStatus& status, ProblemList& problems)
         : key.kind == LinkKind::migration ? ctl_command({"migration_status"})
                                           : ctl_command({"restart_federation_link"}, {id_of(key)});
     problems.add("forwarding_down", Severity::warning, [&] {
-      return problem("does not run: " + status.reason,
-                     {"Repair the other broker, or correct the definition. Then:", {command}});
+      return problem("is not running: " + status.reason,
+                     {"Fix the remote broker or correct the definition, then run:", {command}});
     });
   } else if (!status.reason.empty()) {
     problems.add("forwarding_refused", Severity::warning, [&] {
-      return problem("holds messages back: " + status.reason,
-                     {"Repair the destination. The messages are published again until it takes them."});
+      return problem("is holding messages back: " + status.reason,
+                     {"Fix the destination. The messages are republished until it accepts them."});
     });
   }
 }

@@ -26,8 +26,8 @@ void examine_exchange(const broker::Catalog& catalog, const broker::VhostDefinit
 Problem unroutable_messages(const broker::Catalog& catalog, const broker::ExchangeDefinition& exchange) {
   const std::string vhost(vhost_name(catalog, exchange.vhost));
   if (exchange.name.empty())
-    return {fmt::format("The default exchange in vhost '{}' has dropped unroutable messages: no queue has the name of "
-                        "their routing key.",
+    return {fmt::format("The default exchange in vhost '{}' has dropped unroutable messages: their routing key matches "
+                        "no queue name.",
                         vhost),
             {{"Declare the queue, or correct the publisher."}},
             vhost};
@@ -37,7 +37,7 @@ Problem unroutable_messages(const broker::Catalog& catalog, const broker::Exchan
                   vhost};
   if (exchange.type == "topic" || exchange.type == "fanout") {
     problem.remedies.push_back(collect_in_queue(catalog, exchange.vhost, exchange.name, "#"));
-    problem.remedies.back().text = "Or keep all messages of the exchange in a new queue.";
+    problem.remedies.back().text = "Or collect all of the exchange's messages in a new queue.";
   }
   return problem;
 }
@@ -48,7 +48,7 @@ Remedy collect_in_queue(const broker::Catalog& catalog, VhostId vhost, const std
                         std::string_view binding_key) {
   const std::string_view in = vhost_name(catalog, vhost);
   const std::string queue = "from." + exchange;
-  Remedy remedy{"Keep these messages in a new queue."};
+  Remedy remedy{"Collect these messages in a new queue."};
   if (catalog.find_exchange(vhost, exchange) == nullptr) {
     remedy.text += " If an application declares that exchange later, use its type.";
     remedy.commands.push_back(ctl_command({"declare_exchange", "-p", in, "--type", "fanout"}, {exchange}));

@@ -100,7 +100,8 @@ RequestStep set_stream_retention(const JsonMap& arguments, const AdminContext& c
   if (!streams) return AdminResult(streams.error());
   const std::string_view age = text_of(arguments, "max_age");
   if (!broker::parse_interval_ms(age))
-    return AdminResult(invalid_argument("invalid_max_age: give a number and one of the units Y, M, D, h, m and s"));
+    return AdminResult(
+        invalid_argument("invalid_max_age: specify a number followed by one of the units Y, M, D, h, m or s"));
   broker::PolicyDefinition policy =
       own_policy(context.catalog, *context.catalog.queue(streams->front()), "stream-retention");
   policy.definition.set(broker::kMaxAgeKey, age);
@@ -152,12 +153,12 @@ constexpr Argument kPolicyDefinition{.name = "definition", .type = ValueType::js
 const std::initializer_list<Option> kPolicyOptions = {
     {.name = "priority",
      .value = "priority",
-     .meaning = "the matching policy with the highest priority applies (0)",
+     .meaning = "the matching policy with the highest priority applies (default: 0)",
      .type = ValueType::any,
      .accepted = {.kind = FieldKind::integer}},
     {.name = "apply_to",
      .value = "kind",
-     .meaning = "all, queues, exchanges, classic_queues, quorum_queues or streams (all)",
+     .meaning = "all, queues, exchanges, classic_queues, quorum_queues or streams (default: all)",
      .accepted = one_of("all, queues, exchanges, classic_queues, quorum_queues, streams")}};
 
 const ColumnSpecs kPolicyColumns = {"vhost",
@@ -187,7 +188,7 @@ const Operation kPolicyOperations[] = {
      .routes = {{"DELETE", "/api/policies/{vhost}/{name}"}}},
     {.name = "list_policies",
      .meaning = "Lists the policies of a virtual host",
-     .options = {{.name = "global", .meaning = "of all virtual hosts"}},
+     .options = {{.name = "global", .meaning = "include all virtual hosts"}},
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing policies for vhost \"{vhost}\" ...",
@@ -201,22 +202,23 @@ const Operation kPolicyOperations[] = {
                  .respond = respond_object,
                  .tag = RequiredTag::policymaker}}},
     {.name = "list_policies_that_match",
-     .meaning = "Lists the policies whose pattern matches a name; the first one is effective",
+     .meaning = "Lists the policies whose pattern matches a name; the first one listed takes effect",
      .arguments = {{"name"}},
-     .options = {{.name = "object_type", .value = "type", .meaning = "queue or exchange (queue)"}},
+     .options = {{.name = "object_type", .value = "type", .meaning = "queue or exchange (default: queue)"}},
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing policies that match \"{name}\" in vhost \"{vhost}\" ...",
      .columns = kPolicyColumns,
      .run = list_matching_policies},
     {.name = "set_stream_retention_policy",
-     .meaning = "Sets a policy for one stream, with a max-age such as 7D and the other keys of its present policy",
+     .meaning = "Sets a policy for one stream with a max-age such as 7D, keeping the other keys of its current policy",
      .arguments = {{"queue"}, {"max_age"}},
      .takes_vhost = true,
      .banner = "Setting retention policy of stream queue {queue} to {max_age} ...",
      .run = set_stream_retention},
     {.name = "set_operator_policy",
-     .meaning = "Sets limits that policies and arguments cannot exceed, for names that match a pattern",
+     .meaning =
+         "Sets an operator policy: limits that policies and arguments cannot exceed, for names matching a pattern",
      .arguments = {{"name"}, {"pattern"}, kPolicyDefinition},
      .options = kPolicyOptions,
      .takes_vhost = true,
@@ -233,7 +235,7 @@ const Operation kPolicyOperations[] = {
      .routes = {{"DELETE", "/api/operator-policies/{vhost}/{name}"}}},
     {.name = "list_operator_policies",
      .meaning = "Lists the operator policies of a virtual host",
-     .options = {{.name = "global", .meaning = "of all virtual hosts"}},
+     .options = {{.name = "global", .meaning = "include all virtual hosts"}},
      .takes_vhost = true,
      .shape = ResultShape::rows,
      .banner = "Listing operator policy overrides for vhost \"{vhost}\" ...",

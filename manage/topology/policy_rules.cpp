@@ -36,7 +36,7 @@ Problem federation_policy(const std::string& vhost, broker::PolicyDefinition pol
                                                         : set_policy_command(vhost, policy);
   return {fmt::format("Policy '{}' in vhost '{}' has the key {}, but no upstream or set of that name is defined.",
                       policy.name, vhost, key),
-          {{"Define it with set_parameter, or remove the key.", {command}, "this key"}},
+          {{"Define the upstream with set_parameter, or remove the key.", {command}, "this key"}},
           vhost};
 }
 
@@ -66,15 +66,16 @@ void find_policy_problems(const broker::Catalog& catalog, const std::string& vho
       problems.add("unsafe_promotion", Severity::notice, [&] {
         return changed(
             fmt::format("sets {} to always, so a mirror that lacks confirmed messages may become the owner", key),
-            "Let the queues wait for their owner instead.", {{{std::string(key), "when-synced"}}});
+            "Use when-synced, so that the queues wait for their owner instead.", {{{std::string(key), "when-synced"}}});
       });
   if (is_skipped_by_all_queues(policy))
     problems.add("policy_without_effect", Severity::warning, [&] {
-      return Problem{fmt::format("Policy '{}' in vhost '{}' applies to no queue, because a queue skips a policy with a "
-                                 "key that its type does not support.",
-                                 policy.name, vhost),
-                     {{"Replace it by one policy for each type of queue, with only the keys of that type."}},
-                     vhost};
+      return Problem{
+          fmt::format("Policy '{}' in vhost '{}' applies to no queue, because a queue ignores any policy that contains "
+                      "a key that its type does not support.",
+                      policy.name, vhost),
+          {{"Replace it with one policy per queue type, each containing only the keys that the type supports."}},
+          vhost};
     });
   if (const std::string_view key = broker::federation_key(policy); !key.empty() && lacks_upstream(catalog, policy, key))
     problems.add("upstream_missing", Severity::warning, [&] { return federation_policy(vhost, policy, key); });
@@ -83,8 +84,8 @@ void find_policy_problems(const broker::Catalog& catalog, const std::string& vho
   const std::int64_t hosts = count_queue_hosts(catalog);
   if (const auto copies = amqp::as_integer(*params); copies > hosts)
     problems.add("too_few_nodes_for_policy", Severity::notice, [&] {
-      return changed(fmt::format("wants {} copies, but only {} of the nodes can have queues", *copies, hosts),
-                     "Add nodes, or ask for the copies that exist.", with_copies(hosts));
+      return changed(fmt::format("requires {} replicas, but only {} of the nodes can host queues", *copies, hosts),
+                     "Add nodes, or reduce the number of replicas.", with_copies(hosts));
     });
   const auto* names = params->get<amqp::Array>();
   if (names == nullptr) return;
@@ -93,8 +94,8 @@ void find_policy_problems(const broker::Catalog& catalog, const std::string& vho
   });
   if (unknown != names->end())
     problems.add("policy_names_unknown_node", Severity::warning, [&] {
-      return changed(fmt::format("wants mirrors on '{}', which is no member", *unknown->text()),
-                     "Correct the name, or keep as many copies on any nodes.",
+      return changed(fmt::format("places mirrors on '{}', which is not a cluster member", *unknown->text()),
+                     "Correct the node name, or specify a number of replicas instead of node names.",
                      with_copies(std::min(std::ssize(*names), hosts)));
     });
 }

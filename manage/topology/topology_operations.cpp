@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "amqp/json_values.hpp"
+#include "base/limits.hpp"
 #include "broker/session/checks/placement.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
@@ -37,7 +38,10 @@ RequestStep run_deletion(const M& method, std::string_view name, const JsonMap& 
 // The argument `arguments`; empty without it.
 Result<amqp::Table, AdminError> table_in(const JsonMap& arguments) {
   amqp::Table table = amqp_table(map_of(arguments, "arguments"));
-  if (!amqp::is_encodable(table)) return invalid_argument("arguments are nested too deep, or a name is too long");
+  if (!amqp::is_encodable(table))
+    return invalid_argument(
+        fmt::format("arguments are nested more than {} levels deep, or a name is longer than {} bytes",
+                    warren::limits::kTableDepthMax, warren::limits::kShortStringBytesMax));
   return table;
 }
 
@@ -94,7 +98,7 @@ RequestStep declare_queue(const JsonMap& arguments, const AdminContext& context)
   if (name.empty()) return step;
   const broker::NodeDefinition* owner = context.catalog.find_node(name);
   if (owner == nullptr || !broker::takes_new_queues(*owner))
-    return AdminResult(invalid_argument(fmt::format("node {} is not a running member that takes new queues", name)));
+    return AdminResult(invalid_argument(fmt::format("node {} is not a running member that accepts new queues", name)));
   step.task.queue_owner = owner->id;
   return step;
 }
@@ -123,7 +127,7 @@ RequestStep purge_queue(const JsonMap& arguments, const AdminContext&) {
 // ---- bindings ----
 
 RequestStep no_destination() {
-  return AdminResult(invalid_argument("a binding needs a queue or an exchange as destination"));
+  return AdminResult(invalid_argument("a binding requires a destination queue or exchange"));
 }
 
 AdminResult key_of_binding(const AmqpReplies&, const JsonMap& arguments) {
@@ -194,25 +198,26 @@ RequestStep delete_binding(const JsonMap& arguments, const AdminContext& context
 
 constexpr Option kDurable{.name = "durable",
                           .value = "true|false",
-                          .meaning = "survives a restart of its node (true; over HTTP false, as in RabbitMQ)",
+                          .meaning = "survive a node restart (default: true; false over HTTP, as in RabbitMQ)",
                           .type = ValueType::boolean};
 constexpr Option kArguments{.name = "arguments",
                             .value = "json",
                             .meaning = "an object such as {\"x-max-length\":10}",
                             .type = ValueType::object};
 constexpr Option kIfUnused{.name = "if_unused", .meaning = "only if nothing uses it"};
-constexpr Option kToQueue{.name = "queue", .value = "queue", .meaning = "the destination"};
-constexpr Option kToExchange{.name = "exchange", .value = "exchange", .meaning = "or another exchange"};
-constexpr Option kBindingKey{.name = "routing_key", .value = "key", .meaning = "empty by default"};
+constexpr Option kToQueue{.name = "queue", .value = "queue", .meaning = "the destination queue"};
+constexpr Option kToExchange{
+    .name = "exchange", .value = "exchange", .meaning = "the destination exchange, instead of a queue"};
+constexpr Option kBindingKey{.name = "routing_key", .value = "key", .meaning = "the routing key (default: empty)"};
 
 const Operation kTopologyOperations[] = {
     {.name = "declare_exchange",
      .meaning = "Creates an exchange",
      .arguments = {{"exchange"}},
-     .options = {{.name = "type", .value = "type", .meaning = "direct, fanout, topic, headers, ... (direct)"},
+     .options = {{.name = "type", .value = "type", .meaning = "direct, fanout, topic, headers, ... (default: direct)"},
                  kDurable,
-                 {.name = "auto_delete", .meaning = "is deleted with its last binding"},
-                 {.name = "internal", .meaning = "clients cannot publish to it"},
+                 {.name = "auto_delete", .meaning = "delete the exchange when its last binding is removed"},
+                 {.name = "internal", .meaning = "do not allow clients to publish to the exchange"},
                  kArguments},
      .takes_vhost = true,
      .banner = "Declaring exchange '{exchange}' in vhost '{vhost}' ...",
@@ -224,7 +229,7 @@ const Operation kTopologyOperations[] = {
                  .exists = exchange_exists,
                  .defaults = "durable=false"}}},
     {.name = "delete_exchange",
-     .meaning = "Deletes an exchange with its bindings",
+     .meaning = "Deletes an exchange and its bindings",
      .arguments = {{"exchange"}},
      .options = {kIfUnused},
      .takes_vhost = true,
@@ -253,7 +258,9 @@ const Operation kTopologyOperations[] = {
                  kToExchange,
                  kBindingKey,
                  kArguments,
-                 {.name = "properties_key", .value = "key", .meaning = "instead of routing key and arguments"}},
+                 {.name = "properties_key",
+                  .value = "key",
+                  .meaning = "identify the binding by this key instead of its routing key and arguments"}},
      .takes_vhost = true,
      .banner = "Removing a binding from exchange '{source}' in vhost '{vhost}' ...",
      .run = delete_binding,
@@ -266,9 +273,9 @@ const Operation kTopologyOperations[] = {
      .meaning = "Creates a queue",
      .arguments = {{"queue"}},
      .options = {kDurable,
-                 {.name = "auto_delete", .meaning = "is deleted with its last consumer"},
+                 {.name = "auto_delete", .meaning = "delete the queue when its last consumer is gone"},
                  kArguments,
-                 {.name = "owner", .value = "node", .meaning = "the node for its messages", .api_name = "node"}},
+                 {.name = "owner", .value = "node", .meaning = "the node that will own the queue", .api_name = "node"}},
      .takes_vhost = true,
      .banner = "Declaring queue '{queue}' in vhost '{vhost}' ...",
      .run = declare_queue,
@@ -279,11 +286,12 @@ const Operation kTopologyOperations[] = {
                  .exists = queue_exists,
                  .defaults = "durable=false"}}},
     {.name = "delete_queue",
-     .meaning = "Deletes a queue with its messages; without conditions also if its node is down or has lost its data",
+     .meaning =
+         "Deletes a queue and its messages; an unconditional delete works even if its node is down or lost its data",
      .arguments = {{"queue"}},
      .options = {{.name = "if_empty", .letter = 'e', .meaning = "only if it has no messages"},
                  {.name = "if_unused", .letter = 'u', .meaning = "only if it has no consumers"},
-                 {.name = "force", .meaning = "accepted for old scripts"}},
+                 {.name = "force", .meaning = "ignored; accepted for compatibility"}},
      .takes_vhost = true,
      .banner = "Deleting queue '{queue}' in vhost '{vhost}' ...",
      .run = delete_queue,

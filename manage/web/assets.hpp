@@ -1,4 +1,4 @@
-// The files of the web interface. The build generates their table (embed.py).
+// The files of the management UI. The build generates their table (embed.py).
 #pragma once
 
 #include <span>

@@ -1,4 +1,4 @@
-"""embed.py OUTPUT ESBUILD MITHRIL CHART: bundles the web interface, and writes it as the C++ table of assets.hpp."""
+"""embed.py OUTPUT ESBUILD MITHRIL CHART: bundles the management UI, and writes it as the C++ table of assets.hpp."""
 
 import hashlib
 import pathlib

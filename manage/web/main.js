@@ -84,7 +84,7 @@ async function resume() {
   } catch (error) {
     const needsLogin = error instanceof ApiError && error.needsLogin;
     if (needsLogin) forgetTokens();
-    state.error = !needsLogin ? reasonOf(error) : hasSignedOn ? "The node does not accept the provider's token. Its log has the reason." : "";
+    state.error = !needsLogin ? reasonOf(error) : hasSignedOn ? "The node rejected the identity provider's token. See the node's log for the reason." : "";
   }
   await offered;
   isResuming = false;
@@ -171,11 +171,11 @@ function identityView() {
 function pageView(page) {
   const oncreate = (/** @type {{dom: HTMLElement}} */ { dom }) => dom.focus({ preventScroll: true });
   const lacksVhost = state.vhost && !state.vhosts.includes(state.vhost);
-  const error = lacksVhost ? `The virtual host '${state.vhost}' does not exist, or you have no access to it.` : state.error;
+  const error = lacksVhost ? `The virtual host '${state.vhost}' does not exist, or you do not have access to it.` : state.error;
   return m("main[tabindex=-1]", { key: visits, oncreate, "aria-busy": `${!state.isLoaded}` },
     identityView(),
     m("h1", name(page.title)),
-    m(".banners[role=alert]", error && m("p.banner", text(error), state.error && state.isLoaded && " The data below may be outdated."),
+    m(".banners[role=alert]", error && m("p.banner", text(error), state.error && state.isLoaded && " The data below may be out of date."),
       state.login && troubleView(state.login, state.unanswered, current.path === "cluster")),
     state.isLoaded && page.view());
 }

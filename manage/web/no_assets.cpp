@@ -1,4 +1,4 @@
-// Stands in for the generated table in a build without the web interface.
+// Stands in for the generated table in a build without the management UI.
 #include "manage/web/assets.hpp"
 
 namespace warren::manage {
@@ -6,7 +6,7 @@ namespace warren::manage {
 std::span<const WebAsset> web_assets() {
   static constexpr std::string_view kType = "text/plain; charset=utf-8";
   static constexpr std::string_view kNotice =
-      "This Warren was built without its web interface (the option 'web' of Meson). The HTTP API is at /api.\n";
+      "Warren was built without the management UI (Meson option 'web'). The HTTP API is at /api.\n";
   static constexpr WebAsset kAssets[] = {{"/", kType, kNotice, false}, {"/index.html", kType, kNotice, false}};
   return kAssets;
 }

@@ -50,7 +50,7 @@ IoError path_error(std::string_view action, const fs::path& path, int number = e
 
 IoResult sync_path(const fs::path& path) {
   const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file.is_open() || ::fsync(file.number()) != 0) return path_error("sync", path);
+  if (!file.is_open() || ::fsync(file.number()) != 0) return path_error("fsync", path);
   return Done{};
 }
 
@@ -72,7 +72,7 @@ IoResult check_room(const struct stat& source, int target, const fs::path& path,
   const bool is_same_disk = ::fstat(target, &about) == 0 && about.st_dev == source.st_dev;
   const std::uint64_t spared_bytes = free_limit_bytes + kSparedBytes;
   if (!is_same_disk || ::fstatvfs(target, &disk) != 0 || disk.f_bavail * disk.f_frsize >= spared_bytes) return Done{};
-  return path_error(fmt::format("keep {} MiB free beside", spared_bytes >> 20), path, ENOSPC);
+  return path_error(fmt::format("keep {} MiB of disk space free while writing", spared_bytes >> 20), path, ENOSPC);
 }
 
 // Reads a file, and copies it unless `to` is empty.
@@ -86,7 +86,7 @@ Result<FileSum, IoError> copy_summed(const fs::path& from, const fs::path& to, s
   if (!to.empty() && !target.is_open()) return path_error("create", to);
   FileSum sum;
   for (std::string block; sum.bytes < static_cast<std::uint64_t>(about.st_size); sum.bytes += block.size()) {
-    if (is_cancelled) return IoError{IoErrorKind::failed, "the node stops"};
+    if (is_cancelled) return IoError{IoErrorKind::failed, "the node is shutting down"};
     block.assign(std::min<std::uint64_t>(kCopyBytes, about.st_size - sum.bytes), '\0');
     const std::size_t valid = std::min<std::uint64_t>(block.size(), valid_bytes - std::min(valid_bytes, sum.bytes));
     const ssize_t read = ::pread(source.number(), block.data(), valid, static_cast<off_t>(sum.bytes));
@@ -125,8 +125,9 @@ IoResult check_sizes(const fs::path& folder, const Manifest& manifest) {
       return not_intact(folder, fmt::format("the file {} is missing", name));
     if (error) return path_error("open", folder / name, error.value());
     if (bytes != wanted.bytes)
-      return not_intact(folder, fmt::format("the file {} has {} bytes instead of {}", name, bytes, wanted.bytes));
-    if (name == kContentsName && bytes > kContentsBytesMax) return not_intact(folder, "its list of queues is too long");
+      return not_intact(folder, fmt::format("the file {} is {} bytes long instead of {}", name, bytes, wanted.bytes));
+    if (name == kContentsName && bytes > kContentsBytesMax)
+      return not_intact(folder, fmt::format("its queue list is larger than the limit of {} bytes", kContentsBytesMax));
   }
   return Done{};
 }
@@ -136,13 +137,14 @@ Result<Manifest, IoError> read_manifest(const fs::path& folder) {
   std::ifstream lines(folder / "manifest");
   if (!lines) return not_intact(folder, path_error("open", "its manifest").message);
   if (std::error_code error; fs::file_size(folder / "manifest", error) > kManifestBytesMax)
-    return not_intact(folder, "its manifest is too long, or is no file");
+    return not_intact(folder, fmt::format("its manifest is not a regular file, or is larger than the limit of {} bytes",
+                                          kManifestBytesMax));
   std::string name;
   if (!std::getline(lines, name) || !name.starts_with(kHeadOfAnyFormat))
     return not_intact(folder, "its manifest has an unknown format");
   if (name != kManifestHead && name != kClusterManifestHead)
     return IoError{IoErrorKind::foreign,
-                   fmt::format("{} is a backup of another version of Warren: restore it with that version, run "
+                   fmt::format("{} is a backup from a different version of Warren: restore it with that version, run "
                                "'warrenctl export_definitions' and consume the messages that you need; then run "
                                "'warrenctl import_definitions' with this version",
                                folder.string())};
@@ -150,13 +152,13 @@ Result<Manifest, IoError> read_manifest(const fs::path& folder) {
   std::uint32_t lines_crc = 0;
   for (FileSum wanted; lines >> name && name != "end" && lines >> wanted.bytes >> wanted.crc;) {
     if (name.starts_with('/') || name.find("..") != name.npos)
-      return not_intact(folder, "its manifest names a file outside of it");
+      return not_intact(folder, "its manifest lists a file outside the backup directory");
     manifest.files.emplace_back(name, wanted);
     lines_crc = crc32c(lines_crc, manifest_line(name, wanted));
   }
   std::uint32_t wanted_crc = 0;
   if (name != "end" || !(lines >> wanted_crc)) return not_intact(folder, "its manifest is incomplete");
-  if (wanted_crc != lines_crc) return not_intact(folder, "its manifest has changed");
+  if (wanted_crc != lines_crc) return not_intact(folder, "its manifest does not match its checksum");
   if (IoResult sized = check_sizes(folder, manifest); !sized) return std::move(sized.error());
   return manifest;
 }
@@ -167,7 +169,7 @@ Result<BackupDescription, IoError> read_files(const fs::path& folder, const Mani
   for (const auto& [name, wanted] : manifest.files) {
     const auto sum = copy_summed(folder / name, to.empty() ? to : to / name, UINT64_MAX, false);
     if (!sum) return sum.error();
-    if (*sum != wanted) return not_intact(folder, fmt::format("the file {} has changed", name));
+    if (*sum != wanted) return not_intact(folder, fmt::format("the file {} does not match its checksum", name));
     if (name != kContentsName) continue;
     description.contents.resize(wanted.bytes);
     if (!std::ifstream(folder / name).read(description.contents.data(), static_cast<std::streamsize>(wanted.bytes)))
@@ -221,8 +223,8 @@ Result<BackupDescription, IoError> restore_through(const fs::path& folder, const
   if (!opened.is_open() || ::fstat(opened.number(), &about) != 0) return path_error("open", draft);
   if (::geteuid() == 0 && about.st_uid != 0)
     return IoError{IoErrorKind::failed,
-                   fmt::format("the new folder {} does not belong to root; restore as the owner of {}", draft.string(),
-                               data_dir.string())};
+                   fmt::format("the new directory {} is not owned by root; run the restore as the owner of {}",
+                               draft.string(), data_dir.string())};
   const std::string pinned = fmt::format("/proc/self/fd/{}", opened.number());
   auto restored = fill_and_move(folder, manifest, pinned, data_dir);
   if (restored) return restored;
@@ -239,7 +241,7 @@ Result<BackupWriter, IoError> BackupWriter::create(std::string data_dir, std::st
   std::error_code error;
   const fs::path relative = fs::relative(folder, data_dir, error);
   if (!relative.empty() && *relative.begin() != "..")
-    return IoError{IoErrorKind::failed, fmt::format("{} is inside of the data directory", folder)};
+    return IoError{IoErrorKind::failed, fmt::format("{} is inside the data directory", folder)};
   const bool is_new_folder = fs::create_directories(folder, error);
   if (is_new_folder) fs::permissions(folder, fs::perms::owner_all, error);
   if (error) return path_error("create", folder, error.value());
@@ -263,7 +265,7 @@ Result<std::string, IoError> BackupWriter::create_store_folder() {
 }
 
 IoResult BackupWriter::check_progress() const {
-  if (*is_cancelled_) return IoError{IoErrorKind::failed, "the node stops"};
+  if (*is_cancelled_) return IoError{IoErrorKind::failed, "the node is shutting down"};
   const FileDescriptor target(::open(folder_.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat source {};
   if (::stat(data_dir_.c_str(), &source) != 0) return Done{};
@@ -333,7 +335,8 @@ Result<BackupDescription, IoError> restore_backup(const std::string& folder, con
   if (IoResult given = give_to_owner_of(data_dir, fs::path(data_dir) / "lock"); !given) return given.error();
   for (const char* part : kDataParts)
     if (fs::exists(fs::path(data_dir) / part, error))
-      return IoError{IoErrorKind::failed, fmt::format("{} has the data of a node; move it away first", data_dir)};
+      return IoError{IoErrorKind::failed,
+                     fmt::format("{} already contains a node's data; move it away first", data_dir)};
   const fs::path draft = fs::path(data_dir) / "restoring";
   fs::remove_all(draft, error);
   auto restored = restore_through(folder, *manifest, draft, data_dir);

@@ -35,7 +35,7 @@ IoResult DiskFile::write(std::uint64_t offset, std::string_view bytes) {
 }
 
 IoResult DiskFile::sync() {
-  if (retry_on_eintr([&] { return ::fdatasync(file_.number()); }) != 0) return errno_error("sync", path_, errno);
+  if (retry_on_eintr([&] { return ::fdatasync(file_.number()); }) != 0) return errno_error("fsync", path_, errno);
   return Done{};
 }
 

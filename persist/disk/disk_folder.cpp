@@ -30,7 +30,7 @@ IoResult make_folder(const std::string& path) {
   const std::size_t slash = path.rfind('/');
   const std::string parent = slash == std::string::npos ? "." : slash == 0 ? "/" : path.substr(0, slash);
   const FileDescriptor above = open_folder(parent);
-  if (!above.is_open() || ::fsync(above.number()) != 0) return errno_error("sync the directory", parent, errno);
+  if (!above.is_open() || ::fsync(above.number()) != 0) return errno_error("fsync the directory", parent, errno);
   return Done{};
 }
 
@@ -114,7 +114,7 @@ Result<std::vector<std::string>, IoError> DiskFolder::list() {
 
 IoResult DiskFolder::sync_names() {
   if (retry_on_eintr([&] { return ::fsync(folder_.number()); }) != 0)
-    return errno_error("sync the directory", path_, errno);
+    return errno_error("fsync the directory", path_, errno);
   return Done{};
 }
 

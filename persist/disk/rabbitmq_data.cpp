@@ -31,8 +31,8 @@ IoResult refuse_rabbitmq_data(const std::string& folder) {
   if (found.empty()) return Done{};
   return IoError{IoErrorKind::failed,
                  found +
-                     " has data of RabbitMQ, which Warren neither reads nor changes. Give Warren an empty folder or "
-                     "volume, and move the definitions and messages as docs/guides/migration.md describes"};
+                     " contains RabbitMQ data, which Warren neither reads nor changes. Give Warren an empty directory "
+                     "or volume, and migrate the definitions and messages as described in docs/guides/migration.md"};
 }
 
 }  // namespace warren::persist

@@ -180,7 +180,7 @@ IoResult FileStore::read_pinned(const BodyLocations& locations, std::string_view
   const auto found =
       std::ranges::lower_bound(locations, key, {}, [](const auto& entry) { return std::string_view(entry.first); });
   if (found == locations.end() || found->first != key)
-    return IoError{IoErrorKind::corrupt, "a chunk or body is missing in the store"};
+    return IoError{IoErrorKind::corrupt, "a chunk or message body is missing from the store"};
   return body_file_.read(found->second, value);
 }
 

@@ -180,8 +180,8 @@ Result<IndexFileState, IoError> read_index_file(const std::string& path, std::ui
   retry_on_eintr([&] { return ::waitpid(child, &status, 0); });
   if (!outcome) return std::move(outcome.error());
   if (WIFSIGNALED(status))
-    return IoError{IoErrorKind::failed,
-                   fmt::format("cannot read {}: signal {} has ended the reading process", path, WTERMSIG(status))};
+    return IoError{IoErrorKind::failed, fmt::format("cannot read {}: the reader process was terminated by signal {}",
+                                                    path, WTERMSIG(status))};
   return receiver.state();
 }
 

@@ -40,9 +40,10 @@ IoResult extend_to(File& file, std::uint64_t end) {
 IoResult check_address_space(std::uint64_t bytes) {
   void* const probe = ::mmap(nullptr, bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (probe == MAP_FAILED)
-    return IoError{IoErrorKind::failed, fmt::format("cannot map {} more bytes of the store's index: raise the limit of "
-                                                    "the address space (ulimit -v, LimitAS)",
-                                                    bytes)};
+    return IoError{
+        IoErrorKind::failed,
+        fmt::format("cannot map {} more bytes of the store's index: raise the address space limit (ulimit -v, LimitAS)",
+                    bytes)};
   ::munmap(probe, bytes);
   return Done{};
 }

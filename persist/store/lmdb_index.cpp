@@ -55,7 +55,7 @@ std::vector<std::string> LmdbIndex::repair(bool is_read_only) {
   }
   std::vector<std::string> lines;
   if (has_loss_)
-    lines.emplace_back("store: index: no file of it is intact: definitions and paged-out messages may be missing");
+    lines.emplace_back("store: index: no index file is intact: definitions and paged-out messages may be missing");
   for (std::size_t copy = 0; copy < found.size(); ++copy) {
     if (found[copy] != IndexFileStatus::damaged) continue;
     std::string line =
@@ -191,8 +191,8 @@ Result<std::optional<std::string>, IoError> LmdbIndex::get(std::string_view key)
   auto other = files_[1 - suspect]->get(key);
   if (!other || (found && !*other)) return found;
   reading.unlock();
-  unreported_ =
-      IoError{IoErrorKind::corrupt, fmt::format("{}/{} was corrupt, and is restored", path_, kIndexNames[suspect])};
+  unreported_ = IoError{IoErrorKind::corrupt,
+                        fmt::format("{}/{} was corrupt and is being restored", path_, kIndexNames[suspect])};
   close_file(suspect, *unreported_);
   return other;
 }

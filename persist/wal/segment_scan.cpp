@@ -16,8 +16,8 @@ IoResult check_header(const SegmentHeader& header, std::uint32_t shard, const st
   if (header.version != kWalVersion)
     return IoError{
         IoErrorKind::foreign,
-        fmt::format("WAL file {} has format {}, this version supports format {}: start the version that wrote it", name,
-                    header.version, kWalVersion)};
+        fmt::format("WAL file {} uses format {}, but this version supports format {}: start the version that wrote it",
+                    name, header.version, kWalVersion)};
   if (header.shard != shard)
     return IoError{IoErrorKind::foreign,
                    fmt::format("WAL file {} belongs to shard {}: it was renamed", name, header.shard)};

@@ -87,7 +87,7 @@ Metadata Form::metadata(std::string_view name) {
   std::string_view labels = text(name);
   Metadata metadata;
   if (labels.size() > kMetadataTextBytesMax) {
-    fail(fmt::format("Param '{}' is too long.", name));
+    fail(fmt::format("Param '{}' is too long (limit: {} bytes).", name, kMetadataTextBytesMax));
   } else if (labels.starts_with('{')) {
     const Result<JsonMap, Error> object = read_object(labels);
     Result<Metadata, Error> read = object ? read_metadata(*object) : object.error();

@@ -15,7 +15,7 @@ constexpr std::string_view kOnlyWholeValues = "gray and tagged releases and encr
 // Another type than text must not be taken for the default namespace.
 std::string_view namespace_in(const JsonMap& request, std::string_view key) {
   const JsonValue* value = request.if_contains(key);
-  return value == nullptr || value->is_null() || value->is_string() ? text_of(request, key) : "(not a text)";
+  return value == nullptr || value->is_null() || value->is_string() ? text_of(request, key) : "(not a string)";
 }
 
 Name service_of(const JsonMap& request) {
@@ -61,7 +61,9 @@ GrpcCall register_batch(const JsonMap& request) {
 }
 
 GrpcCall with_list(std::string_view response, Call call, ListFormat format) {
-  if (format.clusters.size() > kClustersBytesMax) return {response, invalid("the list of clusters is too long")};
+  if (format.clusters.size() > kClustersBytesMax)
+    return {response,
+            invalid("the list of clusters is too long (limit: " + std::to_string(kClustersBytesMax) + " bytes)")};
   const auto write = [format](const Answer& answer, ValueCache&) {
     return service_info_field(*std::get<ListPtr>(answer), format);
   };
@@ -118,7 +120,7 @@ GrpcCall listen(const JsonMap& request, Spellings& spellings) {
   std::vector<Name> as_sent;
   for (const JsonValue& context : list_of(request, "configListenContexts")) {
     const JsonMap* fields = context.if_object();
-    if (fields == nullptr) return {kResponse, invalid("a listened value must be an object")};
+    if (fields == nullptr) return {kResponse, invalid("each entry of configListenContexts must be an object")};
     spellings.add(text_of(*fields, "tenant"));
     call.values.push_back({value_of(*fields), std::string(text_of(*fields, "md5"))});
     as_sent.push_back(call.values.back().name);

@@ -47,7 +47,7 @@ bool GrpcSession::on_request(const GrpcStreams::Message& message, const Payload&
     return false;
   };
   if (!shared_.is_serving || is_ending_)
-    return respond(error_response({}, {Status::unavailable, "this node does not serve clients at present"}));
+    return respond(error_response({}, {Status::unavailable, "this node is not currently serving clients"}));
   if (payload.type == "ServerCheckRequest")
     return respond(success_response(
         "ServerCheckResponse", fields_of({{"connectionId", fmt::format("{}_{}_{}", received_at_, address_, client_)},
@@ -61,10 +61,12 @@ bool GrpcSession::on_request(const GrpcStreams::Message& message, const Payload&
   if (!read->call) return respond(error_response(read->response_type, read->call.error()));
   const auto* subscription = std::get_if<Subscribe>(&*read->call);
   if (subscription != nullptr && subscription->on && !read->clusters.empty() && filters_ >= kFiltersMax)
-    return respond(error_response(read->response_type, invalid("too many subscriptions name clusters")));
+    return respond(error_response(
+        read->response_type,
+        invalid(fmt::format("too many subscriptions filter by cluster (limit: {} per connection)", kFiltersMax))));
   const std::size_t records = record_bytes(*read->call);
   if (!share_.resize(share_.size() + records))
-    return respond(error_response({}, {Status::unavailable, "too many long requests are in progress; try again"}));
+    return respond(error_response({}, {Status::unavailable, "too many large requests are in progress; try again"}));
   Call call = subscription == nullptr ? std::exchange(*read->call, CheckLogin{}) : *read->call;
   if (subscription != nullptr && !subscription->on && !ends_last_filter(*subscription, read->clusters))
     call = GetInstances{subscription->service};

@@ -143,7 +143,7 @@ std::vector<GrpcStreams::Message> GrpcStreams::receive(std::string_view bytes, I
 void GrpcStreams::on_headers(StreamId id, Stream& stream) {
   if (stream.kind == Kind::unknown) return fail(id, stream, kUnimplemented, "unknown method");
   if (stream.kind != Kind::push) return;
-  if (push_stream_ != 0) return fail(id, stream, kInternal, "the connection has its stream already");
+  if (push_stream_ != 0) return fail(id, stream, kInternal, "the connection already has a bidirectional stream");
   push_stream_ = id;
   stream.waits_since = kNever;
   start_response(id);
@@ -152,7 +152,7 @@ void GrpcStreams::on_headers(StreamId id, Stream& stream) {
 void GrpcStreams::on_data(StreamId id, Stream& stream, std::string_view bytes) {
   if (stream.kind == Kind::answered || is_closing_) return;
   if (!share_.resize(share_.size() + bytes.size()))
-    return fail(id, stream, kUnavailable, "too many long requests are in progress; try again");
+    return fail(id, stream, kUnavailable, "too many large requests are in progress; try again");
   if (stream.input.empty() && stream.kind == Kind::push) stream.waits_since = now_;
   stream.input += bytes;
   std::string_view rest = stream.input;
@@ -174,7 +174,7 @@ void GrpcStreams::on_end_of_input(StreamId id, Stream& stream) {
   if (stream.kind != Kind::unary) return;
   const std::string& input = stream.input;
   if (input.size() < kPrefixBytes || input.size() - kPrefixBytes != load_big<std::uint32_t>(input.data() + 1))
-    return fail(id, stream, kInternal, "the call must have one message");
+    return fail(id, stream, kInternal, "the call must contain exactly one message");
   stream.waits_since = kNever;
   received_.push_back({id, std::exchange(stream.input, {})});
 }

@@ -143,7 +143,9 @@ HttpCall search_values(Form& form) {
             std::size_t bytes = 0;
             for (const ValuePtr& value : page.items) {
               if ((bytes += value->content.size()) > kPageBytesMax)
-                return HttpReply{400, {"The page is too long; ask for a smaller pageSize."}};
+                return HttpReply{
+                    400,
+                    {fmt::format("The page is larger than {} MiB; request a smaller pageSize.", kPageBytesMax >> 20)}};
               items.emplace_back(value_json(value->id, *value)).get_object()["content"] = value->content;
             }
             return page_reply(page.total, range, std::move(items));
@@ -219,7 +221,8 @@ HttpCall poll_values(Form& form) {
   for (std::string_view rest = form.required("Listening-Configs"); !rest.empty() && !form.error();) {
     std::string_view tenant = take_until(rest, kRecordEnd);
     if (std::ranges::count(tenant, kFieldEnd) < 2) form.fail("Param 'Listening-Configs' has an invalid record.");
-    if (records.size() == kPolledValuesMax) form.fail("Param 'Listening-Configs' has too many records.");
+    if (records.size() == kPolledValuesMax)
+      form.fail(fmt::format("Param 'Listening-Configs' has too many records (limit: {}).", kPolledValuesMax));
     const std::string_view id = take_until(tenant, kFieldEnd);
     const std::string_view group = take_until(tenant, kFieldEnd);
     const std::string_view md5 = take_until(tenant, kFieldEnd);
@@ -265,9 +268,10 @@ HttpCall change_namespace(Form& form, NamespaceChange::Kind kind, std::string_vi
   NamespaceChange change{kind, std::string(is_new ? form.text(id) : form.required(id)), {}};
   const auto is_allowed = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '-'; };
   if (change.vhost.size() > kIdBytesMax || !std::ranges::all_of(change.vhost, is_allowed) || change.vhost == "public")
-    form.fail(fmt::format("Param '{}' must have at most {} letters, digits, '_' and '-', and must not be 'public'.", id,
-                          kIdBytesMax),
-              codes::kInvalidNamespace);
+    form.fail(
+        fmt::format("Param '{}' must consist of at most {} letters, digits, '_' and '-', and must not be 'public'.", id,
+                    kIdBytesMax),
+        codes::kInvalidNamespace);
   if (!name.empty()) change.description = form.required(name);
   if (const std::string_view more = form.text("namespaceDesc"); !more.empty())
     change.description.append(kDescriptionSeparator).append(more);
@@ -290,7 +294,7 @@ HttpReply namespaces_reply(const Answer& answer) {
 }
 
 constexpr std::string_view kNoConsole =
-    "Warren's registry serves Nacos clients here. Its pages are in the web interface.";
+    "This port serves the Nacos API of Warren's registry. To browse the registry, use the management UI.";
 constexpr std::string_view kStatusUp = R"({"status":"UP"})";
 constexpr std::string_view kResultOk = R"({"code":0,"message":"success","data":"ok"})";
 
@@ -367,7 +371,7 @@ ResultCode code_of_refusal(Error::Cause cause) {
 
 Result<const HttpRoute*, HttpReply> find_route(std::string_view method, std::string_view path) {
   constexpr std::string_view kContext = "/nacos";
-  if (!path.starts_with(kContext)) return HttpReply{404, {"All routes are below /nacos."}};
+  if (!path.starts_with(kContext)) return HttpReply{404, {"All routes start with /nacos."}};
   path.remove_prefix(kContext.size());
   while (path.starts_with("//")) path.remove_prefix(1);
   if (path.ends_with('/')) path.remove_suffix(1);
@@ -378,7 +382,7 @@ Result<const HttpRoute*, HttpReply> find_route(std::string_view method, std::str
       if (route.path == path && (route.method == method || is_check_by_head)) return &route;
       has_path |= route.path == path;
     }
-  if (has_path) return HttpReply{405, {"The route does not have this method."}};
+  if (has_path) return HttpReply{405, {"This route does not support this method."}};
   if (path.starts_with("/v2/") || path.starts_with("/v3/")) return HttpReply{501, {"This route is not supported."}};
   return HttpReply{404, {"This route is not supported."}};
 }
@@ -407,7 +411,8 @@ Name read_value_name(Form& form) {
 
 ListFormat read_list_format(Form& form, std::string_view clusters) {
   ListFormat format{true, std::string(form.text(clusters)), form.flag("healthyOnly", false)};
-  if (format.clusters.size() > kClustersBytesMax) form.fail(fmt::format("Param '{}' is too long.", clusters));
+  if (format.clusters.size() > kClustersBytesMax)
+    form.fail(fmt::format("Param '{}' is too long (limit: {} bytes).", clusters, kClustersBytesMax));
   return format;
 }
 

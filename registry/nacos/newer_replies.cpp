@@ -51,7 +51,7 @@ void complete_history_entry(JsonMap& entry) {
 
 // v1 answers false if the namespace exists.
 void refuse_existing_namespace(HttpReply& reply, ResultCode code) {
-  if (reply.body.head == "false") reply = {.status = 400, .body = {"The namespace exists."}, .code = code};
+  if (reply.body.head == "false") reply = {.status = 400, .body = {"The namespace already exists."}, .code = code};
 }
 
 ResultCode code_of_status(unsigned status) {

@@ -66,7 +66,8 @@ HttpCall filtered_page(Query query, bool is_filtered, auto is_wanted, auto item_
 // Returns a filter. It is compared with every item, so its length has a limit.
 std::string read_filter(Form& form, std::string_view name) {
   constexpr std::size_t kBytesMax = 512;
-  if (form.text(name).size() > kBytesMax) form.fail(fmt::format("Param '{}' is too long.", name));
+  if (form.text(name).size() > kBytesMax)
+    form.fail(fmt::format("Param '{}' is too long (limit: {} bytes).", name, kBytesMax));
   return std::string(form.text(name));
 }
 
@@ -124,7 +125,7 @@ HttpCall show_service_names(Form& form) {
 std::string read_name_part(Form& form, std::string_view name) {
   std::string part = read_filter(form, name);
   if (part.find_first_of(R"(*+?|^$\()[]{})") != part.npos)
-    form.fail(fmt::format("Param '{}' must be a part of a name; regular expressions are not supported.", name));
+    form.fail(fmt::format("Param '{}' must be a substring of a name; regular expressions are not supported.", name));
   return part;
 }
 
@@ -229,7 +230,7 @@ HttpCall namespace_call(Form& form, std::string_view method, Reshape reshape = n
       form,
       {{"namespaceId", "customNamespaceId"}, {"namespaceId", "namespace"}, {"namespaceName", "namespaceShowName"}});
   if (form.text("namespaceName").find_first_of("@#$%^&*") != std::string_view::npos)
-    form.fail("Param 'namespaceName' must have none of @#$%^&*.", codes::kInvalidNamespace);
+    form.fail("Param 'namespaceName' must not contain any of @#$%^&*.", codes::kInvalidNamespace);
   return as_v1(form, method, "/console/namespaces", reshape);
 }
 

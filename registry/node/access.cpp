@@ -33,10 +33,9 @@ access::TokenSigner signer_for(const Secret& key, const broker::UserDefinition& 
 }
 
 Error external_user_refusal(const access::Principal& user) {
-  return {Status::forbidden,
-          fmt::format("user '{}' is authorized by the backend {}, but the registry supports only users that are "
-                      "authorized by the backend internal",
-                      user.name(), name_of(user.entry().authz.backend))};
+  return {Status::forbidden, fmt::format("user '{}' is authorized by the {} backend, but the registry supports only "
+                                         "users that are authorized by the internal backend",
+                                         user.name(), name_of(user.entry().authz.backend))};
 }
 
 }  // namespace

@@ -82,7 +82,7 @@ class Registry::Handler {
 void Registry::on(Request& request, const View& view) {
   Handler::Reply reply;
   if (!view.is_serving)
-    reply = Error{Status::unavailable, "this node does not serve clients at present"};
+    reply = Error{Status::unavailable, "this node is not currently serving clients"};
   else if (Result<std::string, Error> user = access_.authenticate(request, view))
     reply = std::visit(Handler(*this, request, view, *std::move(user)), request.call);
   else
@@ -93,13 +93,14 @@ void Registry::on(Request& request, const View& view) {
 MaybeError Registry::Handler::check_write(Subject subject, const Name& name) {
   if (MaybeError error = registry_.access_.check(user_, Permission::write, subject, name, view_.catalog)) return error;
   if (subject == Subject::config || name != broker_service()) return {};
-  return Error{Status::invalid, fmt::format("the service {} has the nodes of the broker", kBrokerService)};
+  return Error{Status::invalid,
+               fmt::format("the service {} lists the broker's nodes and is read-only", kBrokerService)};
 }
 
 Registry::Handler::Reply Registry::Handler::propose(const Command& command, Answer answer) {
   Outbox& outbox = is_definition(command) ? registry_.definitions_ : registry_.ephemeral_;
   if (!outbox.add(command, Outbox::Requester{request_.client, request_.id, std::move(answer)}))
-    return Error{Status::unavailable, "too many changes of the registry are pending; try again later"};
+    return Error{Status::unavailable, "too many registry changes are pending; try again later"};
   // Requests without a client come from operations of the broker, which log themselves.
   if (is_definition(command) && request_.client != 0)
     registry_.effects_.audit_lines.push_back(audit_line(command, user_, request_.address));
@@ -119,10 +120,12 @@ Registry::Handler::Reply Registry::Handler::operator()(Register& call, Answer an
   Registration& added = call.registration;
   if (MaybeError error = check_write(Subject::service, added.service)) return *error;
   if (added.instances.empty() || added.instances.size() > kBatchInstancesMax)
-    return Error{Status::invalid, fmt::format("a registration has 1 to {} instances", kBatchInstancesMax)};
+    return Error{Status::invalid, fmt::format("a registration must contain 1 to {} instances", kBatchInstancesMax)};
   for (const Instance& instance : added.instances)
     if (MaybeError error = check_with_metadata(instance)) return *error;
-  if (size_of(added) > Settings::kValueBytesMost) return Error{Status::invalid, "the registration is too large"};
+  if (size_of(added) > Settings::kValueBytesMost)
+    return Error{Status::invalid,
+                 fmt::format("the registration is too large (limit: {} bytes)", Settings::kValueBytesMost)};
   if (added.lifetime == Lifetime::connection) {
     added.connection = connection();
     registry_.registrants_[request_.client] = user_;
@@ -194,7 +197,7 @@ Registry::Handler::Reply Registry::Handler::operator()(SetValue& call) {
   if (const std::uint64_t most = registry_.settings_.value_bytes_max; call.value.content.size() > most)
     return Error{Status::invalid, fmt::format("the content is too long: registry.value_size_max is {}", most)};
   if (MaybeError error = registry::check(call.value)) return *error;
-  if (call.expected_md5.size() > call.value.md5.size()) return Error{Status::invalid, "casMd5 is not an MD5"};
+  if (call.expected_md5.size() > call.value.md5.size()) return Error{Status::invalid, "casMd5 is not an MD5 hash"};
   call.author = {user_, request_.address};
   return propose_unless_alarm(std::move(call));
 }
@@ -216,7 +219,7 @@ Registry::Handler::Reply Registry::Handler::operator()(RollBack& call) {
 
 Registry::Handler::Reply Registry::Handler::operator()(Listen& call) {
   if (call.values.size() > Watchers::kPerClientMax)
-    return Error{Status::invalid, fmt::format("a client may listen to {} values", Watchers::kPerClientMax)};
+    return Error{Status::invalid, fmt::format("a client can listen to at most {} configs", Watchers::kPerClientMax)};
   StaleValues stale;
   for (const Listen::Known& known : call.values) {
     if (!call.on) registry_.listeners_.remove(known.name, request_.client);

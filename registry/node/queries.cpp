@@ -37,7 +37,7 @@ bool has_vhost(const View& view, const std::string& user, const broker::VhostDef
 
 MaybeError check_vhost(const View& view, const std::string& user, const std::string& vhost) {
   if (has_vhost(view, user, view.catalog.find_vhost(vhost))) return {};
-  return Error{Status::forbidden, "the user has no permissions in the vhost of this namespace, or it does not exist"};
+  return Error{Status::forbidden, "the user has no permissions in this namespace's vhost, or the vhost does not exist"};
 }
 
 ServiceSummary summary_of(const Name& name, const Service& service) {
@@ -57,7 +57,8 @@ Outcome Queries::operator()(const GetValue& call) const {
   if (MaybeError error = access.check(user, Permission::read, Subject::config, call.name, view.catalog)) return *error;
   if (ValuePtr value = store.values().find(call.name)) return Answer(std::move(value));
   // Clients delete their copy of a value that is absent, and the majority may have it.
-  if (!view.leader) return Error{Status::unavailable, "this node is cut off from its cluster, and lacks the value"};
+  if (!view.leader)
+    return Error{Status::unavailable, "this node is cut off from its cluster, and does not have the config"};
   return Error{Status::not_found, "config data not exist"};
 }
 
@@ -67,14 +68,15 @@ Outcome Queries::operator()(const GetHistory& call) const {
   if (const auto* history = store.values().history_of(call.name))
     for (auto at = history->rbegin(); at != history->rend(); ++at)
       if ((call.id == 0 || call.id == at->first) && is_on_page(page, call.range)) page.items.push_back(at->second);
-  if (call.id != 0 && page.items.empty()) return Error{Status::not_found, "the value has no such history entry"};
+  if (call.id != 0 && page.items.empty()) return Error{Status::not_found, "the config has no such history entry"};
   return Answer(std::move(page));
 }
 
 Outcome Queries::operator()(const SearchValues& call) const {
   const Name& pattern = call.pattern;
   if (MaybeError error = check_vhost(view, user, pattern.vhost)) return *error;
-  if (pattern.group.size() + pattern.name.size() > 512) return Error{Status::invalid, "the pattern is too long"};
+  if (pattern.group.size() + pattern.name.size() > 512)
+    return Error{Status::invalid, "the pattern is too long (limit: 512 bytes)"};
   Page<ValuePtr> page;
   const auto& all = store.values().all();
   WorkBudget::spend_from_all(kRecordUnits * all.size());

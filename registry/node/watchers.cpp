@@ -19,8 +19,10 @@ MaybeError Watchers::add(const Name& name, ClientId client, const std::string& u
     const auto of_user = size_by_user_.find(user);
     if (size_ == kTotalMax || (own != by_client_.end() && own->second.size() == kPerClientMax) ||
         (of_user != size_by_user_.end() && of_user->second >= kPerUserMax))
-      return Error{Status::full, fmt::format("a client may watch {} names, a user {}, and all users of a node {}",
-                                             kPerClientMax, kPerUserMax, kTotalMax)};
+      return Error{
+          Status::full,
+          fmt::format("too many watched services and configs: the limit is {} per client, {} per user and {} per node",
+                      kPerClientMax, kPerUserMax, kTotalMax)};
     const auto added = by_name_.try_emplace(name).first;
     added->second.clients.emplace(client, user);
     by_client_[client].insert(&added->first);

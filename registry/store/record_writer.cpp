@@ -92,9 +92,10 @@ MaybeError RecordWriter::check_room(const Name& name, std::uint64_t added_bytes,
 }
 
 Error share_error(std::string_view setting, std::uint64_t limit) {
-  return {Status::full, fmt::format("the registry is full for this vhost: {} is {}, and the last fifth is kept for "
-                                    "vhosts that use little",
-                                    setting, limit)};
+  return {Status::full,
+          fmt::format(
+              "the registry is full for this vhost: {} is {}, and the last 20% is reserved for vhosts with low usage",
+              setting, limit)};
 }
 
 Error limit_error(std::string_view setting, std::uint64_t limit) {

@@ -33,7 +33,7 @@ std::vector<MaybeError> RegistryStore::apply(const Batch& batch, std::vector<Com
   std::vector<MaybeError> results;
   for (Command& command : commands) {
     if (const Name* name = added_name(command); name != nullptr && catalog.find_vhost(name->vhost) == nullptr) {
-      results.emplace_back(Error{Status::forbidden, "the vhost of the namespace does not exist"});
+      results.emplace_back(Error{Status::forbidden, "the namespace's vhost does not exist"});
       continue;
     }
     const auto apply = [this](auto& any) {

@@ -13,7 +13,7 @@ namespace warren::registry {
 
 // The part of the registry that values may take, and its description in errors.
 inline std::uint64_t value_bytes_max(const Limits& limits) { return limits.bytes / 4 * 3; }
-inline constexpr std::string_view kValuesPart = "values may take three quarters of it, and registry.size_max";
+inline constexpr std::string_view kValuesPart = "configs may use 75% of it, and registry.size_max";
 
 class Values {
  public:

@@ -33,7 +33,11 @@ static_assert(kRequestTimeout > std::chrono::milliseconds(manage::limits::kVerif
 // Joins the parts of a long text for a client that needs it as one value.
 void collect(std::string text, TextReader rest, ResultHandler answer) {
   if (text.size() > manage::limits::kResponseBytesMax)
-    return answer(manage::AdminError{"the result is too long", manage::kUnavailable, "too_long", {}});
+    return answer(
+        manage::AdminError{fmt::format("the result exceeds the limit of {} bytes", manage::limits::kResponseBytesMax),
+                           manage::kUnavailable,
+                           "too_long",
+                           {}});
   if (!rest) return answer(JsonValue(text));
   const TextReader& next = rest;
   next([text = std::move(text), rest, answer = std::move(answer)](TextPart part) mutable {
@@ -114,7 +118,7 @@ void AdminGateway::log_in(const HttpCaller& caller, const ApiRequestPtr& request
     if (issues_cookie && !login.user->entry().is_internal())
       request->login_token = cookies_.seal(caller.credentials, admin_.catalog(), read_clocks().wall_s);
     if (request->login_token.size() > LoginCookies::kCookieBytesMax) {
-      request->refusal = manage::bad_request("name and password are too long for a cookie");
+      request->refusal = manage::bad_request("the username and password are too long to fit in a login cookie");
       return answer({HttpAuth::refused});
     }
     request->user = std::make_shared<manage::RequestUser>(login.user, caller.origin.address);
@@ -293,7 +297,8 @@ void AdminGateway::run_registry_call(RequestId id, manage::RegistryStep step) {
   PendingRequest& request = pending_.at(id);
   const access::Principal& user = *request.user->principal();
   if (!user.is_operator() && !user.has_catalog_permissions())
-    return run_step(id, manage::refuse("the registry has only local users", manage::kUnavailable, "not_authorised"));
+    return run_step(id, manage::refuse("the service registry supports only users from the internal database",
+                                       manage::kUnavailable, "not_authorised"));
   request.changes_something |= step.is_change;
   admin_.registry_calls().run(std::move(step.call), request.user->principal(),
                               [this, id, next = std::move(step.next_step)](registry::Outcome outcome) {

@@ -1,4 +1,4 @@
-// The audit log: a line for each administrative request that changes something, logs in to the web interface, or
+// The audit log: a line for each administrative request that changes something, logs in to the management UI, or
 // takes definitions or messages out of the broker.
 #pragma once
 

@@ -1,5 +1,7 @@
 #include "server/admin/control_connection.hpp"
 
+#include <fmt/core.h>
+
 #include <atomic>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
@@ -41,7 +43,10 @@ void ControlConnection::read_line(std::size_t bytes_max) {
         if (error == asio::error::not_found && allowed > bytes_max) return self->read_line(allowed);
         self->idle_timer_.cancel();
         if (error == asio::error::not_found)
-          return self->send_result(manage::AdminError{"the request is too long", manage::kUsage, {}, {}}, true);
+          return self->send_result(
+              manage::AdminError{
+                  fmt::format("the request is too long: the limit is {} bytes", bytes_max), manage::kUsage, {}, {}},
+              true);
         if (error) return;
         const std::string line = self->input_.substr(0, bytes - 1);
         self->input_.erase(0, bytes);

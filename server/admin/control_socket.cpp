@@ -49,16 +49,18 @@ std::string ControlSocket::open(const std::string& directory, const std::string&
   if (!manage::is_valid_node_name(node)) return fmt::format("invalid node name '{}'", node);
   const std::string path = manage::socket_path(directory, node);
   if (path.size() > manage::kSocketPathBytesMax)
-    return fmt::format("the path of the control socket, {}, is too long; name a shorter folder with WARREN_RUN_DIR",
-                       path);
-  if (is_listening(context_, path)) return fmt::format("node {} is already running: it answers on {}", node, path);
+    return fmt::format(
+        "the control socket path {} is too long (limit: {} bytes); set WARREN_RUN_DIR to a "
+        "shorter directory",
+        path, manage::kSocketPathBytesMax);
+  if (is_listening(context_, path)) return fmt::format("node {} is already running: it is listening on {}", node, path);
   ::unlink(path.c_str());
   if (std::string why = listen(path); !why.empty()) return why;
   path_ = path;
   pid_path_ = manage::pid_path(directory, node);
   if (!manage::write_pid(pid_path_)) {
     close();
-    return fmt::format("cannot write the pid file beside {}", path);
+    return fmt::format("cannot write the pid file next to {}", path);
   }
   accept();
   return {};

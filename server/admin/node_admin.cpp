@@ -97,7 +97,7 @@ void NodeAdmin::run(manage::NodeCommand request, access::PrincipalPtr user, Repl
 
 void NodeAdmin::run(manage::AmqpTask task, const manage::RequestUser& user, std::string vhost,
                     std::function<void(manage::AmqpTaskResult)> done) {
-  if (!app_running()) return done(manage::AmqpFailure{0, "the broker does not run"});
+  if (!app_running()) return done(manage::AmqpFailure{0, "the broker is not running"});
   run_task(*threads_.back(), threads_.front()->context(), std::move(task), user, std::move(vhost), std::move(done));
 }
 
@@ -255,7 +255,7 @@ void NodeAdmin::finish_conversion() {
   const std::uint64_t request = std::exchange(conversion_, 0);
   const auto on_stored = [this, request](const std::string& error) {
     if (!error.empty()) return reply(request, manage::AdminError{error, manage::kUnavailable, "failed", {}});
-    const std::string text = fmt::format("node {} is a disc node now, and has stored the definitions", identity_.name);
+    const std::string text = fmt::format("node {} is now a disc node and has stored the definitions", identity_.name);
     log({"controller: " + text, LogLevel::warning});
     reply(request, text);
   };
@@ -331,18 +331,19 @@ void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
   if (!effects.removed_by.empty()) {
     const std::string folder = std::filesystem::absolute(settings_.data_dir).lexically_normal().string();
     process_.stop_with_error(fmt::format(
-        "node {} was removed from its cluster, according to node {}. To join again as a new node, move its "
-        "data folder {} away and start it. If it had the only copy of a queue, the messages are in that folder",
+        "node {} was removed from its cluster, according to node {}. To rejoin as a new node, move its "
+        "data directory {} elsewhere and start the node. If it held the only replica of a queue, the messages are "
+        "still in that directory",
         identity_.name, effects.removed_by, folder));
   }
   if (effects.has_left)
-    log({fmt::format("controller: node {} has left its cluster, but the command that began this was not finished; run "
+    log({fmt::format("controller: node {} has left its cluster, but the command that removed it did not complete; run "
                      "'join_cluster' again, or 'stop_app' and 'reset'",
                      identity_.name),
          LogLevel::error});
   if (effects.is_decommissioned)
-    log({fmt::format("placement: node {} has been decommissioned, and has stopped its broker. It can be shut down, or "
-                     "join a cluster",
+    log({fmt::format("placement: node {} has been decommissioned and has stopped its broker. You can shut it "
+                     "down or join it to a cluster",
                      identity_.name),
          LogLevel::notice});
   if (effects.set_serving) {
@@ -392,7 +393,7 @@ void NodeAdmin::continue_restore() {
   cluster::RoleHandover handover = cluster::hand_over_roles(catalog(), identity_.self);
   if (handover.is_complete || restore_.is_forced) return threads_.front()->run_input(shard::SetServing{true});
   if (handover.commands.empty() && !std::exchange(restore_.has_logged_wait, true))
-    log({"recovery: this node waits for " + cluster::restored_member_waits_for(catalog(), handover),
+    log({"recovery: this node is waiting for " + cluster::restored_member_waits_for(catalog(), handover),
          LogLevel::warning});
   for (broker::Command& command : handover.commands)
     run(manage::ChangeCatalog{std::move(command)}, access::Principal::of_operator(), [](const manage::NodeReply&) {});
@@ -409,8 +410,8 @@ void NodeAdmin::stop_if_second_process(Instant now) {
   refused_since_ = is_refused ? std::min(refused_since_, now) : kNever;
   if (!is_refused || now < refused_since_ + kSecondProcessEndsAfter_ms) return;
   process_.stop_with_error(
-      fmt::format("node {} already runs on another host, according to node {}. If this machine is a clone, give it "
-                  "another node name and an empty data folder",
+      fmt::format("node {} is already running on another host, according to node {}. If this machine is a clone, "
+                  "give it a different node name and an empty data directory",
                   identity_.name, refusing->name));
 }
 

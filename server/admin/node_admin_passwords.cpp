@@ -12,7 +12,7 @@ namespace warren::server {
 namespace {
 
 manage::AdminError hasher_is_busy() {
-  return {"too many passwords wait for their hash; try again", manage::kTemporary, "busy", {}};
+  return {"too many passwords are waiting to be hashed; try again", manage::kTemporary, "busy", {}};
 }
 
 }  // namespace

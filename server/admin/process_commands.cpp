@@ -138,7 +138,7 @@ manage::NodeReply ProcessCommands::on(const manage::ReadLog& command) {
   const std::string& path = log_.settings().file;
   if (path.empty() && !log_.settings().console)
     return manage::AdminError{
-        "the node logs neither to a file nor to the console", manage::kUnavailable, "no_log_file", {}};
+        "the node is not logging to a file or to the console", manage::kUnavailable, "no_log_file", {}};
   if (path.empty()) {
     RecentLog recent = log_.recent();
     recent.skip_to(command.offset.value_or(0));

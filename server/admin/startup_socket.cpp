@@ -25,8 +25,10 @@ using manage::NodeReply;
 namespace {
 
 manage::AdminError waiting_error(std::string_view node, std::string_view waits_for) {
-  return {
-      fmt::format("node {} is still starting: it waits for {}", node, waits_for), manage::kTemporary, "waiting", {}};
+  return {fmt::format("node {} is still starting: it is waiting for {}", node, waits_for),
+          manage::kTemporary,
+          "waiting",
+          {}};
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ Result<std::unique_ptr<StoreHold>, std::string> StoreHold::take(BackupNode& node
     resumed.wait();
   });
   if (!node.await(std::move(is_pinned), BackupNode::Clock::now() + kLastCommitTimeout))
-    return std::string("the store does not finish its commit");
+    return std::string("timed out waiting for the store to finish a commit");
   return hold;
 }
 

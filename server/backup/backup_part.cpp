@@ -23,7 +23,7 @@ struct ShardState {
 // Runs on the shard's thread.
 ShardState state_of_shard(const ShardThread& thread, ShardIndex index, ShardIndex count) {
   if (thread.wal().error()) return {.error = thread.wal().error()->message};
-  if (index == shard::kControllerShard && !thread.shard().serving()) return {.error = "its broker does not run"};
+  if (index == shard::kControllerShard && !thread.shard().serving()) return {.error = "its broker is not running"};
   return {.survey = shard::survey_shard(thread.shard(), index, count),
           .wal_files = written_files(thread.wal()),
           .wal_end = thread.wal().next_lsn()};
@@ -39,7 +39,7 @@ shard::BackupResponse BackupPart::run(const shard::BackupRequest& request) {
   if (request.step == shard::BackupStep::mark && hold_ == nullptr) return mark();
   if (request.step == shard::BackupStep::cut && at_mark_) return cut(request.queues);
   if (request.step == shard::BackupStep::read && export_) return read();
-  return {.error = "the steps of the backup are out of order"};
+  return {.error = "the backup steps arrived out of order"};
 }
 
 std::chrono::seconds BackupPart::patience() const { return export_ ? kReadingPatience : kPausedPatience; }
@@ -56,7 +56,7 @@ Result<BackupPart::ShardStates, std::string> BackupPart::ask_shards() const {
   ShardStates states;
   for (std::future<ShardState>& answer : answers) {
     std::optional<ShardState> state = node_.await(std::move(answer), deadline);
-    if (!state) return std::string("a shard does not respond");
+    if (!state) return std::string("a worker thread is not responding");
     if (!state->error.empty()) return std::move(state->error);
     states.survey.merge(std::move(state->survey));
     states.wal_files.merge(state->wal_files);

@@ -67,7 +67,7 @@ void BackupRunner::start(manage::WriteBackup request, std::function<void(manage:
     is_running_ = false;
     if (!written)
       return answer(manage::AdminError{
-          "the node has written no backup: " + written.error().message, manage::kUnavailable, "backup_failed", {}});
+          "no backup was written: " + written.error().message, manage::kUnavailable, "backup_failed", {}});
     answer(manage::JsonReply{std::move(*written)});
   });
 }
@@ -83,14 +83,14 @@ Result<JsonMap, persist::IoError> BackupRunner::write(const manage::WriteBackup&
   const std::string& folder = request.folder;
   if (is_in_private_tmp(folder))
     return persist::IoError{persist::IoErrorKind::failed,
-                            fmt::format("{} is in the private temporary folder of the service, which systemd deletes "
-                                        "when the service stops; use a folder such as /var/backups/warren",
+                            fmt::format("{} is in the service's private temporary directory, which systemd deletes "
+                                        "when the service stops; use a directory such as /var/backups/warren",
                                         folder)};
   auto backup = persist::BackupWriter::create(node_.data_dir, folder, node_.is_cancelled);
   if (!backup) return backup.error();
   backup->set_free_limit(resources_.limits().disk_free_limit_bytes);
-  const std::string began =
-      fmt::format("It began at {:%Y-%m-%d %H:%M:%S} UTC on node {}.", fmt::gmtime(std::time(nullptr)), node_.name);
+  const std::string began = fmt::format("The backup started at {:%Y-%m-%d %H:%M:%S} UTC on node {}.",
+                                        fmt::gmtime(std::time(nullptr)), node_.name);
   const persist::BackupKind kind = request.is_node_only ? persist::BackupKind::node : persist::BackupKind::cluster;
   const auto texts = add_files(node_, cluster_, request, *backup);
   const persist::IoResult outcome =
@@ -100,7 +100,7 @@ Result<JsonMap, persist::IoError> BackupRunner::write(const manage::WriteBackup&
     return outcome.error();
   }
   const std::string message =
-      fmt::format("The {} in {} is {}: {} bytes.\n{}", request.is_node_only ? "copy of this node" : "backup", folder,
+      fmt::format("The {} in {} is {}: {} bytes.\n{}", request.is_node_only ? "single-node backup" : "backup", folder,
                   request.skips_unavailable ? "written" : "complete", backup->bytes(), texts->summary);
   return JsonMap{{"bytes", backup->bytes()}, {"message", message}};
 }

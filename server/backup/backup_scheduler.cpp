@@ -96,7 +96,7 @@ bool BackupScheduler::back_up(const std::string& name) {
     status_.last_error = error;
   }
   if (!error.empty()) {
-    log({fmt::format("backup: the scheduled backup will be tried again: {}", error), LogLevel::notice});
+    log({fmt::format("backup: the scheduled backup failed and will be retried: {}", error), LogLevel::notice});
     return false;
   }
   log(fmt::format("backup: {} is complete", folder));

@@ -22,9 +22,9 @@ BackupMembers members_seen_by(const shard::Shard& first, const std::string& name
   });
   // A node that continues alone has a majority only of its own generation.
   if (!first.controller()->is_majority_reachable() || broker::are_members_suspended(catalog))
-    seen.why_outdated = "node " + name + " reaches no majority of the cluster";
+    seen.why_outdated = "node " + name + " cannot reach a majority of the cluster";
   else if (!first.serving())
-    seen.why_outdated = "the broker of node " + name + " does not run";
+    seen.why_outdated = "the broker on node " + name + " is not running";
   return seen;
 }
 
@@ -94,9 +94,9 @@ ClusterAccess::Responses ClusterAccess::call(const BackupMembers& members, const
     const std::optional<Answer> answer = node_.await(std::move(future), deadline);
     shard::BackupMessage message;
     if (!answer)
-      responses[id].error = "it does not answer in time";
+      responses[id].error = "it did not respond in time";
     else if (!answer->has_arrived)
-      responses[id].error = "it does not answer: " + answer->bytes;
+      responses[id].error = "it did not respond: " + answer->bytes;
     else if (!read_message(answer->bytes, message) || !std::holds_alternative<shard::BackupResponse>(message))
       responses[id].error = "its response is invalid";
     else

@@ -88,16 +88,17 @@ std::map<NodeId, std::string> BackupAttempt::mark() {
 
 void BackupAttempt::cut() {
   std::optional<BackupMembers> members = cluster_.members();
-  if (!members) return obstacles_.add("the first shard does not respond");
+  if (!members) return obstacles_.add("the first worker thread is not responding");
   members_ = *std::move(members);
   std::string why_outdated = members_.why_outdated;
   std::map<NodeId, std::string> unmarked;
   if (why_outdated.empty()) {
     unmarked = mark();
-    if (!cluster_.catch_up(kCatchUpTimeout)) why_outdated = "no majority of the cluster confirms the definitions";
+    if (!cluster_.catch_up(kCatchUpTimeout))
+      why_outdated = "a majority of the cluster did not confirm that the definitions are current";
   }
   std::optional<CapturedDefinitions> captured = cluster_.definitions();
-  if (!captured) return obstacles_.add("the first shard does not respond");
+  if (!captured) return obstacles_.add("the first worker thread is not responding");
   definitions_ = shard::backup_definitions(std::move(captured->catalog));
   for (const QueueId id : skipped_.queue_ids()) definitions_.queues.erase(id);
   std::ranges::move(captured->registry, std::back_inserter(definitions_.writes));
@@ -124,7 +125,8 @@ void check_last_copies(const shard::PlacedQueue& queue, const BackupMembers& mem
     if (holder == members.members.end()) continue;
     const broker::NodeDefinition& node = holder->second.node;
     if (node.running && copy.gaps.empty()) continue;
-    obstacles.add(fmt::format("damage has taken messages that node {} may still have", node.name), queue);
+    obstacles.add(fmt::format("messages were lost to data corruption, but node {} may still hold them", node.name),
+                  queue);
     if (!node.running) obstacles.set_lasting();
   }
 }
@@ -134,7 +136,7 @@ void BackupAttempt::check_owners(const std::string& why_outdated, const std::map
   for (const auto& [id, queue] : definitions_.queues) {
     const auto owner = members_.members.find(queue.owner);
     if (owner == members_.members.end()) {
-      obstacles_.add("the owner is gone with its data; delete these queues", queue);
+      obstacles_.add("the owner and its data are gone; delete these queues", queue);
       obstacles_.set_lasting();
       continue;
     }
@@ -150,7 +152,7 @@ void BackupAttempt::check_owners(const std::string& why_outdated, const std::map
     } else if (const auto error = unmarked.find(node.id); error != unmarked.end()) {
       obstacles_.add(fmt::format("node {}: {}", node.name, error->second), queue);
     } else if (!open_parts_.contains(node.id)) {
-      obstacles_.add(fmt::format("the owner, node {}, has just returned", node.name), queue);
+      obstacles_.add(fmt::format("the owner, node {}, has only just come back online", node.name), queue);
     }
     check_last_copies(queue, members_, obstacles_);
   }
@@ -166,7 +168,7 @@ void BackupAttempt::note(NodeId node, const shard::BackupResponse& response) {
       obstacles_.add(reason, queue->second);
   }
   if (response.has_divergent_messages)
-    obstacles_.add(fmt::format("node {} has messages from a network partition that it still publishes again", name));
+    obstacles_.add(fmt::format("node {} is still republishing messages from a network partition", name));
   if (response.is_damaged) obstacles_.set_lasting();
 }
 
@@ -213,9 +215,9 @@ ClusterBackupSummary BackupAttempt::summary() const {
   std::uint64_t messages = 0;
   for (const auto& [id, count] : counts_) messages += count;
   std::string totals =
-      fmt::format("It has the definitions and {} durable queues of the cluster. Queues: {}. Messages: {}.",
+      fmt::format("It contains the definitions and {} durable queues of the cluster. Queues: {}. Messages: {}.",
                   skipped_.empty() ? "all" : "the available", queues, messages);
-  if (!skipped_.empty()) totals += "\nIt lacks the messages of these queues, because" + skipped_.text();
+  if (!skipped_.empty()) totals += "\nThe messages of the following queues were skipped:" + skipped_.text();
   return {std::move(totals), shard::queue_table(definitions_, counts_)};
 }
 
@@ -229,10 +231,9 @@ persist::IoResult write_store(BackupAttempt& attempt, const persist::BackupWrite
 }
 
 persist::IoError lacking(const BackupNode& node, const shard::Obstacles& obstacles) {
-  if (node.is_cancelled) return {persist::IoErrorKind::failed, "the node stops"};
-  return {persist::IoErrorKind::failed,
-          "it would be incomplete, because" + obstacles.text() +
-              "\nWith --skip-unavailable, a backup leaves out the messages that cannot be read."};
+  if (node.is_cancelled) return {persist::IoErrorKind::failed, "the node is shutting down"};
+  return {persist::IoErrorKind::failed, "the backup would be incomplete:" + obstacles.text() +
+                                            "\nUse --skip-unavailable to omit the messages that cannot be read."};
 }
 
 }  // namespace

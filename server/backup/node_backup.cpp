@@ -65,7 +65,8 @@ persist::IoResult copy_if_present(const BackupNode& node, persist::BackupWriter&
 persist::IoResult copy_logs(const BackupNode& node, persist::BackupWriter& backup) {
   std::optional<persist::FileEnds> wals;
   for (int attempt = 0; attempt < kCutAttempts && !wals && !node.is_cancelled; ++attempt) wals = cut_wals(node);
-  if (!wals) return persist::IoError{persist::IoErrorKind::failed, "a shard does not respond, or cannot write its WAL"};
+  if (!wals)
+    return persist::IoError{persist::IoErrorKind::failed, "a worker thread is not responding or cannot write its WAL"};
   for (const auto& [name, valid_bytes] : *wals)
     if (persist::IoResult copied = backup.add("journal/" + name, valid_bytes); !copied) return copied;
   for (const char* name : {"store/index-0.mdb", "store/index-1.mdb", "node.spare"})
@@ -77,7 +78,7 @@ std::string describe_node_backup(const BackupNode& node, const shard::BackupDefi
   shard::Obstacles lacking;
   for (const auto& [id, queue] : definitions.queues)
     if (queue.owner != node.self && std::ranges::count(queue.in_sync, node.self) == 0)
-      lacking.add("It lacks messages of these queues, of which the node has no complete copy", queue);
+      lacking.add("Messages are missing from these queues, because the node has no complete replica of them", queue);
   return fmt::format("This is not a backup of the cluster: it restores only node {}, under the same name.{}", node.name,
                      lacking.text());
 }
@@ -89,7 +90,7 @@ Result<std::string, persist::IoError> write_node_backup(BackupNode& node, persis
   auto records =
       node.await(run_on(first.context(), [&first] { return broker::all_definition_writes(first.shard().catalog()); }),
                  BackupNode::Clock::now() + kCatalogTimeout);
-  if (!records) return persist::IoError{persist::IoErrorKind::failed, "a shard does not respond"};
+  if (!records) return persist::IoError{persist::IoErrorKind::failed, "a worker thread is not responding"};
   const auto hold = StoreHold::take(node);
   if (!hold) return persist::IoError{persist::IoErrorKind::failed, hold.error()};
   persist::IoResult outcome = copy_logs(node, backup);

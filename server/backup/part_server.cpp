@@ -59,7 +59,7 @@ shard::BackupResponse PartServer::answer(std::string_view bytes) {
     writer_ = request->writer;
     attempt_ = request->attempt;
   }
-  if (part_ == nullptr) return {.error = "it has restarted, or has waited too long for the next step"};
+  if (part_ == nullptr) return {.error = "it restarted, or timed out waiting for the next backup step"};
   if (request->attempt != attempt_) return {.error = "another backup is in progress"};
   const bool is_end = request->step == shard::BackupStep::end;
   shard::BackupResponse response = is_end ? shard::BackupResponse() : part_->run(*request);

@@ -39,9 +39,9 @@ Value or_throw(Result<Value, persist::IoError> result) {
 void make_folder(const std::string& path) {
   std::error_code made;
   std::filesystem::create_directories(path, made);
-  if (made) throw std::runtime_error(fmt::format("cannot create the data folder {}: {}", path, made.message()));
+  if (made) throw std::runtime_error(fmt::format("cannot create the data directory {}: {}", path, made.message()));
   if (::access(path.c_str(), W_OK | X_OK) != 0)
-    throw std::runtime_error(fmt::format("the data folder {} is not writable: {}", path, std::strerror(errno)));
+    throw std::runtime_error(fmt::format("the data directory {} is not writable: {}", path, std::strerror(errno)));
 }
 
 // In a container, the volume and the folder `mnesia` look like the data directory, but that is one level further down.
@@ -53,8 +53,8 @@ void refuse_misplaced_restore(const Settings& settings) {
   for (const std::filesystem::path& folder : {base, base.parent_path()})
     if (has_store(folder))
       throw std::runtime_error(
-          fmt::format("{} has restored data, but the data folder of this node is {}. Remove that data, and restore the "
-                      "backup into the data folder",
+          fmt::format("{} contains restored data, but this node's data directory is {}. Remove that data and restore "
+                      "the backup into the data directory",
                       folder.string(), settings.data_dir));
 }
 
@@ -62,8 +62,8 @@ void refuse_foreign_data(const Settings& settings) {
   // The node would change the backup, and vote with its old Raft state: only a restore marks that as outdated.
   if (persist::is_backup(settings.data_dir))
     throw std::runtime_error(
-        fmt::format("{} is a backup, not a data folder. Move it to another place, and run 'warrenctl restore "
-                    "BACKUP DATA_FOLDER'",
+        fmt::format("{} is a backup, not a data directory. Move it elsewhere and run 'warrenctl restore "
+                    "BACKUP DATA_DIR'",
                     settings.data_dir));
   std::error_code ignored;
   if (std::filesystem::exists(settings.data_dir + "/node", ignored)) return;
@@ -84,19 +84,19 @@ void distrust_backup(const std::string& folder, shard::RecoveredNode& recovered)
   std::optional<IdentityOnDisk> stored = read_identity(folder);
   if (!stored)
     throw std::runtime_error(
-        fmt::format("the restore to {} was interrupted: empty that folder and restore again", folder));
+        fmt::format("the restore to {} was interrupted: empty that directory and restore again", folder));
   broker::Catalog catalog;
   recovered.catalog_image->restore(catalog);
   if (catalog.node_count() == 1 && !shard::has_other_members(recovered.raft_state)) {
     // Nodes that have joined since must not take this one for their peer.
     stored->identity.generation = random_identity();
-    recovered.log.emplace_back("recovery: the data comes from a backup of a single node, and begins a new cluster");
+    recovered.log.emplace_back("recovery: the data was restored from a single-node backup; starting a new cluster");
   } else {
     // The node may have voted and acknowledged entries since. Without a hard state it takes a new member id.
     recovered.raft_state.erase(raft::record_key(RaftStateTag::hard_state));
     stored->identity.serves = false;  // until NodeAdmin::continue_restore()
     recovered.log.emplace_back(
-        "recovery: the data comes from a backup; this member waits for its peers, or for force_boot");
+        "recovery: the data was restored from a backup; this node is waiting for its peers or for force_boot");
   }
   if (const auto written = write_identity(folder, *stored); !written) throw std::runtime_error(written.error());
 }
@@ -118,7 +118,7 @@ NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
   if (is_in_private_tmp(folder))
     log(fault_line(
         LastingFault::data_folder_temporary,
-        fmt::format("storage: systemd deletes the data folder {} when the service stops (PrivateTmp)", folder),
+        fmt::format("storage: systemd will delete the data directory {} when the service stops (PrivateTmp)", folder),
         LogLevel::warning));
   lock_ = std::make_unique<persist::FolderLock>(or_throw(persist::FolderLock::take(folder)));
   if (const std::optional<IdentityOnDisk> stored = read_identity(folder)) {

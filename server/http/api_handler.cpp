@@ -31,8 +31,8 @@ constexpr std::size_t kCompressedBytesMin = 300;
 // Why a connection of a client was closed, if the request does not say it.
 constexpr std::string_view kClosedByOperator = "Closed via management plugin";
 constexpr std::string_view kForeignOrigin =
-    "its Origin is not listed in management.cors.allow_origins (the value * covers no login cookie, and a POST "
-    "only with a JSON body or a bearer token)";
+    "its Origin is not listed in management.cors.allow_origins (* does not apply to requests with a login "
+    "cookie, or to a POST without a JSON body or a bearer token)";
 constexpr std::string_view kQuotaExhausted = "too many requests are in progress";
 
 std::chrono::milliseconds idle_timeout_of(const HttpSite& site) {
@@ -48,7 +48,7 @@ HttpLimits http_limits_of(const HttpSite& site) {
 }
 
 manage::HttpResponse too_long(std::size_t bytes_max) {
-  return manage::bad_request(fmt::format("the request body has more than {} bytes (http.max_body_size)", bytes_max));
+  return manage::bad_request(fmt::format("the request body is larger than {} bytes (http.max_body_size)", bytes_max));
 }
 
 manage::HttpResponse echo_too_long() {
@@ -109,16 +109,16 @@ void ApiHandler::on_header() {
 }
 
 manage::HttpResponse ApiHandler::logged(manage::HttpResponse refusal, std::string_view reason) {
-  log({fmt::format("HTTP access denied: a request from {}, because {}", connection_.client_address(), reason),
-       LogLevel::warning, LogCategory::connection});
+  log({fmt::format("HTTP access denied: request from {}: {}", connection_.client_address(), reason), LogLevel::warning,
+       LogCategory::connection});
   return refusal;
 }
 
 std::optional<manage::HttpResponse> ApiHandler::check_header() {
   const bool is_own_host = names_own_host(request(), site_->settings, site_->node_host);
   if (!is_own_host && !site_->settings.allowed_hosts.empty())
-    return logged(manage::bad_request("the header Host names none of management.allowed_hosts"),
-                  "its header Host names none of management.allowed_hosts");
+    return logged(manage::bad_request("the Host header is not listed in management.allowed_hosts"),
+                  "its Host header is not listed in management.allowed_hosts");
   caller_.origin.loopback = connection_.is_client_on_loopback() && is_own_host;
   std::string_view target = request().target();
   const std::string& prefix = site_->settings.path_prefix;
@@ -182,7 +182,7 @@ void ApiHandler::on_failure(HttpFailure failure, std::string_view reason) {
   switch (failure) {
     case HttpFailure::malformed: return respond(manage::bad_request(reason));
     case HttpFailure::header_too_long:
-      return respond(manage::error_response(431, "bad_request", "the header is too long"));
+      return respond(manage::error_response(431, "bad_request", "the request headers are too large"));
     case HttpFailure::body_too_long: return respond(too_long(site_->settings.body_bytes_max));
     case HttpFailure::body_too_slow: return respond(manage::error_response(408, "request_timeout", reason));
   }
@@ -228,8 +228,8 @@ manage::HttpResponse ApiHandler::login_refusal(HttpAuth login) {
   if (login == HttpAuth::refused) return *call_->refusal;
   if (login == HttpAuth::not_local)
     return logged(manage::not_authorised("User can only log in via localhost"),
-                  "its user may log in only from this host (loopback_users)");
-  if (login == HttpAuth::busy) return try_again("too many logins wait for their check");
+                  "the user can only log in via localhost (loopback_users)");
+  if (login == HttpAuth::busy) return try_again("too many logins are waiting for authentication");
   if (login == HttpAuth::throttled) {
     connection_.close_after_response();
     return manage::error_response(429, "too_many_requests", "too many failed logins from this address");

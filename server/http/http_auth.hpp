@@ -47,7 +47,7 @@ struct HttpCaller {
   Secret cookie = {};                      // in place of the credentials
 };
 
-// Issues and reads the login cookies of the web interface. No node stores them.
+// Issues and reads the login cookies of the management UI. No node stores them.
 //
 // That of a local user is signed with the user's password hash. An external user has no such hash, so its cookie has
 // the sealed credentials, and the backends check them with each request.

@@ -116,7 +116,7 @@ ResponseHeader response_header(const manage::HttpResponse& response, const Reque
   header.set(http::field::cache_control, response.is_immutable ? "max-age=31536000, immutable" : "no-cache");
   header.set(http::field::vary, "accept, accept-encoding, origin");
   if (!response.content_type.empty()) header.set(http::field::content_type, response.content_type);
-  // The web interface has its own form, so the browser must not ask.
+  // The management UI has its own form, so the browser must not ask.
   if (response.asks_for_login && request["x-requested-with"] != "warren")
     header.set(http::field::www_authenticate, "Basic realm=\"RabbitMQ Management\"");
   // A user who has lost its tags is refused, and must still be able to log out.

@@ -21,7 +21,7 @@ bool accepts_type(const RequestHeader& request, std::string_view type);
 bool accepts_gzip(const RequestHeader& request);
 
 // Returns the token in the login cookie. Empty: there is none, the request has a password, or it does not come from the
-// web interface.
+// management UI.
 std::string_view login_cookie(const RequestHeader& request);
 
 // The header of the response, without the length of its body.

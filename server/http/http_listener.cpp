@@ -41,7 +41,7 @@ std::string HttpListener::open(const std::string& address, std::uint16_t port, b
   if (error) why = error.message();
   if (!why.empty()) {
     close();
-    return fmt::format("cannot open port {} of {} for HTTP: {}", port, address, why);
+    return fmt::format("cannot open port {} on {} for HTTP: {}", port, address, why);
   }
   port_ = acceptor_.local_endpoint().port();
   accept();

@@ -55,7 +55,7 @@ struct HttpSite {
   // Checks the login and the user's tags before the body is read, and sets ApiRequest::user and ApiRequest::caller.
   // Only HttpResult::login counts. Null: requests need no login.
   HttpRequestHandler on_login = nullptr;
-  std::function<void(SignOnRequest, SignOnHandler)> on_sign_on = nullptr;  // null: the site has no web interface
+  std::function<void(SignOnRequest, SignOnHandler)> on_sign_on = nullptr;  // null: the site has no management UI
   std::span<const manage::Route> routes = manage::routes();
   HttpListenerSettings settings = {};
   std::string node_host = {};                     // the host in the name of this node

@@ -61,12 +61,13 @@ bool may_use_stored_login(const RequestHeader& request) {
 std::optional<std::string_view> find_ambiguity(const RequestHeader& request) {
   const bool is_old = request.version() < 11;
   const std::size_t hosts = request.count(http::field::host);
-  if (hosts > 1 || (hosts == 0 && !is_old)) return "the request must have one header Host";
+  if (hosts > 1 || (hosts == 0 && !is_old)) return "the request must have exactly one Host header";
   const std::size_t encodings = request.count(http::field::transfer_encoding);
   if (encodings == 0) return std::nullopt;
   if (encodings > 1 || is_old || !iequals(request[http::field::transfer_encoding], "chunked"))
-    return "the only Transfer-Encoding is chunked, in HTTP/1.1";
-  if (request.count(http::field::content_length) != 0) return "the request has Transfer-Encoding and Content-Length";
+    return "the only supported Transfer-Encoding is chunked, which requires HTTP/1.1";
+  if (request.count(http::field::content_length) != 0)
+    return "the request must not have both Transfer-Encoding and Content-Length";
   return std::nullopt;
 }
 
@@ -92,8 +93,8 @@ bool is_forged_by_other_site(const RequestHeader& request, const HttpListenerSet
   // Browsers say it themselves, but only over HTTPS and to loopback addresses.
   const std::string_view site = request["sec-fetch-site"];
   if (!site.empty()) return site != "same-origin" && site != "none";
-  // A page of another origin can add neither the header of the web interface nor those of a proxy, unless CORS allows
-  // it. So the web interface also works behind a proxy that replaces the host without a trace.
+  // A page of another origin can add neither the header of the management UI nor those of a proxy, unless CORS allows
+  // it. So the management UI also works behind a proxy that replaces the host without a trace.
   if (origin.empty() || request["x-requested-with"] == "warren") return false;
   return !has_authority(origin, request[http::field::host]) && !has_authority(origin, forwarded_host(request));
 }

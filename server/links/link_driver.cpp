@@ -91,10 +91,11 @@ void LinkDriver::apply(shovel::Connect& connect) {
       *(sockets_[connect.socket] = std::make_shared<LinkSocket>(thread_.context(), connect.socket, owner));
   const auto own = sockets_by_vhost_.find(connect.vhost);
   const std::size_t total = vhost_by_socket_.size() + 1;
-  if (total > sockets_max_) return socket.fail("the node has too few file descriptors for further links");
+  if (total > sockets_max_)
+    return socket.fail("the node has too few file descriptors for more shovel or federation links");
   if (thread_.shard().catalog().vhost_count() > 1 && own != sockets_by_vhost_.end() &&
       exceeds_fair_share(own->second + 1, total, sockets_max_))
-    return socket.fail("the node has too few file descriptors for further links of this vhost");
+    return socket.fail("the node has too few file descriptors for more shovel or federation links in this vhost");
   ++sockets_by_vhost_[connect.vhost];
   vhost_by_socket_[connect.socket] = connect.vhost;
   if (connect.uri.is_local()) return socket.connect(thread_, std::move(connect.client));

@@ -141,7 +141,7 @@ void LinkSocket::send() {
 void LinkSocket::fail(error_code error) {
   if (const TlsSession* session = stream_ ? stream_->tls() : nullptr; session != nullptr && !session->failure().empty())
     return fail(session->failure());
-  fail(error == asio::error::eof ? "the broker has closed the connection" : error.message());
+  fail(error == asio::error::eof ? "the broker closed the connection" : error.message());
 }
 
 void LinkSocket::fail(std::string reason) {
@@ -151,7 +151,7 @@ void LinkSocket::fail(std::string reason) {
 }
 
 void LinkSocket::fail_after_exception(std::string_view description) {
-  log(closed_after_exception("connection of a shovel or federation link", description));
+  log(closed_after_exception("shovel or federation link connection", description));
   is_reading_ = false;
   fail("internal error; see the node's log for details");
 }

@@ -55,7 +55,7 @@ std::string printable(std::string_view text) {
     return out;
   }
   append_escaped(out, text.substr(0, kHeadBytes));
-  out += fmt::format(" ... ({} bytes left out) ... ", text.size() - kHeadBytes - kTailBytes);
+  out += fmt::format(" ... ({} bytes omitted) ... ", text.size() - kHeadBytes - kTailBytes);
   append_escaped(out, text.substr(text.size() - kTailBytes));
   return out;
 }

@@ -141,7 +141,7 @@ void LogWriter::report_left_out(std::vector<TimedLine>& lines) {
     const auto category = static_cast<LogCategory>(number);
     if (const std::uint64_t count = limiter_.take_left_out(category); count != 0)
       lines.push_back(
-          {{fmt::format("log: {} lines of category {} left out: there were too many", count, name_of(category)),
+          {{fmt::format("log: {} lines in category {} were dropped: too many log messages", count, name_of(category)),
             LogLevel::warning},
            std::chrono::system_clock::now()});
   }

@@ -21,7 +21,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-constexpr std::string_view kTooLate = "no answer in time";
+constexpr std::string_view kTooLate = "timed out waiting for a response";
 
 bool is_readable(int descriptor) {
   pollfd watched{descriptor, POLLIN, 0};
@@ -41,7 +41,7 @@ Result<Lookup::Results, std::string> resolve_until(const std::string& host, std:
       Lookup::start(context.get_executor(), host, port, on_resolved, kBackendLookups);
   while (!found && read_instant() < deadline && !is_readable(stop)) context.run_one_for(kStopCheck);
   lookup->cancel();
-  return found.value_or(std::string("the name server does not answer"));
+  return found.value_or(std::string("the DNS server did not respond"));
 }
 
 std::size_t bytes_or_error(ssize_t result, boost::system::error_code& error) {
@@ -97,7 +97,7 @@ bool BlockingStream::start_tls(BackendTls& tls, const std::string& host) {
 }
 
 std::optional<std::size_t> BlockingStream::read(std::span<char> to) {
-  if (input_bytes_left_ == 0) fail("its answer is too long");
+  if (input_bytes_left_ == 0) fail("the response is too large");
   to = to.first(std::min(to.size(), input_bytes_left_));
   const std::optional<std::size_t> bytes = transfer(false, [&](Error& error) {
     return tls_ ? tls_->read(asio::buffer(to.data(), to.size()), error)
@@ -127,7 +127,7 @@ std::optional<std::size_t> BlockingStream::transfer(bool for_output, const Attem
                                                     TlsSession::Wait::wait_write;
     if (error != asio::error::would_block)
       fail(tls_ && !tls_->failure().empty() ? tls_->failure()
-           : error == asio::error::eof      ? "it has closed the connection"
+           : error == asio::error::eof      ? "the server closed the connection"
                                             : error.message());
     else if (!wait(needs_output, deadline_))
       fail(std::string(kTooLate));

@@ -31,7 +31,7 @@ void Discovery::on_download(const Result<HttpClient::Response, std::string>& res
 
 Result<std::string_view, std::string> document_in(const Result<HttpClient::Response, std::string>& response) {
   if (!response) return response.error();
-  if (response->status != 200) return fmt::format("the provider has answered with status {}", response->status);
+  if (response->status != 200) return fmt::format("the provider responded with status {}", response->status);
   return std::string_view(response->body);
 }
 

@@ -172,9 +172,10 @@ void ExternalBackends::update_health(Lane& lane, const access::BackendRequest& r
 void ExternalBackends::set_last_error(Lane& lane, const std::string& error) {
   const std::string& name = lane.status.name;
   if (error.empty() != lane.status.last_error.empty())
-    log(error.empty()
-            ? LogLine(fmt::format("backend {} answers again", name), LogLevel::info, LogCategory::connection)
-            : LogLine(fmt::format("backend {} fails: {}", name, error), LogLevel::error, LogCategory::connection));
+    log(error.empty() ? LogLine(fmt::format("authentication backend {} has recovered", name), LogLevel::info,
+                                LogCategory::connection)
+                      : LogLine(fmt::format("authentication backend {} is failing: {}", name, error), LogLevel::error,
+                                LogCategory::connection));
   const std::lock_guard lock(mutex_);
   lane.status.last_error = error;
 }

@@ -79,7 +79,7 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
     timer_.expires_after(std::chrono::milliseconds(limit_ms));
     timer_.async_wait([self = shared_from_this()](error_code error) {
       if (!error)
-        self->fail(fmt::format("no {} after {} ms", self->stream_ ? "answer" : "connection",
+        self->fail(fmt::format("no {} after {} ms", self->stream_ ? "response" : "connection",
                                read_instant() - self->started_at_));
     });
   }

@@ -149,7 +149,8 @@ std::vector<logins::Directory::Entry> entries_in(LDAP* session, LDAPMessage* res
 }  // namespace
 
 std::string load_ldap_library() {
-  if (!openldap().is_complete()) return "the backend ldap needs OpenLDAP's library: install libldap2 or libldap-2.5-0";
+  if (!openldap().is_complete())
+    return "the ldap backend requires the OpenLDAP library: install libldap2 or libldap-2.5-0";
   // The library initialises itself in its first call, which must not run on two threads.
   int version = 0;
   openldap().ldap_get_option(nullptr, LDAP_OPT_PROTOCOL_VERSION, &version);
@@ -198,9 +199,9 @@ logins::Directory::Answer<Done> LdapConnection::bind(const std::string& name, co
   int code = openldap().ldap_sasl_bind(session_, name.c_str(), LDAP_SASL_SIMPLE, &credentials, nullptr, nullptr, &id);
   if (code == LDAP_SUCCESS) code = await_result(session_, id, LDAP_RES_BIND, responses);
   const std::string operation = name.empty() ? "the anonymous bind" : fmt::format("the bind as '{}'", name);
-  if (is_refused_bind(code)) return BackendReply::refusal(fmt::format("{} is refused: {}", operation, text_of(code)));
+  if (is_refused_bind(code)) return BackendReply::refusal(fmt::format("{} was refused: {}", operation, text_of(code)));
   if (code != LDAP_SUCCESS) return failure_of(operation, code);
-  trace_->add("{} is accepted ({} ms)", operation, read_instant() - started);
+  trace_->add("{} succeeded ({} ms)", operation, read_instant() - started);
   if (may_skip) kept_bind_.emplace(name, password);
   return Done{};
 }
@@ -229,21 +230,22 @@ logins::Directory::Answer<std::vector<logins::Directory::Entry>> LdapConnection:
       fmt::format("the search for {} {} '{}'", search.filter, scope == LDAP_SCOPE_BASE ? "at" : "below", search.base);
   // A client can cause it with a name, so it says nothing about the server.
   if (code == LDAP_INVALID_DN_SYNTAX)
-    return BackendReply::refusal(fmt::format("{} is refused: {}", operation, text_of(code)));
+    return BackendReply::refusal(fmt::format("{} was refused: {}", operation, text_of(code)));
   // A missing base of a wider search is a wrong setting. As an empty result it would grant access under a negation.
   if (code != LDAP_SUCCESS && (code != LDAP_NO_SUCH_OBJECT || scope != LDAP_SCOPE_BASE))
     return failure_of(operation, code);
-  const std::string found = code == LDAP_NO_SUCH_OBJECT ? "nothing: that entry does not exist, or may not be read"
-                            : entries.size() == 1       ? fmt::format("'{}'", entries[0].dn)
-                                                        : fmt::format("{} entries", entries.size());
-  trace_->add("{} finds {} ({} ms)", operation, found, read_instant() - started);
+  const std::string found = code == LDAP_NO_SUCH_OBJECT
+                                ? "nothing: that entry does not exist, or access to it is denied"
+                            : entries.size() == 1 ? fmt::format("'{}'", entries[0].dn)
+                                                  : fmt::format("{} entries", entries.size());
+  trace_->add("{} found {} ({} ms)", operation, found, read_instant() - started);
   return entries;
 }
 
 BackendReply LdapConnection::failure_of(std::string_view operation, int code) {
   // The library's own codes are negative.
   is_broken_ |= code < 0 || code == LDAP_BUSY || code == LDAP_UNAVAILABLE || !stream_.failure().empty();
-  return BackendReply::failure(fmt::format("{}:{}: {} has failed: {}", host_, settings_.port, operation,
+  return BackendReply::failure(fmt::format("{}:{}: {} failed: {}", host_, settings_.port, operation,
                                            stream_.failure().empty() ? text_of(code) : stream_.failure()));
 }
 

@@ -45,7 +45,7 @@ manage::LoginRisks risks_of(const LoginSettings& settings, const access::LoginRu
 }
 
 BackendReply reply_of_hasher(std::optional<bool> matches, const std::string& user) {
-  if (!matches) return {BackendReply::Status::busy, "too many passwords wait for their check"};
+  if (!matches) return {BackendReply::Status::busy, "too many passwords are waiting to be verified"};
   if (!*matches) return BackendReply::refusal(std::string(access::kInvalidCredentials));
   return {.status = BackendReply::Status::granted, .identity = {user}};
 }

@@ -15,8 +15,9 @@ namespace {
 
 // The page shows only this, because the reason may describe the node's network.
 manage::HttpResponse provider_failure(const std::string& reason) {
-  log({"single sign-on has failed: " + reason, LogLevel::warning, LogCategory::connection});
-  return manage::error_response(502, "bad_gateway", "The node cannot use the provider. Its log has the reason.");
+  log({"single sign-on failed: " + reason, LogLevel::warning, LogCategory::connection});
+  return manage::error_response(502, "bad_gateway",
+                                "The request to the identity provider failed. See the node's log for details.");
 }
 
 std::string unguessable_text() {
@@ -42,7 +43,7 @@ void SignOn::run(const SignOnRequest& request, SignOnHandler done) {
         const logins::ProviderMetadata provider = completed(*found);
         if (provider.authorization_url.empty() || provider.token_url.empty())
           return respond(
-              provider_failure("the metadata of the provider lacks 'authorization_endpoint' or 'token_endpoint'"));
+              provider_failure("the provider's metadata is missing 'authorization_endpoint' or 'token_endpoint'"));
         step == SignOnStep::start ? respond(start(provider, fields)) : redeem(provider, fields, respond);
       });
 }

@@ -1,4 +1,4 @@
-// The node's part of the web interface's single sign-on. It stores nothing of a login, so any node can continue one.
+// The node's part of the management UI's single sign-on. It stores nothing of a login, so any node can continue one.
 #pragma once
 
 #include <cstddef>

@@ -85,10 +85,10 @@ BackendReply TokenDriver::refuse_unknown_key(const access::BackendRequest& reque
   for (const logins::SigningKeys* keys : {&own_keys_, &provider_keys_})
     for (const auto& entry : *keys) known.push_back(entry.first);
   const std::string id = logins::split_token(token_in(request), settings_.tokens)->key_id;
-  const std::string reason =
-      fmt::format("the token needs key '{:.100}'{}, and the known ones are [{:.500}]", id,
-                  id == settings_.tokens.default_key ? " (auth_oauth2.default_key, for tokens that name none)" : "",
-                  fmt::format("{}", fmt::join(known, ", ")));
+  const std::string reason = fmt::format(
+      "the token requires signing key '{:.100}'{}, but the known keys are [{:.500}]", id,
+      id == settings_.tokens.default_key ? " (auth_oauth2.default_key, used for tokens without a key ID)" : "",
+      fmt::format("{}", fmt::join(known, ", ")));
   if (download_error_.empty()) return BackendReply::refusal(reason);
   return BackendReply::failure(fmt::format("{}: {}", reason, download_error_));
 }
@@ -123,7 +123,7 @@ void TokenDriver::download() {
   if (!discovery_) return download_keys(settings_.provider.keys_url, {});
   discovery_->get([this](const Discovery::Found& found) {
     if (!found) return end_download(found.error());
-    if (found->keys_url.empty()) return end_download("the metadata of the provider has no 'jwks_uri'");
+    if (found->keys_url.empty()) return end_download("the provider's metadata is missing 'jwks_uri'");
     download_keys(found->keys_url, found->issuer);
   });
 }
@@ -140,7 +140,7 @@ void TokenDriver::download_keys(const std::string& url, std::string issuer) {
         provider_keys_ = std::move(*keys);
         if (discovery_) issuers_.back() = issuer;
         // An empty set is a fault too, but it has withdrawn the former keys.
-        end_download(provider_keys_.empty() ? "the provider has no key for signatures with RSA or ECDSA" : "");
+        end_download(provider_keys_.empty() ? "the provider publishes no RSA or ECDSA signing key" : "");
       });
 }
 

@@ -104,8 +104,9 @@ cluster::NodeIdentity ClusterEntry::find_identity(bool is_new, StartupSocket& st
 
 cluster::NodeIdentity ClusterEntry::stored_identity(const cluster::StoredIdentity& stored) const {
   if (stored.identity.name != settings_.name)
-    throw std::runtime_error(fmt::format("the data folder {} belongs to node {}: use --name {}, or another --data-dir",
-                                         settings_.data_dir, stored.identity.name, stored.identity.name));
+    throw std::runtime_error(
+        fmt::format("the data directory {} belongs to node {}: use --name {}, or another --data-dir",
+                    settings_.data_dir, stored.identity.name, stored.identity.name));
   return stored.identity;
 }
 

@@ -97,7 +97,7 @@ void check_format(const std::string& text, const std::string& path) {
   std::string key;
   int format = 0;
   if (!(words >> key >> format) || key != "format")
-    throw std::runtime_error(fmt::format("the file {} does not begin with a format", path));
+    throw std::runtime_error(fmt::format("the file {} does not begin with a format version", path));
   if (format == kFormat) return;
   throw std::runtime_error(fmt::format(
       "the data directory {} has format {}, and this version of Warren reads only format {}: {}",

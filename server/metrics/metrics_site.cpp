@@ -21,7 +21,7 @@ manage::HttpResponse respond_metrics(const manage::ApiRequest&, const manage::Ad
 
 const manage::Operation kScrape{
     .name = "scrape_metrics",
-    .meaning = "Shows the metrics of the node for Prometheus",
+    .meaning = "Returns the node's metrics in Prometheus format",
     .is_command = false,
     .app = manage::AppState::any,
     .run = nullptr,  // the site responds itself

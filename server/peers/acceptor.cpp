@@ -148,9 +148,10 @@ void PeerAcceptor::log_refusal(const std::string& line) {
   ++unlogged_refusals_;
   if (now - last_logged_at_ < kRefusalLogInterval) return;
   last_logged_at_ = now;
-  handler_.log(
-      {unlogged_refusals_ == 1 ? line : fmt::format("{} ({} earlier ones not logged)", line, unlogged_refusals_ - 1),
-       LogLevel::warning});
+  handler_.log({unlogged_refusals_ == 1
+                    ? line
+                    : fmt::format("{} ({} earlier rejections not logged)", line, unlogged_refusals_ - 1),
+                LogLevel::warning});
   unlogged_refusals_ = 0;
 }
 

@@ -148,7 +148,7 @@ bool FrameSocket::process_frames() {
   while (has_preamble_ && !close_when_written_) {
     const cluster::FrameView frame = cluster::next_frame(input_.view().substr(consumed_), payload_bytes_max_);
     if (frame.state == cluster::FrameView::State::too_long) {
-      fail(fmt::format("a frame of {} bytes exceeds the limit", frame.size_bytes));
+      fail(fmt::format("a frame of {} bytes exceeds the limit of {} bytes", frame.size_bytes, payload_bytes_max_));
       return false;
     }
     if (frame.state == cluster::FrameView::State::incomplete) break;

@@ -163,7 +163,7 @@ void Lane::on_batch(std::string_view payload) {
 }
 
 void Lane::on_body_part(std::string_view payload) {
-  if (!received_.add_body_part(payload)) return fail("it sent an invalid part of a body");
+  if (!received_.add_body_part(payload)) return fail("it sent an invalid message body fragment");
   buffer_.on_received(payload.size());
 }
 

@@ -24,7 +24,7 @@ Result<manage::OperationRequest, HttpReply> namespace_operation(const NamespaceC
   if (change.kind == NamespaceChange::Kind::remove) {
     // Nacos deletes only the name, so its users do not expect to lose anything.
     if (catalog.limited_queue_count(vhost->id) != 0 || store.usage_of({name, {}, {}}).bytes != 0)
-      return HttpReply{400, {"The namespace has values, services or queues; use warrenctl delete_vhost."}};
+      return HttpReply{400, {"The namespace still contains configs, services or queues; use warrenctl delete_vhost."}};
     return manage::OperationRequest{"delete_vhost", {{"name", name}}};
   }
   JsonMap file;

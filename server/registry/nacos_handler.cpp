@@ -29,16 +29,16 @@ HttpLimits nacos_limits(const RegistryContext& context) {
           .transfer_timeout = std::chrono::milliseconds(context.shared.idle_timeout_ms)};
 }
 
-nacos::HttpReply not_serving() { return {503, {"this node does not serve clients at present"}}; }
+nacos::HttpReply not_serving() { return {503, {"this node is not currently serving clients"}}; }
 
-nacos::HttpReply too_many_long_requests() { return {503, {"too many long requests are in progress; try again"}}; }
+nacos::HttpReply too_many_long_requests() { return {503, {"too many large requests are in progress; try again"}}; }
 
-nacos::HttpReply foreign_host() { return {403, {"the header Host has a name that is not in registry.allowed_hosts"}}; }
+nacos::HttpReply foreign_host() { return {403, {"the Host header is not listed in registry.allowed_hosts"}}; }
 
 nacos::HttpReply login_refusal(HttpAuth login) {
   if (login == HttpAuth::not_local) return {403, {"this user can only log in via localhost"}};
-  if (login == HttpAuth::busy) return {503, {"too many passwords wait for their check; try again"}};
-  return {403, {"user not found! The name or the password is wrong"}};
+  if (login == HttpAuth::busy) return {503, {"too many passwords are waiting to be verified; try again"}};
+  return {403, {"user not found! The username or password is incorrect"}};
 }
 
 // For a body of the type multipart/form-data, in which a zip arrives.

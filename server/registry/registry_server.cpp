@@ -71,15 +71,15 @@ std::string RegistryServer::open(ListenerSettings where, bool is_grpc) {
   if (why.empty()) listener.acceptor.listen(asio::socket_base::max_listen_connections, error);
   if (error) why = error.message();
   if (!why.empty())
-    return fmt::format("cannot open port {} of {} for the registry's {}: {}", where.port, where.address,
-                       is_grpc ? "gRPC (the port of HTTP + 1000)" : "HTTP", why);
+    return fmt::format("cannot open port {} on {} for the registry's {}: {}", where.port, where.address,
+                       is_grpc ? "gRPC listener (the HTTP port + 1000)" : "HTTP listener", why);
   accept(listener);
   return {};
 }
 
 void RegistryServer::start() {
   for (const cluster::ListenerInfo& one : listeners())
-    log(fmt::format("registry: listens on {}:{} for {}", one.interface, one.port, one.purpose));
+    log(fmt::format("registry: listening on {}:{} for {}", one.interface, one.port, one.purpose));
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), "registry");
     tick();
@@ -139,7 +139,8 @@ void RegistryServer::add_client(const Listener& listener, tcp::socket socket) {
       oldest->close();
   if (!has_descriptor || clients_.size() >= connections_max_)
     return log({fmt::format("registry: refused a connection: {}",
-                            has_descriptor ? "registry.connections_max is reached" : "no file descriptors are left"),
+                            has_descriptor ? "the limit registry.connections_max has been reached"
+                                           : "no file descriptors are left"),
                 LogLevel::warning, LogCategory::connection});
   const std::shared_ptr<const TlsContext> tls = listener.tls ? listener.tls->context() : nullptr;
   ByteStream stream(std::move(socket), tls.get(), TlsSide::accepting);
@@ -192,7 +193,8 @@ void RegistryServer::on_output_held(std::ptrdiff_t bytes) {
       return std::pair(held != 0 && !one.second->has_login(), held);
     };
     while (held_output_bytes_ > kHeldOutputBytesMax) {
-      log({"registry: closed the client with the most unread output", LogLevel::warning, LogCategory::connection});
+      log({"registry: output buffers are full; disconnected the client with the most unread data", LogLevel::warning,
+           LogCategory::connection});
       std::ranges::max_element(clients_, {}, rank)->second->close();
     }
   });

@@ -51,7 +51,8 @@ void Assignments::substitute_variables(const SettingsSource& source) {
     const Assignment& written = entry.assignment;
     // The patterns for LDAP have variables of their own.
     if (written.has_variables && !name.starts_with("auth_ldap.") && written.value.find("${") != std::string::npos)
-      add_notice(fmt::format("{}: {}: ${{...}} is taken as text; a variable is written $(NAME)", written.place, name));
+      add_notice(fmt::format("{}: {}: ${{...}} is treated as literal text; to use a variable, write $(NAME)",
+                             written.place, name));
     std::string value;
     if (const std::string error = append_value(written, source, 0, value); !error.empty())
       errors_.emplace(entry.order, fmt::format("{}: {}: {}", written.place, name, error));
@@ -64,7 +65,8 @@ void Assignments::substitute_variables(const SettingsSource& source) {
 std::string Assignments::append_value(const Assignment& assignment, const SettingsSource& source, int depth,
                                       std::string& out) const {
   constexpr int kDepthMax = 4;
-  if (depth > kDepthMax) return fmt::format("settings name each other more than {} levels deep", kDepthMax);
+  if (depth > kDepthMax)
+    return fmt::format("$(NAME) references are circular or nested more than {} levels deep", kDepthMax);
   std::string_view rest = assignment.value;
   while (assignment.has_variables) {
     const std::size_t begin = rest.find("$(");
@@ -103,6 +105,13 @@ void Assignments::drop_overridden() {
   }
 }
 
+bool parse_setting(const SettingRow& row, std::string_view name, const SettingValue& value, Settings& settings) {
+  settings.value_hashes[std::string(name)] = std::hash<std::string_view>()(value.text);
+  if (row.parse(value, settings)) return true;
+  if (value.expected != nullptr && value.expected->empty()) *value.expected = row.kind;
+  return false;
+}
+
 std::string apply_value(Settings& settings, std::string_view name, std::string_view value, const SettingRow*& last) {
   const std::optional<FoundSetting> found = find_setting(name);
   if (!found) {
@@ -118,12 +127,13 @@ std::string apply_value(Settings& settings, std::string_view name, std::string_v
     return {};
   }
   if (value.starts_with("encrypted:"))
-    return fmt::format("{}: Warren cannot decrypt values; write the plain text", name);
-  settings.value_hashes[std::string(name)] = std::hash<std::string_view>()(value);
+    return fmt::format("{}: Warren cannot decrypt values; specify the value in plain text", name);
+  std::string expected;
   std::string fault;
-  if (row.parse({value, found->item, first, &fault}, settings)) return {};
+  const SettingValue given{{value, &expected}, found->item, first, &fault};
+  if (parse_setting(row, name, given, settings)) return {};
   if (!fault.empty()) return fmt::format("{}: {}", name, fault);
-  return fmt::format("'{}' is not a valid value of {}: expected {}", value, name, row.kind);
+  return given.error(name);
 }
 
 }  // namespace warren::server

@@ -14,6 +14,7 @@
 namespace warren::server {
 
 struct SettingRow;
+struct SettingValue;
 struct Settings;
 
 struct Assignment {
@@ -57,6 +58,9 @@ class Assignments {
   std::vector<std::string> notices_;
   std::size_t next_order_ = 0;
 };
+
+// Passes the value to the parser of an applied row. If the value is invalid, reports the valid ones and returns false.
+bool parse_setting(const SettingRow& row, std::string_view name, const SettingValue& value, Settings& settings);
 
 // Sets one setting. `last`: the row of the previous call, to recognise the first item of a list. Returns an error
 // message, or an empty text.

@@ -19,7 +19,7 @@ std::string TlsFiles::check() const {
   if (!is_configured()) return {};
   for (const auto& [file, setting] :
        {std::pair(&authorities, "cacertfile"), std::pair(&certificate, "certfile"), std::pair(&key, "keyfile")})
-    if (file->empty()) return fmt::format("TLS between nodes also needs cluster.ssl_options.{}", setting);
+    if (file->empty()) return fmt::format("TLS between nodes also requires cluster.ssl_options.{}", setting);
   return {};
 }
 
@@ -29,8 +29,8 @@ std::string_view backend_text(DiscoveryBackend backend) {
 
 std::string no_ordinal_text(std::string_view node) {
   return fmt::format(
-      "the peer discovery k8s needs the host name of a pod of a StatefulSet, such as rabbit@NAME-0.SERVICE, but this "
-      "node is {}: rename it, or set cluster_formation.k8s.seed_node",
+      "k8s peer discovery requires a node name with the hostname of a StatefulSet pod, such as rabbit@NAME-0.SERVICE, "
+      "but this node is {}: rename it, or set cluster_formation.k8s.seed_node",
       node);
 }
 
@@ -38,13 +38,13 @@ std::string check_discovery(const ClusterSettings& settings, std::string_view no
   using enum DiscoveryBackend;
   const DiscoverySettings& discovery = settings.discovery;
   if (discovery.backend == dns && discovery.dns_hostname.empty())
-    return "cluster_formation.peer_discovery_backend = dns needs cluster_formation.dns.hostname";
+    return "cluster_formation.peer_discovery_backend = dns requires cluster_formation.dns.hostname";
   if (discovery.backend != dns && !discovery.dns_hostname.empty())
     notices.emplace_back("cluster_formation.dns.hostname has no effect: the peer_discovery_backend is not dns");
   if (discovery.backend != k8s && (!discovery.seed_node.empty() || discovery.ordinal_start != 0))
     notices.emplace_back("cluster_formation.k8s.* has no effect: the peer_discovery_backend is not k8s");
   if (discovery.backend != classic_config && !settings.seeds.empty())
-    notices.emplace_back("cluster_formation.peer_discovery_backend has no effect: seed nodes are listed");
+    notices.emplace_back("cluster_formation.peer_discovery_backend has no effect: seed nodes are listed explicitly");
   else if (discovery.backend == k8s && discovery.seed_node.empty() &&
            cluster::stateful_set_seeds(node, discovery.ordinal_start, 1).empty())
     notices.push_back(no_ordinal_text(node));
@@ -53,7 +53,7 @@ std::string check_discovery(const ClusterSettings& settings, std::string_view no
 
 std::string check_placement(const cluster::PlacementSettings& settings) {
   if (!settings.rebalances || settings.is_automatic) return {};
-  return "cluster_auto_rebalance needs quorum_queue.continuous_membership_reconciliation.enabled = true";
+  return "cluster_auto_rebalance requires quorum_queue.continuous_membership_reconciliation.enabled = true";
 }
 
 std::uint16_t default_cluster_port(std::uint16_t amqp_port) {

@@ -82,7 +82,8 @@ class ConfigReader {
   void include(const std::string& pattern, const std::string& place) {
     for (const std::string& path : has_wildcard(pattern) ? source_.matching_files(pattern) : std::vector{pattern}) {
       if (is_open(path) || open_files_.size() == kOpenFilesMax)
-        out_.add_error(place, fmt::format("{} includes itself, or is more than {} levels deep", path, kOpenFilesMax));
+        out_.add_error(place, fmt::format("{} includes itself, or includes are nested more than {} levels deep", path,
+                                          kOpenFilesMax));
       else if (const std::optional<std::string> text = source_.read_file(path))
         read(path, *text);
       else

@@ -50,7 +50,7 @@ std::vector<std::string> overlay_paths(const SettingsSource& source, Environment
 
 void check_plugin(std::string_view plugin, std::string_view place, Settings& settings) {
   if (std::ranges::find(manage::kBuiltInPlugins, plugin) == std::end(manage::kBuiltInPlugins))
-    settings.notices.push_back(fmt::format("{}: {} has no effect: Warren does not have this plugin", place, plugin));
+    settings.notices.push_back(fmt::format("{}: {} has no effect: Warren does not support this plugin", place, plugin));
 }
 
 }  // namespace

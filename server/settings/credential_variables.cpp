@@ -158,7 +158,7 @@ std::string check_protection(Environment& environment, const Settings& settings)
   const bool wants_tls = manage::erlang_argument(arguments, "-proto_dist").ends_with("_tls") ||
                          arguments.find("-ssl_dist_opt") != std::string::npos;
   if (wants_tls && !settings.cluster.tls.is_configured())
-    return "the arguments for Erlang ask for TLS between nodes, which needs cluster.ssl_options in Warren";
+    return "the Erlang arguments enable TLS between nodes, which in Warren requires cluster.ssl_options";
   return {};
 }
 

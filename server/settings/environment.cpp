@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <span>
 
+#include "server/settings/assignments.hpp"
+#include "server/settings/setting_row.hpp"
 #include "server/settings/settings.hpp"
 #include "server/settings/shell_file.hpp"
 #include "server/settings/values.hpp"
@@ -16,10 +18,11 @@ constexpr std::string_view kVariablePrefix = "RABBITMQ_";
 
 struct VariableRow {
   std::string_view name;
-  bool (*parse)(std::string_view value, Settings& settings);
+  bool (*parse)(const ValueText& value, Settings& settings);
 };
 
-bool parse_log_levels(std::string_view text, Settings& settings) {
+bool parse_log_levels(const ValueText& value, Settings& settings) {
+  std::string_view text = value.text;
   while (!text.empty()) {
     const std::size_t comma = std::min(text.find(','), text.size());
     const std::string_view item = text.substr(0, comma);
@@ -30,35 +33,39 @@ bool parse_log_levels(std::string_view text, Settings& settings) {
     }
     if (item.starts_with('+') || item.starts_with('-')) {
       settings.notices.push_back(
-          fmt::format("RABBITMQ_LOG: {} has no effect: Warren has one format for text and one for JSON", item));
+          fmt::format("RABBITMQ_LOG: {} has no effect: Warren's text and JSON log formats are not configurable", item));
       continue;
     }
     const std::size_t equals = item.find('=');
     const bool named = equals != std::string_view::npos;
     const std::string category(named ? item.substr(0, equals) : "default");
-    if (!parse_log_level(named ? item.substr(equals + 1) : item, settings.log.categories[category])) return false;
+    if (!parse_log_level({named ? item.substr(equals + 1) : item, value.expected}, settings.log.categories[category]))
+      return value.add_to_expected(", or a comma-separated list of such levels and CATEGORY=LEVEL pairs");
   }
   return true;
 }
 
-bool set(Settings& settings, std::string_view name, std::string_view value) {
-  return static_cast<bool>(apply_setting(settings, name, value));
+bool set(Settings& settings, std::string_view name, const ValueText& value) {
+  return parse_setting(*find_setting(name)->row, name, {value}, settings);
 }
 
 // A part of the memory, as "0.5" or "50%", or else an amount.
-bool parse_watermark(std::string_view text, Settings& settings) {
+bool parse_watermark(const ValueText& value, Settings& settings) {
+  const std::string_view text = value.text;
   double percent = 0;
   if (text.ends_with('%') && parse_number(text.substr(0, text.size() - 1), 0.0, 100.0, percent))
     return set(settings, "vm_memory_high_watermark.relative", fmt::format("{}", percent / 100));
-  return set(settings, "vm_memory_high_watermark.relative", text) ||
-         set(settings, "vm_memory_high_watermark.absolute", text);
+  return set(settings, "vm_memory_high_watermark.relative", value) ||
+         set(settings, "vm_memory_high_watermark.absolute", text) ||
+         value.add_to_expected(", a percentage, or a size such as 2GB");
 }
 
 // Scripts of other images use this name too, so an unknown value is no error.
-bool parse_node_type(std::string_view text, Settings& settings) {
+bool parse_node_type(const ValueText& value, Settings& settings) {
+  std::string_view text = value.text;
   if (text.starts_with("queue-")) text.remove_prefix(text.find('-') + 1);
   if (text != "stats" && !set(settings, "cluster_formation.node_type", text))
-    settings.notices.emplace_back("RABBITMQ_NODE_TYPE has no effect: it is not stats, queue-disc or queue-ram");
+    settings.notices.emplace_back("RABBITMQ_NODE_TYPE has no effect: the value must be stats, queue-disc or queue-ram");
   return true;
 }
 
@@ -75,42 +82,42 @@ manage::Platform platform_of(const SettingsSource& source) {
 }
 
 constexpr VariableRow kDefaultVariables[] = {
-    {"NODE_PORT", [](std::string_view v, Settings& s) { return parse_port(v, s.amqp_port); }},
-    {"NODE_IP_ADDRESS", [](std::string_view v, Settings& s) { return parse_address(v, s.listen_address); }},
+    {"NODE_PORT", [](const ValueText& v, Settings& s) { return parse_port(v, s.amqp_port); }},
+    {"NODE_IP_ADDRESS", [](const ValueText& v, Settings& s) { return parse_address(v, s.listen_address); }},
     {"DIST_PORT",
-     [](std::string_view v, Settings& s) {
+     [](const ValueText& v, Settings& s) {
        s.cluster.port_given = true;
        return parse_port(v, s.cluster.port);
      }},
     {"MNESIA_BASE",
-     [](std::string_view v, Settings& s) {
-       s.data_dir = fmt::format("{}/{}", v, s.name);
+     [](const ValueText& v, Settings& s) {
+       s.data_dir = fmt::format("{}/{}", v.text, s.name);
        return parse_text(v, s.data_base_dir);
      }},
-    {"MNESIA_DIR", [](std::string_view v, Settings& s) { return parse_text(v, s.data_dir); }},
+    {"MNESIA_DIR", [](const ValueText& v, Settings& s) { return parse_text(v, s.data_dir); }},
     {"LOG_BASE",
-     [](std::string_view v, Settings& s) {
-       s.log.file = fmt::format("{}/", v);
+     [](const ValueText& v, Settings& s) {
+       s.log.file = fmt::format("{}/", v.text);
        return true;
      }},
-    {"PID_FILE", [](std::string_view v, Settings& s) { return parse_text(v, s.pid_file); }},
+    {"PID_FILE", [](const ValueText& v, Settings& s) { return parse_text(v, s.pid_file); }},
     // These are the variables of Bitnami's image.
-    {"NODE_PORT_NUMBER", [](std::string_view v, Settings& s) { return parse_port(v, s.amqp_port); }},
-    {"MANAGEMENT_PORT_NUMBER", [](std::string_view v, Settings& s) { return set(s, "management.tcp.port", v); }},
+    {"NODE_PORT_NUMBER", [](const ValueText& v, Settings& s) { return parse_port(v, s.amqp_port); }},
+    {"MANAGEMENT_PORT_NUMBER", [](const ValueText& v, Settings& s) { return set(s, "management.tcp.port", v); }},
     {"NODE_TYPE", parse_node_type},
     {"CLUSTER_NODE_NAME",
-     [](std::string_view v, Settings& s) { return set(s, "cluster_formation.classic_config.nodes.1", v); }},
+     [](const ValueText& v, Settings& s) { return set(s, "cluster_formation.classic_config.nodes.1", v); }},
     {"VM_MEMORY_HIGH_WATERMARK", parse_watermark},
-    {"DISK_FREE_RELATIVE_LIMIT", [](std::string_view v, Settings& s) { return set(s, "disk_free_limit.relative", v); }},
-    {"DISK_FREE_ABSOLUTE_LIMIT", [](std::string_view v, Settings& s) { return set(s, "disk_free_limit.absolute", v); }},
+    {"DISK_FREE_RELATIVE_LIMIT", [](const ValueText& v, Settings& s) { return set(s, "disk_free_limit.relative", v); }},
+    {"DISK_FREE_ABSOLUTE_LIMIT", [](const ValueText& v, Settings& s) { return set(s, "disk_free_limit.absolute", v); }},
 };
 
 constexpr VariableRow kOverridingVariables[] = {
-    {"DEFAULT_VHOST", [](std::string_view v, Settings& s) { return parse_text(v, s.first_user.vhost); }},
+    {"DEFAULT_VHOST", [](const ValueText& v, Settings& s) { return parse_text(v, s.first_user.vhost); }},
     {"LOGS",
-     [](std::string_view v, Settings& s) {
-       s.log.console = s.log.console || v == "-";
-       s.log.file = v == "-" ? "" : v;
+     [](const ValueText& v, Settings& s) {
+       s.log.console = s.log.console || v.text == "-";
+       s.log.file = v.text == "-" ? "" : v.text;
        return true;
      }},
     {"LOG", parse_log_levels},
@@ -118,9 +125,11 @@ constexpr VariableRow kOverridingVariables[] = {
 
 std::string apply_variables(std::span<const VariableRow> rows, Environment& environment, Settings& settings) {
   for (const VariableRow& row : rows) {
-    const std::string value = environment.value(row.name);
-    if (!value.empty() && !row.parse(value, settings))
-      return fmt::format("'{}' is not a valid value of {}{}", value, kVariablePrefix, row.name);
+    const std::string text = environment.value(row.name);
+    std::string expected;
+    const ValueText value(text, &expected);
+    if (!text.empty() && !row.parse(value, settings))
+      return value.error(fmt::format("{}{}", kVariablePrefix, row.name));
   }
   return {};
 }
@@ -180,13 +189,14 @@ Result<Secret, std::string> Environment::secret(std::string_view name) {
   if (!given.empty() && !path.empty()) return fmt::format("{0}{1} and {0}{1}_FILE are both set", kVariablePrefix, name);
   if (!given.empty()) return given;
   if (const auto skipped = skipped_.find(std::string(name)); skipped != skipped_.end() && path.empty())
-    return fmt::format("{}: {} cannot be applied: write its value without commands, in single quotes", skipped->second,
-                       name);
+    return fmt::format("{}: {} cannot be applied: write a literal value in single quotes, without shell commands",
+                       skipped->second, name);
   if (path.empty()) return Secret();
   std::string text = source_.read_file(path).value_or("");
   text.erase(text.find_last_not_of("\r\n") + 1);
   if (text.empty())
-    return fmt::format("{}{}_FILE: {} is empty, or the user of the node cannot read it", kVariablePrefix, name, path);
+    return fmt::format("{}{}_FILE: {} is empty, or is not readable by the user that the node runs as", kVariablePrefix,
+                       name, path);
   return Secret(std::move(text));
 }
 

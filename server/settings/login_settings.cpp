@@ -34,7 +34,8 @@ bool has_setting_below(const Settings& settings, std::string_view prefix) {
 
 std::string set_chain(Settings& settings) {
   const NamedEntry cached = with_both_parts(settings.logins.cached_entry);
-  if (cached.authn == kCache || cached.authz == kCache) return "auth_cache.cached_backend must be another backend";
+  if (cached.authn == kCache || cached.authz == kCache)
+    return "auth_cache.cached_backend must be a backend other than cache";
   std::vector<access::ChainEntry> chain;
   bool uses_cache = false;
   for (const auto& [number, named] : settings.logins.named_chain) {
@@ -42,16 +43,16 @@ std::string set_chain(Settings& settings) {
     uses_cache |= entry.authn == kCache || entry.authz == kCache;
     chain.push_back({backend_named(entry.authn, cached.authn), backend_named(entry.authz, cached.authz)});
   }
-  if (uses_cache && cached.authn.empty()) return "the backend cache needs auth_cache.cached_backend";
+  if (uses_cache && cached.authn.empty()) return "the cache backend requires auth_cache.cached_backend";
   if (!chain.empty()) settings.session.logins.chain = std::move(chain);
   const access::LoginRules& rules = settings.admin_rules.logins = settings.session.logins;
   for (const Backend one : {Backend::oauth2, Backend::http, Backend::ldap})
     if (const std::string prefix = fmt::format("auth_{}.", name_of(one));
         !rules.uses(one) && has_setting_below(settings, prefix))
       settings.notices.push_back(
-          fmt::format("{}* has no effect: auth_backends does not have {}", prefix, name_of(one)));
+          fmt::format("{}* has no effect: auth_backends does not include {}", prefix, name_of(one)));
   if (!uses_cache && !cached.authn.empty())
-    settings.notices.emplace_back("auth_cache.cached_backend has no effect: auth_backends does not have cache");
+    settings.notices.emplace_back("auth_cache.cached_backend has no effect: auth_backends does not include cache");
   return {};
 }
 
@@ -59,13 +60,13 @@ std::string complete_oauth(LoginSettings& logins) {
   OauthSettings& oauth = logins.oauth;
   for (auto& [number, alias] : logins.numbered_aliases) {
     if (alias.role.empty() || alias.scopes.empty())
-      return fmt::format("auth_oauth2.scope_aliases.{} needs both alias and scope", number);
+      return fmt::format("auth_oauth2.scope_aliases.{} requires both alias and scope", number);
     oauth.tokens.aliases[alias.role] = alias.scopes;
   }
   if (oauth.tokens.resource_server_id.empty() && (oauth.tokens.verifies_audience || !oauth.tokens.scope_prefix))
-    return "the backend oauth2 needs auth_oauth2.resource_server_id";
+    return "the oauth2 backend requires auth_oauth2.resource_server_id";
   if (oauth.provider.issuer.empty() && oauth.provider.keys_url.empty() && oauth.signing_keys.empty())
-    return "the backend oauth2 needs auth_oauth2.issuer, auth_oauth2.jwks_url or auth_oauth2.signing_keys";
+    return "the oauth2 backend requires auth_oauth2.issuer, auth_oauth2.jwks_url or auth_oauth2.signing_keys";
   return {};
 }
 
@@ -74,19 +75,19 @@ std::string complete_sign_on(Settings& settings) {
   const OauthSettings& oauth = settings.logins.oauth;
   const bool has_tokens = settings.session.logins.uses(Backend::oauth2);
   if (settings.management.refuses_passwords && !has_tokens)
-    return "management.disable_basic_auth leaves no way to log in: auth_backends does not have oauth2";
+    return "management.disable_basic_auth leaves no way to log in: auth_backends does not include oauth2";
   if (!sign_on.is_enabled) {
     if (!sign_on.client.id.empty())
       settings.notices.emplace_back("management.oauth_client_id has no effect without management.oauth_enabled");
     return {};
   }
-  if (!has_tokens) return "management.oauth_enabled needs the backend oauth2 in auth_backends";
-  if (sign_on.client.id.empty()) return "management.oauth_enabled needs management.oauth_client_id";
+  if (!has_tokens) return "management.oauth_enabled requires oauth2 in auth_backends";
+  if (sign_on.client.id.empty()) return "management.oauth_enabled requires management.oauth_client_id";
   if (sign_on.metadata_url.empty())
     sign_on.metadata_url =
         oauth.metadata_url(sign_on.provider_url.empty() ? oauth.provider.issuer : sign_on.provider_url);
   if (sign_on.metadata_url.empty())
-    return "management.oauth_enabled needs auth_oauth2.issuer or management.oauth_provider_url";
+    return "management.oauth_enabled requires auth_oauth2.issuer or management.oauth_provider_url";
   // RabbitMQ 3.13 sends it too. Without it, Auth0 gives a token that is no JWT.
   if (sign_on.client.authorization_fields.empty() && !oauth.tokens.resource_server_id.empty())
     sign_on.client.authorization_fields["audience"] = oauth.tokens.resource_server_id;
@@ -103,7 +104,7 @@ void note_default_urls(Settings& settings) {
        {std::pair{"user", &urls.user}, {"vhost", &urls.vhost}, {"resource", &urls.resource}, {"topic", &urls.topic}})
     if (const std::string setting = fmt::format("auth_http.{}_path", name);
         !settings.value_hashes.contains(setting) && (url == &urls.user || has_permissions))
-      settings.notices.push_back(fmt::format("{} is not set, so the node asks {}", setting, *url));
+      settings.notices.push_back(fmt::format("{} is not set, so the node uses {}", setting, *url));
 }
 
 // With a constant name for the bind, the password of one entry would be valid for every user name.
@@ -113,16 +114,16 @@ bool binds_by_user_name(const logins::LdapRules& rules) {
 }
 
 std::string check_ldap(const LdapSettings& ldap) {
-  if (ldap.servers.empty()) return "the backend ldap needs auth_ldap.servers.1";
+  if (ldap.servers.empty()) return "the ldap backend requires auth_ldap.servers.1";
   if (!binds_by_user_name(ldap.rules))
-    return "auth_ldap.user_dn_pattern, or user_bind_pattern if that is set, needs ${username} or ${ad_user}";
-  if (ldap.uses_tls && ldap.uses_starttls) return "auth_ldap.use_ssl and auth_ldap.use_starttls exclude each other";
+    return "auth_ldap.user_dn_pattern, or user_bind_pattern if that is set, must contain ${username} or ${ad_user}";
+  if (ldap.uses_tls && ldap.uses_starttls) return "auth_ldap.use_ssl and auth_ldap.use_starttls are mutually exclusive";
   if (!ldap.rules.dn_lookup_attribute.empty() && ldap.rules.dn_lookup_base.empty())
-    return "auth_ldap.dn_lookup_attribute needs auth_ldap.dn_lookup_base";
+    return "auth_ldap.dn_lookup_attribute requires auth_ldap.dn_lookup_base";
   for (const auto& [name, account] :
        {std::pair{"dn_lookup_bind", &ldap.rules.dn_lookup_account}, {"other_bind", &ldap.rules.query_account}})
     if (account->kind == logins::SearchAccount::Kind::service && (account->dn.empty() || account->password.empty()))
-      return fmt::format("auth_ldap.{} needs both user_dn and password", name);
+      return fmt::format("auth_ldap.{} requires both user_dn and password", name);
   return {};
 }
 

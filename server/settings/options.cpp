@@ -14,76 +14,82 @@ namespace warren::server {
 namespace {
 
 // Replaces the listeners without TLS of the configuration.
-bool parse_amqp_port(std::string_view text, Settings& settings) {
+bool parse_amqp_port(const ValueText& value, Settings& settings) {
   ListenerSettings listener{.address = settings.listen_address};
-  if (!parse_listener(text, listener)) return false;
+  if (!parse_listener(value, listener)) return false;
   std::erase_if(settings.amqp.listeners, [](const ListenerSettings& one) { return !one.tls; });
   settings.listen_address = listener.address;
   settings.amqp_port = listener.port;
   return true;
 }
 
-bool parse_seed_list(std::string_view text, Settings& settings) {
-  if (text.empty()) return false;
-  while (!text.empty()) {
+bool parse_seed_list(const ValueText& value, Settings& settings) {
+  std::string_view text = value.text;
+  do {
     const std::size_t comma = std::min(text.find(','), text.size());
-    if (cluster::parse_seed(text.substr(0, comma)).host.empty()) return false;
+    if (!is_seed_node({text.substr(0, comma), value.expected}))
+      return value.add_to_expected(", or a comma-separated list of them");
     settings.cluster.seeds.emplace_back(text.substr(0, comma));
     text.remove_prefix(std::min(comma + 1, text.size()));
-  }
+  } while (!text.empty());
   return true;
 }
 
-using OptionText = std::string_view;
+using OptionText = const ValueText&;
 using OptionTarget = Settings&;
 
+constexpr bool kRarelyUsed = false;
+
 constexpr OptionRow kOptionRows[] = {
-    {"--name", "NAME", "name of the node (warren@ and the host name)",
+    {"--config", "FILE", "configuration file, in rabbitmq.conf format",
+     [](OptionText v, OptionTarget s) { return parse_text(v, s.config_file); }},
+    {"--check-config", "FILE", "validate the configuration and exit",
+     [](OptionText v, OptionTarget s) {
+       s.checks_config = true;
+       return parse_text(v, s.config_file);
+     }},
+    {"--name", "NAME", "node name (default: warren@HOSTNAME)",
      [](OptionText v, OptionTarget s) {
        s.name_given = true;
        return parse_text(v, s.name);
      }},
-    {"--data-dir", "DIR", "where the node keeps its data (./var)",
+    {"--data-dir", "DIR", "data directory (default: ./var)",
      [](OptionText v, OptionTarget s) { return parse_text(v, s.data_dir); }},
-    {"--amqp-port", "[ADDRESS:]PORT", "where AMQP clients connect (5672)", parse_amqp_port},
-    {"--cluster-port", "PORT", "where other nodes connect (the AMQP port + 20000)",
+    {"--amqp-port", "[ADDRESS:]PORT", "port for AMQP clients (default: 5672)", parse_amqp_port},
+    {"--cluster-port", "PORT", "inter-node port (default: AMQP port + 20000)",
      [](OptionText v, OptionTarget s) {
        s.cluster.port_given = true;
        return parse_port(v, s.cluster.port);
      }},
-    {"--port", "auto", "ports that are taken move to free ones",
-     [](OptionText v, OptionTarget s) { return s.port_auto = v == "auto"; }},
-    {"--node-type", "TYPE", "disc, ram or witness: node type in a cluster (disc)",
-     [](OptionText v, OptionTarget s) { return cluster::parse_node_kind(v, s.cluster.kind); }},
-    {"--cluster-name", "NAME", "new nodes on one host with the same cluster name form a cluster",
+    {"--port", "auto", "choose a free port if a port is already in use",
+     [](OptionText v, OptionTarget s) { return s.port_auto = is_one_of(v, {"auto"}); }},
+    {"--join", "NODE[:PORT],...", "seed nodes of the cluster that a new node joins", parse_seed_list},
+    {"--cluster-name", "NAME", "name of the cluster to form or join on this host",
      [](OptionText v, OptionTarget s) {
        s.cluster.name_given = true;
        return parse_text(v, s.session.cluster_name);
      }},
-    {"--join", "NODE[:PORT]", "seed nodes that a new node joins, separated by commas", parse_seed_list},
-    {"--cluster-secret-file", "FILE", "shared secret of the cluster (~/.warren_secret)",
-     [](OptionText v, OptionTarget s) { return parse_text(v, s.cluster.secret_file); }},
-    {"--shards", "N", "threads that serve clients and queues",
-     [](OptionText v, OptionTarget s) { return parse_number<std::uint16_t>(v, 1, cluster::kShardsMax, s.shards); }},
-    {"--compact", "yes|no", "gives unused space of the store back to the disk before starting (no)",
+    {"--node-type", "TYPE", "disc, ram or witness (default: disc)",
      [](OptionText v, OptionTarget s) {
-       s.compact = v == "yes";
-       return v == "yes" || v == "no";
+       return cluster::parse_node_kind(v.text, s.cluster.kind) || v.reject("disc, ram or witness");
      }},
-    {"--suspend-queue", "ID", "keeps the queue that the report of an abort names at rest; may be repeated",
+    {"--cluster-secret-file", "FILE", "shared secret file (default: ~/.warren_secret)",
+     [](OptionText v, OptionTarget s) { return parse_text(v, s.cluster.secret_file); }},
+    {"--shards", "N", "number of threads that serve clients and queues",
+     [](OptionText v, OptionTarget s) { return parse_number<std::uint16_t>(v, 1, cluster::kShardsMax, s.shards); }},
+    {"--compact", "yes|no", "release unused disk space in the data directory before starting (default: no)",
+     [](OptionText v, OptionTarget s) {
+       return parse_choice(v, {{"yes", true}, {"no", false}}, s.compact);
+     },
+     kRarelyUsed},
+    {"--suspend-queue", "ID", "suspend the queue with this ID, as shown in a crash report; may be repeated",
      [](OptionText v, OptionTarget s) {
        QueueId queue;
        if (!parse_number<std::uint64_t>(v, 1, UINT64_MAX, queue.value)) return false;
        s.suspended_queues.insert(queue);
        return true;
-     }},
-    {"--config", "FILE", "settings in the format of rabbitmq.conf; also reads conf.d/*.conf beside it",
-     [](OptionText v, OptionTarget s) { return parse_text(v, s.config_file); }},
-    {"--check-config", "FILE", "reports all errors in the configuration, and does not start the node",
-     [](OptionText v, OptionTarget s) {
-       s.checks_config = true;
-       return parse_text(v, s.config_file);
-     }},
+     },
+     kRarelyUsed},
 };
 
 }  // namespace
@@ -101,7 +107,7 @@ Result<Options, std::string> parse_options(const std::vector<std::string>& argum
                                          [&name](const OptionRow& one) { return one.name == name; });
     if (row == std::end(kOptionRows)) return fmt::format("unknown option '{}'", name);
     if (!value) {
-      if (++i == arguments.size()) return fmt::format("option {} needs a value: {}", name, row->value);
+      if (++i == arguments.size()) return fmt::format("option {} requires a value: {}", name, row->value);
       value = arguments[i];
     }
     options.emplace_back(row, *value);
@@ -110,16 +116,18 @@ Result<Options, std::string> parse_options(const std::vector<std::string>& argum
 }
 
 Result<Done, std::string> apply_options(const Options& options, Settings& settings) {
-  for (const auto& [row, value] : options)
-    if (!row->parse(value, settings))
-      return fmt::format("'{}' is not a valid value of {} {}", value, row->name, row->value);
+  for (const auto& [row, text] : options) {
+    std::string expected;
+    if (const ValueText value(text, &expected); !row->parse(value, settings)) return value.error(row->name);
+  }
   return Done{};
 }
 
-std::string options_help() {
+std::string options_help(OptionSet listed) {
   std::string text;
   for (const OptionRow& row : kOptionRows)
-    text += fmt::format("  {:<21} {:<15} {}\n", row.name, row.value, row.description);
+    if (row.is_common || listed == OptionSet::all)
+      text += fmt::format("  {:<27} {}\n", fmt::format("{} {}", row.name, row.value), row.description);
   return text;
 }
 

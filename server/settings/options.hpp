@@ -1,12 +1,14 @@
 // Options of the command line.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/result.hpp"
+#include "server/settings/value_text.hpp"
 
 namespace warren::server {
 
@@ -16,7 +18,9 @@ struct OptionRow {
   std::string_view name;
   std::string_view value;  // describes it, as in the help text
   std::string_view description;
-  bool (*parse)(std::string_view value, Settings& settings);  // returns false for an invalid value
+  // For an invalid value, reports the valid ones and returns false.
+  bool (*parse)(const ValueText& value, Settings& settings);
+  bool is_common = true;  // --help lists the option, so its line must fit into 80 columns
 };
 
 using Options = std::vector<std::pair<const OptionRow*, std::string>>;
@@ -27,7 +31,9 @@ Result<Options, std::string> parse_options(const std::vector<std::string>& argum
 // Returns an error message for an invalid value.
 Result<Done, std::string> apply_options(const Options& options, Settings& settings);
 
-// All options, for the help text.
-std::string options_help();
+enum class OptionSet : std::uint8_t { common, all };
+
+// Returns one line for each option, for the help text.
+std::string options_help(OptionSet listed = OptionSet::all);
 
 }  // namespace warren::server

@@ -8,15 +8,16 @@
 #include <string_view>
 #include <vector>
 
+#include "server/settings/value_text.hpp"
+
 namespace warren::server {
 
 struct Settings;
 
-struct SettingValue {
-  std::string_view text;
-  std::string_view item;         // what the name has in place of the row's placeholder: "bob" in "loopback_users.bob"
+struct SettingValue : ValueText {
+  std::string_view item = {};    // what the name has in place of the row's placeholder: "bob" in "loopback_users.bob"
   bool first = true;             // no item before it in the same list: the item replaces the default list
-  std::string* fault = nullptr;  // gets what is wrong with a long value, in place of the row's `kind`; null: not wanted
+  std::string* fault = nullptr;  // receives the whole error for a value that is too long to quote; may be null
 };
 
 struct SettingRow {
@@ -24,7 +25,9 @@ struct SettingRow {
 
   // The name in rabbitmq.conf. A part in capitals is a placeholder for any text, "*" for any number of parts.
   std::string_view name;
-  std::string_view kind;  // of the value: "integer", "bytes", ...: for the help text and errors
+  // The type of the value, for the help text: "integer", "bytes", ... It follows "must be" in the error message if
+  // `parse` does not report the valid values itself.
+  std::string_view kind;
   // For the help text; empty: an old name of another setting. If the setting is not applied: the reason.
   std::string_view description;
   // Sets members of Settings. Returns false for an invalid value. Null if the setting is not applied.

@@ -19,6 +19,14 @@ constexpr std::uint16_t kAmqpPort = 5672;
 constexpr std::uint16_t kManagementPort = 15672;
 constexpr std::uint16_t kPrometheusPort = 15692;
 
+constexpr std::string_view kUsageHead =
+    "Usage: warren [OPTION...]\nRuns one node of Warren, a clustered AMQP 0-9-1 message broker.\n\n";
+// main() handles these options itself.
+constexpr std::string_view kHelpOptions =
+    "  --help                      show the common options and exit\n"
+    "  --help-settings             show all options and settings and exit\n"
+    "  --version                   show the version and exit\n";
+
 // Without a configured listener, AMQP clients connect to the default port. A single listener without TLS is described
 // by listen_address and amqp_port alone. Returns false if there is no listener.
 bool complete_amqp_listeners(Settings& settings) {
@@ -60,15 +68,16 @@ void report_unused_tls(const Section& section, std::string_view name, std::strin
   const TlsSettings& tls = section.tls;
   if (std::ranges::none_of(section.listeners, &ListenerSettings::tls)) {
     if (!tls.certificate_file.empty() || tls.verify_peer)
-      notices.push_back(fmt::format("{}.* has no effect: TLS also needs {}", name, listener));
+      notices.push_back(fmt::format("{}.* has no effect: TLS also requires {}", name, listener));
     return;
   }
   if (tls.requires_peer_certificate && !tls.verify_peer)
     notices.push_back(fmt::format(
-        "{}.fail_if_no_peer_cert has no effect: clients need no certificate without verify = verify_peer", name));
+        "{}.fail_if_no_peer_cert has no effect: client certificates are requested only with verify = verify_peer",
+        name));
   for (const std::string& version : tls.versions)
     if (version != "tlsv1.2" && version != "tlsv1.3")
-      notices.push_back(fmt::format("{}.versions: {} has no effect: Warren needs TLS 1.2 or later", name, version));
+      notices.push_back(fmt::format("{}.versions: {} has no effect: Warren requires TLS 1.2 or later", name, version));
 }
 
 // Settings that apply only together with another one.
@@ -81,10 +90,11 @@ void report_unused(Settings& settings) {
   if (!settings.cluster.partition_alias.empty())
     settings.notices.push_back("cluster_partition_handling = " + settings.cluster.partition_alias +
                                " means auto: in a cluster of three or more nodes, a minority does not continue as a "
-                               "cluster of its own, and rejoins by itself");
+                               "separate cluster, and rejoins automatically");
   if (!partition.preferred.empty() && partition.mode != cluster::NetsplitMode::pause_if_all_down)
     settings.notices.emplace_back(
-        "cluster_partition_handling.pause_if_all_down.* has no effect: cluster_partition_handling has another mode");
+        "cluster_partition_handling.pause_if_all_down.* has no effect: cluster_partition_handling is not "
+        "pause_if_all_down");
   if (settings.backups.directory.empty() && settings.backups != BackupSettings())
     settings.notices.emplace_back("backup.* has no effect without backup.directory");
   if (!settings.amqp.proxy_networks.empty() && !settings.amqp.proxy_protocol)
@@ -105,7 +115,8 @@ std::string check_admin_rules(Settings& settings) {
   using Kind = manage::PasswordRule::Kind;
   if (rule.kind == Kind::pattern && rule.pattern.empty()) return "credential_validator.regexp is missing";
   if (rule.kind == Kind::none && (!rule.pattern.empty() || rule.min_length != manage::PasswordRule().min_length))
-    settings.notices.emplace_back("credential_validator.* has no effect without its validation_backend");
+    settings.notices.emplace_back(
+        "credential_validator.* has no effect without credential_validator.validation_backend");
   for (const auto& [name, one] : settings.admin_rules.new_vhosts.policies)
     if (const auto error = broker::check_new_policy(one.policy))
       return fmt::format("default_policies.operator.{}: {}", name, error->text.substr(error->text.rfind('\n') + 1));
@@ -116,12 +127,13 @@ std::string check_admin_rules(Settings& settings) {
 std::string complete(Settings& settings) {
   set_node_name(settings, std::string(settings.name));
   if (!complete_amqp_listeners(settings))
-    return "AMQP clients cannot connect: listeners.tcp = none needs listeners.ssl";
+    return "AMQP clients cannot connect: listeners.tcp = none requires listeners.ssl";
   complete_http_listeners(settings.management, settings.amqp_port, kManagementPort);
   complete_http_listeners(settings.prometheus, settings.amqp_port, kPrometheusPort);
   if (std::erase_if(settings.registry_listeners.http.listeners,
                     [](const ListenerSettings& one) { return one.port == 0; }))
-    settings.notices.emplace_back("a listen address of the registry has no effect without its port");
+    settings.notices.emplace_back(
+        "registry.tcp.ip or registry.ssl.ip has no effect without the corresponding port setting");
   for (HttpListenerSettings* http : {&settings.management, &settings.prometheus, &settings.registry_listeners.http})
     inherit_tls(settings.amqp.tls, *http);
   settings.registry.is_on = !settings.registry_listeners.http.listeners.empty();
@@ -130,15 +142,17 @@ std::string complete(Settings& settings) {
   complete_log(settings.log, settings.name, settings.data_dir);
   if (settings.pid_file.empty() && !settings.data_base_dir.empty()) settings.pid_file = settings.data_dir + ".pid";
   if (!settings.cluster.given_secrets.empty() && !settings.cluster.secret_file.empty())
-    return "the cluster secret is given twice: remove --cluster-secret-file, or the Erlang cookie from the variables";
+    return "the cluster secret is given twice: remove either --cluster-secret-file or the Erlang cookie environment "
+           "variable";
   if (settings.cluster.down_after_ms < 2 * settings.cluster.heartbeat_ms)
-    return "cluster_down_after must be at least twice cluster_heartbeat_interval, or running nodes count as down";
+    return "cluster_down_after must be at least twice cluster_heartbeat_interval, or healthy nodes would be considered "
+           "down";
   const broker::FirstUser usual;
   if (!settings.definitions_file.empty() &&
       (settings.first_user.name != usual.name || settings.first_user.password.reveal() != usual.password.reveal()))
     settings.notices.emplace_back(
-        "default_user and default_pass have no effect: with load_definitions, a new cluster has only the users of the "
-        "definitions");
+        "default_user and default_pass have no effect: with load_definitions, a new cluster contains only the imported "
+        "users");
   report_unused(settings);
   if (std::string error = complete_logins(settings); !error.empty()) return error;
   if (std::string error = check_admin_rules(settings); !error.empty()) return error;
@@ -197,15 +211,23 @@ Result<Settings, std::string> read_settings(const std::vector<std::string>& argu
 }
 
 std::string usage() {
-  std::string text = "usage: warren [options]\n\n" + options_help();
-  text +=
-      "  --help                       prints this\n"
-      "  --version                    prints the version\n\n"
-      "settings of the configuration file, as 'name = value':\n";
+  return fmt::format(
+      "{}Common options:\n{}{}\n"
+      "Run 'warren --help-settings' to list all options and configuration settings.\n"
+      "Use warrenctl to manage a running node.\n",
+      kUsageHead, options_help(OptionSet::common), kHelpOptions);
+}
+
+std::string settings_help() {
+  std::string text = fmt::format(
+      "{}Options:\n{}{}\n"
+      "Settings are read from the configuration file, and then from conf.d/*.conf in\n"
+      "the same directory. Write one per line, as 'name = value':\n",
+      kUsageHead, options_help(OptionSet::all), kHelpOptions);
   for (const SettingGroup& group : setting_groups())
     for (const SettingRow& row : group.rows)
       if (group.documented && row.use == SettingRow::Use::applied && !row.description.empty())
-        text += fmt::format("  {:<35} {}: {}\n", std::string(group.prefix).append(row.name), row.kind, row.description);
+        text += fmt::format("\n  {}{} = <{}>\n      {}\n", group.prefix, row.name, row.kind, row.description);
   return text;
 }
 

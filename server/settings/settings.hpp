@@ -87,7 +87,9 @@ void set_node_name(Settings& settings, const std::string& name);
 Result<Settings, std::string> read_settings(const std::vector<std::string>& arguments, const SettingsSource& source,
                                             const std::string& default_name = "warren@localhost");
 
-// The text for --help.
+// The text for --help, which fits on a screen of 24 lines and 80 columns.
 std::string usage();
+// The text for --help-settings and the manual page: all options and all settings.
+std::string settings_help();
 
 }  // namespace warren::server

@@ -21,7 +21,7 @@ class ShellReader {
   }
 
  private:
-  static constexpr std::string_view kNoCommands = "Warren runs no commands";
+  static constexpr std::string_view kNoCommands = "Warren does not run shell commands";
 
   bool accept(std::string_view token) {
     if (!rest_.starts_with(token)) return false;
@@ -66,7 +66,7 @@ class ShellReader {
       if (!assigned_name_.empty() && accept("="))
         assigned.emplace_back(assigned_name_, take_word());
       else if (!take_word().empty() || !exports)
-        obstacle_ = "Warren reads only assignments NAME=value, with a value in quotes if it has blanks";
+        obstacle_ = "Warren reads only NAME=value assignments; quote a value that contains spaces";
     }
     for (const auto& one : assigned)
       if (!obstacle_.empty()) variables_.skip(one.first, line);
@@ -93,7 +93,7 @@ class ShellReader {
       } else
         word += letter == '$' ? take_expansion() : std::string(1, letter);
     }
-    if (is_quoted) obstacle_ = "its quotation mark is not closed";
+    if (is_quoted) obstacle_ = "a closing quotation mark is missing";
     return word;
   }
 
@@ -117,7 +117,7 @@ class ShellReader {
     if (operation.starts_with(":-") && operation.find_first_of("$`\"'") == std::string_view::npos)
       return value && !value->empty() ? *value : std::string(operation.substr(2));
     if (!operation.empty())
-      obstacle_ = "Warren knows only $NAME, ${NAME} and ${NAME:-text}";
+      obstacle_ = "Warren supports only $NAME, ${NAME} and ${NAME:-text}";
     else if (!value && !name.ends_with(assigned_name_))  // ARGS="$ARGS more" is usual also for the first part
       obstacle_ = fmt::format("the variable {} is not set", name);
     return value.value_or("");

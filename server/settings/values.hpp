@@ -1,16 +1,22 @@
-// Values of settings as text. Every function that parses returns false for an invalid value, and then leaves `out`
-// unchanged.
+// Values of settings as text. Every function that parses returns false for an invalid value, reports which values it
+// accepts, and leaves `out` unchanged. An error message therefore states the same range that was checked.
 #pragma once
 
+#include <fmt/core.h>
+
 #include <charconv>
+#include <concepts>
 #include <cstdint>
 #include <limits>
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <utility>
+#include <vector>
 
 #include "server/settings/listener_settings.hpp"
 #include "server/settings/log_settings.hpp"
+#include "server/settings/value_text.hpp"
 
 #include "base/secret.hpp"
 
@@ -18,43 +24,78 @@ namespace warren::server {
 
 // Stands for "never" as a timeout in milliseconds, and can be added to a time.
 inline constexpr std::int64_t kForever_ms = std::numeric_limits<std::int64_t>::max() / 4;
+inline constexpr std::uint64_t kSizeBytesMax = std::numeric_limits<std::int64_t>::max();
 
 // Returns the text without blanks around it.
 std::string_view trimmed(std::string_view text);
 // Editors of Windows begin a file with one.
 std::string_view without_byte_order_mark(std::string_view text);
 
+// Returns "from 1 to 10" or "of at least 1". A maximum that only prevents an overflow is mentioned only if the value
+// has exceeded it.
 template <class Number>
-bool parse_number(std::string_view text, Number least, Number most, Number& out) {
+std::string range_text(Number least, Number most, bool is_exceeded) {
+  const bool is_unlimited = static_cast<double>(most) >= std::numeric_limits<std::int32_t>::max();
+  if (is_unlimited && !is_exceeded) return fmt::format("of at least {}", least);
+  return fmt::format("from {} to {}", least, most);
+}
+
+// `unit` names what the number counts, such as "seconds", for the error message.
+template <class Number>
+bool parse_number(const ValueText& value, Number least, Number most, Number& out, std::string_view unit = {}) {
   Number number{};
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size()) return false;
-  if (number < least || number > most) return false;
-  out = number;
-  return true;
+  const char* const end = value.text.data() + value.text.size();
+  const auto parsed = std::from_chars(value.text.data(), end, number);
+  if (parsed.ec == std::errc() && parsed.ptr == end && number >= least && number <= most) {
+    out = number;
+    return true;
+  }
+  const std::string range = range_text(least, most, number > most || parsed.ec == std::errc::result_out_of_range);
+  if (!unit.empty()) return value.reject(fmt::format("a whole number of {} {}", unit, range));
+  return value.reject((std::integral<Number> ? "an integer " : "a number ") + range);
+}
+
+template <class Number>
+bool parse_milliseconds(const ValueText& value, Number least, Number most, Number& out) {
+  return parse_number(value, least, most, out, "milliseconds");
 }
 
 // Whether the value of a variable turns something on: "yes", "true" or "1".
 inline bool is_yes(std::string_view text) { return text == "yes" || text == "true" || text == "1"; }
 
-bool parse_flag(std::string_view text, bool& out);         // true or false
-bool parse_text(std::string_view text, std::string& out);  // not empty
-inline bool parse_text(std::string_view text, Secret& out) {
-  out = std::string(text);
-  return !text.empty();
+// Checks the value of an enumeration.
+bool is_one_of(const ValueText& value, const std::vector<std::string_view>& words);
+
+template <class Choice, std::size_t kCount>
+bool parse_choice(const ValueText& value, const std::pair<std::string_view, Choice> (&choices)[kCount], Choice& out) {
+  std::vector<std::string_view> words;
+  for (const auto& [word, choice] : choices) {
+    if (word == value.text) out = choice;
+    words.push_back(word);
+  }
+  return is_one_of(value, words);
 }
+
+bool is_not_empty(const ValueText& value);
+
+bool parse_flag(const ValueText& value, bool& out);         // true or false
+bool parse_text(const ValueText& value, std::string& out);  // not empty
+bool parse_text(const ValueText& value, Secret& out);
 // A regular expression for names.
-bool parse_pattern(std::string_view text, std::string& out);
+bool parse_pattern(const ValueText& value, std::string& out);
 // A timeout in milliseconds, or the word `never`.
-bool parse_timeout(std::string_view text, std::string_view never, std::int64_t never_ms, std::int64_t& out);
-bool parse_port(std::string_view text, std::uint16_t& out);
+bool parse_timeout(const ValueText& value, std::string_view never, std::int64_t never_ms, std::int64_t& out);
+bool parse_port(const ValueText& value, std::uint16_t& out, std::uint16_t most = 65535);
 // Bytes, or a number with a unit: "k", "kB", "MB", "GB", ... are powers of 1000, "Ki", "KiB", "MiB", ... of 1024.
-bool parse_bytes(std::string_view text, std::uint64_t& out);
+bool parse_bytes(const ValueText& value, std::uint64_t& out, std::uint64_t least = 0,
+                 std::uint64_t most = kSizeBytesMax);
 // An IP address, in brackets or not.
-bool parse_address(std::string_view text, std::string& out);
+bool parse_address(const ValueText& value, std::string& out);
 // "5672" or "127.0.0.1:5672"; the part after the last colon is the port.
-bool parse_listener(std::string_view text, ListenerSettings& out);
+bool parse_listener(const ValueText& value, ListenerSettings& out);
+// Checks the name of a seed node.
+bool is_seed_node(const ValueText& value);
 // RabbitMQ's levels "alert" and "emergency" are read as critical.
-bool parse_log_level(std::string_view text, LogLevel& out);
+bool parse_log_level(const ValueText& value, LogLevel& out);
 
 }  // namespace warren::server

@@ -33,7 +33,7 @@ LogLine StallMeter::on_stall(ShardIndex shard, Instant progress_at, Instant now)
     counts_.last_long = stall;
     last_long_at_ = now;
   }
-  return {fmt::format("shard {}: stood still for {} ms: it was {}", shard, stall.total_ms(), stall.cause()),
+  return {fmt::format("shard {}: stalled for {} ms: it was {}", shard, stall.total_ms(), stall.cause()),
           is_long ? LogLevel::warning : LogLevel::notice};
 }
 

@@ -27,7 +27,7 @@ std::string bind_acceptor(tcp::acceptor& acceptor, const ListenAddress& where) {
   if (!error) return {};
   error_code ignored;
   acceptor.close(ignored);
-  return error == asio::error::address_in_use ? "another process uses it" : error.message();
+  return error == asio::error::address_in_use ? "another process is using it" : error.message();
 }
 
 // If this fails, binding the later acceptor reports it.

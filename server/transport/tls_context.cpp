@@ -80,8 +80,8 @@ class FileLoader {
 
  private:
   std::string error(const char* setting, const std::string& path) const {
-    if (path.empty()) return fmt::format("TLS also needs {}.{}", section_, setting);
-    return fmt::format("cannot use the file {} of {}.{}: {}", path, section_, setting, take_tls_reason());
+    if (path.empty()) return fmt::format("TLS also requires {}.{}", section_, setting);
+    return fmt::format("cannot use the file {} ({}.{}): {}", path, section_, setting, take_tls_reason());
   }
 
   SSL_CTX* const context_;
@@ -113,7 +113,8 @@ std::string set_protocol(SSL_CTX* context, const TlsSettings& settings, const st
     tls12 = tls12 && !older.empty() && SSL_CTX_set_cipher_list(context, older.c_str()) == 1;
     tls13 = tls13 && !newer.empty() && SSL_CTX_set_ciphersuites(context, newer.c_str()) == 1;
     ERR_clear_error();
-    if (!tls12 && !tls13) return fmt::format("{}.ciphers has no cipher of OpenSSL for {}.versions", section, section);
+    if (!tls12 && !tls13)
+      return fmt::format("{}.ciphers contains no cipher that OpenSSL supports for {}.versions", section, section);
   }
   SSL_CTX_set_options(context, (tls12 ? 0 : SSL_OP_NO_TLSv1_2) | (tls13 ? 0 : SSL_OP_NO_TLSv1_3) |
                                    (settings.honor_cipher_order ? SSL_OP_CIPHER_SERVER_PREFERENCE : 0));
@@ -198,7 +199,8 @@ TlsContext::ReadResult TlsContext::read(const shovel::TlsOptions& options, const
     const std::uintmax_t bytes = std::filesystem::file_size(*path, error);
     if (error) return fmt::format("cannot use the file {}: {}", *path, error.message());
     if (bytes == 0 || bytes > kFileBytesMax)
-      return fmt::format("cannot use the file {}: it is {}", *path, bytes == 0 ? "empty" : "too large");
+      return fmt::format("cannot use the file {}: it is {}", *path,
+                         bytes == 0 ? "empty" : fmt::format("too large (limit: {} bytes)", kFileBytesMax));
   }
   std::shared_ptr<SSL_CTX> context = make_context();
   SSL_CTX* const raw = context.get();

@@ -100,8 +100,9 @@ void TlsServer::reload() {
     if (loaded) context_ = *loaded;
   }
   if (!loaded)
-    return log({fmt::format("tls: {}: files not reloaded, the previous ones stay in use: {}", section_, loaded.error()),
-                LogLevel::error});
+    return log(
+        {fmt::format("tls: {}: files not reloaded, the previous files remain in use: {}", section_, loaded.error()),
+         LogLevel::error});
   log(fmt::format("tls: {}: files reloaded: new connections use {}", section_, settings_.certificate_file));
 }
 

@@ -82,7 +82,7 @@ Result<std::vector<broker::StoredMessage>, persist::IoError> QueueExport::read_l
   if (live == 0) return messages;
   ByteBuffer value;
   if (persist::IoResult read = read_body_(chunk_key(chunk.key), value); !read) return std::move(read.error());
-  persist::IoError error{persist::IoErrorKind::corrupt, "a chunk lacks messages"};
+  persist::IoError error{persist::IoErrorKind::corrupt, "messages are missing from a chunk"};
   const auto fetch = [&](BodyId body, ByteBuffer& bytes) {
     const persist::IoResult read = read_body_(body_key(body), bytes);
     if (!read) error = read.error();

@@ -36,7 +36,7 @@ Result<Done, std::string> RecordStreamReader::read(std::string_view piece, bool 
     const std::size_t key_bytes = load_big<std::uint8_t>(left.data() + 1);
     const std::size_t value_bytes = load_big<std::uint32_t>(left.data() + 2);
     if (value_bytes > kRecordValueBytesMax)
-      return fmt::format("a record has {} bytes, and the limit is {}", value_bytes, kRecordValueBytesMax);
+      return fmt::format("a record is {} bytes long, but the limit is {}", value_bytes, kRecordValueBytesMax);
     if (left.size() < kRecordHeaderBytes + key_bytes + value_bytes) break;
     const std::string_view key = left.substr(kRecordHeaderBytes, key_bytes);
     const std::string_view value = left.substr(kRecordHeaderBytes + key_bytes, value_bytes);

@@ -17,7 +17,8 @@ constexpr std::string_view kOwnerChanges = "the owner is changing";
 
 std::string_view why_unfit(const WantedQueue& wanted, const SurveyedQueue& queue) {
   if (queue.epoch != wanted.ref.epoch || queue.role == QueueRole::none) return kOwnerChanges;
-  if (queue.role == QueueRole::candidate) return "the election is open, because too few copies have answered";
+  if (queue.role == QueueRole::candidate)
+    return "the election has not finished, because too few replicas have responded";
   // With another map, two partitions could have messages of one key, and no hand-over would keep their order.
   if (digest_of(queue.slots.get()) != wanted.slots_digest) return "slots are moving between partitions";
   return {};

@@ -107,7 +107,7 @@ void ControlPlane::apply(cluster::CommittedCommand& item) {
   // continue.
   if (const auto* removal = std::get_if<broker::RemoveNode>(&command);
       removal != nullptr && removal->node == self && controller.wants_forced_recovery()) {
-    const broker::ClientError error{amqp::ReplyCode::precondition_failed, "the node has forced a recovery"};
+    const broker::ClientError error{amqp::ReplyCode::precondition_failed, "the node has performed a forced recovery"};
     return controller.on_applied(item, false, error, now_ms());
   }
   AppliedCommand applied = shard_.replica.apply(command);

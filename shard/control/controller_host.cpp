@@ -133,9 +133,9 @@ void ControllerHost::persist_snapshot(const raft::Snapshot& snapshot) {
   if (snapshot.bytes && applied_.index != 0) {
     if (const broker::QueueDefinition* queue = find_disowned_queue(catalog_, image, settings_.identity.self)) {
       fatal_error_ = fmt::format(
-          "controller: this node cannot follow the leader, whose log lacks committed changes of queue '{}'. Another "
-          "node has probably been put back to an old snapshot of its disk. Save the data folder of this node for "
-          "'warrenctl restore_queue'. Then replace the node",
+          "controller: this node cannot follow the leader, whose log lacks committed changes to queue '{}'. Another "
+          "node was probably restored from an old disk snapshot. Save this node's data directory for 'warrenctl "
+          "restore_queue', and then replace the node",
           queue->name);
       return;
     }
@@ -173,7 +173,7 @@ void ControllerHost::apply_registry_batch(const cluster::CommittedCommand& item,
   registry::Batch batch;
   std::vector<registry::Command> commands;
   if (!registry::decode(item.command.registry_batch, batch, commands))
-    return halt("the committed change of the registry", item.log_id.index);
+    return halt("the committed registry change", item.log_id.index);
   advance_applied(item.log_id, item.command.transient);
   if (!controller_->begin_apply(item, now)) return;
   write_registry(registry_.apply(item.command, batch, std::move(commands)));
@@ -209,8 +209,8 @@ bool ControllerHost::read_snapshot(const raft::Snapshot& snapshot, cluster::Cont
 void ControllerHost::halt(std::string_view what, raft::Index index) {
   if (!fatal_error_.empty()) return;
   fatal_error_ = fmt::format(
-      "controller: cannot decode {} at log index {}, probably because a newer version of Warren wrote it. This node "
-      "stops, because its definitions would differ from those of the other nodes. Upgrade it, then start it again",
+      "controller: cannot decode {} at log index {}, probably because a newer version of Warren wrote it. This node is "
+      "stopping, because its definitions would differ from those of the other nodes. Upgrade it, then start it again",
       what, index);
 }
 

@@ -77,8 +77,9 @@ void DivergentReplay::add(HeldMessages& held, const Now& now, const HostEffects&
   replay.window = kUnconfirmedMax;
   replay.result.vhost = held.queue.vhost;
   replay.result.queue = held.queue.definition.name;
-  results_.log.push_back(fmt::format("recovery: queue '{}' in vhost '{}': {} divergent messages wait to be republished",
-                                     replay.result.queue, replay.result.vhost, held.count));
+  results_.log.push_back(
+      fmt::format("recovery: queue '{}' in vhost '{}': {} divergent messages are waiting to be republished",
+                  replay.result.queue, replay.result.vhost, held.count));
   schedule(channel, replay, 0);
 }
 

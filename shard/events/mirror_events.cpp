@@ -53,10 +53,12 @@ std::string mirror_log_line(const MirrorEvent& event, const broker::QueueDefinit
 
 LogLine health_line(const broker::NodeDefinition& node) {
   if (node.health == broker::NodeHealth::healthy) return fmt::format("controller: node {} is healthy again", node.name);
-  const char* fault = node.health == broker::NodeHealth::failed_disk ? "its disk fails or hangs"
-                      : node.health == broker::NodeHealth::slow_disk ? "its disk is much slower than the other disks"
-                                                                     : "it cannot reach all other nodes";
-  return {fmt::format("controller: node {} gives up its replicated queues, because {}", node.name, fault),
+  const char* fault = node.health == broker::NodeHealth::failed_disk ? "its disk is failing or unresponsive"
+                      : node.health == broker::NodeHealth::slow_disk
+                          ? "its disk is much slower than those of the other nodes"
+                          : "it cannot reach some of the other nodes";
+  return {fmt::format("controller: node {} is unhealthy and is handing over its replicated queues, because {}",
+                      node.name, fault),
           LogLevel::warning};
 }
 
@@ -67,7 +69,7 @@ void warn_of_last_epochs(const broker::Catalog& catalog, QueueId id, LogLines& l
   if (queue == nullptr || !broker::has_few_epochs_left(queue->ref.epoch)) return;
   const bool is_exhausted = queue->ref.epoch > kLast;
   const std::string state = is_exhausted ? "no epochs are left: publishes are rejected"
-                                         : fmt::format("{} changes of owner are left until publishes are rejected",
+                                         : fmt::format("{} ownership changes remain before publishes are rejected",
                                                        (kLast.value - queue->ref.epoch.value) / broker::kEpochStride);
   lines.push_back({fmt::format("queue: '{}' in vhost '{}': {}; consume its messages, then delete and declare it again",
                                queue->name, catalog.vhost(queue->vhost)->name, state),
@@ -76,17 +78,16 @@ void warn_of_last_epochs(const broker::Catalog& catalog, QueueId id, LogLines& l
 
 LogLine lost_copies_line(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
   const std::string partition = queue.is_partition() ? fmt::format(", partition {}", queue.partitioning->number) : "";
-  return fault_line(
-      LastingFault::copies_lost,
-      fmt::format("queue: '{}' in vhost '{}'{} has lost its last complete copy with a node, and continues "
-                  "without its messages",
-                  queue.name, catalog.vhost(queue.vhost)->name, partition));
+  return fault_line(LastingFault::copies_lost, fmt::format("queue: '{}' in vhost '{}'{} lost its last complete replica "
+                                                           "along with a node, and continues without its messages",
+                                                           queue.name, catalog.vhost(queue.vhost)->name, partition));
 }
 
 }  // namespace
 
 std::vector<MirrorEvent> mirror_events(const broker::OwnerChanged& change) {
-  if (change.from == change.to) return {{"queue.owner.restarted", change.to, "node {} stays the owner in a new epoch"}};
+  if (change.from == change.to)
+    return {{"queue.owner.restarted", change.to, "node {} remains the owner in a new epoch"}};
   return {{"queue.owner.changed", change.to, "node {} is the new owner"}};
 }
 
@@ -129,7 +130,7 @@ std::vector<std::string> mirror_log_lines(const broker::Catalog& catalog, const 
         ++more;
     }
   }
-  if (more != 0) lines.push_back(fmt::format("Mirrored queues: {} more changes by the same command", more));
+  if (more != 0) lines.push_back(fmt::format("Mirrored queues: {} more changes caused by the same command", more));
   return lines;
 }
 

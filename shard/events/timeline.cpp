@@ -8,7 +8,7 @@ namespace warren::shard {
 namespace {
 
 std::string timeline_text(const cluster::PeerReachability& event) {
-  return fmt::format("Heartbeats of node {} {}", event.node, event.reachable ? "arrive" : "are missing");
+  return fmt::format("Heartbeats from node {} {}", event.node, event.reachable ? "are arriving" : "have stopped");
 }
 std::string timeline_text(const cluster::NetsplitChange& event) {
   return fmt::format("A {}partition from node {} {}", event.partial ? "partial " : "", event.node,
@@ -18,7 +18,7 @@ std::string timeline_text(const cluster::PauseChange& event) {
   return event.paused ? "This node paused" : "This node resumed";
 }
 std::string timeline_text(const cluster::DivergentReplayed& event) {
-  return fmt::format("{} divergent messages were published again, {} were lost", event.messages, event.lost);
+  return fmt::format("{} divergent messages were republished, {} were lost", event.messages, event.lost);
 }
 std::string timeline_text(const cluster::AlarmChange&) { return {}; }
 std::string timeline_text(const cluster::DefinitionRejected&) { return {}; }

@@ -42,10 +42,10 @@ std::vector<NodeId> FlowControl::update_stalled_nodes(Instant now) {
   for (const NodeId node : changes.stalled) {
     parts_.sessions.notify(broker::NodeStalled{node});
     parts_.queues.restart_replication(node);
-    parts_.control.warn_once(fmt::format(
-        "peer: node {} stalled: it has processed no messages for cluster_publish_timeout; publishes to its queues are "
-        "rejected until it does",
-        name_of(node)));
+    parts_.control.warn_once(
+        fmt::format("peer: node {} stalled: it has processed no messages within cluster_publish_timeout; publishes to "
+                    "its queues are rejected until it resumes",
+                    name_of(node)));
   }
   for (const NodeId node : changes.recovered) {
     parts_.queues.restart_replication(node);

@@ -89,7 +89,10 @@ void MessageInspector::start(const RunQuery& input, const broker::Catalog& catal
     else if (has_room)
       rows.push_back({{}, start_job(query, definition->name, queues.queue(id), now)});
     else
-      rows.push_back({{}, query_error(fmt::format("this user has {} running jobs; try again later", kJobsPerUserMax))});
+      rows.push_back(
+          {{},
+           query_error(fmt::format("this user already has {} running jobs, which is the limit; try again later",
+                                   kJobsPerUserMax))});
   }
   results_.push_back({input.query_id, std::move(rows)});
 }
@@ -188,14 +191,14 @@ JsonMap MessageInspector::start_job(const manage::ShardQuery& query, std::string
                                     const Now& now) {
   const auto is_same_queue = is_job_of(queue.messages().ref().id);
   if (std::ranges::any_of(running_, is_same_queue))
-    return query_error("the queue has a running job; cancel_message_job stops it");
+    return query_error("a job is already running on this queue; use cancel_message_job to stop it");
   ended_.remove_if(is_same_queue);
   return running_.emplace_back(next_id(now), queue, query.messages, query.user, now.instant_ms).cells(name);
 }
 
 JsonMap MessageInspector::cancel_job(QueueId queue, std::string_view name) {
   const auto job = std::ranges::find_if(running_, is_job_of(queue));
-  if (job == running_.end()) return query_error("the queue has no running job");
+  if (job == running_.end()) return query_error("no job is running on this queue");
   job->cancel();
   return job->cells(name);
 }

@@ -65,13 +65,13 @@ void MessageJob::step(const JobContext& context, WorkBudget& work) {
   if (verdict == QueueGate::Verdict::refuse) {
     Position& copied_end = context.queues.copied_end(queue_.id);
     for (const Selected& one : batch_) copied_end = std::max(copied_end, one.removal.position + 1);
-    error_ = "the queue lacks a majority of its copies, or is being deleted";
+    error_ = "a majority of the queue's replicas is unavailable, or the queue is being deleted";
     return scan_.reset();
   }
   finish_batch(context);
   scanned_ = scan_->scanned();
   if (!is_permitted(context.catalog))
-    error_ = fmt::format("user '{}' has lost the permission", access::name_in_account(user_));
+    error_ = fmt::format("user '{}' no longer has the required permission", access::name_in_account(user_));
   if (is_cancelled_ || !error_.empty() || is_complete()) return scan_.reset();
   if (context.is_congested && query_.action != JobAction::purge)
     next_batch_us_ = std::max(next_batch_us_, (now + kCongestedDelay_ms) * 1000);
@@ -189,10 +189,11 @@ JsonMap MessageJob::cells(std::string_view queue_name) const {
   std::string text = fmt::format("{}: {} {}{}; {} of {} examined", state(), counted(done_, "message"),
                                  query_.is_dry_run ? "would be " : "", result, scanned_, total_);
   if (skipped_ != 0)
-    text +=
-        fmt::format("; {} skipped, because they have expired or are no dead letters of an existing queue", skipped_);
-  if (repeated_ != 0) text += fmt::format("; {} were also consumed or dropped here meanwhile", repeated_);
-  if (!error_.empty()) text += fmt::format("; {}; the other messages stay in their queue", error_);
+    text += fmt::format("; {} skipped, because they have expired or were not dead-lettered from an existing queue",
+                        skipped_);
+  if (repeated_ != 0)
+    text += fmt::format("; {} were also consumed or dropped from this queue in the meantime", repeated_);
+  if (!error_.empty()) text += fmt::format("; {}; the remaining messages stay in their queue", error_);
   return {{"queue", queue_name},
           {"id", shown_id()},
           {"action", action},

@@ -21,7 +21,7 @@ std::string automatic_deletion_text(const broker::Catalog& catalog, const broker
                                     broker::DeletionCause cause) {
   if (cause == broker::DeletionCause::request || !queue.survives_restart()) return {};
   return fmt::format("{}: deleted because {}", broker::describe_queue(queue.name, catalog.vhost(queue.vhost)->name),
-                     cause == broker::DeletionCause::expiry ? "it was unused for the time in x-expires"
+                     cause == broker::DeletionCause::expiry ? "it was unused for longer than x-expires"
                                                             : "it is auto-delete and its last consumer has left");
 }
 
@@ -93,9 +93,9 @@ void QueueDeletions::on_result(const broker::DeletionResult& result, DeletionEff
     if (auto* cancelled = std::get_if<broker::CancelOk>(&reply.event))
       cancelled->gone = is_gone;
     else if (result.error || !is_gone)
-      set_deletion_failed(
-          std::get<broker::DeleteReply>(reply.event),
-          result.error ? std::string_view(result.error->text) : "the queue has changed during its deletion; try again");
+      set_deletion_failed(std::get<broker::DeleteReply>(reply.event),
+                          result.error ? std::string_view(result.error->text)
+                                       : "the queue changed while it was being deleted; try again");
     effects.events.push_back(std::move(reply));
   }
   if (result.is_final) running_.erase(result.queue.id);

@@ -148,8 +148,8 @@ bool QueueGate::refuse(broker::AddressedCommand& addressed, QueuePhase phase, Ga
     broker::DeleteReply reply{addressed.to, request->channel, broker::DeleteReply::DeleteStatus::failed};
     reply.failure = is_deleting ? "an earlier deletion of the queue is not committed yet; it may still be applied"
                     : phase == QueuePhase::suspended
-                        ? "the queue is suspended, and can be deleted only without a condition"
-                        : "the queue cannot check the condition without a majority of its copies";
+                        ? "the queue is suspended, and can only be deleted without if-unused or if-empty"
+                        : "cannot check if-unused or if-empty while a majority of the queue's replicas is unavailable";
     effects.events.push_back({request->session, std::move(reply)});
   } else if (const auto* get = std::get_if<broker::Get>(&addressed.command);
              get != nullptr && !is_deleting && phase != QueuePhase::suspended) {

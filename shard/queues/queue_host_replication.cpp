@@ -55,14 +55,15 @@ void log_win(const broker::Catalog& catalog, const broker::QueueDefinition& queu
   using Outcome = mirror::Election::Outcome;
   const auto add = [&](std::string_view text) { log.push_back(election_line(catalog, queue, text)); };
   if (outcome == Outcome::won_without_all)
-    add(fmt::format(
-        "continues without a member that has stayed away. If another member has lost its last writes unnoticed, "
-        "confirmed messages may be missing{}",
-        queue.retained->unmerged.empty() ? "" : " until the absent one returns"));
+    add(
+        fmt::format("continuing without a member that has not come back. If another member has lost its last writes "
+                    "undetected, confirmed messages may be missing{}",
+                    queue.retained->unmerged.empty() ? "" : " until the absent member returns"));
   if (outcome == Outcome::won_with_damage) {
-    add(fmt::format(
-        "continues with a damaged copy, because no other one is as recent; messages added from other copies: {}",
-        merged_count));
+    add(
+        fmt::format("continuing with a damaged replica, because no other replica is as recent; messages added from "
+                    "other replicas: {}",
+                    merged_count));
     log.back().fault = LastingFault::data_damaged;
   } else if (merged_count != 0) {
     add(fmt::format("messages added from a node that had missed an election: {}", merged_count));
@@ -211,7 +212,7 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
     if (own.copy.trust == broker::Trust::verified) return;
     const char* reason = own.copy.trust == broker::Trust::damaged ? "damaged" : "not the most recent one";
     return log_.push_back(election_line(catalog_, *queue,
-                                        fmt::format("the copy on this node is {}; node {} takes over", reason,
+                                        fmt::format("the replica on this node is {}; node {} takes over", reason,
                                                     catalog_.node(hosted.candidate->election.winner())->name)));
   }
   Candidate& candidate = *hosted.candidate;

@@ -111,7 +111,7 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
     const bool has_reread = std::exchange(repair.phase, Phase::complete) == Phase::reread;
     ++counts_.repaired_chunks;
     effects.log.push_back(
-        {line(has_reread ? "repaired after a second read" : "repaired from another copy"), LogLevel::warning});
+        {line(has_reread ? "repaired after a second read" : "repaired from another replica"), LogLevel::warning});
     return false;
   }
 
@@ -133,8 +133,9 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
   if (silent.empty() && repair.phase != Phase::rereading) {
     // A reader that loses messages reports that itself.
     if (repair.waiting.empty() && !std::exchange(repair.has_reported_lack, true))
-      effects.log.push_back(fault_line(LastingFault::data_damaged,
-                                       line(fmt::format("no other copy has {} of its messages", missing->count()))));
+      effects.log.push_back(fault_line(
+          LastingFault::data_damaged,
+          line(fmt::format("{} of its messages are not available from any other replica", missing->count()))));
     // The read of an unreadable chunk is repeated several times a second. Its repair stays for a whole turn, or each of
     // these reads would ask the other copies, and be logged.
     if (has_had_turn || !is_unreadable(repair.error)) {

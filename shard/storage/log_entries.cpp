@@ -26,8 +26,7 @@ std::optional<std::string> find_undecodable(const cluster::RaftStateRecords& rec
   (void)cluster::read_raft_state(records, warnings);
   if (!warnings.empty()) return "the Raft state";
   for (const auto& [key, value] : records) {
-    if (registry::RegistryStore::has_key(key) && !registry::RegistryStore().restore(value))
-      return "a record of the registry";
+    if (registry::RegistryStore::has_key(key) && !registry::RegistryStore().restore(value)) return "a registry record";
     if (!cluster::is_entry_key(key)) continue;
     raft::Entry entry;
     if (!raft::decode(value, entry)) return "a Raft log entry";

@@ -333,7 +333,8 @@ void Recovery::give_up_raft_log() {
       !raft_state_.contains(known.key))
     write(known);
   has_conclusions_ = true;
-  log_.emplace_back("recovery: definitions may be missing; this node waits for them from its peers, or for force_boot");
+  log_.emplace_back(
+      "recovery: definitions may be missing; this node is waiting to receive them from its peers, or for force_boot");
 }
 
 // It is unknown whose records the damage has taken, so no copy here may win an election by its stamp. A node that has

@@ -74,7 +74,7 @@ ChunkReply read_chunk(const broker::ChunkRequest& load, persist::Store& store) {
   ByteBuffer value;
   const auto found = store.get(StoreTable::bodies, chunk_key({load.queue.id, load.level, load.first}), value);
   if (!found || !*found) {
-    read.error = found ? corrupt_error("a chunk is missing in the store") : found.error();
+    read.error = found ? corrupt_error("a chunk is missing from the store") : found.error();
     return read;
   }
   std::optional<IoError> body_error;
@@ -83,7 +83,7 @@ ChunkReply read_chunk(const broker::ChunkRequest& load, persist::Store& store) {
     if (body_error && body_error->kind != IoErrorKind::corrupt) return false;
     const auto fetched = store.get(StoreTable::bodies, body_key(body), bytes);
     if (fetched && *fetched) return true;
-    body_error = fetched ? corrupt_error("a message body is missing in the store") : fetched.error();
+    body_error = fetched ? corrupt_error("a message body is missing from the store") : fetched.error();
     return false;
   };
   if (!decode_messages(value.view(), read.messages, fetch, load.filter.get(), load.due_until))

@@ -293,8 +293,8 @@ std::optional<broker::ChunkMeta> decode_chunk_meta(std::string_view key, std::st
 persist::IoError undecodable_error(std::string_view what) {
   return {persist::IoErrorKind::foreign,
           "recovery: cannot decode " + std::string(what) +
-              ", probably because a newer version of Warren wrote it. Nothing was skipped: start the version that ran "
-              "last with this data folder, or a later one"};
+              ", probably because a newer version of Warren wrote it. Nothing was skipped: start the version that last "
+              "used this data directory, or a later one"};
 }
 
 bool read_chunked_message(VarintReader& reader, Position& position, ChunkedMessage& one) {

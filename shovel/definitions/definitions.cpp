@@ -33,7 +33,7 @@ void read_link_settings(KeyReader& keys, std::string_view prefetch_key, LinkSett
 // `side`: "src" or "dest".
 std::vector<Uri> read_shovel_uris(KeyReader& keys, const std::string& side) {
   if (keys.name(side + "-protocol") == "amqp10")
-    keys.fail(side + "-protocol amqp10 is not supported: Warren has only AMQP 0-9-1");
+    keys.fail(side + "-protocol amqp10 is not supported: Warren supports only AMQP 0-9-1");
   const bool is_local = keys.choice(side + "-protocol", {"amqp091", "local"}) == 1;
   std::vector<Uri> uris = keys.uris(side + "-uri", "/");
   for (Uri& uri : uris)
@@ -102,7 +102,8 @@ std::string check_access(Result<Definition, std::string> link, const broker::Set
     for (const Uri& uri : *uris) {
       if (!uri.is_local() || command.author.empty()) continue;
       if (command.author == kExternalAuthor)
-        return "a link outlasts the login of an external user, so only an administrator may connect it to this cluster";
+        return "a shovel or federation link outlasts an external user's login, so only an administrator may connect it "
+               "to this cluster";
       const broker::VhostDefinition* vhost = catalog.find_vhost(uri.vhost);
       if (vhost == nullptr || catalog.find_permission(vhost->id, command.author) == nullptr)
         return fmt::format("user \"{}\" may not connect to vhost \"{}\"", command.author, uri.vhost);
@@ -164,7 +165,8 @@ Result<MigrationDefinition, std::string> read_migration(const JsonValue& value, 
       static_cast<MigrationDefinition::Direction>(keys.choice("direction", {"finished", "from", "to"}));
   if (migration.direction != finished) migration.sources = keys.uris("uri", vhost);
   for (const Uri& uri : migration.sources)
-    if (uri.is_local() || uri.vhost != vhost) keys.fail("the URI of a migration has a host, and no vhost");
+    if (uri.is_local() || uri.vhost != vhost)
+      keys.fail("a migration URI must include a host, and must not include a vhost");
   migration.destinations = {local_uri(vhost, {})};
   if (migration.direction == to) migration.sources.swap(migration.destinations);
   migration.reconnect_delay_ms = 1000;

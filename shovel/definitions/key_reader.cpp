@@ -31,7 +31,7 @@ std::optional<std::string> KeyReader::name(std::string_view key) {
   if (value == nullptr) return std::nullopt;
   if (value->is_string() && value->get_string().size() <= limits::kShortStringBytesMax)
     return std::string(value->get_string());
-  fail(fmt::format("{} should be a text of at most 255 bytes", key));
+  fail(fmt::format("{} should be a string of at most 255 bytes", key));
   return std::nullopt;
 }
 
@@ -39,7 +39,7 @@ std::optional<std::int64_t> KeyReader::number(std::string_view key, std::int64_t
   const JsonValue* value = find(key);
   if (value == nullptr) return std::nullopt;
   if (const auto number = integer_in(*value); number >= 0 && number <= most) return number;
-  fail(fmt::format("{} should be a whole number from 0 to {}", key, most));
+  fail(fmt::format("{} should be an integer from 0 to {}", key, most));
   return std::nullopt;
 }
 
@@ -68,7 +68,8 @@ JsonMap KeyReader::object(std::string_view key) {
 
 amqp::Table KeyReader::table(std::string_view key) {
   amqp::Table table = amqp_table(object(key));
-  if (!amqp::is_encodable(table)) fail(fmt::format("{} is nested too deep, or has a name that is too long", key));
+  if (!amqp::is_encodable(table))
+    fail(fmt::format("{} is nested too deeply, or contains a key longer than 255 bytes", key));
   return table;
 }
 

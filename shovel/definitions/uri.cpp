@@ -101,7 +101,8 @@ Result<Uri, std::string> read_uri(std::string_view text, std::string_view defaul
   const bool has_tls = text.starts_with("amqps://");
   if (!has_tls && !text.starts_with("amqp://")) return std::string("it must begin with amqp:// or amqps://");
   const Result<Url, UrlError> url = parse_url(text);
-  if (!url && url.error() == UrlError::login) return std::string("its login has an incomplete %XX");
+  if (!url && url.error() == UrlError::login)
+    return std::string("its user name or password contains an incomplete %XX escape");
   if (!url || !has_valid_address(*url))
     return std::string("its host or port is invalid; characters such as / ? @ in a password must be written as %XX");
   const std::optional<std::string> vhost = vhost_in(url->path);

@@ -43,7 +43,8 @@ class ExchangeLink final : public Link {
     bindings_.reset();
     unanswered_ = 0;
     if (internal_name(0).size() > limits::kShortStringBytesMax)
-      return fail("the name of the upstream queue is too long");
+      return fail("the upstream queue name is too long (limit: " + std::to_string(limits::kShortStringBytesMax) +
+                  " bytes)");
     relay().set_address({.exchange = key.name, .drops_unroutable = true});
     ensure_queue(
         source(), {.queue = queue_, .durable = true, .arguments = upstream_.queue_arguments}, [this](std::uint32_t) {
@@ -128,7 +129,7 @@ class ExchangeLink final : public Link {
     is_outdated_ = !bindings_->update(*exchange());
     if (!environment().binding_bytes.must_give_way(vhost(), environment().binding_bytes_max)) return;
     bindings_.reset();
-    fail("the copies that federation links keep of bindings exceed vhost_definitions_max");
+    fail("the bindings tracked by this vhost's federation links exceed vhost_definitions_max");
   }
 
   Instant poll() override {
@@ -164,7 +165,7 @@ class ExchangeLink final : public Link {
     ByteBuffer frame;
     amqp::append_method_frame(frame, kControlChannel, method);
     if (!source().fits_in_frame(frame.size() - amqp::kFrameOverheadBytes))
-      return log_problem("a binding exceeds the upstream's frame_max, and gets no messages from there");
+      return log_problem("a binding exceeds the upstream's frame_max, and will receive no messages from that upstream");
     ++unanswered_;
     call(method, [this] { --unanswered_; });
   }

@@ -121,7 +121,7 @@ void FormerQueues::on_forwarded_counted(std::uint32_t ready) {
     return;
   }
   forwarded_->is_stuck = true;
-  report_kept(*forwarded_, "some of its messages cannot be forwarded at present");
+  report_kept(*forwarded_, "some of its messages cannot currently be forwarded");
   reconnect_();
 }
 
@@ -169,7 +169,7 @@ bool FormerQueues::learn_from(const Failure& failure) {
 
 void FormerQueues::report_kept(const Entry& entry, std::string_view reason) {
   environment_.effects.emplace_back(
-      LogLine(fmt::format("{}: its former queue '{}' stays at {}: {}. Move its messages, and delete it",
+      LogLine(fmt::format("{}: its former queue '{}' remains on {}: {}. Move its messages, then delete it",
                           subject_of(plan_.key), entry.former.name, source_->uri().shown, reason),
               LogLevel::warning, LogCategory::federation));
 }

@@ -25,9 +25,10 @@ constexpr Instant kGiveBackAfter_ms = 1000;
 // While the source has consumers of its own.
 constexpr std::uint64_t kSharedPrefetch = 20;
 constexpr std::string_view kFullReason =
-    "the destination has a length limit and other messages; these follow when it is empty";
+    "the destination queue has a length limit and contains other messages; the move continues when it is empty";
 constexpr std::string_view kAbsentReason = "the source has no queue of this name, so there is nothing to move";
-constexpr std::string_view kRetryReason = "a retry queue: its messages expire at the source, or move at the end";
+constexpr std::string_view kRetryReason =
+    "a retry queue: its messages expire at the source, or are moved when the migration finishes";
 // The offset of a copied message in the stream that it came from.
 constexpr std::string_view kSourceOffset = "x-source-offset";
 constexpr std::string_view kStreamOffset = "x-stream-offset";
@@ -106,7 +107,7 @@ class MigrationLink final : public Link {
   void start() override {
     const Client& peer = is_outbound() ? destination() : source();
     if (!migration_.is_peer_warren && peer.server_property("information").starts_with("Warren"))
-      return fail(peer.uri().shown + " is a node of Warren; give the address of RabbitMQ with --amqp");
+      return fail(peer.uri().shown + " is a Warren node; specify the RabbitMQ address with --amqp");
     visit_.reset();
     restart();
     set_running();
@@ -295,7 +296,7 @@ class MigrationLink final : public Link {
   }
 
   void forward(Delivered delivered) override {
-    if (!visit_) return fail("the source has delivered a message without a consumer");
+    if (!visit_) return fail("the source delivered a message although no consumer is active");
     if (visit_->returns_rest) return;
     if (visit_->may_be_retry_queue && properties_of(delivered).expiration) return leave_retry_queue();
     ++visit_->received;
@@ -369,7 +370,8 @@ class MigrationLink final : public Link {
     Queue& queue = visited();
     queue.waits_for_room = is_full();
     if (!visit_->may_requeue && queues_.contains(visit_->id)) {
-      for (auto& [id, other] : queues_) other.reason = "it waits behind a refused message of '" + visit_->name + "'";
+      for (auto& [id, other] : queues_)
+        other.reason = "waiting behind a rejected message from queue '" + visit_->name + "'";
       queue.reason = refusal();
       visit_->give_back_at = now() + kGiveBackAfter_ms;
       return;

@@ -131,7 +131,7 @@ TEST_CASE("invalid expressions have error messages") {
 TEST_CASE("expressions that need exponentially many steps are rejected") {
   for (const std::string text : {"^(a+)+$", "^(a|a|aa)*$", "(x+x+)+y|z", "^(\\w+\\s?)*$", "^([a-z]+)*=", "^(.*,)*x$"}) {
     CAPTURE(text);
-    CHECK(error_of(text) == "nested quantifiers match the same text in too many ways");
+    CHECK(error_of(text) == "nested quantifiers would cause excessive backtracking");
   }
   for (const std::string text :
        {"^.*-.*-.*-[0-9]+$", "^.*\\..*\\..*\\.dlq$", "^((?!tmp).)*$", "^([a-z]+\\.)*[a-z]+$", "^(eu|us)-.*$"}) {

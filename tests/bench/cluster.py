@@ -119,11 +119,11 @@ def main():
             took.append(seconds)
             if len(took) < options.reps:
                 continue
-            print(f"three new nodes to one cluster: {', '.join(f'{one:.2f}' for one in took)} s")
-            print(f"one sync of 4 KiB: {spread(syncs(cluster.folder, options.declares))}")
+            print(f"time to form a cluster of three new nodes: {', '.join(f'{one:.2f}' for one in took)} s")
+            print(f"write and fsync of 4 KiB: {spread(syncs(cluster.folder, options.declares))}")
             for node in members:
                 print(
-                    f"durable declare through {node.short}: {spread(asyncio.run(declare_in_sequence(node, options.declares)))}"
+                    f"durable queue declaration through {node.short}: {spread(asyncio.run(declare_in_sequence(node, options.declares)))}"
                 )
             times_ms = asyncio.run(declare_concurrently(members, options.clients, options.seconds))
             print(f"{options.clients} clients: {len(times_ms) / options.seconds:.0f} declares/s, {spread(times_ms)}")

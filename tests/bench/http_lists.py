@@ -102,7 +102,7 @@ def main():
     parser.add_argument("--shards", type=int, default=1)
     parser.add_argument("--queues", type=int, nargs="*", default=[10_000, 100_000])
     options = parser.parse_args()
-    print("| queues | request | bytes | ms | longest wait of an AMQP client, ms |")
+    print("| queues | request | response size, bytes | response time, ms | longest delay for an AMQP client, ms |")
     print("| ---: | --- | ---: | ---: | ---: |", flush=True)
     for queues in options.queues:
         measure(queues, options.shards)

@@ -207,11 +207,11 @@ void print_stages() {
   fmt::print("| stage, ns per message                                      | median | fastest |\n");
   fmt::print("| ---------------------------------------------------------- | -----: | ------: |\n");
   print_row("frames split and assembled (alone)", frames);
-  print_row("parse and assemble: frames, message, cached route", incoming);
+  print_row("parse frames, assemble the message, look up cached route", incoming);
   print_row("route, by the router (on the path the session caches it)", route);
   print_row("enqueue and deliver in the queue", queue);
   print_row("encode", encode);
-  print_row("the rest: events between session and queue, steps",
+  print_row("the rest: session and queue events, step overhead",
             whole.median() - incoming.median() - queue.median() - encode.median());
   print_row("the whole path through the shard", whole);
 }

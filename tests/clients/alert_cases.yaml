@@ -25,8 +25,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: warren, instance: c}
             exp_annotations:
-              summary: Prometheus gets no metrics from c.
-              description: The node is down or hangs, or its port for metrics is not reachable. Start the node, or read its log.
+              summary: Prometheus cannot scrape c.
+              description: The node is down or unresponsive, or its metrics port is unreachable. Start the node, or check its log.
 
   - name: three of four nodes are a majority, and two are not
     interval: 1m

@@ -58,7 +58,7 @@ def test_names_may_have_255_bytes(api):
     refused(
         api, "POST", "/api/bindings/%2F/e/amq.topic/q/q", json.dumps({"routing_key": long}).encode(), 400, "255 bytes"
     )
-    refused(api, "PUT", "/api/queues/%2F/q", json.dumps({"arguments": {long: 1}}).encode(), 400, "name is too long")
+    refused(api, "PUT", "/api/queues/%2F/q", json.dumps({"arguments": {long: 1}}).encode(), 400, "than 255 bytes")
     for path in (f"/api/vhosts/{long}", f"/api/users/{long}", f"/api/policies/%2F/{long}"):
         body = {"tags": "", "pattern": "a", "definition": {"max-length": 1}}
         assert (path[:12], api.send("PUT", path, json.dumps(body).encode())[0]) == (path[:12], 400)
@@ -67,7 +67,7 @@ def test_names_may_have_255_bytes(api):
 
 def test_long_body_is_rejected(api):
     """A body that is too long is rejected before it is read."""
-    refused(api, "POST", "/api/definitions", b" " * 20_000_001, 400, "more than 20000000 bytes")
+    refused(api, "POST", "/api/definitions", b" " * 20_000_001, 400, "larger than 20000000 bytes")
     refused(api, "POST", "/api/definitions", b" " * 1_000_000, 400, "JSON")
 
 

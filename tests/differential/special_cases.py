@@ -117,7 +117,7 @@ def vhosts():
     yield changed(PUT_VHOST, "tags with spaces", tags="a, b c")
     yield changed(PUT_VHOST, "tags as a list", tags=["a", "b"])
     yield changed(PUT_VHOST, "the type undefined", default_queue_type="undefined")
-    yield PUT_VHOST.but("the type as the web interface names it", body={"defaultqueuetype": "classic"})
+    yield PUT_VHOST.but("the type as the management UI names it", body={"defaultqueuetype": "classic"})
     yield Case("PUT vhosts/spare", {"description": "other"}, "only a description")
     yield Case("PUT vhosts/spare", note="exists")
     yield Case("PUT vhost-limits/v/max-queues", {"value": -1}, "no limit")

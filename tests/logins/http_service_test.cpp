@@ -32,7 +32,7 @@ TEST_CASE("the service gets RabbitMQ's fields, and no value can add one") {
 TEST_CASE("only the first word 'allow' with the status 200 or 201 grants") {
   CHECK(read_service_answer(login(), 201, " ALLOW  Monitoring x\n").identity.tags ==
         std::vector<std::string>{"monitoring", "x"});
-  CHECK(read_service_answer(login(), 200, "Deny locked").reason == "the service denies it: locked");
+  CHECK(read_service_answer(login(), 200, "Deny locked").reason == "the service denied access: locked");
   for (const char* body : {"", "allowed", "<p>allow</p>", "\"allow\"", "not allow"})
     CHECK(read_service_answer(login(), 200, body).status == Status::failed);
   for (const unsigned status : {100u, 204u, 302u, 403u, 500u})
@@ -42,7 +42,8 @@ TEST_CASE("only the first word 'allow' with the status 200 or 201 grants") {
 
 TEST_CASE("a reason of the service that has the password is not passed on") {
   for (const char* body : {"deny p=+ % is wrong", "deny password=p%3D%2B%20%25"})
-    CHECK(read_service_answer(login(), 200, body).reason == "the service denies it: (its reason has the password)");
+    CHECK(read_service_answer(login(), 200, body).reason ==
+          "the service denied access: (hidden because it contains the password)");
 }
 
 }  // namespace warren::logins::http_service_test

@@ -25,7 +25,7 @@ systemctl start warren
 has_message
 echo 'heartbeat = 17' >>/etc/warren/warren.conf
 systemctl reload warren
-timeout 10 sh -c 'until journalctl -u warren -p notice..notice | grep "wait for a restart: heartbeat"; do sleep 0.1; done'
+timeout 10 sh -c 'until journalctl -u warren -p notice..notice | grep "require a restart: heartbeat"; do sleep 0.1; done'
 
 dpkg -i warren_*.deb | grep 'Restart one node at a time'
 apt purge -y warren | grep 'data is kept in /var/lib/warren'

@@ -87,8 +87,8 @@ TEST_CASE("a taken port is an error that names it") {
   first.listener.open();
   const std::string port = std::to_string(first.listener.port());
   CHECK_THROWS_WITH(OnePort("127.0.0.1", first.listener.port()),
-                    ("cannot listen on port " + port + " (127.0.0.1): another process uses it; choose another with " +
-                     "--amqp-port or listeners.tcp")
+                    ("cannot listen on port " + port +
+                     " (127.0.0.1): another process is using it; choose another with " + "--amqp-port or listeners.tcp")
                         .c_str());
   CHECK_THROWS_WITH(OnePort("nowhere"), doctest::Contains("(nowhere): it is not an IP address"));
 }

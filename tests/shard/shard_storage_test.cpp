@@ -472,7 +472,7 @@ TEST_CASE("recovery refuses a catalog of a higher feature level") {
   REQUIRE(run_store_job(job, store).ok());
   const auto recovered = recover(folder, store, 1, small_storage(), {});
   REQUIRE_FALSE(recovered.ok());
-  CHECK(recovered.error().message.find("install a version with that level") != std::string::npos);
+  CHECK(recovered.error().message.find("install a version that supports that level") != std::string::npos);
 }
 
 TEST_CASE("publishers wait while a slow job without messages keeps the store from paging") {

@@ -134,7 +134,7 @@ TEST_CASE_FIXTURE(OpenClient, "the failure for a body that no node accepts names
   client.set_body_limit(3);
   announce(std::uint64_t{2} << 30);
   REQUIRE(client.failure() != nullptr);
-  CHECK(client.failure()->text == "the broker has announced a message of 2147483648 bytes, but max_message_size is 3");
+  CHECK(client.failure()->text == "the broker announced a message of 2147483648 bytes, but max_message_size is 3");
 }
 
 }  // namespace warren::shovel

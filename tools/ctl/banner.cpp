@@ -19,7 +19,7 @@ std::string limit_text(const Invocation& invocation) {
 std::string placeholder_value(std::string_view name, const Invocation& invocation, const BannerValues& values) {
   constexpr std::int64_t kMillisecondsPerSecond = 1000;
   if (name == "node") return values.node;
-  if (name == "pid") return values.pid ? fmt::format("{}", *values.pid) : "(not known)";
+  if (name == "pid") return values.pid ? fmt::format("{}", *values.pid) : "(unknown)";
   if (name == "timeout") return fmt::format("{}", values.timeout_ms);
   if (name == "timeout_s") return fmt::format("{}", values.timeout_ms / kMillisecondsPerSecond);
   if (name == "limit_in_words") return limit_text(invocation);

@@ -226,7 +226,8 @@ int CommandRun::print_error(const ConnectError& error) {
   environment_.err(error.why);
   if (is("force_boot"))
     environment_.err(
-        "\nUnlike in RabbitMQ, force_boot needs a running node: start it, and repeat the command while it waits.\n");
+        "\nUnlike in RabbitMQ, force_boot needs a running node: start the node, then repeat this command while it is "
+        "waiting for its peers.\n");
   return manage::kUnavailable;
 }
 

@@ -25,7 +25,7 @@ int CommandRun::export_definitions() {
     return manage::kOk;
   }
   if (environment_.write_file(file, *text)) return manage::kOk;
-  return print_error(fmt::format("Error:\nfile '{}' cannot be written", file), manage::kDataError);
+  return print_error(fmt::format("Error:\ncannot write file '{}'", file), manage::kDataError);
 }
 
 int CommandRun::import_definitions() {
@@ -35,7 +35,7 @@ int CommandRun::import_definitions() {
   print_progress(from_file ? fmt::format("Importing definitions in JSON from a file at \"{}\" ...", file)
                            : "Importing definitions in JSON from standard input ...");
   const std::optional<std::string> text = environment_.read_file(from_file ? file : "-");
-  if (!text) return print_error(fmt::format("Error:\nfile '{}' cannot be read", file), manage::kDataError);
+  if (!text) return print_error(fmt::format("Error:\ncannot read file '{}'", file), manage::kDataError);
   arguments["definitions"] = *text;
   show_waiting(fmt::format("Importing {} bytes of definitions", text->size()));
   auto answer = client_.send_request({"import_definitions", std::move(arguments)}, timeout_ms());
@@ -48,7 +48,7 @@ int CommandRun::import_definitions() {
 int CommandRun::check_definitions() {
   const std::string file(text_of(invocation_.arguments, "definitions"));
   const std::optional<std::string> text = environment_.read_file(file.empty() ? "-" : file);
-  if (!text) return print_error(fmt::format("Error:\nfile '{}' cannot be read", file), manage::kDataError);
+  if (!text) return print_error(fmt::format("Error:\ncannot read file '{}'", file), manage::kDataError);
   return request_and_print({{"definitions", *text}});
 }
 
@@ -56,7 +56,7 @@ int CommandRun::set_config() {
   JsonMap arguments = invocation_.arguments;
   if (!arguments.contains("content") || text_of(arguments, "content") == "-") {
     const std::optional<std::string> text = environment_.read_file("-");
-    if (!text) return print_error("Error:\nstandard input cannot be read", manage::kDataError);
+    if (!text) return print_error("Error:\ncannot read standard input", manage::kDataError);
     arguments["content"] = *text;
   }
   // The JSON of the request would replace invalid bytes, and the node would store another text.
@@ -69,7 +69,7 @@ int CommandRun::import_configs() {
   JsonMap arguments = invocation_.arguments;
   const std::string file(text_of(arguments, "archive"));
   const std::optional<std::string> zip = environment_.read_file(file);
-  if (!zip) return print_error(fmt::format("Error:\nfile '{}' cannot be read", file), manage::kDataError);
+  if (!zip) return print_error(fmt::format("Error:\ncannot read file '{}'", file), manage::kDataError);
   arguments["archive"] = encode_base64(*zip);
   show_waiting(fmt::format("Importing the configs in {}", file));
   auto answer = client_.send_request({"import_configs", std::move(arguments)}, timeout_ms());
@@ -77,7 +77,7 @@ int CommandRun::import_configs() {
   if (!*answer) return print_error(answer->error());
   const JsonMap& summary = (*answer)->as_object();
   for (const JsonValue& other : list_of(summary, "other_files"))
-    environment_.err(fmt::format("Warning: {} is left out, because its path is not GROUP/NAME\n", to_json(other)));
+    environment_.err(fmt::format("Warning: {} was skipped because its path is not GROUP/NAME\n", to_json(other)));
   print_progress(fmt::format("Configs imported: {}, skipped: {}", integer_of(summary, "imported").value_or(0),
                              list_of(summary, "skipped").size()));
   return manage::kOk;
@@ -98,7 +98,7 @@ int CommandRun::export_configs() {
     return manage::kOk;
   }
   if (!environment_.write_file(file, *zip))
-    return print_error(fmt::format("Error:\nfile '{}' cannot be written", file), manage::kDataError);
+    return print_error(fmt::format("Error:\ncannot write file '{}'", file), manage::kDataError);
   print_progress(fmt::format("Configs exported: {}", integer_of(result, "values").value_or(0)));
   return manage::kOk;
 }
@@ -109,19 +109,18 @@ int CommandRun::backup() {
   const bool is_on_this_host = client_.pid().has_value();
   const auto sees_backup = [&] { return environment_.read_file(folder + "/manifest").has_value(); };
   if (is_on_this_host && sees_backup())
-    return print_error(manage::AdminError{fmt::format("the node has written no backup: {} is not empty", folder),
-                                          manage::kUnavailable,
-                                          "backup_failed",
-                                          {}});
+    return print_error(manage::AdminError{
+        fmt::format("no backup was written: {} is not empty", folder), manage::kUnavailable, "backup_failed", {}});
   show_waiting(fmt::format("Copying definitions and messages to {}", folder));
   auto answer = client_.send_request({"backup", invocation_.arguments}, timeout_ms());
   if (!answer) return print_error(answer.error());
   if (!*answer) return print_error(answer->error());
   if (is_on_this_host && !sees_backup())
     return print_error(manage::AdminError{
-        fmt::format("there is no backup in {0}: the node has written it to its own {0}, which this command does not "
-                    "see, and which may end with the node's service or container. Use a folder that both see",
-                    folder),
+        fmt::format(
+            "there is no backup in {0}: the node wrote it to its own private {0}, which this command cannot see and "
+            "which may be deleted when the node's service or container stops. Use a directory that both can access",
+            folder),
         manage::kUnavailable,
         "backup_failed",
         {}});
@@ -131,10 +130,11 @@ int CommandRun::backup() {
 
 int CommandRun::restore_queues() {
   if (!invocation_.common.url.empty())
-    return print_error("Error:\nqueues are restored on a node's host, not over HTTP", manage::kUsage);
+    return print_error("Error:\nqueues cannot be restored over HTTP; run this command on a node's host",
+                       manage::kUsage);
   const auto request = [this](const manage::OperationRequest& one) -> manage::AdminResult {
     auto answer = client_.send_request(one, remaining_ms());
-    if (!answer) return manage::AdminError{"the node has not answered", print_error(answer.error()), "unreachable", {}};
+    if (!answer) return manage::AdminError{"the node did not respond", print_error(answer.error()), "unreachable", {}};
     accept_incomplete(*answer);
     if (*answer) print_warnings(**answer);
     return std::move(*answer);
@@ -144,7 +144,7 @@ int CommandRun::restore_queues() {
   if (!report) return print_error(report.error());
   print_table(report->rows);
   if (flag("dry_run")) print_progress("This was a dry run: nothing was restored.");
-  if (report->has_added_vhost) print_progress("The vhost is new. Give its users access with set_permissions.");
+  if (report->has_added_vhost) print_progress("The vhost was created. Grant its users access with set_permissions.");
   for (const std::string& gap : report->gaps) environment_.err(fmt::format("Warning: {}\n", gap));
   return report->gaps.empty() ? manage::kOk : manage::kDataError;
 }

@@ -67,9 +67,10 @@ int CommandRun::print_from_status() {
     environment_.out(memory_lines(*status, text_of(invocation_.arguments, "unit")));
   } else if (is("is_booting")) {
     const std::string_view waits_for = text_of(*status, "waits_for");
-    environment_.out(waits_for.empty() || flag_of(*status, "app_running")
-                         ? fmt::format("RabbitMQ on node {} is not booting\n", client_.name())
-                         : fmt::format("RabbitMQ on node {} is booting: it waits for {}\n", client_.name(), waits_for));
+    environment_.out(
+        waits_for.empty() || flag_of(*status, "app_running")
+            ? fmt::format("RabbitMQ on node {} is not booting\n", client_.name())
+            : fmt::format("RabbitMQ on node {} is booting: it is waiting for {}\n", client_.name(), waits_for));
   } else if (is("server_version")) {
     environment_.out(fmt::format("{}\n", text_of(*status, "rabbitmq_version")));
   } else {
@@ -129,7 +130,7 @@ int CommandRun::await_spare_majority() {
                          "no quorum + 1 online replicas came online for at least some quorum queues or streams");
     client_.pause_ms(kLogPollInterval_ms);
     if (is_timed_out())
-      return print_error("Error:\ntime is up: without this node, the cluster would have no majority",
+      return print_error("Error:\ntime is up: without this node, the cluster would lose its majority",
                          manage::kUnavailable);
   }
 }

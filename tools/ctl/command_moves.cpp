@@ -77,7 +77,7 @@ int CommandRun::decommission() {
     for (const JsonValue& share : list_of(status, "shares"))
       if (share.at("node") != JsonValue(node)) shares.push_back(share);
     print_plan(plan, shares);
-    print_progress(fmt::format("Node {} has left the cluster, and can be shut down.", node));
+    print_progress(fmt::format("Node {} has left the cluster and can be shut down.", node));
     return manage::kOk;
   });
 }
@@ -104,7 +104,7 @@ int CommandRun::await_moves(const std::function<std::optional<int>(const JsonMap
     }
     const bool is_node_away = client_.now_ms() - answered_at_ms >= kNodeAwayMax_ms && !(answer && *answer);
     if (!is_timed_out() && !is_node_away) continue;
-    environment_.err("The cluster continues with the moves; placement_status shows them.\n");
+    environment_.err("The moves continue in the background; run placement_status to follow them.\n");
     if (!is_node_away) return print_timeout();
     return answer ? print_error(answer->error()) : print_error(answer.error());
   }
@@ -117,17 +117,18 @@ void CommandRun::print_plan(const JsonMap& plan, const JsonList& shares) {
   if (invocation_.common.format == Format::json || (flag("dry_run") && !moves.empty())) tables["moves"] = moves;
   tables["nodes"] = node_table(shares);
   const std::int64_t count = integer_of(plan, "move_count").value_or(0);
-  if (flag("no_wait") && !flag("dry_run")) print_progress(fmt::format("Moves to be made: {}. Afterwards:", count));
+  if (flag("no_wait") && !flag("dry_run"))
+    print_progress(fmt::format("Planned moves: {}. Resulting placement:", count));
   print(tables);
   for (const JsonValue& value : shares) {
     const JsonMap& share = value.get_object();
     const std::string_view state = text_of(share, "state");
     if (!state.empty() && state != "running" && state != "decommissioning")
-      print_progress(fmt::format("Node {} gets no queues; its state is: {}.", text_of(share, "node"), state));
+      print_progress(fmt::format("Node {} receives no queues; its state is: {}.", text_of(share, "node"), state));
   }
   if (!flag("dry_run")) return;
   const bool is_cut = std::cmp_less(moves.size(), count);
-  print_progress(fmt::format("This was a dry run. Moves to be made: {}{}.", count,
+  print_progress(fmt::format("This was a dry run. Planned moves: {}{}.", count,
                              is_cut ? fmt::format(", of which the first {} are listed", moves.size()) : ""));
 }
 
@@ -151,7 +152,7 @@ int CommandRun::transfer_queue() {
     const std::string_view state = text_of(row, "state");
     const bool has_arrived = owner == text_of(invocation_.arguments, "member");
     if (has_arrived && (state.empty() || state == "waiting for a node")) {
-      print(JsonValue(fmt::format("{} is owned by node {} now", queue, owner)));
+      print(JsonValue(fmt::format("{} is now owned by node {}", queue, owner)));
       return manage::kOk;
     }
     if (state.empty())

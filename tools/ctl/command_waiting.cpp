@@ -76,7 +76,7 @@ int CommandRun::await_startup() {
   show_waiting(fmt::format("Waiting for node {}", client_.name()));
   std::string waits_for;  // from the last response
   const auto fail = [&](const auto& end) {
-    if (!waits_for.empty()) environment_.err(fmt::format("Node {} waits for {}\n", client_.name(), waits_for));
+    if (!waits_for.empty()) environment_.err(fmt::format("Node {} is waiting for {}\n", client_.name(), waits_for));
     return end();
   };
   for (;;) {
@@ -160,7 +160,7 @@ int CommandRun::await_online_nodes() {
 }
 
 int CommandRun::await_check(const char* check, std::string_view kind, std::string_view late) {
-  show_waiting("Waiting for other copies of the queues");
+  show_waiting("Waiting for other queue replicas");
   for (;;) {
     auto answer = client_.send_request({check, {}}, remaining_ms());
     if (!answer) return print_error(answer.error());
@@ -200,12 +200,12 @@ int CommandRun::change_members() {
     if (wait.blocked_by.empty()) unblocked_at_ms = client_.now_ms();
     if (client_.now_ms() - unblocked_at_ms >= kBlockedChangeTimeout_ms)
       return print_error(
-          fmt::format("Error: the change has begun, and continues when node {} is back", wait.blocked_by),
+          fmt::format("Error: the change has started and will continue when node {} is back", wait.blocked_by),
           manage::kTemporary);
     if (is_timed_out())
       return print_error(
-          "Error: time is up. The change continues when the queue has an owner that serves, and its members are in "
-          "sync; doctor says what it waits for",
+          "Error: timed out. The change will continue once the queue's owner is available and its members are in sync; "
+          "run doctor to see what it is waiting for",
           manage::kTemporary);
   }
   print({});
@@ -257,8 +257,9 @@ int CommandRun::run_job() {
     const JsonList& jobs = (*answer)->as_array();
     const auto found = std::ranges::find_if(jobs, [&](const JsonValue& one) { return one.at("id") == job["id"]; });
     if (found == jobs.end())
-      return print_error("Error:\nthe queue or its node is gone; when it is back, the same command continues the job",
-                         manage::kUnavailable);
+      return print_error(
+          "Error:\nthe queue or its node is unavailable; when it is back, repeat this command to resume the job",
+          manage::kUnavailable);
     job = found->as_object();
   }
   print(job);

@@ -34,13 +34,13 @@ std::string_view why_unsupported(std::string_view name) {
     std::vector<std::string_view> commands;
   };
   static const Unsupported kAll[] = {
-      {"Warren does not have RabbitMQ's stream protocol",
+      {"Warren does not support RabbitMQ's stream protocol",
        {"add_super_stream", "delete_super_stream", "list_stream_connections"}},
       {"Warren does not run on Erlang",
        {"eval_file", "exec", "remote_shell", "observer", "erlang_cookie_hash", "erlang_cookie_sources"}},
-      {"Warren reads no encrypted settings", {"encode", "decode", "encrypt_conf_value", "decrypt_conf_value"}},
+      {"Warren does not support encrypted settings", {"encode", "decode", "encrypt_conf_value", "decrypt_conf_value"}},
       {"bind a queue to the exchange amq.rabbitmq.event instead", {"consume_event_stream"}},
-      {"use DELETE /api/reset of the HTTP API instead", {"reset_stats_db"}},
+      {"use DELETE /api/reset in the HTTP API instead", {"reset_stats_db"}},
   };
   for (const Unsupported& group : kAll)
     if (std::ranges::count(group.commands, name) != 0) return group.reason;

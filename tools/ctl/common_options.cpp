@@ -46,21 +46,21 @@ std::optional<ParsedOption> parse_option(std::string_view word) {
 const std::vector<manage::Option>& common_options() {
   static const std::vector<manage::Option> kAll{
       {"node", 'n', "node", "the node to connect to"},
-      {"url", 0, "url", "its HTTP port instead: http://USER:PASSWORD@HOST:PORT"},
+      {"url", 0, "url", "connect over HTTP instead: http://USER:PASSWORD@HOST:PORT"},
       {"timeout", 't', "seconds", "how long to wait; 0 does not wait at all"},
-      {"quiet", 'q', "", "no line that announces the operation"},
-      {"silent", 's', "", "neither that line nor the names of columns"},
+      {"quiet", 'q', "", "suppress informational messages"},
+      {"silent", 's', "", "suppress informational messages and table headers"},
       {"formatter", 0, "format", "table, pretty_table, json, csv or erlang"},
-      {"no_table_headers", 0, "", "no names of columns"},
-      {"longnames", 'l', "", "a node name without a host gets this machine's full host name"},
+      {"no_table_headers", 0, "", "omit table headers"},
+      {"longnames", 'l', "", "use this machine's fully qualified hostname if the node name has no host"},
       {"printer", 0, "printer", "stdio, or file with --file"},
-      {"file", 0, "file", "writes the output to this file"},
-      {"dry_run", 0, "", "only prints what would be done"},
-      {"script_name", 0, "name", "accepted for old scripts"},
-      {"erlang_cookie", 0, "secret", "the cluster secret, for a machine that runs no node"},
-      {"print_stacktrace", 0, "", "accepted for old scripts"},
-      {"aliases_file", 0, "file", "accepted for old scripts"},
-      {"help", '?', "", "this text"},
+      {"file", 0, "file", "write the output to this file"},
+      {"dry_run", 0, "", "only print what would be done"},
+      {"script_name", 0, "name", "ignored; accepted for compatibility"},
+      {"erlang_cookie", 0, "secret", "the cluster secret, needed on a machine that is not running a node"},
+      {"print_stacktrace", 0, "", "ignored; accepted for compatibility"},
+      {"aliases_file", 0, "file", "ignored; accepted for compatibility"},
+      {"help", '?', "", "show this help"},
   };
   return kAll;
 }

@@ -124,7 +124,8 @@ AdminResult evaluate(std::string_view expression, const RunCommand& run_command)
   // The expression may have the word "Text" itself.
   const std::size_t texts = read.form.find("Text") == std::string::npos ? 0 : 2;
   if (known != std::end(kKnownExpressions) && read.texts.size() == texts) return known->answer(read, run_command);
-  std::string message = "Warren does not run on Erlang. eval knows only these expressions, with Text as <<\"text\">>:";
+  std::string message =
+      "Warren does not run on Erlang. eval supports only these expressions, with Text as <<\"text\">>:";
   for (const KnownExpression& one : kKnownExpressions) message += fmt::format("\n  {}.", one.form);
   return manage::AdminError{std::move(message), manage::kUnavailable, "unknown_expression", {}};
 }

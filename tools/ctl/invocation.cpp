@@ -104,8 +104,8 @@ class CommandLineParser {
     // A dropped condition would select more messages.
     const bool has_filter = std::ranges::find(operation.options, "headers", &Option::name) != operation.options.end();
     if (has_filter && invocation_.arguments.contains(option.name))
-      return invalid(fmt::format("{} is given twice{}", name,
-                                 option.name == "headers" ? "; several headers need a JSON object" : ""),
+      return invalid(fmt::format("{} was given twice{}", name,
+                                 option.name == "headers" ? "; use a JSON object to set several headers" : ""),
                      manage::kUsage, false);
     invocation_.arguments[option.name] = option.value.empty() ? JsonValue(true) : JsonValue(value);
     return std::nullopt;

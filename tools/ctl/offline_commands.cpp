@@ -66,16 +66,16 @@ TextOrError restore(const Invocation& invocation) {
   if (only_checks)
     return fmt::format("The backup in {} is intact. Nothing was restored.\n{}", folder, backup->contents);
   if (backup->kind == persist::BackupKind::node)
-    return fmt::format("The copy of one node is restored to {}. Start the node with its former name.", data_dir);
+    return fmt::format("The single-node backup was restored to {}. Start the node under its original name.", data_dir);
   return fmt::format(
-      "The backup is restored to {}. Start one node there, under any name: it founds a new cluster with all queues. "
-      "Then let other nodes join it.",
+      "The backup was restored to {}. Start one node on that directory, under any name: it forms a new cluster with "
+      "all queues. Then join the other nodes to it.",
       data_dir);
 }
 
 TextOrError completion(const Invocation& invocation) {
   const std::string_view script = completion_script(text_of(invocation.arguments, "shell"));
-  if (script.empty()) return bad_argument("there is a completion for bash, zsh and fish only");
+  if (script.empty()) return bad_argument("completion is available only for bash, zsh and fish");
   return std::string(script);
 }
 

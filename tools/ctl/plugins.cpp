@@ -63,7 +63,7 @@ class PluginCommand {
   int list() {
     const std::string_view text = text_of(invocation_.arguments, "pattern");
     const auto pattern = Regex::parse(text.empty() ? ".*" : text);
-    if (!pattern) return fail(fmt::format("'{}' is no regular expression: {}", text, pattern.error()));
+    if (!pattern) return fail(fmt::format("'{}' is not a valid regular expression: {}", text, pattern.error()));
     const bool minimal = flag("minimal");
     JsonList rows;
     for (const std::string_view plugin : manage::kBuiltInPlugins)
@@ -89,7 +89,7 @@ class PluginCommand {
   }
 
   int directories() {
-    environment_.out(fmt::format("Plugins: part of Warren\nEnabled plugins file: {}\n", environment_.plugins_file));
+    environment_.out(fmt::format("Plugins: built into Warren\nEnabled plugins file: {}\n", environment_.plugins_file));
     return manage::kOk;
   }
 
@@ -106,13 +106,14 @@ class PluginCommand {
   // enable, disable and set.
   int change(std::string_view name) {
     if (flag("all")) named_.insert(std::begin(manage::kBuiltInPlugins), std::end(manage::kBuiltInPlugins));
-    // These only add pages to RabbitMQ's web interface. No client depends on them, so they must not fail the build of
+    // These only add pages to RabbitMQ's management UI. No client depends on them, so they must not fail the build of
     // an image.
     for (const char* plugin : {"rabbitmq_management_visualiser", "rabbitmq_top", "rabbitmq_tracing"})
       if (name != "disable" && named_.erase(plugin) != 0)
-        environment_.err(fmt::format("Warning: {} is left out: Warren does not have its pages\n", plugin));
+        environment_.err(
+            fmt::format("Warning: {} was skipped: Warren's management UI does not include its pages\n", plugin));
     if (const Names missing = unsupported(); !missing.empty() && name != "disable")
-      return fail(fmt::format("Warren does not have the features of these plugins: {}", joined(missing, ", ")));
+      return fail(fmt::format("Warren does not support these plugins: {}", joined(missing, ", ")));
     if (name == "disable")
       for (const std::string& plugin : named_) enabled_.erase(plugin);
     else if (name == "enable")
@@ -120,11 +121,11 @@ class PluginCommand {
     else
       enabled_ = named_;
     if (!environment_.write_file(environment_.plugins_file, file_text(enabled_)))
-      environment_.err(fmt::format("Warning: cannot write {}: the list of enabled plugins is not kept\n",
+      environment_.err(fmt::format("Warning: cannot write {}: the list of enabled plugins was not saved\n",
                                    environment_.plugins_file));
     print_progress(
         fmt::format("The following plugins have been {}:\n  {}",
-                    name == "disable" ? "disabled (their features are built in, and stay available)" : "enabled",
+                    name == "disable" ? "disabled (their features are built in and remain available)" : "enabled",
                     joined(named_, "\n  ")));
     return manage::kOk;
   }
@@ -157,26 +158,26 @@ class PluginCommand {
 
 bool has_folder(const char* path) { return ::access(path, F_OK) == 0; }
 
-const std::initializer_list<Option> kWhen = {{.name = "online", .meaning = "accepted for old scripts"},
-                                             {.name = "offline", .meaning = "accepted for old scripts"},
-                                             {.name = "all", .meaning = "all plugins of the list"}};
+const std::initializer_list<Option> kWhen = {{.name = "online", .meaning = "ignored; accepted for compatibility"},
+                                             {.name = "offline", .meaning = "ignored; accepted for compatibility"},
+                                             {.name = "all", .meaning = "all supported plugins"}};
 
 const Operation kPluginCommands[] = {
     {.name = "list",
-     .meaning = "Lists the plugins whose features Warren has",
+     .meaning = "Lists the plugins whose features are built into Warren",
      .arguments = {{"pattern", Presence::optional}},
-     .options = {{.name = "explicitly_enabled", .letter = 'E', .meaning = "only those that were enabled"},
-                 {.name = "enabled", .letter = 'e', .meaning = "also those that are built in (default)"},
-                 {.name = "minimal", .letter = 'm', .meaning = "only names"},
-                 {.name = "verbose", .letter = 'v', .meaning = "accepted for old scripts"}},
+     .options = {{.name = "explicitly_enabled", .letter = 'E', .meaning = "only explicitly enabled plugins"},
+                 {.name = "enabled", .letter = 'e', .meaning = "include built-in plugins (default)"},
+                 {.name = "minimal", .letter = 'm', .meaning = "print only plugin names"},
+                 {.name = "verbose", .letter = 'v', .meaning = "ignored; accepted for compatibility"}},
      .run = manage::kRunByTool},
     {.name = "enable",
-     .meaning = "Enables plugins; fails for those whose features Warren does not have",
+     .meaning = "Enables plugins; fails for plugins that Warren does not support",
      .arguments = {{"plugins", Presence::rest}},
      .options = kWhen,
      .run = manage::kRunByTool},
     {.name = "disable",
-     .meaning = "Removes plugins from the enabled ones; their features stay available",
+     .meaning = "Removes plugins from the enabled list; their features remain available",
      .arguments = {{"plugins", Presence::rest}},
      .options = kWhen,
      .run = manage::kRunByTool},
@@ -186,7 +187,7 @@ const Operation kPluginCommands[] = {
      .options = kWhen,
      .run = manage::kRunByTool},
     {.name = "is_enabled",
-     .meaning = "Fails unless Warren has the features of all these plugins",
+     .meaning = "Fails unless Warren supports all of these plugins",
      .arguments = {{"plugins", Presence::rest}},
      .options = kWhen,
      .run = manage::kRunByTool},

@@ -88,7 +88,7 @@ int run_to_file(const Invocation& invocation, const ToolEnvironment& environment
   with_file.out = [&text](std::string_view part) { text += part; };
   const int code = run_command(invocation, with_file);
   if (environment.write_file(invocation.common.file, text)) return code;
-  environment.err(fmt::format("Error:\nfile '{}' cannot be written\n", invocation.common.file));
+  environment.err(fmt::format("Error:\ncannot write file '{}'\n", invocation.common.file));
   return manage::kDataError;
 }
 

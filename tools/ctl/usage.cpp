@@ -68,7 +68,7 @@ std::size_t distance(std::string_view a, std::string_view b) {
 std::string columns_of(const Operation& operation) {
   std::string text = "\nColumns\n\n   ";
   for (const std::string_view column : command_columns(operation)) (text += ' ') += column;
-  text += "\n\nShown when none is named\n\n   ";
+  text += "\n\nDefault columns\n\n   ";
   for (const std::string_view column : default_columns(operation)) (text += ' ') += column;
   return text + '\n';
 }
@@ -95,12 +95,12 @@ std::string usage(std::string_view program) {
   std::string text =
       fmt::format("\nUsage\n\n{} [--node <node>] [--timeout <seconds>] [--quiet] <command> [<arguments>]\n", program);
   text += fmt::format(
-      "{0} help <command>    what a command does, its options and an example\n"
-      "{0} help <subject>    the commands of a subject, each with its purpose\n"
-      "{0} version           the version of this tool\n\n",
+      "{0} help <command>    show a command's description, options and an example\n"
+      "{0} help <subject>    list and describe the commands for a subject\n"
+      "{0} version           show the version of this tool\n\n",
       program);
   for (const manage::HelpSubject& subject : subjects_of(program)) text += subject_overview(subject);
-  text += "\nOptions of all commands\n\n";
+  text += "\nGeneral options\n\n";
   for (const Option& option : common_options())
     if (is_shown_option(option)) text += option_help(option);
   return text;

@@ -73,8 +73,8 @@ std::string record_text(const broker::WalRecord& record, std::size_t quote_max) 
     }
     case RecordTag::arrivals: {
       broker::ArrivalTimes times;
-      if (!times.merge(record.value) || times.empty()) return queue + ": undecodable times of arrival";
-      return fmt::format("{} has got the messages from {} on at {} s since 1970", queue, times.last().first,
+      if (!times.merge(record.value) || times.empty()) return queue + ": undecodable arrival times";
+      return fmt::format("{} received the messages from {} onward at {} s since 1970", queue, times.last().first,
                          times.last().time_s);
     }
     case RecordTag::clock:

@@ -169,11 +169,11 @@ std::string erased_text(const DefinitionKey& key) {
 bool print_meta(std::string_view key, std::string_view value, const Print& print) {
   if (const auto progress = shard::decode_progress(key, value)) {
     print(fmt::format("meta: WAL of shard {}: durable up to LSN {}, its backlog stored up to LSN {}{}", progress->shard,
-                      progress->synced_lsn, progress->stored_lsn, progress->is_final ? ", stopped in order" : ""));
+                      progress->synced_lsn, progress->stored_lsn, progress->is_final ? ", clean shutdown" : ""));
     return true;
   }
   if (const auto through = key == shard::kDamageKey ? shard::decode_damage(value) : std::nullopt) {
-    print(fmt::format("meta: damage may have erased copies of the queues up to {}", through->value));
+    print(fmt::format("meta: damage may have erased replicas of the queues up to {}", through->value));
     return true;
   }
   const auto checkpoint = shard::decode_checkpoint(key, value);

@@ -54,7 +54,7 @@ CLI::Validator seconds_from(double least) { return CLI::Range(least, 1e9).descri
 
 CLI::Validator length_up_to(std::size_t most) {
   const auto check = [most](const std::string& text) {
-    return text.empty() || text.size() > most ? fmt::format("needs 1 to {} bytes", most) : std::string();
+    return text.empty() || text.size() > most ? fmt::format("must be 1 to {} bytes long", most) : std::string();
   };
   return {check, ""};
 }
@@ -65,80 +65,93 @@ void add_list(CLI::App& app, const char* name, std::vector<std::string>& values,
 }
 
 void add_connection_options(CLI::App& app, Draft& draft) {
-  add_list(app, "--uri", draft.uris, "amqp://user:password@host:port/vhost; if repeated, connections take turns");
-  add_list(app, "--publish-uri", draft.publish_uris, "the same, for publishers");
-  app.add_option("--host", draft.address.host, "127.0.0.1")->check(length_up_to(limits::kShortStringBytesMax));
-  app.add_option("--port", draft.address.port, "5672")->check(between(1));
-  app.add_option("--user", draft.address.user, "guest");
-  app.add_option("--password", draft.address.password, "guest");
-  app.add_option("--vhost", draft.address.vhost, "/");
-  app.add_flag("--tls", draft.address.tls, "over TLS, without verifying the broker's certificate");
-  app.add_option("--frame-max", draft.plan.frame_max, "the largest frame to ask for, in bytes: 131072")
+  add_list(app, "--uri", draft.uris,
+           "amqp://user:password@host:port/vhost; if repeated, connections use the URIs round-robin");
+  add_list(app, "--publish-uri", draft.publish_uris, "like --uri, but for publishers only");
+  app.add_option("--host", draft.address.host, "broker host (default: 127.0.0.1)")
+      ->check(length_up_to(limits::kShortStringBytesMax));
+  app.add_option("--port", draft.address.port, "broker port (default: 5672)")->check(between(1));
+  app.add_option("--user", draft.address.user, "username (default: guest)");
+  app.add_option("--password", draft.address.password, "password (default: guest)");
+  app.add_option("--vhost", draft.address.vhost, "virtual host (default: /)");
+  app.add_flag("--tls", draft.address.tls, "use TLS, without verifying the broker's certificate");
+  app.add_option("--frame-max", draft.plan.frame_max, "maximum frame size to request, in bytes (default: 131072)")
       ->check(between(limits::kFrameBytesMin));
 }
 
 void add_topology_options(CLI::App& app, Draft& draft) {
   Plan& plan = draft.plan;
-  app.add_option("--publishers", plan.publishers, "one connection each: 1")->check(between(0, kStreamsMax - 1));
-  app.add_option("--consumers", plan.consumers, "one connection each, taking turns at the queues: 1")
+  app.add_option("--publishers", plan.publishers, "number of publishers, one connection each (default: 1)")
+      ->check(between(0, kStreamsMax - 1));
+  app.add_option("--consumers", plan.consumers,
+                 "number of consumers, one connection each, assigned to queues round-robin (default: 1)")
       ->check(between(0));
-  app.add_option("--queues", plan.queues, "1")->check(between(1));
-  app.add_option("--prefix", plan.prefix, "of the names of queues and exchanges: warren-perf")
+  app.add_option("--queues", plan.queues, "number of queues (default: 1)")->check(between(1));
+  app.add_option("--prefix", plan.prefix, "prefix for queue and exchange names (default: warren-perf)")
       ->check(length_up_to(200));
-  app.add_option("--exchange", plan.exchange, "publish to an exchange of this type; without it, to the queues by name")
+  app.add_option("--exchange", plan.exchange, "publish to an exchange of this type (default: directly to the queues)")
       ->check(length_up_to(limits::kShortStringBytesMax));
-  app.add_option("--bindings", plan.bindings, "of the exchange, a routing key each: as many as queues")
+  app.add_option("--bindings", plan.bindings,
+                 "number of bindings, each with its own routing key (default: one per queue)")
       ->check(between(1));
-  add_list(app, "--bind", plan.bind_keys, "a binding key instead of made-up ones; repeated, queues take turns");
-  add_list(app, "--key", plan.keys, "a routing key instead of made-up ones; repeated, messages take turns");
+  add_list(app, "--bind", plan.bind_keys,
+           "binding key to use instead of generated keys; if repeated, assigned to queues round-robin");
+  add_list(app, "--key", plan.keys, "routing key to use instead of generated keys; if repeated, used round-robin");
   add_list(app, "--queue-argument", draft.queue_arguments, "NAME=VALUE for queue.declare; may be repeated");
-  add_list(app, "--consumer-argument", draft.consumer_arguments, "the same for basic.consume");
-  app.add_flag("--durable", plan.durable, "durable queues and exchange");
-  app.add_flag("--auto-delete", plan.auto_delete, "delete queues with their last consumer");
+  add_list(app, "--consumer-argument", draft.consumer_arguments, "NAME=VALUE for basic.consume; may be repeated");
+  app.add_flag("--durable", plan.durable, "declare the queues and the exchange as durable");
+  app.add_flag("--auto-delete", plan.auto_delete, "delete each queue when its last consumer leaves");
   app.add_flag_callback(
       "--no-declare", [&plan] { plan.declare = false; }, "use existing queues and exchanges");
-  app.add_flag("--keep", plan.keep, "leave queues and exchange behind");
+  app.add_flag("--keep", plan.keep, "do not delete the queues and the exchange afterward");
 }
 
 void add_message_options(CLI::App& app, Plan& plan) {
-  app.add_option("--body", plan.body_bytes, "bytes: 16; below that nothing is checked or timed")
+  app.add_option("--body", plan.body_bytes,
+                 "body size in bytes (default: 16); smaller bodies disable integrity and latency checks")
       ->check(between(0, limits::kBodyBytesCeiling));
-  app.add_flag("--persistent", plan.persistent, "delivery-mode 2");
-  app.add_flag("--mandatory", plan.mandatory, "unroutable messages are returned");
-  app.add_option("--confirms", plan.confirms, "confirm mode, with this limit of messages in flight per publisher")
+  app.add_flag("--persistent", plan.persistent, "publish persistent messages (delivery mode 2)");
+  app.add_flag("--mandatory", plan.mandatory, "set the mandatory flag, so that unroutable messages are returned");
+  app.add_option("--confirms", plan.confirms,
+                 "use publisher confirms, with at most this many unconfirmed messages per publisher")
       ->check(between(1, 1 << 24));
-  app.add_option("--rate", plan.rate, "messages per second in all; latency counts from the time each was due")
+  app.add_option("--rate", plan.rate,
+                 "total messages per second; latency is measured from each message's scheduled send time")
       ->check(between(1));
-  app.add_option("--backlog", plan.backlog, "limit of messages published and not yet delivered")->check(between(1));
-  app.add_option("--acks", plan.ack_every, "deliveries per ack; default: no acks")->check(between(0));
-  app.add_option("--prefetch", plan.prefetch, "per consumer");
+  app.add_option("--backlog", plan.backlog, "maximum number of messages published but not yet delivered")
+      ->check(between(1));
+  app.add_option("--acks", plan.ack_every, "deliveries per ack (default: no acks)")->check(between(0));
+  app.add_option("--prefetch", plan.prefetch, "prefetch count per consumer");
   app.add_flag_callback(
-      "--no-check", [&plan] { plan.check = false; }, "do not look for lost, repeated, reordered or corrupted messages");
+      "--no-check", [&plan] { plan.check = false; },
+      "do not check for lost, duplicated, reordered or corrupted messages");
   app.add_flag("--allow-loss", plan.allow_loss,
-               "lost messages are counted, but are no error (limited or expiring queues)");
+               "count lost messages without failing (for queues with a length limit or TTL)");
 }
 
 void add_run_options(CLI::App& app, Draft& draft) {
   Plan& plan = draft.plan;
   constexpr double kShortest_s = 0.001;
-  app.add_option("--count", plan.count, "messages in all, instead of a duration")->check(between(1));
-  app.add_option("--duration", plan.duration_s, "seconds: 5")->check(seconds_from(kShortest_s));
-  app.add_option("--warmup", plan.warmup_s, "seconds before measuring begins: 1, with --count 0")
+  app.add_option("--count", plan.count, "total number of messages, instead of --duration")->check(between(1));
+  app.add_option("--duration", plan.duration_s, "run time in seconds (default: 5)")->check(seconds_from(kShortest_s));
+  app.add_option("--warmup", plan.warmup_s, "seconds before measurement begins (default: 1, or 0 with --count)")
       ->check(seconds_from(0));
-  app.add_option("--drain", plan.drain_s, "seconds without progress, until the rest counts as lost: 10")
+  app.add_option("--drain", plan.drain_s,
+                 "seconds without progress before the remaining messages count as lost (default: 10)")
       ->check(seconds_from(kShortest_s));
-  app.add_option("--pid", plan.pid, "of the broker: its processor time and memory are reported")->check(between(1));
-  app.add_option("--label", plan.label, "repeated in the result");
-  app.add_flag("--quiet", plan.quiet, "no progress lines");
-  CLI::Option* churn = app.add_option(
-      "--churn", draft.churn, "instead of a load: open and close, over and over, a connection, channel or queue");
-  app.add_option("--workers", plan.workers, "that do so at once: 4")->check(between(1));
+  app.add_option("--pid", plan.pid, "broker process ID, to report its CPU time and memory use")->check(between(1));
+  app.add_option("--label", plan.label, "label to include in the result");
+  app.add_flag("--quiet", plan.quiet, "do not print progress");
+  CLI::Option* churn =
+      app.add_option("--churn", draft.churn, "churn test: repeatedly open and close a connection, channel or queue");
+  app.add_option("--workers", plan.workers, "number of concurrent --churn workers (default: 4)")->check(between(1));
   app.add_flag("--exclusive", plan.exclusive,
-               "the queues of --churn and --declare-queues; a connection of --churn declares one");
+               "use exclusive queues for --churn and --declare-queues; each --churn connection declares one");
   CLI::Option* idle = app.add_option("--idle-connections", plan.idle_connections,
-                                     "instead of a load: hold connections with a channel for the duration");
+                                     "idle test: keep this many connections open, each with one channel");
   idle->check(between(1))->excludes(churn);
-  app.add_option("--declare-queues", plan.declared_queues, "instead of a load: declare queues, hold them, delete them")
+  app.add_option("--declare-queues", plan.declared_queues,
+                 "declaration test: declare this many queues, keep them for the duration, then delete them")
       ->check(between(1))
       ->excludes(churn, idle);
 }
@@ -146,7 +159,7 @@ void add_run_options(CLI::App& app, Draft& draft) {
 // Binds all options to `draft`, which must outlive `app`. The last of several values of an option counts.
 void add_options(CLI::App& app, Draft& draft) {
   app.option_defaults()->take_last();
-  app.set_help_flag("--help", "this text");
+  app.set_help_flag("--help", "show this help");
   add_connection_options(app, draft);
   add_topology_options(app, draft);
   add_message_options(app, draft.plan);
@@ -167,7 +180,7 @@ Result<Mode, std::string> mode_of(const Draft& draft) {
 std::string contradiction(const Plan& plan) {
   if (plan.mode != Mode::load) return {};
   if (plan.exclusive) return "--exclusive needs --churn or --declare-queues";
-  if (plan.publishers == 0 && plan.consumers == 0) return "there must be publishers or consumers";
+  if (plan.publishers == 0 && plan.consumers == 0) return "at least one publisher or consumer is required";
   if (plan.prefetch != 0 && plan.ack_every > plan.prefetch)
     return fmt::format("--acks {} must not exceed --prefetch {}", plan.ack_every, plan.prefetch);
   if (plan.exchange.empty() && (plan.bindings != 0 || !plan.bind_keys.empty())) return "bindings need an --exchange";
@@ -177,7 +190,7 @@ std::string contradiction(const Plan& plan) {
     return fmt::format("publishers times routing keys must not exceed {}", kStreamsMax);
   for (const std::vector<std::string>* names : {&plan.keys, &plan.bind_keys})
     for (const std::string& name : *names)
-      if (name.size() > limits::kShortStringBytesMax) return "a key has at most 255 bytes";
+      if (name.size() > limits::kShortStringBytesMax) return "a key must be at most 255 bytes long";
   return {};
 }
 
@@ -223,11 +236,13 @@ Result<Plan, std::string> read_plan(const std::vector<std::string>& arguments) {
 std::string usage() {
   Draft draft;
   CLI::App app(
-      "Measures load, latency and integrity of an AMQP 0-9-1 broker.\nPrints progress to stderr and one JSON object to "
+      "Measures throughput, latency and integrity of an AMQP 0-9-1 broker.\nPrints progress to stderr and one JSON "
+      "object to "
       "stdout.",
       "warren-perf");
   app.footer(
-      "Exit codes: 0 success, 3 messages lost, repeated, reordered or corrupted, 64 wrong arguments, 69 broker error.");
+      "Exit codes: 0 success, 3 messages lost, duplicated, reordered or corrupted, 64 invalid arguments, 69 broker "
+      "error.");
   add_options(app, draft);
   return app.help();
 }

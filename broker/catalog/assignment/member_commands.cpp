@@ -18,7 +18,7 @@ namespace {
 CheckError check_changeable(const Catalog& catalog, const QueueRecord* queue) {
   if (queue == nullptr) return ClientError{amqp::ReplyCode::not_found, "the queue no longer exists"};
   if (!are_members_suspended(catalog)) return {};
-  return precondition_failed("the members of queues cannot change until a majority of the nodes has rejoined");
+  return precondition_failed("queue membership cannot change until a majority of the nodes has rejoined");
 }
 
 // Leaves out the arguments that only tune the former type.
@@ -68,18 +68,19 @@ CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queu
   if (!is_convertible(queue.type) || !is_convertible(type))
     return refusal("only classic and quorum queues can be converted into each other");
   if (!queue.survives_restart() || queue.auto_delete)
-    return refusal("a quorum queue is durable, and neither exclusive nor auto-delete");
+    return refusal("a quorum queue must be durable, and cannot be exclusive or auto-delete");
   if (auto checked = check_arguments(queue.name, vhost, converted_arguments(queue.arguments, type)); !checked)
     return refusal(checked.error().text);
   if (const std::string_view key = lost_protection(catalog, queue, type); !key.empty())
     return refusal("its policy does not apply to " + std::string(queue_type_name(type)) +
-                   " queues, so it would lose '" + std::string(key) + "'; first set a policy with that key for them");
+                   " queues, so it would lose '" + std::string(key) +
+                   "'; first set a policy with that key for the new queue type");
   bool is_down = false;
   for_each_partition(catalog, queue, [&](const QueueDefinition& one) { is_down |= !catalog.node_running(one.owner); });
   if (is_down) return refusal("its owner is down");
   bool moves = false;
   for_each_partition(catalog, queue, [&](const QueueDefinition& one) { moves |= static_cast<bool>(one.move.to); });
-  if (moves) return refusal("it is moving to another node; wait for that, or run cancel_rebalance");
+  if (moves) return refusal("it is moving to another node; wait for the move to finish, or run cancel_rebalance");
   // The owner of a classic queue is trusted to have every confirmed message, so it must not be a candidate that may
   // still lose. The catalog does not see elections. But whenever one may be lost, a member has left the in-sync set,
   // and only a winner takes it back. So a full set proves that the owner has won.
@@ -92,7 +93,8 @@ CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queu
   for_each_partition(catalog, queue,
                      [&](const QueueDefinition& one) { may_have_no_winner |= may_await_better_copy(catalog, one); });
   if (may_have_no_winner)
-    return refusal("none of its mirrors is in sync, and another node may have the best copy; wait for a mirror");
+    return refusal(
+        "none of its mirrors is in sync, and another node may hold a more recent replica; wait for a mirror to sync");
   return {};
 }
 
@@ -114,7 +116,7 @@ CheckError Catalog::MemberCommands::execute(const SetMember& command) {
   } else if (command.is_member) {
     const bool may_join = catalog_.node_running(node) && catalog_.node(node)->kind != NodeKind::witness;
     if (!definition.has_copy_on(node) && !may_join)
-      return precondition_failed("a new member of " + phrase + " must be a running node, and no witness");
+      return precondition_failed("a new member of " + phrase + " must be a running node that is not a witness");
     if (may_join && catalog_.node(node)->decommissioning)
       return precondition_failed("node '" + catalog_.node(node)->name + "' is being decommissioned");
     if (!definition.has_copy_on(node)) roles.invite(node);

@@ -13,7 +13,7 @@ CheckError Catalog::MoveCommands::execute(const MoveQueue& command) {
   if (queue == nullptr) return ClientError{amqp::ReplyCode::not_found, "the queue no longer exists"};
   const QueueDefinition& definition = queue->definition;
   if (command.planned_for && *command.planned_for != definition.mirrors_version)
-    return precondition_failed("the copies of the queue have changed since the move was planned");
+    return precondition_failed("the queue's replicas have changed since the move was planned");
   if (command.move == definition.move) return {};
   if (command.move == QueueMove{}) {
     cancel(*queue);

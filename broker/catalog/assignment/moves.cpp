@@ -22,25 +22,26 @@ std::string obstacle_of_queue(const Catalog& catalog, const QueueDefinition& que
 
 std::string obstacle_of_destination(const Catalog& catalog, const QueueDefinition& queue, NodeId to) {
   const NodeDefinition* node = catalog.node(to);
-  if (node == nullptr) return "the destination is no member of the cluster";
+  if (node == nullptr) return "the destination is not a member of the cluster";
   const std::string subject = "node " + node->name;
-  if (node->kind == NodeKind::witness) return subject + " is a witness, and keeps no messages";
+  if (node->kind == NodeKind::witness) return subject + " is a witness, which stores no messages";
   if (!node->running || node->leaving != NodeExit::none) return subject + " is down";
   if (node->decommissioning) return subject + " is being decommissioned";
   if (node->draining) return subject + " is in maintenance mode";
   if (node->health != NodeHealth::healthy) return subject + " is not healthy";
-  if (to == queue.owner) return subject + " owns it already";
-  if (contains(queue.group->leaving, to)) return subject + " is leaving its members";
+  if (to == queue.owner) return subject + " already owns it";
+  if (contains(queue.group->leaving, to)) return subject + " is being removed from the queue's members";
   if (!queue.has_copy_on(to) && has_fixed_nodes(catalog, queue)) return "its policy does not name " + subject;
   return {};
 }
 
 std::string obstacle_of_roles(const Catalog& catalog, const QueueDefinition& queue, const QueueMove& move) {
   const bool adds_copy = move.to && !queue.has_copy_on(move.to);
-  if (move.from && (move.from == move.to || !queue.has_copy_on(move.from))) return "the source has no other copy";
+  if (move.from && (move.from == move.to || !queue.has_copy_on(move.from)))
+    return "the source node must hold a replica and differ from the destination";
   if (move.to ? !adds_copy && !move.takes_over : move.takes_over) return "the move has no effect on its destination";
   if (!queue.has_members())
-    return adds_copy == static_cast<bool>(move.from) ? "" : "its policy decides how many copies it has";
+    return adds_copy == static_cast<bool>(move.from) ? "" : "its policy determines the number of replicas";
   if (adds_copy || !move.from) return {};
   const NodeDefinition* source = catalog.node(move.from);
   if (source == nullptr || !source->decommissioning) return "it would lose a member";

@@ -35,7 +35,7 @@ CheckError Catalog::PartitionCommands::execute(const SetPartitions& command) {
   QueueRecord* queue = topology_.queue(command.queue);
   if (queue == nullptr || queue->definition.is_hidden()) return queue_deleted();
   if (command.count == 0 || command.count > kPartitionsMax)
-    return precondition_failed(fmt::format("a queue has 1 to {} partitions", kPartitionsMax));
+    return precondition_failed(fmt::format("the number of partitions must be from 1 to {}", kPartitionsMax));
   if (CheckError error = check_partitionable(queue->definition, catalog_.vhost(queue->definition.vhost)->name))
     return error;
   const QueueDefinition& definition = queue->definition;
@@ -130,11 +130,11 @@ CheckError Catalog::PartitionCommands::execute(const MoveSlots& command) {
   if (command.first > command.last || command.last >= kSlots)
     return precondition_failed(fmt::format("slots are numbered from 0 to {}", kSlots - 1));
   if (command.to >= state.count)
-    return precondition_failed(fmt::format("the queue has the partitions 0 to {}", state.count - 1));
+    return precondition_failed(fmt::format("the queue's partitions are numbered from 0 to {}", state.count - 1));
   SlotMap slots = state.slots->moved(command.first, command.last, command.to);
   // A map that hand-overs have split beyond the limit may still be changed, as long as it does not grow.
   if (slots.ranges.size() > std::max(SlotMap::kRangesMax, state.slots->ranges.size()))
-    return precondition_failed(fmt::format("a queue has at most {} ranges of slots", SlotMap::kRangesMax));
+    return precondition_failed(fmt::format("a queue can have at most {} slot ranges", SlotMap::kRangesMax));
   set_slots(*queue, std::move(slots));
   return {};
 }

@@ -15,11 +15,11 @@ std::string_view obstacle_of(const QueueDefinition& queue) {
   if (queue.type == QueueType::stream) return "it is a stream";
   if (queue.exclusive()) return "it is exclusive";
   if (queue.auto_delete) return "it is auto-delete";
-  if (queue.arguments.find("x-expires") != nullptr) return "it has x-expires";
+  if (queue.arguments.find("x-expires") != nullptr) return "it was declared with x-expires";
   const amqp::Value* single = queue.arguments.find("x-single-active-consumer");
-  if (single != nullptr && *single == amqp::Value(true)) return "it has x-single-active-consumer";
+  if (single != nullptr && *single == amqp::Value(true)) return "it was declared with x-single-active-consumer";
   // Every partition has a copy of them.
-  if (amqp::encoded_size(queue.arguments) > 1024) return "its arguments have more than 1024 bytes";
+  if (amqp::encoded_size(queue.arguments) > 1024) return "its arguments are larger than 1024 bytes";
   return {};
 }
 

@@ -99,7 +99,7 @@ class Catalog::Restorer {
     if (catalog_.topology_.exchange(exchange.vhost, exchange.name) != nullptr)
       return add_warning(warnings_, name + " is stored twice; skipped the later one");
     if (!exchange.arguments.empty() && type->check_arguments(exchange.arguments))
-      add_warning(warnings_, name + " has arguments without effect: its type rejects them");
+      add_warning(warnings_, name + " has arguments that are ignored because they are invalid for its type");
     catalog_.topology_.insert(std::move(exchange));
   }
 

@@ -84,7 +84,7 @@ constexpr KeyRow kPolicyKeys[] = {
     {"stream-filter-size-bytes", integer<16, 255>, "is not a valid filter size"},
     {"initial-cluster-size", kPositive, "is not a valid cluster size"},
     {kGroupSizeKey, kPositive, "is not a valid target group size", true},
-    {kMaxDelayedKey, kAnyCount, "is not a valid maximum of delayed messages", true},
+    {kMaxDelayedKey, kAnyCount, "is not a valid maximum number of delayed messages", true},
     {kFederationKeys[0], text, "is not a valid federation upstream name"},
     {kFederationKeys[1], text, "is not a valid federation upstream set name"},
     {kFederationKeys[2], text, "is not a valid federation upstream pattern"},
@@ -113,7 +113,7 @@ PolicyKeyError check_definition(const PolicyDefinition& policy) {
   if (std::ranges::count_if(kFederationKeys, [&](std::string_view key) { return definition.find(key) != nullptr; }) > 1)
     return "cannot specify federation-upstream, federation-upstream-set or federation-upstream-pattern together";
   if (definition.find(kPartitionsKey) != nullptr && definition.find("expires") != nullptr)
-    return "a partitioned queue does not expire: cannot specify partitions and expires together";
+    return "a partitioned queue cannot expire: cannot specify partitions and expires together";
   amqp::Table unknown;
   for (const auto& entry : definition.entries)
     if (!is_recognised(entry.first, policy.kind)) unknown.entries.push_back(entry);
@@ -123,9 +123,9 @@ PolicyKeyError check_definition(const PolicyDefinition& policy) {
 
 PolicyKeyError check_fields(const PolicyDefinition& policy) {
   if (policy.name.empty() || policy.name.size() > limits::kPolicyNameBytesMax)
-    return "the name of a policy has 1 to " + std::to_string(limits::kPolicyNameBytesMax) + " bytes";
+    return "the policy name must be 1 to " + std::to_string(limits::kPolicyNameBytesMax) + " bytes";
   if (!amqp::is_encodable(policy.definition) || amqp::encoded_size(policy.definition) > limits::kPolicyBytesMax)
-    return "a definition has at most " + std::to_string(limits::kPolicyBytesMax) + " bytes";
+    return "the policy definition can be at most " + std::to_string(limits::kPolicyBytesMax) + " bytes";
   return check_definition(policy);
 }
 

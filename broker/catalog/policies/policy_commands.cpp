@@ -50,7 +50,7 @@ CheckError Catalog::PolicyCommands::execute(const SetPolicy& command) {
   PolicyList& policies = vhost->policies;
   const bool known = policies.find(command.policy.kind, command.policy.name) != nullptr;
   if (!known && policies.size() >= limits::kPoliciesMax)
-    return validation_failed("a virtual host has at most " + std::to_string(limits::kPoliciesMax) + " policies");
+    return validation_failed("a virtual host can have at most " + std::to_string(limits::kPoliciesMax) + " policies");
   PolicyDefinition policy = command.policy;
   policy.vhost = vhost->definition.id;
   change_policies(*vhost, PolicySet{policy.vhost, policy.kind, policy.name},

@@ -156,7 +156,7 @@ class HeadersExchange final : public ExchangeType {
   }
 
   std::string explain_mismatch(const Binding& binding, const RoutingInput& input) const override {
-    if ((binding.type_data & kAny) != 0) return "the message has none of the binding's headers with its value";
+    if ((binding.type_data & kAny) != 0) return "none of the binding's headers matches a header of the message";
     headers_.read(input.headers());
     for (const auto& [name, wanted] : binding.definition.arguments.entries) {
       const amqp::Value* header = headers_.find(name);

@@ -98,7 +98,7 @@ class TopicExchange final : public ExchangeType {
     int number = 1;
     for (PatternWords pattern(binding.definition.routing_key); pattern.more(); ++number) {
       const std::string_view wanted = pattern.take();
-      if (wanted == kAnyWords) return "the rest of the routing key does not match the words behind '#'";
+      if (wanted == kAnyWords) return "the rest of the routing key does not match the words after '#'";
       if (!key.more()) return "the routing key has too few words";
       const std::string_view word = key.take();
       if (wanted != kOneWord && wanted != word) return fmt::format("word {} is '{}', not '{}'", number, word, wanted);

@@ -53,11 +53,12 @@ const ArgumentSpec kStreamRows[] = {
     {.name = "x-max-age",
      .check = check_max_age,
      .apply = set_max_age,
-     .help = {"text", "Removes older messages: a number and Y, M, D, h, m or s, such as 7D."}},
+     .help = {"text", "Removes messages older than this: a number followed by Y, M, D, h, m or s, such as 7D."}},
     {.name = "x-stream-max-segment-size-bytes",
      .check = check_segment_size,
      .apply = set_segment_size,
-     .help = {"integer", "Retention removes about 64 KiB at a time; a smaller value makes that less."},
+     .help = {"integer",
+              "Retention removes messages in blocks of about 64 KiB. A smaller value reduces the block size."},
      .has_own_range_error = true},
     // Filters are exact, so they have no size.
     {.name = "x-stream-filter-size-bytes",
@@ -69,7 +70,7 @@ const ArgumentSpec kStreamRows[] = {
     {.name = "x-initial-cluster-size",
      .check = check_cluster_size,
      .apply = set_no_stream_setting,
-     .help = {"integer", "The number of members at the declaration (all nodes)."}},
+     .help = {"integer", "The initial number of replicas (default: one on every node)."}},
     shared_argument("x-queue-leader-locator"),
 };
 

@@ -63,7 +63,7 @@ std::optional<std::string> check_channel_memory(const SessionState& session, std
   const std::size_t others = context.connections->local_channel_bytes(session.vhost) - session.counted_channel_bytes;
   if (own + others <= context.settings.vhost_channel_bytes_max) return std::nullopt;
   return fmt::format(
-      "the channels and consumers of vhost '{}' would exceed their part of the memory watermark ({} bytes)",
+      "the channels and consumers of vhost '{}' would exceed their share of the memory watermark ({} bytes)",
       session.vhost_name, context.settings.vhost_channel_bytes_max);
 }
 

@@ -159,7 +159,7 @@ MethodError cancel_forbidden_consumers(MethodContext& ctx) {
     if (ctx.session.rights.check(ctx.step.catalog, wanted) != Verdict::refused) continue;
     MethodError refusal = refusal_of(wanted, ctx.session);
     if (!ctx.session.capabilities.consumer_cancel_notify || channel.pending_consumer()) return refusal;
-    log_problem(ctx.session, fmt::format("consumer '{}' is cancelled: {}", consumer.tag, refusal->text), ctx.step);
+    log_problem(ctx.session, fmt::format("consumer '{}' was cancelled: {}", consumer.tag, refusal->text), ctx.step);
     if (!consumer.first && consumer.handle)
       ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.handle});
     cancel_consumer(ctx, id);

@@ -103,14 +103,15 @@ MethodError check_partitioned_consumer(const MethodContext& ctx, const amqp::Bas
   if (!queue.is_partition()) return {};
   const std::shared_ptr<std::size_t>& present = ctx.session.partition_subscriptions;
   if (present && *present + queue.partitioning->partitions.size() > limits::kPartitionSubscriptionsMax)
-    return method_error(ReplyCode::precondition_failed,
-                        fmt::format("reached maximum ({}) of consumers times partitions per connection",
-                                    limits::kPartitionSubscriptionsMax));
+    return method_error(
+        ReplyCode::precondition_failed,
+        fmt::format("reached maximum ({}) of partition subscriptions (consumers times partitions) per connection",
+                    limits::kPartitionSubscriptionsMax));
   if (!method.exclusive && parsed.priority == 0) return {};
   return method_error(
       ReplyCode::precondition_failed,
       fmt::format("{} is partitioned: its consumers cannot {}", describe_queue(queue.name, ctx.session.vhost_name),
-                  method.exclusive ? "be exclusive" : "have x-priority"));
+                  method.exclusive ? "be exclusive" : "use x-priority"));
 }
 
 MethodError check_consumer_memory(const MethodContext& ctx, const amqp::BasicConsume& method,

@@ -77,7 +77,8 @@ MethodError delete_partitioned(MethodContext& ctx, const amqp::QueueDelete& meth
     if (method.if_unused && totals->consumers != 0) return refuse_deletion(ctx, queue.name, "in use");
     if (method.if_empty && totals->ready != 0) return refuse_deletion(ctx, queue.name, "not empty");
     if (has_condition && may_lack_majority(ctx.step.catalog))
-      return refuse_deletion(ctx, queue.name, "cannot be deleted with a condition while a node is unreachable");
+      return refuse_deletion(ctx, queue.name,
+                             "cannot be deleted with if-empty or if-unused while a node is unreachable");
     ctx.channel.deleted_message_count = totals->ready;
   }
   const Delete request{ctx.session.self, ctx.channel.ref, method.if_unused, method.if_empty};
@@ -317,7 +318,7 @@ MethodError on_purge_reply(MethodContext& ctx, const PurgeReply& purged) {
   if (const QueueDefinition* queue = purged.gone ? ctx.step.catalog.queue(purged.queue.id) : nullptr)
     return precondition_failed(
         "the purge of " + describe_queue(queue->name, ctx.session.vhost_name) +
-        " is not confirmed: the queue lacks its owner or a majority of its copies, or is suspended");
+        " is not confirmed: the queue's owner or a majority of its replicas is unavailable, or the queue is suspended");
   if (purged.gone) return queue_not_found(method.queue, ctx.session.vhost_name);
   if (!method.nowait) ctx.reply(amqp::QueuePurgeOk{.message_count = purged.messages});
   return {};
@@ -363,7 +364,7 @@ MethodError on_delete_reply(MethodContext& ctx, const DeleteReply& answer) {
     case DeleteReply::DeleteStatus::failed: return precondition_failed(answer.failure);
     // The queue has become partitioned since the request was sent.
     case DeleteReply::DeleteStatus::agreed:
-      return refuse_deletion(ctx, name, "has changed during its deletion; try again");
+      return refuse_deletion(ctx, name, "changed while it was being deleted; try again");
     case DeleteReply::DeleteStatus::gone:
       if (const QueueDefinition* queue = ctx.step.catalog.queue(answer.queue.id)) return owner_down_error(ctx, *queue);
       break;

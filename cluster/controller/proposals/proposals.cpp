@@ -1,5 +1,7 @@
 #include "cluster/controller/proposals/proposals.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -30,8 +32,10 @@ ClientError precondition_error(std::string text) { return {amqp::ReplyCode::prec
 ClientError error_of(raft::ProposalError why) {
   switch (why) {
     case raft::ProposalError::no_required_member: return *no_disc_error();
-    case raft::ProposalError::too_large: return precondition_error("the definition is too large");
-    default: return precondition_error("the cluster cannot change definitions at present");
+    case raft::ProposalError::too_large:
+      return precondition_error(
+          fmt::format("the definition is too large: a single change is limited to {} bytes", limits::kCommandBytesMax));
+    default: return precondition_error("the cluster cannot change definitions right now; try again later");
   }
 }
 
@@ -157,9 +161,9 @@ std::optional<ClientError> Proposals::reason_to_keep(const broker::DeleteOwnedQu
                                                      Instant now) const {
   if (deletion.cause == broker::DeletionCause::request) return std::nullopt;
   if (deletion.cause == broker::DeletionCause::expiry && now < expiry_resumes_at_)
-    return precondition_error("this node was out of contact a moment ago");
+    return precondition_error("this node has only just regained contact with the cluster");
   if (may_have_second_owner(deletion.queue.id, view.catalog))
-    return precondition_error("the other side of a partition may be using the queue");
+    return precondition_error("the other side of a network partition may be using the queue");
   return rejection_reason(kTopology, view);
 }
 
@@ -213,7 +217,8 @@ std::optional<ClientError> Proposals::rejection_reason(raft::EntryType type, con
   if (!view.is_majority_reachable())
     return precondition_error("no majority of the cluster is reachable: definitions cannot be changed");
   if (pending_.size() >= limits::kPendingProposalsMax)
-    return precondition_error("too many changes of definitions are pending; try again later");
+    return precondition_error(fmt::format("too many definition changes are pending (the limit is {}); try again later",
+                                          limits::kPendingProposalsMax));
   return std::nullopt;
 }
 

@@ -22,8 +22,8 @@ std::optional<DefinitionRejected> RejectionLimiter::record(std::string_view reas
 }
 
 std::string rejection_log_line(const DefinitionRejected& refused) {
-  std::string line = "controller: rejected a catalog change";
-  if (!refused.user.empty()) line += fmt::format(" of user '{}'", refused.user);
+  std::string line = "controller: rejected a definition change";
+  if (!refused.user.empty()) line += fmt::format(" by user '{}'", refused.user);
   line += fmt::format(": {}", refused.reason);
   if (refused.suppressed != 0) line += fmt::format(" ({} more since the last message)", refused.suppressed);
   return line;

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: warren
-description: A cluster of Warren, an AMQP 0-9-1 broker that replaces RabbitMQ
+description: Warren, a clustered AMQP 0-9-1 message broker that replaces RabbitMQ
 type: application
 version: 0.5.0
 appVersion: 0.5.0

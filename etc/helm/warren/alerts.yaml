@@ -1,5 +1,5 @@
-# Alert rules for Prometheus. docs/guides/alerts.md says which findings of `warrenctl doctor` they report.
-# They read the path /metrics of every node, in a scrape job with the name "warren". The Helm chart replaces that name.
+# Prometheus alerting rules. docs/guides/alerts.md lists the `warrenctl doctor` findings that correspond to each alert. The rules
+# expect a job named "warren" that scrapes /metrics on every node. The Helm chart substitutes its own job name.
 groups:
   - name: warren-critical
     rules:
@@ -8,109 +8,119 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "Node {{ $labels.peer }} is down, or other nodes do not reach it."
+          summary: "Node {{ $labels.peer }} is down or unreachable from other nodes."
           description: >-
-            Queues that have no copy on another node are unavailable. Start the node. If it runs, repair the network to its
-            cluster port, and check that all nodes have the same cluster secret and TLS settings.
+            Queues without a replica on another node are unavailable. Start the node. If it is already running, check network
+            connectivity to its cluster port, and that all nodes use the same cluster secret and TLS settings.
 
       - alert: WarrenNoMajority
-        # The unreachable peers are at least half of the cluster, which consists of all peers and the node itself.
+        # Fires if the unreachable peers make up at least half of the cluster (all peers plus the node itself).
         expr: >-
           2 * count by (job, instance) (erlang_vm_dist_node_state{job="warren"} != 3)
           >= count by (job, instance) (erlang_vm_dist_node_state{job="warren"}) + 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reaches no majority of its cluster."
+          summary: "{{ $labels.instance }} cannot reach a majority of the cluster."
           description: >-
-            Definitions cannot be changed, and queues do not fail over. Start the missing nodes, or repair the network.
-            If they are lost for good, `warrenctl doctor` says how to continue without them.
+            Definitions cannot be changed, and queues cannot fail over. Start the missing nodes, or restore network connectivity.
+            If the nodes are permanently lost, `warrenctl doctor` explains how to continue without them.
 
       - alert: WarrenNodeNotRunning
         expr: rabbitmq_node_running{job="warren"} == 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "The process of {{ $labels.instance }} runs, but serves no clients."
+          summary: "{{ $labels.instance }} is running, but is not serving clients."
           description: >-
-            An operator has stopped its broker, or it waits for other nodes. `warrenctl doctor` on that node says which.
-            Run `warrenctl start_app`, or start the nodes that it waits for.
+            Either an operator has stopped the broker, or the node is waiting for other nodes. Run `warrenctl doctor` on the node
+            to find out which. Then run `warrenctl start_app`, or start the missing nodes.
 
       - alert: WarrenScrapeFailed
         expr: up{job="warren"} == 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "Prometheus gets no metrics from {{ $labels.instance }}."
+          summary: "Prometheus cannot scrape {{ $labels.instance }}."
           description: >-
-            The node is down or hangs, or its port for metrics is not reachable. Start the node, or read its log.
+            The node is down or unresponsive, or its metrics port is unreachable. Start the node, or check its log.
 
       - alert: WarrenNoTargets
         expr: absent(up{job="warren"})
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "Prometheus knows no node in the job {{ $labels.job }}."
+          summary: "The Prometheus job {{ $labels.job }} has no targets."
           description: >-
-            No other alert of this cluster can fire. Check that the nodes exist, and that the scrape job has this name.
+            No other alert can fire for this cluster. Check that the nodes exist and that the scrape job uses this name.
 
       - alert: WarrenMemoryAlarm
         expr: rabbitmq_alarms_memory_used_watermark{job="warren"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has reached its memory limit. Publishers of all nodes are blocked."
+          summary: "{{ $labels.instance }} has a memory alarm. Publishers are blocked on all nodes."
           description: >-
-            Give the node more memory, or raise vm_memory_high_watermark. Or delete queues and close connections that are not needed.
+            Give the node more memory, or raise vm_memory_high_watermark. Alternatively, delete unneeded queues and close unneeded
+            connections.
 
       - alert: WarrenDiskAlarm
         expr: rabbitmq_alarms_free_disk_space_watermark{job="warren"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is almost full. Publishers of all nodes are blocked."
-          description: Consume messages, free space on the disk of the data directory, or enlarge that disk.
+          summary: "{{ $labels.instance }} is low on disk space. Publishers are blocked on all nodes."
+          description: >-
+            Consume messages, free up space on the disk that contains the data directory, or expand that disk.
 
       - alert: WarrenDiskFailed
         expr: rabbitmq_alarms_disk_failure{job="warren"} == 1 or rabbitmq_node_health{job="warren"} == 3
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The writes of {{ $labels.instance }} fail or hang."
+          summary: "Disk writes on {{ $labels.instance }} are failing or hanging."
           description: >-
-            Publishers that need this disk are blocked. Repair the disk, or free space on it. The node then continues by itself.
+            Publishers that need this disk are blocked. Repair the disk or free up space on it; the node then recovers
+            automatically.
 
       - alert: WarrenQueueWithoutMajority
         expr: max by (job) (rabbitmq_queue_without_majority{job="warren"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: Quorum queues, streams or delayed exchanges neither confirm nor deliver.
-          description: Most of their members are down. `warrenctl doctor` names the queues and the nodes. Start these nodes.
+          summary: "Quorum queues, streams or delayed exchanges have lost their majority and cannot confirm or deliver messages."
+          description: >-
+            Too many of their replicas are down. Run `warrenctl doctor` to list the queues and the missing nodes, and start those
+            nodes.
 
       - alert: WarrenQueueUnavailable
         expr: rabbitmq_queues_without_node{job="warren"} > 0 or rabbitmq_queues_suspended{job="warren"} > 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} knows queues that serve no clients."
-          description: Their node has returned without its data, or was started with --suspend-queue. `warrenctl doctor` names them.
+          summary: "{{ $labels.instance }} reports unavailable queues."
+          description: >-
+            Their node has rejoined without its data, or was started with --suspend-queue. Run `warrenctl doctor` to list the
+            queues.
 
       - alert: WarrenPeerStalled
         expr: rabbitmq_stalled_cluster_peers{job="warren"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "A node does not process what {{ $labels.instance }} sends it. Publishes to its queues are rejected."
-          description: '`warrenctl doctor` names the node. Check its load and its disk, and the network between the two.'
+          summary: "A node is not processing traffic from {{ $labels.instance }}, so publishes to its queues are rejected."
+          description: >-
+            Run `warrenctl doctor` to identify the stalled node. Check its load and disk, and the network between the two nodes.
 
       - alert: WarrenLoginBackendDown
         expr: rabbitmq_auth_backend_up{job="warren"} == 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} gets no valid answer from the backend {{ $labels.backend }}. Its users may be refused."
-          description: '`warrenctl doctor` has the last error. After the repair, one login ends this alert.'
+          summary: "{{ $labels.instance }} received no valid response from the authentication backend {{ $labels.backend }}."
+          description: >-
+            Users of this backend may be unable to log in. Run `warrenctl doctor` to see the last error. Once the backend is
+            fixed, the next login through it clears this alert.
 
   - name: warren-warning
     rules:
@@ -120,26 +130,30 @@ groups:
           rabbitmq_messages_removed_total{job="warren", reason=~"damaged|dead_letter_cycle|dead_letter_unconfirmed|queue_unavailable"}[10m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Messages were lost, for the reason {{ $labels.reason }}."
-          description: The log names the queue. For five minutes after the loss, `warrenctl doctor` also says how to prevent the next one.
+          summary: "Messages have been lost (reason: {{ $labels.reason }})."
+          description: >-
+            The log identifies the queue. For five minutes after the loss, `warrenctl doctor` also suggests how to prevent further
+            losses.
 
       - alert: WarrenMemberNotInSync
         expr: max by (job) (rabbitmq_queue_members{job="warren"} - rabbitmq_queue_members_in_sync{job="warren"}) > 0
         for: 20m
         labels: {severity: warning}
         annotations:
-          summary: Quorum queues, streams or delayed exchanges have members that are down or behind.
+          summary: "Replicas of quorum queues, streams or delayed exchanges are down or lagging."
           description: >-
-            They tolerate fewer failures than they should, so stop no other node. `warrenctl doctor` names the queues and the nodes.
+            Fault tolerance is reduced, so do not stop any other node. Run `warrenctl doctor` to list the affected queues and
+            nodes.
 
       - alert: WarrenNodeUnhealthy
         expr: rabbitmq_node_health{job="warren"} == 1 or rabbitmq_node_health{job="warren"} == 2
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has a slow disk, or reaches only some nodes."
+          summary: "{{ $labels.instance }} has a slow disk, or can reach only some of the other nodes."
           description: >-
-            It gives up its replicated queues. `warrenctl doctor` names the cause. After the repair, run `warrenctl rebalance all`.
+            The node is handing over ownership of its replicated queues. Run `warrenctl doctor` to find the cause. After fixing
+            it, run `warrenctl rebalance all`.
 
       - alert: WarrenDataDamaged
         expr: >-
@@ -148,16 +162,19 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has damaged messages that are not repaired."
-          description: Check its disk, and start the nodes that have the other copies. The log names the queues.
+          summary: "{{ $labels.instance }} has damaged messages that have not been repaired."
+          description: >-
+            Check the node's disk, and start the nodes that hold the other replicas. The log lists the affected queues.
 
       - alert: WarrenDivergentMessages
         expr: rabbitmq_divergent_messages{job="warren"} > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has the only copy of messages that it accepted during a network partition."
-          description: Keep its data directory until they are published again. `warrenctl doctor` names the queues that they wait for.
+          summary: "{{ $labels.instance }} holds the only copy of messages that it accepted during a network partition."
+          description: >-
+            Keep the node's data directory until the messages have been republished. Run `warrenctl doctor` to list the queues
+            that they are waiting for.
 
       - alert: WarrenNodeDraining
         expr: rabbitmq_node_draining{job="warren"} == 1
@@ -165,68 +182,81 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has been in maintenance mode for an hour."
-          description: It serves no clients. If the maintenance is over, run `warrenctl revive` on that node.
+          description: >-
+            The node is not serving clients. If maintenance is complete, run `warrenctl revive` on the node.
 
       - alert: WarrenFileDescriptorsLow
-        # A node keeps up to a quarter of its descriptors for peers and files.
+        # A node reserves up to a quarter of its file descriptors for peers and files.
         expr: rabbitmq_process_open_fds{job="warren"} > 0.9 * 0.75 * rabbitmq_process_max_fds{job="warren"}
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has few file descriptors left for clients."
-          description: Close connections that are not needed, or raise the limit of open files and restart the node.
+          summary: "{{ $labels.instance }} is running out of file descriptors for client connections."
+          description: >-
+            Close unneeded connections, or raise the open file limit and restart the node.
 
       - alert: WarrenCertificateExpiring
         expr: min by (job, instance, file) (rabbitmq_certificate_expiry_timestamp_seconds{job="warren"}) - time() < 14 * 24 * 3600
         labels: {severity: warning}
         annotations:
-          summary: "A certificate in {{ $labels.file }} of {{ $labels.instance }} expires within 14 days, or has expired."
-          description: Replace the file. The node reads it again by itself, and open connections stay.
+          summary: "A certificate in {{ $labels.file }} on {{ $labels.instance }} has expired or will expire within 14 days."
+          description: >-
+            Replace the file. The node reloads it automatically, and existing connections stay open.
 
       - alert: WarrenForwardingDown
         expr: max by (job, vhost, kind, name, upstream) (rabbitmq_link_up{job="warren"} == 0)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The shovel, federation link or migration {{ $labels.name }} in vhost {{ $labels.vhost }} moves no messages."
-          description: It cannot connect, or its destination refuses messages. `warrenctl doctor` has the reason.
+          summary: "The shovel, federation link or migration {{ $labels.name }} in vhost {{ $labels.vhost }} is not forwarding messages."
+          description: >-
+            It cannot connect, or its destination is rejecting messages. Run `warrenctl doctor` to see the reason.
 
       - alert: WarrenDelayedMessagesOverdue
         expr: max by (job, vhost, exchange) (rabbitmq_exchange_delayed_overdue_seconds{job="warren"}) > 10
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Exchange {{ $labels.exchange }} in vhost {{ $labels.vhost }} holds messages that are overdue."
-          description: Look for a bound queue that is full or down. Without one, more is due than the node can route.
+          summary: "Exchange {{ $labels.exchange }} in vhost {{ $labels.vhost }} holds overdue delayed messages."
+          description: >-
+            Check for a bound queue that is full or down. If there is none, messages are becoming due faster than the node can
+            route them.
 
       - alert: WarrenConsumersBehind
         expr: max by (job) (rabbitmq_queue_consumer_lag_seconds{job="warren"}) > 300
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: A queue has consumers, but its oldest message has waited for more than five minutes.
-          description: The consumers are too slow, or hang. The list of queues shows the age; `warrenctl doctor` names hanging connections.
+          summary: "A queue has consumers, but its oldest message has been waiting for more than five minutes."
+          description: >-
+            The consumers are too slow or have stalled. The queue list shows the age of the oldest message, and `warrenctl doctor`
+            lists stalled connections.
 
       - alert: WarrenQueueGrowing
         expr: sum by (job) (rabbitmq_queue_growing{job="warren"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: Messages have arrived in a queue faster than they have left it, for a quarter of an hour.
-          description: Add consumers, or start them. `warrenctl doctor` names the queue.
+          summary: "A queue has been growing for 15 minutes."
+          description: >-
+            Messages are arriving faster than they are consumed. Run `warrenctl doctor` to identify the queue, then start or add
+            consumers.
 
       - alert: WarrenQueueFullSoon
         expr: min by (job) (rabbitmq_queue_time_to_full_seconds{job="warren"}) < 1800
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: A queue has reached its length limit, or will within half an hour.
-          description: It then rejects or drops messages. Add consumers, or raise the limit. `warrenctl doctor` names the queue.
+          summary: "A queue has reached its length limit, or will reach it within 30 minutes."
+          description: >-
+            A full queue rejects or drops messages. Run `warrenctl doctor` to identify the queue, then add consumers or raise the
+            limit.
 
       - alert: WarrenBackupOverdue
         expr: rabbitmq_backup_age_seconds{job="warren"} > rabbitmq_backup_interval_seconds{job="warren"} + 900
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The newest scheduled backup of {{ $labels.instance }} is too old."
-          description: Its volume may be full, or a queue unavailable. `warrenctl doctor` has the reason.
+          summary: "A scheduled backup on {{ $labels.instance }} is overdue."
+          description: >-
+            The backup volume may be full, or a queue may be unavailable. Run `warrenctl doctor` to see the reason.

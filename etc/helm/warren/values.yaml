@@ -1,24 +1,26 @@
-# docs/guides/kubernetes.md explains these values. values.schema.json checks them.
+# See docs/guides/kubernetes.md for an explanation of these values. They are validated against values.schema.json.
 
-# Nodes of the cluster. Three tolerate the loss of one. Before you lower the number, run `warrenctl decommission`.
+# The number of cluster nodes. A three-node cluster tolerates the failure of one node. Before you scale down, run `warrenctl
+# decommission` for each node that will be removed.
 replicas: 3
 
 image:
-  # Build the image with the Dockerfile, and push it to a registry of your own.
+  # Build the image from the Dockerfile and push it to your own registry.
   repository: warren
-  # Empty: the version of this chart.
+  # Defaults to the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
-  # Names of Secrets with the login for the registry.
+  # The names of Secrets that contain registry credentials.
   pullSecrets: []
 
 auth:
-  # A Secret that you create. It has the keys `cookie`, the secret of the cluster, and `password`. Empty: the name of the release.
+  # An existing Secret with the keys `cookie` (the cluster secret) and `password` (the administrator's password). Defaults to the
+  # release name.
   secretName: ""
-  # The administrator of a new cluster. With definitions, neither this user nor its password is used.
+  # The administrator that is created in a new cluster. If definitions.secretName is set, this user and its password are ignored.
   user: admin
 
-# Threads of a node that serve clients and queues. One for every two cores of the pod is a good start.
+# The number of worker threads per node. A good starting point is one for every two CPU cores available to the pod.
 shards: 1
 
 # A node blocks publishers when it uses 60% of its memory limit.
@@ -26,54 +28,56 @@ resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 1Gi}
 
-# The volume of each node. Kubernetes does not let an upgrade change these values.
+# The data volume of each node. Kubernetes does not allow these values to change in an upgrade.
 storage:
   size: 10Gi
-  # Empty: the default class.
+  # Leave empty to use the default StorageClass.
   className: ""
 
-# Each node backs the whole cluster up to a second volume, which stays when the release and the data volumes are deleted.
+# Scheduled backups. Each node backs up the whole cluster to a second volume, which is kept when the release and the data volumes
+# are deleted.
 backups:
-  # Kubernetes does not let an upgrade change this, `size` or `className`. The guide has a way round that.
+  # Kubernetes does not allow `enabled`, `size` or `className` to change in an upgrade. See the guide for a workaround.
   enabled: false
   intervalSeconds: 86400
-  # The volume needs room for one backup more than this.
+  # The number of backups to keep. The volume needs room for one additional backup.
   keep: 7
   size: 10Gi
   className: ""
-  # A claim that all pods can mount (ReadWriteMany), in place of a volume for each. They then make one backup together.
+  # An existing ReadWriteMany PersistentVolumeClaim to use instead of one volume per pod. The pods then write one shared backup.
   existingClaim: ""
 
 restore:
-  # A new installation begins with this backup from the volume of the first pod: its name, or `latest`.
+  # The backup to restore into a new installation: the name of a backup on the first pod's backup volume, or `latest`.
   from: ""
 
-# The type of a durable queue whose client names none. A quorum queue has three copies, a classic queue has one.
+# The type of durable queues that are declared without x-queue-type. A quorum queue has three replicas; a classic queue is not
+# replicated by default.
 defaultQueueType: quorum
 
 tls:
-  # A Secret with the keys `tls.crt` and `tls.key`. For betweenNodes it also needs `ca.crt`.
+  # A Secret with the keys `tls.crt` and `tls.key`. betweenNodes also requires `ca.crt`.
   secretName: ""
-  # AMQP on port 5671 instead of 5672.
+  # Serve AMQP over TLS on port 5671, instead of plain AMQP on 5672.
   clients: false
-  # The HTTP API and the web interface on port 15671 instead of 15672.
+  # Serve the HTTP API and the management UI over HTTPS on port 15671, instead of HTTP on 15672.
   http: false
-  # To change this in an existing cluster, all pods must restart together.
+  # Use TLS for inter-node traffic. Changing this in an existing cluster requires restarting all pods at the same time.
   betweenNodes: false
 
 definitions:
-  # A Secret with the key `definitions.json`. Each node imports it at every start.
+  # A Secret with the key `definitions.json`. Each node imports these definitions every time it starts.
   secretName: ""
 
 logins:
-  # A Secret for OAuth 2, LDAP or an HTTP service. Each key is a file in /etc/rabbitmq-logins, such as a CA certificate. Those that end with
-  # .conf are settings, such as a password.
+  # A Secret for OAuth 2, LDAP or HTTP authentication. Each key is mounted as a file in /etc/rabbitmq-logins, for example a CA
+  # certificate. Files that end in .conf are read as configuration, and can contain settings such as a password.
   secretName: ""
 
 zones:
-  # Spreads the pods evenly over the zones. A pod waits if only a zone that has more than its share has room.
+  # Spread the pods evenly across availability zones. A pod stays pending if scheduling it would unbalance the zones.
   spread: false
-  # Sets the zone of each node, so that the copies of a queue go to different zones. Needs Kubernetes 1.35.
+  # Set each node's zone from its pod's label, so that a queue's replicas are placed in different zones. Requires Kubernetes 1.35.
   fromPodLabel: false
 
 service:
@@ -81,49 +85,50 @@ service:
   annotations: {}
 
 probes:
-  # The process responds.
+  # The startup and liveness probes check that the process responds.
   startup: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 150}
   liveness: {periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6}
-  # The node reaches a majority, and accepts clients.
+  # The readiness probe checks that the node can reach a majority of the cluster and is accepting clients.
   readiness: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 3}
 
-# Seconds for which a pod that must stop waits, if queues need it and no other pod is catching up.
+# How long a terminating pod waits while queues still depend on it and no other pod is catching up.
 stopWaitSeconds: 60
-# The longest time for which a catch-up keeps its pod from being ready, and other pods from stopping.
+# The maximum time that a pod which is catching up stays unready, and delays the termination of other pods.
 catchUpWaitSeconds: 3600
 
-# `helm upgrade` first checks the image, the settings and the Secrets in a Job.
+# Run a Job that validates the image, the configuration and the Secrets before `helm upgrade` changes anything.
 checkBeforeUpgrade: true
 
-# Only the pods of the release reach the cluster port. It has an effect only if the network of Kubernetes enforces policies.
+# Restrict the cluster port to the pods of this release. This requires a network plugin that enforces NetworkPolicies.
 networkPolicy:
   enabled: true
-  # Who may use AMQP and HTTP, and who may read the metrics, as the `from` of a NetworkPolicy. Empty: everybody.
+  # The sources that may connect to the AMQP and HTTP ports, and to the metrics port, in the format of a NetworkPolicy's `from`
+  # field. An empty list allows all sources.
   clientsFrom: []
   metricsFrom: []
-  # Further ports for clients, which you have opened with extraSettings.
+  # Additional client ports that you have opened with extraSettings.
   extraPorts: []
 
 disruptionBudget:
   enabled: true
   maxUnavailable: 1
 
-# Objects for the Prometheus Operator, which must be installed.
+# Resources for the Prometheus Operator, which must already be installed.
 monitoring:
   podMonitor: false
-  # The rules in alerts.yaml. They need the PodMonitor.
+  # Create a PrometheusRule with the rules in alerts.yaml. Requires podMonitor.
   alerts: false
   interval: 15s
-  # The labels by which your Prometheus selects these objects.
+  # The labels that your Prometheus uses to select these resources.
   labels: {}
 
-# The content of advanced.config, for example with the queries for LDAP.
+# The contents of advanced.config, for example LDAP queries.
 advancedConfig: ""
 
-# Further lines in the format of rabbitmq.conf. They override those of the chart.
+# Additional settings in rabbitmq.conf format. They override the settings that the chart generates.
 extraSettings: ""
 
-# These go into the pod as they are.
+# These values are passed to the pod unchanged.
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []

@@ -1,10 +1,10 @@
 // A work queue that loses no task when a node or a worker fails. It uses librabbitmq (Debian: librabbitmq-dev).
 //
 //   make
-//   ./work-queue work            # performs tasks until Ctrl-C; start as many workers as you like
+//   ./work-queue work            # processes tasks until Ctrl-C; start as many workers as you like
 //   seq 100 | ./work-queue send  # sends each line as a task
 //
-// AMQP_URLS lists the nodes, separated by commas. The default is the cluster of `tools/run --nodes 3`.
+// AMQP_URLS is a comma-separated list of node URLs. It defaults to the cluster that `tools/run --nodes 3` starts.
 
 #if __has_include(<rabbitmq-c/amqp.h>)
 #include <rabbitmq-c/amqp.h>
@@ -73,7 +73,7 @@ void declare_queue(Connection connection) {
   check(amqp_get_rpc_reply(connection));
 }
 
-// Calls the action at one node after the other, until it returns without an error.
+// Calls the action on each node in turn, until it returns without an error.
 void with_failover(const std::function<void(Connection)>& action) {
   const char* list = std::getenv("AMQP_URLS");
   while (true) {
@@ -101,7 +101,7 @@ void publish(Connection connection, std::string& task) {
   properties.delivery_mode = AMQP_DELIVERY_PERSISTENT;
   check(amqp_basic_publish(connection, kChannel, amqp_empty_bytes, kQueue, /*mandatory=*/true, false, &properties,
                            amqp_bytes_t{task.size(), task.data()}));
-  // Any other answer is a failure: a nack, a returned message, or the end of the channel.
+  // Any other response is a failure: a nack, a returned message, or a closed channel.
   amqp_method_t answer;
   check(amqp_simple_wait_method(connection, kChannel, AMQP_BASIC_ACK_METHOD, &answer));
   amqp_maybe_release_buffers(connection);
@@ -114,13 +114,13 @@ void send_lines() {
     amqp_confirm_select(connection, kChannel);
     check(amqp_get_rpc_reply(connection));
     for (; std::cin; std::getline(std::cin, task)) {
-      publish(connection, task);  // after an error, the same task is sent on the next connection
+      publish(connection, task);  // after an error, the task is resent on the next connection
       std::cout << "sent " << task << std::endl;
     }
   });
 }
 
-// Your work goes here. After a failure a task can arrive twice, so repeating it must do no harm.
+// Your work goes here. A task can be delivered twice after a failure, so the work must be idempotent.
 void perform(const std::string& task) {
   std::this_thread::sleep_for(20ms);
   std::cout << "done " << task << std::endl;
@@ -139,7 +139,7 @@ void consume(Connection connection) {
     const auto tag = delivery.delivery_tag;
     amqp_destroy_envelope(&delivery);
     perform(task);
-    check(amqp_basic_ack(connection, kChannel, tag, false));  // only now may the queue forget the task
+    check(amqp_basic_ack(connection, kChannel, tag, false));  // ack only after the work is done
   }
 }
 

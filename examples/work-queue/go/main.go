@@ -1,10 +1,10 @@
 // A work queue that loses no task when a node or a worker fails.
 //
 //	go build
-//	./work-queue work            # performs tasks until Ctrl-C; start as many workers as you like
+//	./work-queue work            # processes tasks until Ctrl-C; start as many workers as you like
 //	seq 100 | ./work-queue send  # sends each line as a task
 //
-// AMQP_URLS lists the nodes, separated by commas. The default is the cluster of `tools/run --nodes 3`.
+// AMQP_URLS is a comma-separated list of node URLs. It defaults to the cluster that `tools/run --nodes 3` starts.
 package main
 
 import (
@@ -22,7 +22,7 @@ import (
 
 const queue = "tasks"
 
-// withFailover calls action at one node after the other, until it returns without an error.
+// withFailover calls action on each node in turn, until it returns without an error.
 func withFailover(action func(*amqp.Channel) error) {
 	list := os.Getenv("AMQP_URLS")
 	if list == "" {
@@ -72,9 +72,9 @@ func send() {
 			if err != nil {
 				return err
 			}
-			// A return arrives before its confirm. After an error, the same task is sent on the next connection.
+			// A return arrives before its confirm. After an error, the task is resent on the next connection.
 			if !confirm.Wait() || len(returned) > 0 {
-				return errors.New("the queue has not taken the task")
+				return errors.New("the queue did not accept the task")
 			}
 			fmt.Println("sent", lines.Text())
 		}
@@ -85,7 +85,7 @@ func send() {
 	}
 }
 
-// perform is where your work goes. After a failure a task can arrive twice, so repeating it must do no harm.
+// perform is where your work goes. A task can be delivered twice after a failure, so the work must be idempotent.
 func perform(task string) {
 	time.Sleep(20 * time.Millisecond)
 	fmt.Println("done", task)
@@ -102,12 +102,12 @@ func consume(channel *amqp.Channel) error {
 	}
 	for delivery := range deliveries {
 		perform(string(delivery.Body))
-		// Only now may the queue forget the task.
+		// Acknowledge the task only after the work is done.
 		if err := delivery.Ack(false); err != nil {
 			return err
 		}
 	}
-	return errors.New("the channel has closed, or the broker has cancelled the consumer")
+	return errors.New("the channel was closed, or the broker canceled the consumer")
 }
 
 func main() {

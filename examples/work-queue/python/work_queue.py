@@ -1,9 +1,9 @@
 """A work queue that loses no task when a node or a worker fails.
 
-    python3 work_queue.py work            # performs tasks until Ctrl-C; start as many workers as you like
+    python3 work_queue.py work            # processes tasks until Ctrl-C; start as many workers as you like
     seq 100 | python3 work_queue.py send  # sends each line as a task
 
-AMQP_URLS lists the nodes, separated by commas. The default is the cluster of `tools/run --nodes 3`.
+AMQP_URLS is a comma-separated list of node URLs. It defaults to the cluster that `tools/run --nodes 3` starts.
 """
 
 import itertools
@@ -17,12 +17,12 @@ from pika.adapters.utils.connection_workflow import AMQPConnectorException
 
 URLS = os.environ.get("AMQP_URLS", "amqp://localhost:5672,amqp://localhost:5673,amqp://localhost:5674").split(",")
 QUEUE = "tasks"
-# pika has other exceptions for a node that hangs during the handshake, and for an unknown host name.
+# pika raises separate exceptions for a node that hangs during the handshake, and for an unknown host name.
 BROKER_ERRORS = (pika.exceptions.AMQPError, AMQPConnectorException, socket.gaierror)
 
 
 def with_failover(action):
-    """Calls action(channel) at one node after the other, until it returns without an error."""
+    """Calls action(channel) on each node in turn, until it returns without an error."""
     for url in itertools.cycle(URLS):
         node = pika.URLParameters(url)
         node.heartbeat = 10  # seconds; detects a node that fails without closing the connection
@@ -44,7 +44,7 @@ def send():
         channel.confirm_delivery()
         while line:
             task = line.rstrip("\n")
-            # This waits for the confirm. After an error, the same line is sent on the next connection.
+            # This waits for the confirm. After an error, the line is resent on the next connection.
             channel.basic_publish("", QUEUE, task, pika.BasicProperties(delivery_mode=2), mandatory=True)
             print("sent", task, flush=True)
             line = sys.stdin.readline()
@@ -53,7 +53,7 @@ def send():
 
 
 def perform(task):
-    """Your work goes here. After a failure a task can arrive twice, so repeating it must do no harm."""
+    """Your work goes here. A task can be delivered twice after a failure, so the work must be idempotent."""
     time.sleep(0.02)
     print("done", task, flush=True)
 
@@ -62,7 +62,7 @@ def consume(channel):
     channel.basic_qos(prefetch_count=10)
     for delivery, _properties, body in channel.consume(QUEUE):
         perform(body.decode())
-        channel.basic_ack(delivery.delivery_tag)  # only now may the queue forget the task
+        channel.basic_ack(delivery.delivery_tag)  # ack only after the work is done
     raise pika.exceptions.ConsumerCancelled()
 
 

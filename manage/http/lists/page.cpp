@@ -75,7 +75,8 @@ Result<NameFilter, AdminError> NameFilter::read(const QueryParameters& query) {
     filter.text_ = lower_case(wanted);
     return filter;
   }
-  if (wanted.size() > kPatternBytesMax) return invalid_page("the regular expression is too long");
+  if (wanted.size() > kPatternBytesMax)
+    return invalid_page(fmt::format("the regular expression is too long: the maximum is {} bytes", kPatternBytesMax));
   Result<Regex, std::string> pattern = Regex::compile("(?i)" + wanted);
   if (!pattern) return invalid_argument(std::move(pattern.error()));
   filter.pattern_ = std::make_shared<const Regex>(std::move(*pattern));

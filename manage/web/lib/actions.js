@@ -63,7 +63,7 @@ export const asking = (question, action) => async (report) => (confirm(text(ques
 
 export function noticesView() {
   const slow = [...running].filter(([, { beganMs }]) => Date.now() - beganMs >= QUIET_MS);
-  return m("aside[aria-label=Notices]",
+  return m("aside[aria-label=Notifications]",
     slow.map(([label, { beganMs, progress }]) => m(".toast.notice",
       `${label}: ${progress ? `${progress.text}, ` : ""}${Math.round((Date.now() - beganMs) / 1000)} s`,
       m("progress", { "aria-label": label, ...(progress?.total ? { max: progress.total, value: progress.done } : {}) }))),

@@ -30,7 +30,7 @@ export const isDotSegment = (name) => name === "." || name === "..";
  * @param {string[]} names
  */
 export function path(...names) {
-  if (names.some(isDotSegment)) throw new Error("A browser cannot address an object with this name. Use warrenctl.");
+  if (names.some(isDotSegment)) throw new Error("Objects named '.' or '..' cannot be managed from a browser. Use warrenctl instead.");
   return names.map(encodeURIComponent).join("/");
 }
 
@@ -41,7 +41,7 @@ export function path(...names) {
 export async function request(method, target, body, more) {
   const headers = { "content-type": "application/json", "x-requested-with": "warren", "x-warren-login": "cookie", ...await bearerHeader(), ...more };
   const response = await fetch(`api/${target}`, { method, headers, cache: "no-store", body })
-    .catch(() => Promise.reject(new Error("The node does not respond.")));
+    .catch(() => Promise.reject(new Error("Could not connect to the node.")));
   response.headers.get("x-unanswered-nodes")?.split(", ").forEach((node) => unanswered.add(node));
   if (!response.ok) throw new ApiError(response.status, await valueOf(response));
   return response;

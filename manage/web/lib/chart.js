@@ -8,10 +8,10 @@ import { section, swatch } from "./widgets.js";
 
 // Ages and steps in seconds, as a node keeps its samples.
 const RANGES = [
-  { label: "Minute", age: 60, step: 5 },
-  { label: "10 minutes", age: 600, step: 5 },
-  { label: "Hour", age: 3600, step: 60 },
-  { label: "Day", age: 86400, step: 1800 },
+  { label: "Last minute", age: 60, step: 5 },
+  { label: "Last ten minutes", age: 600, step: 5 },
+  { label: "Last hour", age: 3600, step: 60 },
+  { label: "Last day", age: 86400, step: 1800 },
 ];
 const LENGTHS = ["messages", "messages_ready", "messages_unacknowledged"];
 const COLOURS = ["#14a38b", "#4f8df0", "#e0912f", "#d2588f", "#8e6fd8", "#7d8b92"];
@@ -131,11 +131,11 @@ export function messageCharts(depth, stats, ...more) {
       levels("Ready", depth.messages_ready_details, depth.messages_ready),
       levels("Unacked", depth.messages_unacknowledged_details, depth.messages_unacknowledged),
     ]),
-    chart("Messages per second", [
+    chart("Message rates (per second)", [
       rates("Publish", stats?.publish_details),
       rates("Deliver", stats?.deliver_get_details),
-      rates("Ack", stats?.ack_details),
-      rates("Redeliver", stats?.redeliver_details),
+      rates("Consumer ack", stats?.ack_details),
+      rates("Redelivered", stats?.redeliver_details),
     ]),
     more);
 }

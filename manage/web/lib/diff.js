@@ -58,10 +58,10 @@ export function diff(oldText, newText) {
 
 /** @param {DiffLine[]} lines */
 export function diffView(lines) {
-  if (lines.length === 0) return m("p.muted", "The text is the same.");
+  if (lines.length === 0) return m("p.muted", "The content is unchanged.");
   const tags = { " ": "span", "-": "del.critical", "+": "ins.good", "…": "span.muted" };
   return m("pre.diff",
     lines.slice(0, SHOWN_LINES_MAX).map(({ mark, line }) =>
-      m(tags[mark], `${mark} ${text(line.replace(/\r?\n$/, ""))}`, !line.endsWith("\n") && m("span.muted", "  (no line feed)"))),
+      m(tags[mark], `${mark} ${text(line.replace(/\r?\n$/, ""))}`, !line.endsWith("\n") && m("span.muted", "  (no newline at end)"))),
     lines.length > SHOWN_LINES_MAX && m("span.muted", `and ${count(lines.length - SHOWN_LINES_MAX)} more lines`));
 }

@@ -18,7 +18,7 @@ export function text(value) {
 export const shortened = (label, length) => text(label.length > length ? `${label.slice(0, length - 1)}…` : label);
 
 /** @param {number | undefined} share from 0 to 1 */
-export const percent = (share) => (typeof share === "number" ? `${Math.round(100 * share)} %` : NONE);
+export const percent = (share) => (typeof share === "number" ? `${Math.round(100 * share)}%` : NONE);
 
 /** @param {number | undefined} value */
 export const count = (value) => value?.toLocaleString("en", { maximumFractionDigits: value < 10 ? 1 : 0 }) ?? NONE;

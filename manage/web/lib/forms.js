@@ -66,7 +66,7 @@ export const vhostSelect = (vhosts = state.vhost ? [state.vhost] : state.vhosts)
  * @param {string} value @returns {Table}
  */
 export function jsonObject(value) {
-  if (!/^\s*(\{|$)/.test(value)) throw new Error('Write a JSON object, such as {"name": "value"}.');
+  if (!/^\s*(\{|$)/.test(value)) throw new Error('Enter a JSON object, such as {"name": "value"}.');
   return parse(value.trim() || "{}");
 }
 

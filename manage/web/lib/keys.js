@@ -75,7 +75,7 @@ export class KeyEditor {
   /** @param {string} given @returns {string} empty: the key is right */
   warningFor(given) {
     const key = this.keys().find((one) => one.name === given);
-    if (key) return this.applies(key) ? "" : `'${given}' is only for: ${key.types.join(", ")}.`;
+    if (key) return this.applies(key) ? "" : `'${given}' applies only to: ${key.types.join(", ")}.`;
     const bare = (/** @type {string} */ one) => one.toLowerCase().replace(/_/g, "-").replace(/^x-/, "");
     const [nearest] = this.keys().map((one) => ({ one, typos: distance(bare(given), bare(one.name)) })).sort((a, b) => a.typos - b.typos);
     return `'${given}' is not a known key.${nearest?.typos <= TYPOS_MAX ? ` Did you mean '${nearest.one.name}'?` : ""}`;
@@ -129,7 +129,7 @@ export class KeyEditor {
     };
     return [
       Object.entries(values).map(([key, value]) => this.rowView(key, value)),
-      m("select[aria-label=Add a key]", { onchange }, m("option", { value: "" }, "Add a key …"),
+      m("select[aria-label=Add a key]", { onchange }, m("option", { value: "" }, "Add a key…"),
         offered.map((key) => m("option", { key: key.name, value: key.name }, `${key.name} (${key.value}): ${key.meaning}`))),
     ];
   }
@@ -140,10 +140,10 @@ export class KeyEditor {
     try {
       rows = this.rowsView(jsonObject(this.json));
     } catch {
-      rows = m("p.hint.warning", 'The text is not a JSON object yet, such as {"name": "value"}.');
+      rows = m("p.hint.warning", 'Not a valid JSON object. Example: {"name": "value"}');
     }
     return m("fieldset.wide", m("legend", this.label), m(".keys", rows),
-      m("details", m("summary.muted", "As JSON"),
+      m("details", m("summary.muted", "Edit as JSON"),
         m("textarea[rows=2][spellcheck=false]", { name: this.field, "aria-label": `${this.label} as JSON`, value: this.json, oninput: onInput, onchange: onInput })));
   }
 }

@@ -16,7 +16,7 @@ const stored = (key) => JSON.parse(sessionStorage.getItem(key) ?? "null");
 /** @param {string} step @param {object} body */
 async function post(step, body) {
   const response = await fetch(`sign-on/${step}`, { method: "POST", headers: { "x-requested-with": "warren" }, body: JSON.stringify(body) })
-    .catch(() => Promise.reject(new Error("The node does not respond.")));
+    .catch(() => Promise.reject(new Error("Could not connect to the node.")));
   const answer = await response.json().catch(() => ({}));
   if (!response.ok) throw new Error(answer.reason ?? `HTTP status ${response.status}`);
   return answer;
@@ -53,8 +53,8 @@ export async function finishSignOn() {
   sessionStorage.removeItem(ATTEMPT);
   history.replaceState(null, "", attempt?.page || "#/");
   // Otherwise another site could log this browser in as a user of its choice.
-  if (!attempt || attempt.state !== state) throw new Error("This tab has not begun that login. Try again.");
-  if (refusal) throw new Error(`The provider has refused the login: ${refusal}`);
+  if (!attempt || attempt.state !== state) throw new Error("This login was not started from this browser tab. Please log in again.");
+  if (refusal) throw new Error(`The identity provider refused the login: ${refusal}`);
   keep(await post("token", { code, verifier: attempt.verifier, redirect_uri: returnAddress() }));
   return true;
 }

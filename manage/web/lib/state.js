@@ -105,7 +105,7 @@ export async function refresh() {
   state.error = error ? reasonOf(error) : "";
   state.unanswered = [...unanswered].join(", ");
   if (!error) state.isLoaded = true;
-  if (hasLostLogin) showLoginForm("Your login has ended.");
+  if (hasLostLogin) showLoginForm("Your session has ended. Please log in again.");
   timer = setTimeout(delayMs === 0 ? refresh : refreshIfWatched, delayMs);
   m.redraw();
 }

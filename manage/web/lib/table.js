@@ -70,10 +70,10 @@ class TableSettings {
     const oninput = (/** @type {{target: HTMLInputElement}} */ event) => this.change({ filter: event.target.value });
     return m(".toolbar",
       m("input[type=search]", { placeholder: "Filter (press /)", "aria-label": "Filter", value: this.values.filter, oninput }), more,
-      m("span.muted.grow", `${count(rows)} in all`),
+      m("span.muted.grow", `${count(rows)} ${rows === 1 ? "item" : "items"}`),
       pages > 1 && [
         m("button", { disabled: page <= 1, onclick: () => this.change({ page: `${page - 1}` }) }, "Previous"),
-        m("span", `${count(page)} of ${count(pages)}`),
+        m("span", `Page ${count(page)} of ${count(pages)}`),
         m("button", { disabled: page >= pages, onclick: () => this.change({ page: `${page + 1}` }) }, "Next"),
       ],
       this.chooser(columns));

@@ -22,7 +22,7 @@ function alarmSentences(nodes) {
   const alarms = [...new Set(nodes.flatMap((node) => node.alarms))];
   const sentences = alarms.map((alarm) => `${ALARMS[alarm] ?? text(alarm)} on ${namesOf(nodes.filter((node) => node.alarms.includes(alarm)))}.`);
   if (alarms.length === 0) return [];
-  return [...sentences, alarms.every((alarm) => alarm === "disk_failure") ? "Publishers that need that disk are blocked." : "Publishers are blocked."];
+  return [...sentences, alarms.every((alarm) => alarm === "disk_failure") ? "Publishers that depend on the failed disk are blocked." : "Publishers are blocked."];
 }
 
 /**
@@ -33,13 +33,13 @@ export function troubleView({ nodes = [], has_majority: hasMajority = true }, un
   const faults = [
     ...stateSentences(nodes, "down", "down"),
     ...stateSentences(nodes, "not serving", "not serving clients"),
-    ...(hasMajority ? [] : ["This node has no majority, so definitions cannot be changed."]),
+    ...(hasMajority ? [] : ["This node is not part of a majority, so definitions cannot be changed."]),
     ...alarmSentences(nodes),
   ];
   const causes = [...faults, ...stateSentences(nodes, "maintenance", "in maintenance mode")];
   if (causes.length === 0 && !unanswered) return null;
   return m("p.trouble", { class: faults.length > 0 || unanswered ? "critical" : "warning" },
     m("strong", causes.join(" ")), " ",
-    unanswered && `This page is incomplete: no answer from ${text(unanswered)}. `,
-    hasTag("monitoring") && !hasAdvice && m("a", { href: address("cluster") }, "What to do"));
+    unanswered && `This page is incomplete: no response from ${text(unanswered)}. `,
+    hasTag("monitoring") && !hasAdvice && m("a", { href: address("cluster") }, "Troubleshoot"));
 }

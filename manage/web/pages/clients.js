@@ -40,8 +40,8 @@ const APPLICATION_COLUMNS = [
 const CONNECTION_COLUMNS = [
   APPLICATION,
   { title: "Connection", sort: "name", cell: (connection) => link("connections", connection.name) },
-  { title: "User", sort: "user", optional: true, cell: (connection) => name(connection.user) },
-  { title: "Vhost", sort: "vhost", optional: true, cell: (connection) => name(connection.vhost) },
+  { title: "User name", sort: "user", optional: true, cell: (connection) => name(connection.user) },
+  { title: "Virtual host", sort: "vhost", optional: true, cell: (connection) => name(connection.vhost) },
   { title: "Node", sort: "node", optional: true, cell: (connection) => name(connection.node) },
   { title: "State", sort: "state", cell: (connection) => [stateBadge(connection.state), connection.ssl && badge("TLS")] },
   { title: "Channels", sort: "channels", numeric: true, optional: true, cell: (connection) => count(connection.channels) },
@@ -64,10 +64,10 @@ const CHANNEL_COLUMNS = [
 /** @type {Column<Consumer>[]} */
 const CONSUMER_COLUMNS = [
   { title: "Queue", sort: "queue.name", cell: ({ queue }) => link("queues", queue.vhost, queue.name) },
-  { title: "Tag", sort: "consumer_tag", optional: true, cell: (consumer) => name(consumer.consumer_tag) },
+  { title: "Consumer tag", sort: "consumer_tag", optional: true, cell: (consumer) => name(consumer.consumer_tag) },
   { title: "Channel", cell: ({ channel_details: channel }) => link("channels", channel.name) },
-  { title: "Mode", optional: true, cell: (consumer) => [badge(consumer.ack_required ? "ack" : "no ack"), !consumer.active && badge("waiting")] },
-  { title: "Prefetch", sort: "prefetch_count", numeric: true, optional: true, cell: (consumer) => consumer.prefetch_count || "no limit" },
+  { title: "Mode", optional: true, cell: (consumer) => [badge(consumer.ack_required ? "manual ack" : "auto ack"), !consumer.active && badge("waiting")] },
+  { title: "Prefetch", sort: "prefetch_count", numeric: true, optional: true, cell: (consumer) => consumer.prefetch_count || "unlimited" },
 ];
 
 /** @type {Column<Consumer>} */
@@ -88,7 +88,7 @@ export function queueConsumersView({ type, consumer_details: consumers = [], com
   // The node reads the stream before its consumers, so one may seem to be ahead.
   const lagOf = (/** @type {number | undefined} */ next) => (next === undefined || last === undefined ? undefined : Math.max(0, last + 1 - Math.max(next, first)));
   /** @type {Column<Consumer & {lag?: number}>[]} */
-  const columns = consumerColumns(consumers, "Queue").map((column) => (column.title === "Tag" ? { ...column, optional: false } : column));
+  const columns = consumerColumns(consumers, "Queue").map((column) => (column.title === "Consumer tag" ? { ...column, optional: false } : column));
   if (type === "stream") columns.push({ title: "Lag", sort: "lag", numeric: true, cell: (consumer) => count(consumer.lag) });
   return section("Consumers", list.view(columns, consumers.map((consumer) => ({ ...consumer, lag: lagOf(consumer.next_offset) }))));
 }
@@ -131,7 +131,7 @@ export function connectionPage(connectionName) {
         Application: name(applicationOf(connection)),
         State: [stateBadge(connection.state), connection.ssl && badge("TLS")],
         User: name(connection.user),
-        "Login backend": connection.auth_backend,
+        "Auth backend": connection.auth_backend,
         "Virtual host": name(connection.vhost),
         Node: name(connection.node),
         "Connected at": time(connection.connected_at),
@@ -139,10 +139,10 @@ export function connectionPage(connectionName) {
         "Client properties": pairs(connection.client_properties),
       })),
       range.view(),
-      chart("Bytes per second", [rates("From client", connection.recv_oct_details), rates("To client", connection.send_oct_details)], bytes),
+      chart("Data rates (per second)", [rates("From client", connection.recv_oct_details), rates("To client", connection.send_oct_details)], bytes),
       section("Channels", channelTable.view(CHANNEL_COLUMNS, channels)),
       (hasTag("administrator") || connection.user === state.login?.name) &&
-        m(".buttons", deleteButton("Close connection", `Close ${connectionName}?`, target, address("connections"))),
+        m(".buttons", deleteButton("Close connection", `Close connection ${connectionName}?`, target, address("connections"))),
     ],
   };
 }
@@ -151,18 +151,18 @@ export function connectionPage(connectionName) {
 const channelTiles = (channel) => tiles({
   Consumers: count(channel.consumer_count),
   Unacked: count(channel.messages_unacknowledged),
-  Prefetch: channel.prefetch_count || "no limit",
+  Prefetch: channel.prefetch_count || "unlimited",
   ...(channel.confirm ? { Unconfirmed: count(channel.messages_unconfirmed) } : {}),
   ...(channel.transactional ? { "Uncommitted messages": count(channel.messages_uncommitted), "Uncommitted acks": count(channel.acks_uncommitted) } : {}),
 });
 
 /** @param {MessageStats | undefined} stats */
 const channelCharts = (stats) => m(".columns.charts",
-  chart("Published per second", [
-    rates("Publish", stats?.publish_details), rates("Confirm", stats?.confirm_details),
-    rates("Unroutable, returned", stats?.return_unroutable_details), rates("Unroutable, dropped", stats?.drop_unroutable_details),
+  chart("Publish rates (per second)", [
+    rates("Publish", stats?.publish_details), rates("Publisher confirm", stats?.confirm_details),
+    rates("Unroutable (return)", stats?.return_unroutable_details), rates("Unroutable (drop)", stats?.drop_unroutable_details),
   ]),
-  chart("Consumed per second", [rates("Deliver", stats?.deliver_get_details), rates("Ack", stats?.ack_details), rates("Redeliver", stats?.redeliver_details)]));
+  chart("Delivery rates (per second)", [rates("Deliver", stats?.deliver_get_details), rates("Consumer ack", stats?.ack_details), rates("Redelivered", stats?.redeliver_details)]));
 
 /** @param {string} channelName @returns {Page} */
 export function channelPage(channelName) {
@@ -185,7 +185,7 @@ export function channelPage(channelName) {
         User: name(channel.user),
         "Virtual host": name(channel.vhost),
         Node: name(channel.node),
-        "Shared prefetch": channel.global_prefetch_count || "no limit",
+        "Global prefetch": channel.global_prefetch_count || "unlimited",
       })),
       range.view(),
       channelCharts(channel.message_stats),

@@ -19,7 +19,7 @@ const BRIEF_RULES_MAX = 5;
 function remedyView(remedy) {
   return m("li", text(remedy.text),
     remedy.loss && m("strong.loss", ` This destroys ${text(remedy.loss)}.`),
-    remedy.node && m("span.muted", ` On the host of ${text(remedy.node)}:`),
+    remedy.node && m("span.muted", ` Run on the host of ${text(remedy.node)}:`),
     remedy.commands.length > 0 && m("pre", remedy.commands.join("\n")));
 }
 
@@ -35,9 +35,9 @@ function ruleView(problems, omitted, isDetailed) {
   const [{ severity, text: first }] = problems;
   const label = badge(severity, severity);
   if (problems.length <= UNGROUPED_MAX && omitted === 0) return problems.map((one) => problemView(one, isDetailed && severity !== "notice", label));
-  return m("details.problem", m("summary", label, text(first), m("span.muted", ` And ${count(problems.length + omitted - 1)} more like it.`)),
+  return m("details.problem", m("summary", label, text(first), m("span.muted", ` And ${count(problems.length + omitted - 1)} more similar problems.`)),
     problems.map((one) => problemView(one, false)),
-    omitted > 0 && m("p.muted", `${count(omitted)} of them are not listed.`));
+    omitted > 0 && m("p.muted", `${count(omitted)} more not shown.`));
 }
 
 /** @param {Diagnosis} diagnosis @param {boolean} isDetailed otherwise only the worst problems, with closed advice */
@@ -59,7 +59,7 @@ function memberView(member, leader) {
     m("p", stateBadge(member.state), badge(member.type), member.version && badge(member.version), member.name === leader && badge("leader", "notice")),
     m("p", `Queues: ${count(member.queues)}. Mirrors in sync: ${count(member.mirrors_in_sync)} of ${count(member.mirrors)}.`),
     stop && [
-      m("h3", "If it stops ", stop.safe ? badge("safe", "good") : badge("not safe", "warning")),
+      m("h3", "Stopping this node ", stop.safe ? badge("safe", "good") : badge("not safe", "warning")),
       m("ul", stop.effects.map((effect) => m("li", effect))),
     ],
     member.state !== "down" && maintenanceButton(member.name, member.state === "maintenance"));
@@ -68,8 +68,8 @@ function memberView(member, leader) {
 /** @param {ClusterReport} report */
 function featureLevelView({ feature_level: level, feature_level_waits_for: awaited }) {
   return m("p", `Feature level: ${level}. `, awaited.length === 0
-    ? m("span.muted", "All nodes have this level.")
-    : [badge("upgrade", "notice"), `New features wait for the upgrade of ${text(awaited.join(", "))}.`]);
+    ? m("span.muted", "All nodes are at this level.")
+    : [badge("upgrade", "notice"), `New features will be enabled after you upgrade ${text(awaited.join(", "))}.`]);
 }
 
 /** @param {Member[]} members */
@@ -83,7 +83,7 @@ function linksView(members) {
       return member.reaches.includes(other.name) ? badge("yes", "good") : badge("no", "critical");
     },
   });
-  return table([{ title: "Receiver", cell: (member) => name(member.name) }, ...members.map(column)], members);
+  return table([{ title: "Receiving node", cell: (member) => name(member.name) }, ...members.map(column)], members);
 }
 
 /** The queue whose places the drawing shows. */
@@ -111,7 +111,7 @@ class ChosenQueue {
       document.querySelector("svg.cluster")?.scrollIntoView({ block: "center" });
       refresh();
     };
-    return m("button", { "aria-pressed": `${isChosen}`, onclick }, "Draw");
+    return m("button", { "aria-pressed": `${isChosen}`, onclick }, "Locate");
   }
 }
 
@@ -122,7 +122,7 @@ export function clusterPage() {
   const queues = new RemoteTable([
     { title: "Queue", sort: "name", cell: (queue) => link("queues", queue.vhost, queue.name) },
     { title: "Owner", sort: "node", cell: (queue) => name(queue.node) },
-    { title: "Copies", sort: "copies_missing", descending: true, optional: true, cell: copiesOf },
+    { title: "Replicas", sort: "copies_missing", descending: true, optional: true, cell: copiesOf },
     { title: "Mirrors", optional: true, cell: mirrorsOf },
     { title: "State", sort: "state", optional: true, cell: (queue) => stateBadge(queue.state) },
     { title: "", numeric: true, cell: (queue) => chosen.button(queue) },
@@ -143,15 +143,15 @@ export function clusterPage() {
     view: () => [
       placement && movesView(placement),
       problemsView(diagnosis, true),
-      section("Nodes and links", m("p.muted", name(chosen.label || "Choose a queue below to see its owner and mirrors.")), clusterDrawing(report, chosen.places)),
+      section("Nodes and links", m("p.muted", name(chosen.label || "Click Locate next to a queue below to show its owner and mirrors.")), clusterDrawing(report, chosen.places)),
       featureLevelView(report),
       m(".columns.narrow", report.nodes.map((member) => memberView(member, report.leader))),
       placement && sharesView(placement, report.nodes),
       section("Heartbeats", linksView(report.nodes)),
-      section(`Timeline of ${text(report.node)}`, m("ul.timeline[tabindex=0]",
-        report.timeline.length === 0 && m("li.muted", "Nothing has happened since its start."),
+      section(`Recent events on ${text(report.node)}`, m("ul.timeline[tabindex=0]",
+        report.timeline.length === 0 && m("li.muted", "No events since the node started."),
         report.timeline.map((event) => m("li", m("time.muted", time(event.time)), text(event.text))))),
-      section("Owners and mirrors", hasQueues ? queues.view() : m("p.muted", "This node cannot list the queues now.")),
+      section("Queue owners and mirrors", hasQueues ? queues.view() : m("p.muted", "This node cannot list queues at the moment.")),
     ],
   };
 }

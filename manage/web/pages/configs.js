@@ -27,7 +27,7 @@ async function importArchive(file, fields) {
   if (!file) throw new Error("Choose a file first.");
   const archive = btoa(Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte)).join(""));
   const done = await send("POST", path("registry", "archive", fields.vhost), { archive, if_exists: fields.if_exists });
-  return `Configs imported: ${done.imported}, skipped: ${done.skipped.length}. Other files left out: ${done.other_files.length}.`;
+  return `Configs imported: ${done.imported}, skipped: ${done.skipped.length}. Other files ignored: ${done.other_files.length}.`;
 }
 
 /** @returns {Page} */
@@ -39,7 +39,7 @@ export function configsPage() {
   const configs = new RemoteTable([
     { title: "Name", sort: "name", cell: (one) => link("configs", one.vhost, one.group, one.name) },
     { title: "Group", sort: "group", cell: (one) => name(one.group) },
-    { title: "Vhost", sort: "vhost", optional: true, cell: (one) => name(one.vhost) },
+    { title: "Virtual host", sort: "vhost", optional: true, cell: (one) => name(one.vhost) },
     { title: "Type", optional: true, cell: (one) => badge(one.type) },
     { title: "Size", sort: "bytes", numeric: true, optional: true, cell: (one) => bytes(one.bytes) },
     { title: "Modified", sort: "modified", cell: (one) => time(Date.parse(one.modified)) },
@@ -50,9 +50,9 @@ export function configsPage() {
     load: () => configs.load(`registry/${inVhost("configs")}`),
     view: () => [
       m(".card", configs.view()),
-      folded("Add a config, or find a deleted one", form({ "Open editor": open },
+      folded("Add a config, or restore a deleted one", form({ "Open editor": open },
         vhostSelect(), input("Group", "group", { required: true, defaultValue: "DEFAULT_GROUP" }), required("Name (data ID)", "name"))),
-      hasTag("administrator") && folded("Import or export a zip of Nacos", form({ Import: (fields) => importArchive(file, fields), Export: exportArchive },
+      hasTag("administrator") && folded("Import or export a Nacos zip archive", form({ Import: (fields) => importArchive(file, fields), Export: exportArchive },
         vhostSelect(), select("If a config exists", "if_exists", ["abort", "skip", "overwrite"]),
         m("label.wide", "File", m("input[name=file]", { type: "file", accept: ".zip", onchange })))),
     ],
@@ -97,7 +97,7 @@ class Editor {
     } catch (error) {
       if (!(error instanceof ApiError) || error.kind !== "conflict") throw error;
       await this.review();
-      throw new Error("Not saved: the value has changed meanwhile. The changes now show what a save would replace.");
+      throw new Error("Not saved: the config was changed while you were editing it. Review the updated changes, then save again to overwrite it.");
     }
     this.base = await find(this.target());
     return "Config saved.";
@@ -113,8 +113,8 @@ class Editor {
     /** @type {Parameters<typeof form>[0]} */
     const actions = this.changes ? { Save: () => this.save() } : { "Review changes": () => this.review() };
     return form({ ...actions, Discard: async () => this.reset(stored) },
-      stored?.md5 !== this.base?.md5 && m("p.wide.banner", "The stored value has changed since you began to edit it."),
-      m("label.wide", "Text", m("textarea[name=content][rows=14][spellcheck=false]", { value: this.content.replace(/\r\n?/g, "\n"), oninput: onContent })),
+      stored?.md5 !== this.base?.md5 && m("p.wide.banner", "The stored config has changed since you started editing."),
+      m("label.wide", "Content", m("textarea[name=content][rows=14][spellcheck=false]", { value: this.content.replace(/\r\n?/g, "\n"), oninput: onContent })),
       input("Type", "type", { value: this.type, oninput: onType }),
       this.changes && m(".wide", m("h3", "Changes"), diffView(this.changes)));
   }
@@ -146,16 +146,16 @@ export function configPage(vhost, group, id) {
   const show = async (/** @type {HistoryEntry} */ one) => void (shown = { entry: one.entry, changes: await changesOf(target, one, history, stored) });
   /** @param {HistoryEntry} one */
   function rollBack(one) {
-    const effect = one.edit === "created" ? "This deletes the value." : "This also undoes all later edits.";
-    const question = `Return '${id}' to its state before entry ${one.entry}? ${effect}`;
+    const effect = one.edit === "created" ? "This deletes the config." : "This also undoes all later edits.";
+    const question = `Roll back '${id}' to its state before entry ${one.entry}? ${effect}`;
     return asking(question, () => send("POST", target("history", `${one.entry}`, "rollback")).then(() => "Config rolled back."));
   }
   /** @type {Column<HistoryEntry>[]} */
   const columns = [
     { title: "Entry", cell: (one) => one.entry },
-    { title: "Edit", cell: (one) => badge(one.edit) },
+    { title: "Action", cell: (one) => badge(one.edit) },
     { title: "Time", optional: true, cell: (one) => time(Date.parse(one.time)) },
-    { title: "By", optional: true, cell: (one) => [name(one.user || "an operator"), " ", m("span.muted", name(one.address))] },
+    { title: "User", optional: true, cell: (one) => [name(one.user || "an operator"), " ", m("span.muted", name(one.address))] },
     {
       title: "",
       cell: (one) => m(".buttons",
@@ -173,12 +173,12 @@ export function configPage(vhost, group, id) {
       m(".card", facts({
         "Virtual host": name(vhost),
         Group: name(group),
-        Modified: stored ? time(Date.parse(stored.modified)) : "This value does not exist.",
+        Modified: stored ? time(Date.parse(stored.modified)) : "This config does not exist.",
         MD5: stored && name(stored.md5),
       })),
-      section("Value", mayChange ? editor.view(stored) : m("pre", text(stored?.content ?? ""))),
-      section("History", shown && [m("h3", `Changes of entry ${shown.entry}`), diffView(shown.changes)], historyTable.view(columns, history)),
-      stored && mayChange && m(".buttons", deleteButton("Delete config", `Delete config '${id}'? Its history stays.`, target)),
+      section("Config", mayChange ? editor.view(stored) : m("pre", text(stored?.content ?? ""))),
+      section("History", shown && [m("h3", `Changes in entry ${shown.entry}`), diffView(shown.changes)], historyTable.view(columns, history)),
+      stored && mayChange && m(".buttons", deleteButton("Delete config", `Delete config '${id}'? Its history will be kept.`, target)),
     ],
   };
 }

@@ -22,7 +22,7 @@ async function exportFile() {
 async function importFile(file, report) {
   /** @returns {Promise<Record<string, number> | undefined>} */
   const totals = () => get("overview", { disable_stats: true }).then((overview) => overview.object_totals, () => undefined);
-  report({ text: "sending the file" });
+  report({ text: "uploading the file" });
   const before = await totals();
   let timer = 0;
   async function poll() {
@@ -47,17 +47,17 @@ export function definitionsPage() {
   /** @type {File | undefined} */ let file;
   /** @param {{target: HTMLInputElement}} event */
   const onchange = (event) => (file = event.target.files?.[0]);
-  const scope = () => (state.vhost ? `the virtual host '${text(state.vhost)}'` : "the cluster");
-  const question = () => `Import ${file?.name} into ${scope()}? Its policies apply at once, and may drop messages or copies of queues.`;
+  const scope = () => (state.vhost ? `virtual host '${text(state.vhost)}'` : "the cluster");
+  const question = () => `Import ${file?.name} into ${scope()}? Imported policies take effect immediately, and may drop messages or remove queue replicas.`;
   return {
     title: "Definitions",
     load: async () => {},
     view: () => [
-      section("Export", form({ Export: exportFile },
-        m("p.wide", `Saves the definitions of ${scope()}, without messages.`, !state.vhost && " The file contains password hashes."))),
-      section("Import", form({ Import: (_, report) => asking(question(), () => importFile(file, report))(report) },
-        m("p.wide", `Adds a file of Warren or RabbitMQ to ${scope()}. It replaces users, permissions and policies of the same names.`),
-        m("label.wide", "File", m("input[name=file]", { type: "file", accept: ".json", required: true, onchange })))),
+      section("Export definitions", form({ "Download broker definitions": exportFile },
+        m("p.wide", `Downloads the definitions of ${scope()}. Messages are not included.`, !state.vhost && " The file contains password hashes."))),
+      section("Import definitions", form({ "Upload broker definitions": (_, report) => asking(question(), () => importFile(file, report))(report) },
+        m("p.wide", `Imports a Warren or RabbitMQ definitions file into ${scope()}. Existing users, permissions and policies with the same names are overwritten.`),
+        m("label.wide", "Definitions file", m("input[name=file]", { type: "file", accept: ".json", required: true, onchange })))),
     ],
   };
 }

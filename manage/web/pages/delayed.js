@@ -22,7 +22,7 @@ export class DelayedMessages extends MessageTools {
   /** @param {Fields} filter */
   async purge(filter) {
     const which = Object.keys(filter).length > 0 ? "matching" : "delayed";
-    if (!confirm(text(`Really purge all ${which} messages of '${this.names[1]}'?`))) return;
+    if (!confirm(text(`Are you sure you want to purge all ${which} messages from '${this.names[1]}'?`))) return;
     this.job = await send("POST", this.jobPath(), filter);
     this.found = null;
   }
@@ -31,7 +31,7 @@ export class DelayedMessages extends MessageTools {
     const { held } = this;
     return section("Delayed messages",
       held && [
-        tiles({ Held: count(held.messages_delayed), Limit: count(held.limit), "Oldest overdue": held.overdue_ms ? duration(held.overdue_ms) : "none" }),
+        tiles({ Delayed: count(held.messages_delayed), Limit: count(held.limit), "Oldest overdue": held.overdue_ms ? duration(held.overdue_ms) : "none" }),
         facts({
           State: badge(held.state, held.state === "running" ? "good" : "critical"),
           Owner: text(held.node),
@@ -39,7 +39,7 @@ export class DelayedMessages extends MessageTools {
         }),
       ],
       this.rights.read && this.rights.configure && [
-        m("p.muted", "Browsing shows the messages in the order of their arrival, and changes nothing."),
+        m("p.muted", "Browse shows messages in arrival order without removing them."),
         form({ Browse: (fields) => this.browse(filled(fields)), Purge: (fields) => this.purge(filled(fields)) }, contentInputs()),
         this.resultsView(),
       ]);

@@ -26,7 +26,7 @@ function linkState(one, other) {
   if (down) return ["unknown", `${down.name} is down`];
   const silent = [[one, other], [other, one]].filter(([receiver, sender]) => !receiver.reaches.includes(sender.name));
   if (silent.length === 0) return ["healthy", "healthy"];
-  return ["broken", silent.map(([receiver, sender]) => `${receiver.name} gets no heartbeats from ${sender.name}`).join("; ")];
+  return ["broken", silent.map(([receiver, sender]) => `${receiver.name} is not receiving heartbeats from ${sender.name}`).join("; ")];
 }
 
 /**
@@ -91,9 +91,9 @@ export function clusterDrawing({ nodes, leader }, places) {
   const viewBox = `${Math.min(...xs) - BOX.width / 2 - 2} ${Math.min(...ys) - BOX.height / 2 - 2} ${width} ${height}`;
   const marker = (/** @type {string} */ id) => m("marker[viewBox=0 0 8 8][refX=7][refY=4][markerWidth=5][markerHeight=5][orient=auto]", { id }, m("polygon[points=0,0 8,4 0,8]"));
   return [
-    m("svg.drawing.cluster[aria-label=The nodes and their links]", { viewBox, width }, m("defs", ["replicates", "forwards"].map(marker)),
+    m("svg.drawing.cluster[aria-label=Cluster nodes and links]", { viewBox, width }, m("defs", ["replicates", "forwards"].map(marker)),
       links, arrows, nodes.map((member, i) => nodeBox(member, points[i], leader, places))),
-    m("ul.legend", legendEntry("healthy", "Healthy link"), legendEntry("broken", "No heartbeats"), legendEntry("unknown", "A node is down"),
+    m("ul.legend", legendEntry("healthy", "Healthy link"), legendEntry("broken", "No heartbeats"), legendEntry("unknown", "Node down"),
       places.length > 0 && [legendEntry("replicates", "Replicates to a mirror"), legendEntry("forwards", "Forwards to the owner")]),
   ];
 }

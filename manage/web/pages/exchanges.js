@@ -16,11 +16,11 @@ import { bindForm, bindingColumns, diagram, exchangeName } from "./routing.js";
 /** @type {Column<Exchange>[]} */
 const COLUMNS = [
   { title: "Name", sort: "name", cell: (exchange) => link("exchanges", exchange.vhost, exchangeName(exchange.name)) },
-  { title: "Vhost", sort: "vhost", optional: true, cell: (exchange) => name(exchange.vhost) },
+  { title: "Virtual host", sort: "vhost", optional: true, cell: (exchange) => name(exchange.vhost) },
   { title: "Type", sort: "type", cell: (exchange) => exchange.type },
   { title: "Features", optional: true, cell: features },
-  { title: "In", sort: "message_stats.publish_in_details.rate", numeric: true, cell: (exchange) => rate(exchange.message_stats?.publish_in_details) },
-  { title: "Out", numeric: true, optional: true, cell: (exchange) => rate(exchange.message_stats?.publish_out_details) },
+  { title: "Rate in", sort: "message_stats.publish_in_details.rate", numeric: true, cell: (exchange) => rate(exchange.message_stats?.publish_in_details) },
+  { title: "Rate out", numeric: true, optional: true, cell: (exchange) => rate(exchange.message_stats?.publish_out_details) },
 ];
 
 /** @param {string[]} types @param {KeyEditor} keys */
@@ -79,23 +79,23 @@ export function exchangePage(vhost, source) {
       if (!isDefault) bindings = (await Promise.all(["destination", "source"].map((end) => get(`${target()}/bindings/${end}`)))).flat();
     },
     view: () => [
-      tiles({ Type: exchange.type, In: rate(exchange.message_stats?.publish_in_details), Out: rate(exchange.message_stats?.publish_out_details) }),
+      tiles({ Type: exchange.type, "Message rate in": rate(exchange.message_stats?.publish_in_details), "Message rate out": rate(exchange.message_stats?.publish_out_details) }),
       isDelayed() && delayed.view(),
       section("Routing",
-        isDefault && m("p.muted", "The default exchange routes to the queue whose name is the routing key."),
-        form(actions, input("Routing key", "routing_key"), input("Headers", "headers", { placeholder: "name=value, or JSON" }), input("Only to queue", "queue")),
+        isDefault && m("p.muted", "The default exchange routes each message to the queue whose name is the routing key."),
+        form(actions, input("Routing key", "routing_key"), input("Headers", "headers", { placeholder: "name=value, or JSON" }), input("Limit to queue", "queue")),
         route && m("p", "The message would reach ",
           route.queues.length > 0 ? route.queues.map((queue) => badge(queue, "good")) : badge("no queue", "critical"),
           route.omitted > 0 && `${route.omitted} bindings are not shown.`),
         diagram(vhost, route?.bindings ?? bindings),
         bindingTable.view(bindingColumns(vhost, (one) => (one.source === source ? rights.read : rights.write)), route?.bindings ?? bindings)),
       range.view(),
-      chart("Messages per second", [rates("In", exchange.message_stats?.publish_in_details), rates("Out", exchange.message_stats?.publish_out_details)]),
+      chart("Message rates (per second)", [rates("Publish (In)", exchange.message_stats?.publish_in_details), rates("Publish (Out)", exchange.message_stats?.publish_out_details)]),
       section("Details", facts({ "Virtual host": name(vhost), Features: features(exchange), Arguments: pairs(exchange.arguments) })),
       !isDefault && rights.read && bindForm(vhost, { source }),
       rights.write && !exchange.internal && publishForm(vhost, source),
       rights.configure && !source.startsWith("amq.") && m(".buttons", deleteButton("Delete exchange",
-        `Delete '${source}' with its bindings${isDelayed() ? " and messages" : ""}?`, target, address("exchanges"))),
+        `Delete exchange '${source}' and its bindings${isDelayed() ? ", including its delayed messages" : ""}?`, target, address("exchanges"))),
     ],
   };
 }

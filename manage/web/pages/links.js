@@ -24,7 +24,7 @@ const restartButton = (target) => button("Restart", () => send("DELETE", `${targ
 
 /** @type {Column<Row>[]} */
 const COMMON = [
-  { title: "Vhost", optional: true, cell: (row) => name(row.vhost) },
+  { title: "Virtual host", optional: true, cell: (row) => name(row.vhost) },
   { title: "Node", optional: true, cell: (row) => name(row.node) },
   { title: "Forwarded", numeric: true, optional: true, cell: (row) => count(row.forwarded) },
   { title: "Unroutable", numeric: true, optional: true, cell: (row) => count(row.unroutable) },
@@ -47,7 +47,7 @@ const SHOVELS = [
 
 /** @type {Column<Row>[]} */
 const LINKS = [
-  { title: "Federated", cell: (row) => link(`${row.type}s`, row.vhost, row[row.type]) },
+  { title: "Exchange / Queue", cell: (row) => link(`${row.type}s`, row.vhost, row[row.type]) },
   { title: "State", cell: (row) => condition(row.status, row.error) },
   { title: "Upstream", optional: true, cell: (row) => place(row.uri, row.upstream) },
   ...COMMON,
@@ -60,7 +60,7 @@ const UPSTREAMS = [
   COMMON[0],
   {
     title: "",
-    cell: (row) => deleteButton("Delete", `Delete upstream '${row.name}', and the messages that wait there for exchanges?`,
+    cell: (row) => deleteButton("Delete", `Delete upstream '${row.name}'? Messages waiting on the upstream for federated exchanges will also be deleted.`,
       () => path("parameters", "federation-upstream", row.vhost, row.name)),
   },
 ];
@@ -71,7 +71,7 @@ const MIGRATIONS = [
   { title: "State", cell: (row) => condition(row.state, row.reason) },
   { title: "Direction", optional: true, cell: (row) => place(row.peer, row.direction) },
   { title: "Moved", numeric: true, cell: (row) => count(row.moved) },
-  { title: "Left", numeric: true, cell: (row) => count(row.left) },
+  { title: "Remaining", numeric: true, cell: (row) => count(row.left) },
 ];
 
 /** @param {string} component @param {string} message */
@@ -82,14 +82,14 @@ const setParameter = (component, message) => async (/** @type {Fields} */ { vhos
 
 const LOCAL = { required: true, placeholder: "amqp://user:password@host/vhost, or amqp:///vhost" };
 
-const shovelForm = () => folded("Add or update a shovel", form({ "Set shovel": setParameter("shovel", "Shovel set.") },
+const shovelForm = () => folded("Add / update a shovel", form({ "Add / update shovel": setParameter("shovel", "Shovel saved.") },
   vhostSelect(), required("Name", "name"), input("Source URI", "src-uri", LOCAL), input("Source queue", "src-queue"),
   input("Destination URI", "dest-uri", LOCAL), input("Destination queue", "dest-queue"),
-  select("Delete after", "src-delete-after", ["never", "queue-length"]), area("Further keys", "more", '{"dest-exchange": "orders"}')));
+  select("Auto-delete", "src-delete-after", ["never", "queue-length"]), area("Additional parameters", "more", '{"dest-exchange": "orders"}')));
 
-const upstreamForm = () => folded("Add or update an upstream",
-  form({ "Set upstream": setParameter("federation-upstream", "Upstream set. Name it in a policy, with the key federation-upstream.") },
-    vhostSelect(), required("Name", "name"), input("URI", "uri", LOCAL), area("Further keys", "more", '{"max-hops": 2}')));
+const upstreamForm = () => folded("Add / update an upstream",
+  form({ "Add / update upstream": setParameter("federation-upstream", "Upstream saved. To use it, set the federation-upstream key in a policy.") },
+    vhostSelect(), required("Name", "name"), input("URI", "uri", LOCAL), area("Additional parameters", "more", '{"max-hops": 2}')));
 
 /** @returns {Page} */
 export function linksPage() {
@@ -103,10 +103,10 @@ export function linksPage() {
         hasTag("policymaker") ? get("parameters/federation-upstream", { columns: "vhost,name" }) : []]);
     },
     view: () => [
-      migrations.length > 0 && section("Migration", tables[2].view(MIGRATIONS, migrations.filter(isShown))),
+      migrations.length > 0 && section("Migrations", tables[2].view(MIGRATIONS, migrations.filter(isShown))),
       section("Shovels", tables[0].view(SHOVELS, shovels)),
       section("Federation links", tables[1].view(LINKS, links)),
-      hasTag("policymaker") && [section("Upstreams", table(UPSTREAMS, upstreams.filter(isShown))), shovelForm(), upstreamForm()],
+      hasTag("policymaker") && [section("Federation upstreams", table(UPSTREAMS, upstreams.filter(isShown))), shovelForm(), upstreamForm()],
     ],
   };
 }

@@ -41,14 +41,14 @@ export function mirrorActions(queue, nodes) {
   const { mirrors, synchronised_mirrors: ready } = placeOf(queue);
   /** @param {string} action @param {Fields} body @param {string} done */
   const post = (action, body, done) => send("POST", path("queues", queue.vhost, queue.name, action), body).then(() => done);
-  const synchronise = () => post("actions", { action: "sync" }, "The synchronisation has begun.");
-  const cancel = () => post("actions", { action: "cancel_sync" }, "The synchronisation is cancelled.");
-  const transfer = (/** @type {Fields} */ { node }) => post("transfer", { node }, `The queue is transferred to ${node}.`);
+  const synchronise = () => post("actions", { action: "sync" }, "Synchronisation started.");
+  const cancel = () => post("actions", { action: "cancel_sync" }, "Synchronisation canceled.");
+  const transfer = (/** @type {Fields} */ { node }) => post("transfer", { node }, `Queue transferred to ${node}.`);
   // An in-sync mirror comes first, because it takes over without copying.
   const targets = [...new Set([...ready, ...nodes])].filter((node) => node !== queue.node);
   return [
     !queue.members && ready.length < mirrors.length && m("p.buttons", button("Synchronise", synchronise), button("Cancel synchronisation", cancel)),
-    !queue.partitions && !queue.exclusive && targets.length > 0 && [m("h3", "Change the owner"), form({ Transfer: transfer }, select("New owner", "node", targets))],
+    !queue.partitions && !queue.exclusive && targets.length > 0 && [m("h3", "Transfer ownership"), form({ Transfer: transfer }, select("New owner", "node", targets))],
   ];
 }
 
@@ -60,14 +60,14 @@ export function membersView(queue, members, table, nodes) {
   /** @param {string} method @param {string} action @param {string} node */
   async function change(method, action, node) {
     if (action === "add" && !queue.partitions && members.some((one) => one.node === node && one.membership !== "leaving")) {
-      throw new Error(`${node} is a member already.`);
+      throw new Error(`${node} is already a member.`);
     }
     await send(method, path("queues", queue.type, queue.vhost, queue.name, "replicas", action), { node });
-    return "The change has begun.";
+    return "Membership change started.";
   }
   return section("Members", table.view(COLUMNS.slice(queue.partitions ? 0 : 1), members), nodes.length > 1 && form({
     "Add member": ({ node }) => change("POST", "add", node),
-    "Delete member": async ({ node }) => (confirm(text(`Delete the copy on ${node}?`)) ? change("DELETE", "delete", node) : undefined),
+    "Delete member": async ({ node }) => (confirm(text(`Delete the replica on ${node}?`)) ? change("DELETE", "delete", node) : undefined),
   }, select("Node", "node", nodes)));
 }
 
@@ -76,11 +76,11 @@ export function convertForm(queue) {
   if (!hasTag("administrator") || queue.type === "stream" || !queue.durable || queue.exclusive || queue.auto_delete) return null;
   const type = queue.type === "quorum" ? "classic" : "quorum";
   async function convert() {
-    const question = `Convert '${queue.name}' to a classic queue? Its other nodes drop their copies, unless a policy with ha-mode keeps them.`;
+    const question = `Convert '${queue.name}' to a classic queue? Its replicas on other nodes will be deleted, unless a policy with ha-mode keeps them as mirrors.`;
     if (type === "classic" && !confirm(text(question))) return;
     await send("POST", path("queues", queue.vhost, queue.name, "convert"), { type });
-    return `The queue is a ${type} queue now.`;
+    return `Converted to a ${type} queue.`;
   }
-  const copies = type === "quorum" ? "It is replicated when its new members are in sync." : "It keeps copies only if a policy has ha-mode.";
-  return folded("Change the type", form({ [`Convert to ${type}`]: convert }, m("p.wide", `The queue keeps its messages and consumers. ${copies}`)));
+  const copies = type === "quorum" ? "It is replicated once its new members are in sync." : "It stays replicated only if a policy sets ha-mode.";
+  return folded("Change the queue type", form({ [`Convert to ${type}`]: convert }, m("p.wide", `The queue keeps its messages and consumers. ${copies}`)));
 }

@@ -70,8 +70,8 @@ export class MessageTools {
     const filter = filterOf(fields);
     const isDryRun = "dry_run" in fields;
     const which = `${fields.count ? `up to ${fields.count}` : "all"} ${Object.keys(filter).length > 0 ? "matching" : "ready"} messages`;
-    if (action === "move" && !fields.destination) throw new Error("Enter the queue to which the messages move.");
-    if (!isDryRun && !confirm(text(`Really ${action} ${which} of '${this.names[1]}'?`))) return;
+    if (action === "move" && !fields.destination) throw new Error("Enter a destination queue.");
+    if (!isDryRun && !confirm(text(`Are you sure you want to ${action} ${which} from '${this.names[1]}'?`))) return;
     const options = filled({ count: fields.count, rate: fields.rate, destination: action === "move" ? fields.destination : "" });
     this.job = await send("POST", path("queues", ...this.names, action), { ...filter, ...options, dry_run: isDryRun });
     if (!isDryRun) this.found = null;
@@ -87,11 +87,11 @@ export class MessageTools {
       contentInputs(),
       input("Older than", "older_than", { placeholder: "2h" }),
       input("Newer than", "newer_than", { placeholder: "15m" }),
-      m("details.wide", m("summary.muted", "Options of redrive, move and purge"), m(".fields",
-        input("Move to queue", "destination"),
-        input("At most", "count", { type: "number", min: 1 }),
-        input("Per second", "rate", { type: "number", min: 1 }),
-        checkbox("Dry run: only count", "dry_run"))));
+      m("details.wide", m("summary.muted", "Redrive, move and purge options"), m(".fields",
+        input("Destination queue", "destination"),
+        input("Maximum messages", "count", { type: "number", min: 1 }),
+        input("Messages per second", "rate", { type: "number", min: 1 }),
+        checkbox("Dry run (count only)", "dry_run"))));
   }
 
   streamFormView() {
@@ -103,8 +103,8 @@ export class MessageTools {
 
   view(isStream = false) {
     return this.rights.read && section("Messages",
-      m("p.muted", "Browsing shows ready messages and changes nothing.",
-        !isStream && " Redrive returns dead letters to the queues in which they died."),
+      m("p.muted", "Browse shows ready messages without removing them.",
+        !isStream && " Redrive returns dead-lettered messages to their original queues."),
       isStream ? this.streamFormView() : this.formView(),
       this.resultsView());
   }
@@ -121,8 +121,8 @@ export class MessageTools {
         m("progress[aria-label=Job]", { max: job.total || 1, value: job.scanned }), button("Cancel", cancel),
       ]),
       found && [
-        m("p.toolbar", m("span.muted", `${count(found.messages.length)} shown, ${count(found.scanned)} examined`),
-          found.next && button("Next messages", () => this.browse(this.filter, found.next))),
+        m("p.toolbar", m("span.muted", `${count(found.messages.length)} shown, ${count(found.scanned)} scanned`),
+          found.next && button("Next page", () => this.browse(this.filter, found.next))),
         found.messages.map(messageView),
       ],
     ];

@@ -13,9 +13,9 @@ import { NodeLog } from "./log.js";
 export function maintenanceButton(node, isDrained) {
   /** @param {string} action @param {string} done */
   const post = (action, done) => () => send("POST", path("nodes", node, action), {}).then(() => done);
-  const question = `Drain ${node}? It closes its clients' connections and transfers its replicated queues.`;
+  const question = `Put ${node} into maintenance mode? It will close its client connections and transfer its replicated queues to other nodes.`;
   return hasTag("administrator") && m("p.buttons", isDrained
-    ? button("Revive", post("revive", `${node} serves clients again.`))
+    ? button("Revive", post("revive", `${node} is serving clients again.`))
     : button("Drain", asking(question, post("drain", `${node} is in maintenance mode.`))));
 }
 
@@ -34,7 +34,7 @@ export function nodesTable(nodes) {
     { title: "Name", cell: (node) => link("nodes", node.name) },
     { title: "State", cell: (node) => [stateBadge(!node.running ? "down" : node.being_drained ? "maintenance" : "running"), badge(node.type), alarms(node)] },
     { title: "Memory", numeric: true, cell: (node) => node.running && usage(bytes(node.mem_used), `of ${bytes(node.mem_limit)}`) },
-    { title: "Free disk", numeric: true, optional: true, cell: (node) => node.running && usage(bytes(node.disk_free), `limit ${bytes(node.disk_free_limit)}`) },
+    { title: "Free disk space", numeric: true, optional: true, cell: (node) => node.running && usage(bytes(node.disk_free), `limit ${bytes(node.disk_free_limit)}`) },
     { title: "File descriptors", numeric: true, optional: true, cell: (node) => node.running && usage(count(node.fd_used), `of ${count(node.fd_total)}`) },
     { title: "Uptime", numeric: true, optional: true, cell: (node) => node.uptime >= 0 && duration(node.uptime) },
   ], [...nodes].sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true })));
@@ -47,7 +47,7 @@ const loadListeners = async () => (await get("overview", { columns: "listeners" 
 const LISTENER_COLUMNS = [
   { title: "Node", sort: "node", cell: (listener) => link("nodes", listener.node) },
   { title: "Protocol", sort: "protocol", cell: (listener) => name(listener.protocol) },
-  { title: "Address", cell: (listener) => text(listener.ip_address) },
+  { title: "Bound to", cell: (listener) => text(listener.ip_address) },
   { title: "Port", sort: "port", numeric: true, cell: (listener) => listener.port },
 ];
 
@@ -74,9 +74,9 @@ export function nodesPage() {
 function healthFacts({ health, sync_latency_us: latency, damage }) {
   return facts({
     Health: health?.replace("_", " "),
-    "Sync latency": latency && `${(latency / 1000).toFixed(2)} ms`,
-    "Damaged copies": count(damage?.damaged_copies),
-    "Repaired copies": count(damage?.repaired_copies),
+    "Fsync latency": latency && `${(latency / 1000).toFixed(2)} ms`,
+    "Damaged replicas": count(damage?.damaged_copies),
+    "Repaired replicas": count(damage?.repaired_copies),
     "Damaged chunks found": count(damage?.damaged_chunks),
     "Repaired chunks": count(damage?.repaired_chunks),
     "Scrub passes": count(damage?.scrub_passes),
@@ -87,11 +87,11 @@ function healthFacts({ health, sync_latency_us: latency, damage }) {
 /** @type {Column<AuthBackend>[]} */
 const BACKEND_COLUMNS = [
   { title: "Backend", cell: (backend) => backend.name },
-  { title: "State", cell: (backend) => (backend.is_up ? badge("answers", "good") : badge("fails", "critical")) },
+  { title: "State", cell: (backend) => (backend.is_up ? badge("up", "good") : badge("failing", "critical")) },
   { title: "Granted", numeric: true, cell: (backend) => count(backend.granted) },
   { title: "Refused", numeric: true, cell: (backend) => count(backend.refused) },
   { title: "Failed", numeric: true, cell: (backend) => count(backend.failed) },
-  { title: "Waiting", numeric: true, cell: (backend) => count(backend.waiting) },
+  { title: "Pending", numeric: true, cell: (backend) => count(backend.waiting) },
 ];
 
 /** @param {string} nodeName @returns {Page} */
@@ -111,11 +111,11 @@ export function nodePage(nodeName) {
       range.view(),
       m(".columns",
         chart("Memory", [levels("Resident", node.mem_used_details, node.mem_used)], bytes),
-        chart("Disk", [levels("Free", node.disk_free_details, node.disk_free)], bytes)),
+        chart("Disk space", [levels("Free", node.disk_free_details, node.disk_free)], bytes)),
       node.running && listenersView(listenerTable, LISTENER_COLUMNS.slice(1), listeners, [node]),
       node.running && section("Health", healthFacts(node)),
-      node.auth_backends && section("Backends for logins", table(BACKEND_COLUMNS, node.auth_backends)),
-      section("Details", facts({ Shards: count(node.processors), "Data directory": name(node.db_dir) })),
+      node.auth_backends && section("Authentication backends", table(BACKEND_COLUMNS, node.auth_backends)),
+      section("Details", facts({ "Worker threads": count(node.processors), "Data directory": name(node.db_dir) })),
       log?.view(),
     ],
   };

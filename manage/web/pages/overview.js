@@ -11,15 +11,15 @@ import { nodesTable } from "./nodes.js";
 
 /** @param {Overview} overview */
 const furtherCharts = ({ message_stats: stats, churn_rates: churn }) => [
-  chart("Confirms and unroutable messages per second", [
-    rates("Confirm", stats.confirm_details),
-    rates("Unroutable, returned", stats.return_unroutable_details),
-    rates("Unroutable, dropped", stats.drop_unroutable_details),
+  chart("Confirms and unroutable messages (per second)", [
+    rates("Publisher confirm", stats.confirm_details),
+    rates("Unroutable (return)", stats.return_unroutable_details),
+    rates("Unroutable (drop)", stats.drop_unroutable_details),
   ]),
-  chart("Churn per second", [
-    rates("Connections opened", churn.connection_created_details),
+  chart("Churn statistics (per second)", [
+    rates("Connections created", churn.connection_created_details),
     rates("Connections closed", churn.connection_closed_details),
-    rates("Channels opened", churn.channel_created_details),
+    rates("Channels created", churn.channel_created_details),
     rates("Channels closed", churn.channel_closed_details),
     rates("Queues created", churn.queue_created_details),
     rates("Queues deleted", churn.queue_deleted_details),

@@ -21,10 +21,10 @@ const COLUMNS = [
   { title: "Node", cell: (one) => name(one.node) },
   { title: "Mirrors", optional: true, cell: (one) => one.mirrors.map((node) => badge(node, one.synchronised_mirrors.includes(node) ? "good" : "warning")) },
   { title: "Messages", numeric: true, cell: (one) => count(one.messages) },
-  { title: "In", numeric: true, optional: true, cell: (one) => `${count(one.publish_rate)}/s` },
-  { title: "Out", numeric: true, optional: true, cell: (one) => `${count(one.deliver_rate)}/s` },
+  { title: "Incoming", numeric: true, optional: true, cell: (one) => `${count(one.publish_rate)}/s` },
+  { title: "Deliver", numeric: true, optional: true, cell: (one) => `${count(one.deliver_rate)}/s` },
   { title: "Consumer", optional: true, cell: (one) => name(one.consumer ?? "") },
-  { title: "Waits for", cell: (one) => name(one.waits_for) },
+  { title: "Waiting for", cell: (one) => name(one.waits_for) },
 ];
 
 /**
@@ -43,7 +43,7 @@ function slotMap(partitions) {
     return m("rect", { x: first, y: 100 - height, width: last - first + 1, height, fill: colour(one) },
       m("title", `Slots ${range}: partition ${one.partition} on ${one.node}`));
   }));
-  const caption = `Slots 0 to ${count(SLOTS - 1)} by partition. Height: ${isActive ? "publish rate" : "messages"}.`;
+  const caption = `Slots 0 to ${count(SLOTS - 1)} by partition. Bar height shows the ${isActive ? "publish rate" : "message count"}.`;
   return [
     m("svg[role=img][width=100%][height=80][preserveAspectRatio=none]", { viewBox: `0 0 ${SLOTS} 100`, "aria-label": caption }, bars),
     m("p.muted", caption),
@@ -63,14 +63,14 @@ export function partitionsForm(queue) {
   /** @param {Fields} fields */
   async function setPartitions(fields) {
     const warnings = [
-      !queue.partitions && "The queue stays partitioned, and only messages with the same key keep their order.",
+      !queue.partitions && "Partitioning cannot be undone, and message order is preserved only among messages with the same key.",
       hasLengthLimit(queue) && "Each partition gets an equal share of the length limit, so the queue may drop or reject messages sooner.",
     ].filter(Boolean);
-    if (warnings.length > 0 && !confirm(text(`Give '${queue.name}' ${fields.count} partitions?\n${warnings.join("\n")}`))) return;
+    if (warnings.length > 0 && !confirm(text(`Set the partition count of queue '${queue.name}' to ${fields.count}?\n${warnings.join("\n")}`))) return;
     await send("PUT", path("queues", queue.vhost, queue.name, "partitions"), { count: Number(fields.count) });
-    return "The number of partitions is set.";
+    return "Partition count set.";
   }
   return folded(queue.partitions ? "Change the number of partitions" : "Partition the queue", form({ "Set partitions": setPartitions },
-    m("p.wide", "Partitions spread a queue over cores and nodes. The queue keeps its messages and consumers, and each key keeps its order."),
-    input("Partitions", "count", { type: "number", min: 1, max: PARTITIONS_MAX, required: true, placeholder: `now ${queue.partitions ?? 1}` })));
+    m("p.wide", "Partitions spread a queue across CPU cores and nodes. The queue keeps its messages and consumers, and messages with the same key stay in order."),
+    input("Partitions", "count", { type: "number", min: 1, max: PARTITIONS_MAX, required: true, placeholder: `currently ${queue.partitions ?? 1}` })));
 }

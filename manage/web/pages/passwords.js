@@ -5,7 +5,7 @@ import { form, input } from "../lib/forms.js";
 import { renewLogin, state } from "../lib/state.js";
 import { badge, facts, name, section } from "../lib/widgets.js";
 
-const CONSEQUENCE = "Open connections stay open. Applications that log in as this user need the new password for their next connection.";
+const CONSEQUENCE = "Existing connections stay open. Applications that authenticate as this user will need the new password when they reconnect.";
 
 /** @param {string} label @param {string} field @param {string} autocomplete */
 const passwordInput = (label, field, autocomplete) => input(label, field, { type: "password", required: true, autocomplete });
@@ -14,14 +14,14 @@ const passwordInput = (label, field, autocomplete) => input(label, field, { type
 function passwordSection(user, change, present) {
   /** @param {Fields} fields */
   async function submit(fields) {
-    if (fields.password !== fields.repeated) throw new Error("The two new passwords differ.");
+    if (fields.password !== fields.repeated) throw new Error("The new passwords do not match.");
     await change(fields);
     return "Password changed.";
   }
   // Tells a password manager whose password this is.
   const owner = m("input[hidden][autocomplete=username]", { defaultValue: user });
   return section("Password", m("p.muted", CONSEQUENCE), form({ "Change password": submit }, owner, present,
-    passwordInput("New password", "password", "new-password"), passwordInput("New password again", "repeated", "new-password")));
+    passwordInput("New password", "password", "new-password"), passwordInput("Confirm new password", "repeated", "new-password")));
 }
 
 /**
@@ -30,9 +30,9 @@ function passwordSection(user, change, present) {
  */
 const ownPasswordView = (user) => passwordSection(user, ({ present, password }) => renewLogin(async () => {
   await sendAs(user, present, "PUT", "web-login/password", { password })
-    .catch((error) => Promise.reject(error instanceof ApiError && error.needsLogin ? new Error("The present password is wrong.") : error));
+    .catch((error) => Promise.reject(error instanceof ApiError && error.needsLogin ? new Error("The current password is incorrect.") : error));
   await logIn(user, password);
-}), passwordInput("Present password", "present", "current-password"));
+}), passwordInput("Current password", "present", "current-password"));
 
 /**
  * An external user may have the name of a local one.

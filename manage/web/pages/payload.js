@@ -69,14 +69,14 @@ export function messageView(message) {
   const hasDeaths = Array.isArray(deaths) && deaths.length <= DEATHS_MAX && deaths.every((death) => death instanceof Object);
   return m("details.message",
     m("summary", message.offset !== undefined && badge(`offset ${message.offset}`),
-      badge(message.routing_key || "no key"), message.redelivered && badge("redelivered", "warning"),
+      badge(message.routing_key || "no routing key"), message.redelivered && badge("redelivered", "warning"),
       m("code", message.payload_encoding === "base64" ? `${bytes(message.payload_bytes)} of binary data` : text(message.payload.slice(0, 200)))),
     facts({
       Exchange: name(message.exchange || "amq.default"),
       ...(message.arrived_ms ? { Arrived: time(message.arrived_ms) } : {}),
       ...(message.due_at_ms ? { Due: time(message.due_at_ms) } : {}),
       Properties: pairs(hasDeaths ? { ...message.properties, headers } : message.properties),
-      Payload: [bytes(message.payload_bytes), message.payload_bytes > SHOWN_BYTES && `; the first ${bytes(SHOWN_BYTES)}`],
+      Payload: [bytes(message.payload_bytes), message.payload_bytes > SHOWN_BYTES && `; showing the first ${bytes(SHOWN_BYTES)}`],
     }),
     hasDeaths && [m("h3", "x-death"), table(DEATH_COLUMNS, deaths)],
     m(Body, { message }));

@@ -11,17 +11,17 @@ import { link, name, section, stateBadge } from "../lib/widgets.js";
 function decommissionButton({ node, state }) {
   const target = path("nodes", node, "decommission");
   if (state === "decommissioning") {
-    return button("Keep", () => send("DELETE", target).then(() => `${node} stays in the cluster.`));
+    return button("Cancel decommission", () => send("DELETE", target).then(() => `${node} will stay in the cluster.`));
   }
-  const question = `Move all queues away from ${node}, and then remove it from the cluster?`;
-  return button("Decommission", asking(question, () => send("POST", target, {}).then(() => `The queues are leaving ${node}.`)));
+  const question = `Move all queues off ${node}, and then remove it from the cluster?`;
+  return button("Decommission", asking(question, () => send("POST", target, {}).then(() => `Moving queues off ${node}.`)));
 }
 
 /** @param {boolean} isRunning */
 function rebalanceButton(isRunning) {
-  if (isRunning) return button("Cancel the rebalance", () => send("DELETE", "rebalance/queues").then(() => "The rebalance is cancelled."));
-  const rebalance = () => send("POST", "rebalance/queues", {}).then(() => "The queues are being rebalanced.");
-  return button("Rebalance", asking("Move queues with their messages until all nodes have even shares?", rebalance));
+  if (isRunning) return button("Cancel rebalance", () => send("DELETE", "rebalance/queues").then(() => "Rebalance canceled."));
+  const rebalance = () => send("POST", "rebalance/queues", {}).then(() => "Rebalance started.");
+  return button("Rebalance", asking("Move queues and their messages until they are evenly distributed across the nodes?", rebalance));
 }
 
 /** @param {Share[]} shares @param {boolean} mayChange */
@@ -31,9 +31,9 @@ function sharesTable(shares, mayChange) {
   const columns = [
     { title: "Node", cell: (share) => [name(share.node), share.zone && m("span.muted", ` in ${text(share.zone)}`)] },
     { title: "State", cell: (share) => stateBadge(share.state) },
-    { title: "Owns", numeric: true, cell: (share) => count(share.owned) },
-    { title: "Copies", numeric: true, cell: (share) => count(share.copies) },
-    { title: "Share", optional: true, cell: (share) => m("meter", { max: most, value: share.copies, "aria-label": "Copies" }) },
+    { title: "Queues owned", numeric: true, cell: (share) => count(share.owned) },
+    { title: "Replicas", numeric: true, cell: (share) => count(share.copies) },
+    { title: "Share", optional: true, cell: (share) => m("meter", { max: most, value: share.copies, "aria-label": "Replicas" }) },
   ];
   if (mayChange) columns.push({ title: "", numeric: true, cell: decommissionButton });
   return m(".shares", table(columns, shares));
@@ -61,8 +61,8 @@ const MOVE_COLUMNS = [
  * @param {Placement} placement
  */
 export function movesView({ moves, moves_left: left, waits_for: waits }) {
-  return left + waits.length > 0 && section(`Moves left: ${count(left)}`,
-    waits.map((reason) => m("p.muted", `Waiting, because ${text(reason)}.`)),
+  return left + waits.length > 0 && section(`Queue moves remaining: ${count(left)}`,
+    waits.map((reason) => m("p.muted", `Waiting because ${text(reason)}.`)),
     moves.length > 0 && table(MOVE_COLUMNS, moves));
 }
 
@@ -74,7 +74,7 @@ export function sharesView({ shares: planned, rebalance }, members) {
   const shares = members.flatMap(({ name: node, queues, mirrors }) =>
     planned.filter((share) => share.node === node).map((share) => ({ ...share, owned: queues, copies: queues + mirrors })));
   const mayChange = hasTag("administrator") && shares.length > 1;
-  return section("Shares",
+  return section("Queue distribution",
     sharesTable(shares, mayChange),
     mayChange && m("p", rebalanceButton(rebalance === "running")));
 }

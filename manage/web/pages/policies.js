@@ -49,12 +49,12 @@ function winsOver(draft, other) {
 
 /** @param {Queue | Exchange} object @param {Fields} draft @param {ListedPolicy[]} policies */
 function effectOn(object, draft, policies) {
-  if (QUEUE_TYPES.includes(object.type) && !TARGETS[draft["apply-to"]].includes(object.type)) return badge(`none on a ${object.type} queue`);
+  if (QUEUE_TYPES.includes(object.type) && !TARGETS[draft["apply-to"]].includes(object.type)) return badge(`does not apply to ${object.type} queues`);
   const presentName = draft.kind === "policies" ? object.policy : object.operator_policy;
   const present = policies.find((one) => one.kind === draft.kind && one.vhost === object.vhost && one.name === presentName);
-  if (!present) return badge("gets this policy", "good");
-  if (present.name === draft.name) return badge("has this policy", "good");
-  return winsOver(draft, present) ? badge(`loses the settings of ${present.name}`, "warning") : badge(`keeps ${present.name}`);
+  if (!present) return badge("will use this policy", "good");
+  if (present.name === draft.name) return badge("already uses this policy", "good");
+  return winsOver(draft, present) ? badge(`replaces policy ${present.name}`, "warning") : badge(`keeps policy ${present.name}`);
 }
 
 /** @param {Table} before @param {Table} after definitions of policies */
@@ -82,18 +82,18 @@ async function lossesOf(draft, definition, policies) {
     : winsOver(draft, one) && mayBeInUse(one) && mayDropMirrors(one.definition, definition)));
   const limits = LIMIT_KEYS.filter((key) => key in definition && !(hasSameQueues && definition[key] === former?.definition[key]));
   return [
-    ...(matching > 0 && limits.length > 0 ? [`Queues that match (${count(matching)}) may drop messages because of ${limits.join(", ")}.`] : []),
-    ...unmirrored.map((one) => `Queues that have the policy '${one.name}' may lose mirrors.`),
+    ...(matching > 0 && limits.length > 0 ? [`Matching queues (${count(matching)}) may drop messages because of ${limits.join(", ")}.`] : []),
+    ...unmirrored.map((one) => `Queues that use policy '${one.name}' may lose mirrors.`),
   ];
 }
 
 /** @param {Fields} fields @param {Table} definition @param {ListedPolicy[]} policies */
 async function setPolicy(fields, definition, policies) {
   const losses = await lossesOf(fields, definition, policies);
-  if (losses.length > 0 && !confirm(text(`Set the policy '${fields.name}'?\n${losses.join("\n")}`))) return;
+  if (losses.length > 0 && !confirm(text(`Save policy '${fields.name}'?\n${losses.join("\n")}`))) return;
   const policy = { pattern: fields.pattern, "apply-to": fields["apply-to"], priority: Number(fields.priority), definition };
   await send("PUT", path(fields.kind, fields.vhost, fields.name), policy);
-  return "Policy set.";
+  return "Policy saved.";
 }
 
 /**
@@ -113,7 +113,7 @@ function edit(policy, keys) {
 /** @param {(policy: ListedPolicy) => Promise<void>} onEdit @returns {Column<ListedPolicy>[]} */
 const columns = (onEdit) => [
   { title: "Name", sort: "name", cell: (policy) => [name(policy.name), " ", policy.kind !== "policies" && badge("operator")] },
-  { title: "Vhost", sort: "vhost", optional: true, cell: (policy) => name(policy.vhost) },
+  { title: "Virtual host", sort: "vhost", optional: true, cell: (policy) => name(policy.vhost) },
   { title: "Pattern", cell: (policy) => m("code", name(policy.pattern)) },
   { title: "Apply to", optional: true, cell: (policy) => policy["apply-to"] },
   { title: "Definition", optional: true, cell: (policy) => pairs(policy.definition) },
@@ -150,12 +150,12 @@ export function policiesPage() {
     },
     view: () => [
       m(".card", policyTable.view(columns((policy) => preview(edit(policy, keys))), policies)),
-      section("Add or update a policy",
-        form({ Preview: preview, "Set policy": save },
+      section("Add / update a policy",
+        form({ Preview: preview, "Add / update policy": save },
           vhostSelect(), required("Name", "name"), input("Pattern", "pattern", { placeholder: "^orders\\." }),
           select("Apply to", "apply-to", Object.keys(TARGETS), (target) => (keys.types = TARGETS[target])),
           input("Priority", "priority", { type: "number", defaultValue: 0 }),
-          select("Among", "kind", hasTag("administrator") ? kinds : ["policies"], (kind) => (keys.kind = kind)),
+          select("Policy type", "kind", hasTag("administrator") ? kinds : ["policies"], (kind) => (keys.kind = kind)),
           keys.view()),
         matches.map(({ list, page, fields }) => [
           m("h3", `Matches ${count(page.filtered_count)} of ${count(page.total_count)} ${list}`),

@@ -41,22 +41,22 @@ function forecastOf({ time_to_full_s: toFull, time_to_empty_s: toEmpty }) {
 /** @type {Column<Queue>[]} */
 const COLUMNS = [
   { title: "Name", sort: "name", cell: (queue) => link("queues", queue.vhost, queue.name) },
-  { title: "Vhost", sort: "vhost", optional: true, cell: (queue) => name(queue.vhost) },
+  { title: "Virtual host", sort: "vhost", optional: true, cell: (queue) => name(queue.vhost) },
   { title: "Node", sort: "node", optional: true, cell: (queue) => name(queue.node) },
   { title: "Type", sort: "type", optional: true, cell: (queue) => name(queue.type) },
   { title: "Features", optional: true, cell: (queue) => m(".features", queueFeatures(queue)) },
-  { title: "Copies", sort: "copies_missing", descending: true, cell: copiesOf },
+  { title: "Replicas", sort: "copies_missing", descending: true, cell: copiesOf },
   { title: "Mirrors", hidden: true, cell: mirrorsOf },
   { title: "State", sort: "state", cell: (queue) => stateBadge(queue.state) },
   { title: "Ready", sort: "messages_ready", numeric: true, cell: (queue) => count(queue.messages_ready) },
   { title: "Oldest", sort: "oldest_message_age_s", numeric: true, optional: true, cell: (queue) => [oldestOf(queue), m(".muted", forecastOf(queue))] },
   { title: "Unacked", sort: "messages_unacknowledged", numeric: true, optional: true, cell: (queue) => count(queue.messages_unacknowledged) },
   { title: "Consumers", sort: "consumers", numeric: true, optional: true, cell: (queue) => count(queue.consumers) },
-  { title: "Capacity", sort: "consumer_capacity", numeric: true, hidden: true, cell: (queue) => percent(queue.consumer_capacity) },
-  { title: "Bytes", sort: "message_bytes", numeric: true, hidden: true, cell: (queue) => bytes(queue.message_bytes) },
+  { title: "Consumer capacity", sort: "consumer_capacity", numeric: true, hidden: true, cell: (queue) => percent(queue.consumer_capacity) },
+  { title: "Message bytes", sort: "message_bytes", numeric: true, hidden: true, cell: (queue) => bytes(queue.message_bytes) },
   { title: "Memory", sort: "memory", numeric: true, hidden: true, cell: (queue) => bytes(queue.memory) },
-  { title: "In", sort: "message_stats.publish_details.rate", numeric: true, optional: true, cell: (queue) => rate(queue.message_stats?.publish_details) },
-  { title: "Out", sort: "message_stats.deliver_get_details.rate", numeric: true, optional: true, cell: (queue) => rate(queue.message_stats?.deliver_get_details) },
+  { title: "Incoming", sort: "message_stats.publish_details.rate", numeric: true, optional: true, cell: (queue) => rate(queue.message_stats?.publish_details) },
+  { title: "Deliver", sort: "message_stats.deliver_get_details.rate", numeric: true, optional: true, cell: (queue) => rate(queue.message_stats?.deliver_get_details) },
 ];
 
 /** @type {Column<Unacked>[]} */
@@ -76,7 +76,7 @@ function addForm(keys) {
     if (!given) return;
     if (fields.type !== "default") {
       given["x-queue-type"] ??= fields.type;
-      if (given["x-queue-type"] !== fields.type) throw new Error("The type and the argument x-queue-type differ.");
+      if (given["x-queue-type"] !== fields.type) throw new Error("The selected type does not match the x-queue-type argument.");
     }
     await send("PUT", path("queues", fields.vhost, fields.name), { durable: "durable" in fields, auto_delete: "auto_delete" in fields, arguments: given });
     return "Queue added.";
@@ -91,7 +91,7 @@ function addForm(keys) {
 /** @returns {Page} */
 export function queuesPage() {
   const selection = new QueueSelection();
-  const columns = COLUMNS.map((column) => (column.title === "Vhost" ? { ...column, hidden: state.vhosts.length === 1 } : column));
+  const columns = COLUMNS.map((column) => (column.title === "Virtual host" ? { ...column, hidden: state.vhosts.length === 1 } : column));
   const queues = new RemoteTable([selection.column(), ...columns]);
   const keys = new KeyEditor("queue", "Arguments", "arguments");
   return {
@@ -109,7 +109,7 @@ const tilesView = (queue) => tiles({
   ...(queue.type === "stream"
     ? { Messages: count(queue.messages_ready), "Oldest unread": oldestOf(queue) }
     : { Ready: count(queue.messages_ready), Oldest: oldestOf(queue), Forecast: forecastOf(queue) ?? seconds(null), Unacked: count(queue.messages_unacknowledged) }),
-  Bytes: bytes(queue.message_bytes),
+  "Message bytes": bytes(queue.message_bytes),
   Consumers: count(queue.consumers),
   "Consumer capacity": percent(queue.consumer_capacity),
   Memory: bytes(queue.memory),
@@ -120,7 +120,7 @@ function unackedView(queue, unacked, table) {
   if (typeof unacked === "string") return section("Unacked messages", m("p.muted", unacked));
   const isPart = unacked.length < (queue.messages_unacknowledged ?? 0);
   return section("Unacked messages", table.view(UNACKED_COLUMNS, unacked),
-    isPart && m("p.muted", `These are the oldest ones${hasTag("monitoring") ? "" : " of your own connections"}.`));
+    isPart && m("p.muted", `Showing only the oldest unacked messages${hasTag("monitoring") ? "" : " on your own connections"}.`));
 }
 
 /** @param {Queue} queue @param {string[]} nodes of the cluster */
@@ -130,9 +130,9 @@ function detailsView(queue, nodes) {
     ...(queue.partitions ? { Partitions: count(queue.partitions) } : { Owner: name(queue.node), Mirrors: mirrorsOf(queue) }),
     ...(queue.type === "stream" ? { "First offset": count(queue.first_offset), "Last offset": count(queue.committed_offset) } : {}),
     Arguments: pairs(queue.arguments),
-    "From policies": pairs(queue.effective_policy_definition),
+    "Policy definition": pairs(queue.effective_policy_definition),
   }), mirrorActions(queue, nodes),
-  hasTag("monitoring") && m("p", m("a", { href: withSettings(address("cluster"), { queue: queue.name, in: queue.vhost }) }, "Draw it in the cluster")));
+  hasTag("monitoring") && m("p", m("a", { href: withSettings(address("cluster"), { queue: queue.name, in: queue.vhost }) }, "Show in cluster diagram")));
 }
 
 /** @param {string} vhost @param {string} queueName @returns {Page} */
@@ -177,8 +177,8 @@ export function queuePage(vhost, queueName) {
       convertForm(queue),
       m(".buttons",
         messages.rights.read && queue.type !== "stream" &&
-          deleteButton("Purge queue", `Remove all ready messages of '${queueName}'?`, () => `${target()}/contents`),
-        messages.rights.configure && deleteButton("Delete queue", `Delete '${queueName}' with its messages?`, target, address("queues"))),
+          deleteButton("Purge messages", `Purge all ready messages from queue '${queueName}'?`, () => `${target()}/contents`),
+        messages.rights.configure && deleteButton("Delete queue", `Delete queue '${queueName}' and all its messages?`, target, address("queues"))),
     ],
   };
 }

@@ -25,7 +25,7 @@ export function bindingColumns(vhost, mayUnbind) {
   return [
     { title: "From", cell: (binding) => link("exchanges", vhost, exchangeName(binding.source)) },
     { title: "To", cell: (binding) => link(`${binding.destination_type}s`, vhost, binding.destination) },
-    { title: "Key and arguments", cell: (binding) => [m("code", name(binding.routing_key)), pairs(binding.arguments)] },
+    { title: "Routing key, arguments", cell: (binding) => [m("code", name(binding.routing_key)), pairs(binding.arguments)] },
     { title: "", cell: lastCell },
   ];
 }

@@ -77,8 +77,8 @@ export class QueueSelection {
     const names = listOf(queues.map((queue) => `${queue.name} in ${queue.vhost} (${count(queue.messages)} messages)`));
     return queues.length > 0 && m("p.toolbar", m("span", `${queues.length} selected`),
       may("read") && queues.every((queue) => queue.type !== "stream") &&
-        button("Purge selected", asking(`Remove all ready messages of these queues?\n${names}`, forEach(queues, ["contents"], "purged")), { class: "danger" }),
+        button("Purge selected", asking(`Purge all ready messages from these queues?\n${names}`, forEach(queues, ["contents"], "purged")), { class: "danger" }),
       may("configure") &&
-        button("Delete selected", asking(`Delete these queues with their messages?\n${names}`, forEach(queues, [], "deleted")), { class: "danger" }));
+        button("Delete selected", asking(`Delete these queues and all their messages?\n${names}`, forEach(queues, [], "deleted")), { class: "danger" }));
   }
 }

@@ -16,8 +16,8 @@ export function servicesPage() {
   const services = new RemoteTable([
     { title: "Name", sort: "name", cell: (one) => link("services", one.vhost, one.group, one.name) },
     { title: "Group", sort: "group", cell: (one) => name(one.group) },
-    { title: "Vhost", sort: "vhost", optional: true, cell: (one) => name(one.vhost) },
-    { title: "Kind", optional: true, cell: (one) => badge(one.ephemeral ? "ephemeral" : "persistent") },
+    { title: "Virtual host", sort: "vhost", optional: true, cell: (one) => name(one.vhost) },
+    { title: "Type", optional: true, cell: (one) => badge(one.ephemeral ? "ephemeral" : "persistent") },
     { title: "Instances", sort: "instances", numeric: true, cell: (one) => count(one.instances) },
     { title: "Healthy", sort: "healthy", numeric: true, cell: (one) => badge(count(one.healthy), one.instances ? healthTone(one) : "") },
   ]);
@@ -36,7 +36,7 @@ export function servicePage(vhost, group, service) {
   const override = (one, values, done) => send("PUT", target(one.cluster, one.ip, `${one.port}`), values).then(() => done);
   /** @param {Instance} one */
   async function askWeight(one) {
-    const weight = prompt("Weight, from 0 to 10000", `${one.weight}`);
+    const weight = prompt("Weight (0 to 10000)", `${one.weight}`);
     if (weight !== null) return override(one, { weight }, "Weight set.");
   }
   /** @type {Column<Instance>[]} */
@@ -63,7 +63,7 @@ export function servicePage(vhost, group, service) {
     view: () => [
       m(".card", facts({ "Virtual host": name(vhost), Group: name(group) })),
       section("Instances", instanceTable.view(columns, instances),
-        m("p.muted", isBroker ? "These are the running nodes of the broker." : "Clients do not see a disabled instance. Your changes win over what the instance registers.")),
+        m("p.muted", isBroker ? "These instances are the broker's running nodes." : "Disabled instances are hidden from clients. Changes made here override the values that an instance registers.")),
     ],
   };
 }

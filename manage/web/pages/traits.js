@@ -37,15 +37,15 @@ function settingBadges(queue) {
   const [exchange] = valuesOf(queue, "dead-letter-exchange");
   const age = valuesOf(queue, "max-age").pop();
   return [
-    limit("message-ttl", (ms) => `TTL ${span(ms)}`, "a message expires after this time"),
+    limit("message-ttl", (ms) => `TTL ${span(ms)}`, "messages expire after this time"),
     age !== undefined && trait(`max age ${text(age)}`, "max-age: the stream removes older messages"),
-    limit("expires", (ms) => `expires ${span(ms)}`, "the queue is deleted when it has not been used for this time"),
-    limit("max-length", (messages) => `limit ${count(messages)}`, "the most ready messages"),
-    limit("max-length-bytes", (size) => `limit ${bytes(size)}`, "the most bytes of messages"),
-    exchange !== undefined && trait("dead letters", `Dead letters go to the exchange '${text(exchange || "amq.default")}'`),
-    Boolean(limitOf(queue, "max-priority")) && limit("max-priority", (highest) => `priorities 0–${highest}`, "higher ones are delivered first"),
-    hasSingleConsumer(queue) && trait("single consumer", "Only one consumer at a time gets messages"),
-    Boolean(queue.partitions) && trait(`${queue.partitions} ${queue.partitions === 1 ? "partition" : "partitions"}`, "The order holds for each key"),
+    limit("expires", (ms) => `expires ${span(ms)}`, "the queue is deleted after being unused for this long"),
+    limit("max-length", (messages) => `limit ${count(messages)}`, "maximum number of ready messages"),
+    limit("max-length-bytes", (size) => `limit ${bytes(size)}`, "maximum total size of messages"),
+    exchange !== undefined && trait("DLX", `Dead-lettered messages are republished to exchange '${text(exchange || "amq.default")}'`),
+    Boolean(limitOf(queue, "max-priority")) && limit("max-priority", (highest) => `priorities 0–${highest}`, "higher-priority messages are delivered first"),
+    hasSingleConsumer(queue) && trait("single consumer", "Single active consumer: only one consumer at a time receives messages"),
+    Boolean(queue.partitions) && trait(`${queue.partitions} ${queue.partitions === 1 ? "partition" : "partitions"}`, "Messages with the same key stay in order"),
   ];
 }
 
@@ -64,5 +64,5 @@ export function copiesOf({ copies_wanted: replicated, copies_missing: missing = 
   const wanted = replicated ?? 1;
   const present = replicated === undefined && isAway ? 0 : wanted - missing;
   const tone = present === 0 || isAway || state === "minority" ? "critical" : present < wanted ? "warning" : wanted > 1 ? "good" : "";
-  return m("span.badge.whole", { class: tone }, `${present} of ${wanted}`, hasNoun && (wanted === 1 ? " copy" : " copies"));
+  return m("span.badge.whole", { class: tone }, `${present} of ${wanted}`, hasNoun && (wanted === 1 ? " replica" : " replicas"));
 }

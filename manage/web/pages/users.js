@@ -22,11 +22,11 @@ const USER_COLUMNS = [
 /** @type {Column<Permission>[]} */
 export const PERMISSION_COLUMNS = [
   { title: "User", sort: "user", cell: (permission) => link("users", permission.user) },
-  { title: "Vhost", sort: "vhost", cell: (permission) => link("vhosts", permission.vhost) },
-  { title: "Configure", cell: (permission) => m("code", name(permission.configure)) },
-  { title: "Write", cell: (permission) => m("code", name(permission.write)) },
-  { title: "Read", cell: (permission) => m("code", name(permission.read)) },
-  { title: "", numeric: true, cell: ({ user, vhost }) => deleteButton("Clear", `Lock '${user}' out of '${vhost}'?`, () => path("permissions", vhost, user)) },
+  { title: "Virtual host", sort: "vhost", cell: (permission) => link("vhosts", permission.vhost) },
+  { title: "Configure regexp", cell: (permission) => m("code", name(permission.configure)) },
+  { title: "Write regexp", cell: (permission) => m("code", name(permission.write)) },
+  { title: "Read regexp", cell: (permission) => m("code", name(permission.read)) },
+  { title: "", numeric: true, cell: ({ user, vhost }) => deleteButton("Clear", `Clear the permissions of user '${user}' in virtual host '${vhost}'? The user will lose access to it.`, () => path("permissions", vhost, user)) },
 ];
 
 /** @param {Fields} fields */
@@ -36,7 +36,7 @@ export async function setPermission({ vhost, user, ...patterns }) {
 }
 
 /** @param {string[]} rights */
-const patternInputs = (...rights) => rights.map((right) => input(right, right.toLowerCase(), { defaultValue: ".*" }));
+const patternInputs = (...rights) => rights.map((right) => input(`${right} regexp`, right.toLowerCase(), { defaultValue: ".*" }));
 
 export const rightsInputs = () => patternInputs("Configure", "Write", "Read");
 
@@ -51,20 +51,20 @@ export function usersPage() {
     const present = users.find((user) => user.name === fields.name);
     const tags = [...TAGS.filter((tag) => tag in fields), ...(present?.tags.filter((tag) => !TAGS.includes(tag)) ?? [])];
     const lost = present?.tags.filter((tag) => !tags.includes(tag)) ?? [];
-    if (lost.length > 0 && !confirm(`The user will lose the tags ${lost.join(", ")}. Continue?`)) return;
+    if (lost.length > 0 && !confirm(`The user will lose these tags: ${lost.join(", ")}. Continue?`)) return;
     const keepsPassword = present && !fields.password;
     const login = keepsPassword ? await get(target, { columns: "password_hash,hashing_algorithm" }) : { password: fields.password };
     await send("PUT", target, { ...login, tags });
-    return "User set.";
+    return "User saved.";
   }
   return {
     title: "Users",
     load: async () => ([users, permissions] = await Promise.all([get("users", { columns: "name,tags" }), get("permissions")])),
     view: () => [
       m(".card", userTable.view(USER_COLUMNS, users)),
-      folded("Add or update a user", form({ "Set user": setUser },
+      folded("Add / update a user", form({ "Add / update user": setUser },
         required("Name", "name"),
-        input("Password", "password", { type: "password", autocomplete: "new-password", placeholder: "empty: unchanged" }),
+        input("Password", "password", { type: "password", autocomplete: "new-password", placeholder: "blank: keep current" }),
         m(".toolbar.wide", TAGS.map((tag) => checkbox(tag, tag))))),
       section("Permissions", permissionTable.view(PERMISSION_COLUMNS, permissions.filter((one) => !state.vhost || one.vhost === state.vhost))),
       folded("Set a permission", form({ "Set permission": setPermission },
@@ -80,14 +80,14 @@ function topicPermissionsView(user, permissions) {
   const set = ({ vhost, ...permission }) => send("PUT", path("topic-permissions", vhost, user), permission).then(() => "Topic permission set.");
   /** @param {TopicPermission} one */
   const clearButton = ({ vhost, exchange }) =>
-    deleteButton("Clear", `Allow '${user}' all routing keys of '${exchange}'?`, () => path("topic-permissions", vhost, user, exchange));
+    deleteButton("Clear", `Clear this topic permission? User '${user}' will be able to use any routing key on exchange '${exchange}'.`, () => path("topic-permissions", vhost, user, exchange));
   return section("Topic permissions",
-    m("p.muted", "They limit the routing keys with which the user publishes to a topic exchange and binds to it. Without one, all keys are allowed."),
+    m("p.muted", "Topic permissions restrict the routing keys that the user can publish or bind with on a topic exchange. By default, all keys are allowed."),
     table([
-      { title: "Vhost", cell: (one) => name(one.vhost) },
+      { title: "Virtual host", cell: (one) => name(one.vhost) },
       { title: "Exchange", cell: (one) => name(one.exchange) },
-      { title: "Write", cell: (one) => m("code", name(one.write)) },
-      { title: "Read", cell: (one) => m("code", name(one.read)) },
+      { title: "Write regexp", cell: (one) => m("code", name(one.write)) },
+      { title: "Read regexp", cell: (one) => m("code", name(one.read)) },
       { title: "", numeric: true, cell: clearButton },
     ], permissions),
     form({ "Set topic permission": set }, vhostSelect(), required("Exchange", "exchange"), patternInputs("Write", "Read")));
@@ -104,7 +104,7 @@ export function limitsView(kind, owner, offered, limits) {
     table([
       { title: "Limit", cell: ([limit]) => limit },
       { title: "Value", numeric: true, cell: ([, value]) => count(value) },
-      { title: "", numeric: true, cell: ([limit]) => deleteButton("Remove", `Remove the limit ${limit} of '${owner}'?`, () => path(kind, owner, limit)) },
+      { title: "", numeric: true, cell: ([limit]) => deleteButton("Remove", `Remove the ${limit} limit for '${owner}'?`, () => path(kind, owner, limit)) },
     ], Object.entries(limits)),
     form({ "Set limit": set }, select("Limit", "limit", offered), input("Value", "value", { type: "number", min: 0, required: true })));
 }

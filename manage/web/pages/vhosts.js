@@ -13,7 +13,7 @@ const LISTS = { queues: "Queues", exchanges: "Exchanges", connections: "Connecti
 
 /** @param {string} label @param {Vhost} vhost @param {string} [next] the address to show then */
 const deleteVhostButton = (label, vhost, next) => !vhost.protected_from_deletion &&
-  deleteButton(label, `Delete '${vhost.name}' with all queues and messages?`, () => path("vhosts", vhost.name), next);
+  deleteButton(label, `Delete virtual host '${vhost.name}' and all its queues and messages?`, () => path("vhosts", vhost.name), next);
 
 /** @returns {Page} */
 export function vhostsPage() {
@@ -77,7 +77,7 @@ export function vhostPage(vhostName) {
       range.view(),
       messageCharts(vhost, vhost.message_stats),
       detailsView(vhost),
-      section("Permissions", permissionTable.view(PERMISSION_COLUMNS.filter((column) => column.title !== "Vhost"), permissions),
+      section("Permissions", permissionTable.view(PERMISSION_COLUMNS.filter((column) => column.title !== "Virtual host"), permissions),
         form({ "Set permission": (fields) => setPermission({ ...fields, vhost: vhostName }) },
           select("User", "user", users.map((user) => user.name)), rightsInputs())),
       limitsView("vhost-limits", vhostName, ["max-connections", "max-queues"], limits[0]?.value ?? {}),

@@ -20,14 +20,14 @@ using Terms = std::span<const Term>;
 MaybeQuery query_in(const Term& term);
 
 std::string no_query(const Term& term) {
-  return fmt::format("{:.200} is no valid query (docs/guides/logins.md)", erlang::text_of(term));
+  return fmt::format("{:.200} is not a valid query (see docs/guides/logins.md)", erlang::text_of(term));
 }
 
 Result<Term, std::string> only_term_of(std::string_view text) {
   text = text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
   if (text.ends_with('.')) text.remove_suffix(1);
   Result<Term, erlang::SyntaxError> list = erlang::parse_list_file(fmt::format("[{}\n].", text));
-  if (!list) return fmt::format("the value is no Erlang term: {}", list.error().why);
+  if (!list) return fmt::format("the value is not a valid Erlang term: {}", list.error().why);
   if (list->items.size() != 1) return std::string("the value must be one Erlang term");
   return std::move(list->items.front());
 }
@@ -76,7 +76,7 @@ MaybeQuery choice_of(Terms rows) {
   LdapQuery::Choice choice;
   for (const Term& row : rows) {
     if (!row.is_tuple(3) || row.items[0].kind != Term::Kind::atom || !row.items[1].items.empty())
-      return fmt::format("{:.200} is no {{Variable, Value, Query}}", erlang::text_of(row));
+      return fmt::format("{:.200} is not a {{Variable, Value, Query}} tuple", erlang::text_of(row));
     if (!logins::is_variable(row.items[0].text))
       return fmt::format("there is no variable '{:.100}'", row.items[0].text);
     MaybeQuery query = query_in(row.items[2]);
@@ -137,10 +137,10 @@ Result<TagQueries, std::string> read_tag_queries(std::string_view text) {
   const Result<Term, std::string> list = only_term_of(text);
   if (!list) return list.error();
   if (list->kind != Term::Kind::list || list->items.size() > limits::kUserTagsMax)
-    return fmt::format("the value must be a list of at most {} terms {{Tag, Query}}", limits::kUserTagsMax);
+    return fmt::format("the value must be a list of at most {} {{Tag, Query}} tuples", limits::kUserTagsMax);
   TagQueries queries;
   for (const Term& item : list->items) {
-    if (!item.is_property()) return fmt::format("{:.200} is no {{Tag, Query}}", erlang::text_of(item));
+    if (!item.is_property()) return fmt::format("{:.200} is not a {{Tag, Query}} tuple", erlang::text_of(item));
     MaybeQuery query = query_in(item.items[1]);
     if (!query) return query.error();
     queries.emplace_back(item.items[0].text, *std::move(query));

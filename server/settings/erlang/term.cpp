@@ -30,7 +30,8 @@ class TermParser {
   bool read_term(Term& out, int depth = 0) {
     skip_blanks();
     out.line = line_;
-    if (depth > kTermDepthMax) return fail("terms are nested too deeply");
+    if (depth > kTermDepthMax)
+      return fail("terms are nested more than " + std::to_string(kTermDepthMax) + " levels deep");
     if (accept("[")) {
       out.kind = Term::Kind::list;
       return read_items(out, "]", depth);
@@ -125,7 +126,7 @@ class TermParser {
 
   bool append_byte(std::string_view digits, int base, std::string& out) {
     const std::optional<std::uint64_t> byte = number_in_base(digits, base);
-    if (!byte || *byte > 255) return fail("expected a byte");
+    if (!byte || *byte > 255) return fail("expected a byte value from 0 to 255");
     out += static_cast<char>(*byte);
     return true;
   }
@@ -148,7 +149,7 @@ class TermParser {
       if (!read_character(out)) return false;
     if (rest_.empty()) {
       line_ = first_line;
-      return fail("a quotation mark is not closed");
+      return fail("a closing quotation mark is missing");
     }
     take();
     return true;

@@ -19,7 +19,7 @@ namespace {
 using erlang::Term;
 
 constexpr std::string_view kNoSuchSetting = "Warren has no such setting";
-constexpr std::string_view kUnknownForm = "Warren does not know this form of its value";
+constexpr std::string_view kUnknownForm = "Warren does not support a value in this form";
 
 // Returns why the line is not applied; empty: it is.
 std::string_view reason_against(std::string_view name) {
@@ -273,14 +273,15 @@ class ParameterReader {
   void read(const std::string& path, const Term& value) {
     TermLines translated{erlang::setting_name_of(path)};
     if (path == "rabbitmq_shovel.shovels" && !value.items.empty())
-      return out_.add_error(place_of(value), "Warren runs no static shovels; use 'warrenctl set_parameter shovel'");
+      return out_.add_error(place_of(value),
+                            "Warren does not support static shovels; use 'warrenctl set_parameter shovel'");
     // Without its query, every user of the directory would have that access.
     if (path.ends_with("_access_query") && !translated.name.starts_with("auth_ldap."))
       return out_.add_error(place_of(value), path + " must be a parameter of rabbitmq_auth_backend_ldap");
     if (translated.name.empty())
       return add_notice(path, value,
                         path.starts_with("rabbitmq_") && !path.starts_with("rabbitmq_shovel")
-                            ? "Warren does not have this plugin"
+                            ? "Warren does not support this plugin"
                             : kNoSuchSetting);
     const Translation special = special_translation(translated.name);
     const bool is_list = value.kind == Term::Kind::list;
@@ -327,7 +328,7 @@ class ParameterReader {
 
 std::string_view reason_against_flag(std::string_view flag) {
   if (flag == "-proto_dist" || flag.starts_with("-ssl_dist_opt"))
-    return "nodes use TLS only with cluster.ssl_options, and IPv6 without a setting";
+    return "use cluster.ssl_options for TLS between nodes; IPv6 needs no configuration";
   return "Warren does not run on Erlang";
 }
 
@@ -351,7 +352,8 @@ void assign_erlang_arguments(const std::string& variable, std::string_view text,
   for (const erlang::Flag& flag : erlang::parse_arguments(text)) {
     const std::vector<Term>& values = flag.values;
     if (flag.name.empty()) {
-      reader.add_notice("its beginning", {}, "expected a flag such as -rabbit, without quotation marks");
+      reader.add_notice("the text before the first flag", {},
+                        "expected a flag such as -rabbit, without quotation marks");
     } else if (flag.name == "-setcookie") {
       continue;  // see apply_credentials()
     } else if (!flag.name.starts_with("-rabbit") && flag.name != "-kernel") {

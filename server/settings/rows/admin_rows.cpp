@@ -10,11 +10,11 @@ namespace {
 
 bool parse_validator(V value, S settings) {
   using Kind = manage::PasswordRule::Kind;
-  Kind& kind = settings.admin_rules.passwords.kind;
-  kind = value.text == "rabbit_credential_validator_min_password_length" ? Kind::min_length
-         : value.text == "rabbit_credential_validator_password_regexp"   ? Kind::pattern
-                                                                         : Kind::none;
-  return kind != Kind::none || value.text == "rabbit_credential_validator_accept_everything";
+  constexpr std::pair<std::string_view, Kind> kValidators[] = {
+      {"rabbit_credential_validator_min_password_length", Kind::min_length},
+      {"rabbit_credential_validator_password_regexp", Kind::pattern},
+      {"rabbit_credential_validator_accept_everything", Kind::none}};
+  return parse_choice(value, kValidators, settings.admin_rules.passwords.kind);
 }
 
 // ---- new vhosts ----
@@ -24,9 +24,9 @@ manage::VhostDefaults::Limits& default_limits(V value, S settings) {
 }
 
 // A negative number means no limit.
-bool parse_vhost_limit(std::string_view text, std::optional<std::uint32_t>& limit) {
+bool parse_vhost_limit(V value, std::optional<std::uint32_t>& limit) {
   std::int64_t number = 0;
-  if (!parse_number<std::int64_t>(text, -1, std::numeric_limits<std::uint32_t>::max(), number)) return false;
+  if (!parse_number<std::int64_t>(value, -1, std::numeric_limits<std::uint32_t>::max(), number)) return false;
   limit = number < 0 ? std::nullopt : std::optional(static_cast<std::uint32_t>(number));
   return true;
 }
@@ -45,7 +45,7 @@ bool set_policy_key(std::string_view key, V value, S settings) {
   amqp::Table& definition = default_policy(value, settings).policy.definition;
   definition.set(key, is_number ? amqp::Value(number) : amqp::Value(value.text));
   definition.sort_and_dedupe();
-  return !value.text.empty();
+  return is_not_empty(value);
 }
 
 bool set_policy_number(std::string_view key, std::uint64_t number, V value, S settings) {
@@ -57,7 +57,7 @@ bool set_policy_number(std::string_view key, std::uint64_t number, V value, S se
 
 bool set_policy_bytes(std::string_view key, V value, S settings) {
   std::uint64_t bytes = 0;
-  return parse_bytes(value.text, bytes) && set_policy_number(key, bytes, value, settings);
+  return parse_bytes(value, bytes) && set_policy_number(key, bytes, value, settings);
 }
 
 // Milliseconds, or a sum such as 1h30m.
@@ -82,32 +82,39 @@ bool set_policy_duration(std::string_view key, V value, S settings) {
 
 constexpr std::string_view kNumber = "integer";
 constexpr std::string_view kPolicyBytes = "bytes, such as 1GB";
-constexpr std::string_view kPolicyDuration = "milliseconds, or a time such as 1h";
+constexpr std::string_view kPolicyDuration = "milliseconds, or a duration such as 1h30m";
 
 constexpr SettingRow kAdminRows[] = {
     {"credential_validator.validation_backend",
-     "rabbit_credential_validator_min_password_length, ..._password_regexp or ..._accept_everything",
-     "which rule new passwords must meet (none)", parse_validator},
-    {"credential_validator.min_length", "integer", "bytes of a new password, for the first rule (5)",
-     [](V v, S s) { return parse_number<std::size_t>(v.text, 0, 4096, s.admin_rules.passwords.min_length); }},
-    {"credential_validator.regexp", "regular expression", "that a new password matches, for the second rule",
-     [](V v, S s) { return parse_pattern(v.text, s.admin_rules.passwords.pattern); }},
-    {"default_limits.vhosts.NAME.pattern", "regular expression", "new vhosts that get these limits (all)",
-     [](V v, S s) { return parse_pattern(v.text, default_limits(v, s).vhost_pattern); }},
-    {"default_limits.vhosts.NAME.max_connections", "integer", "their limit of connections (none)",
-     [](V v, S s) { return parse_vhost_limit(v.text, default_limits(v, s).limits.connections); }},
-    {"default_limits.vhosts.NAME.max_queues", "integer", "their limit of queues (none)",
-     [](V v, S s) { return parse_vhost_limit(v.text, default_limits(v, s).limits.queues); }},
+     "rabbit_credential_validator_min_password_length, rabbit_credential_validator_password_regexp or "
+     "rabbit_credential_validator_accept_everything",
+     "rule that new passwords must satisfy (default: none)", parse_validator},
+    {"credential_validator.min_length", "integer",
+     "minimum password length in bytes, for the min_password_length validator (default: 5)",
+     [](V v, S s) { return parse_number<std::size_t>(v, 0, 4096, s.admin_rules.passwords.min_length); }},
+    {"credential_validator.regexp", "regular expression",
+     "pattern that new passwords must match, for the password_regexp validator",
+     [](V v, S s) { return parse_pattern(v, s.admin_rules.passwords.pattern); }},
+    {"default_limits.vhosts.NAME.pattern", "regular expression",
+     "new vhosts whose names match get these limits (default: all)",
+     [](V v, S s) { return parse_pattern(v, default_limits(v, s).vhost_pattern); }},
+    {"default_limits.vhosts.NAME.max_connections", "integer",
+     "connection limit for each matching new vhost (default: no limit)",
+     [](V v, S s) { return parse_vhost_limit(v, default_limits(v, s).limits.connections); }},
+    {"default_limits.vhosts.NAME.max_queues", "integer", "queue limit for each matching new vhost (default: no limit)",
+     [](V v, S s) { return parse_vhost_limit(v, default_limits(v, s).limits.queues); }},
     {"default_policies.operator.NAME.vhost_pattern", "regular expression",
-     "new vhosts that get this operator policy (all)",
-     [](V v, S s) { return parse_pattern(v.text, default_policy(v, s).vhost_pattern); }},
-    {"default_policies.operator.NAME.queue_pattern", "regular expression", "the pattern of the policy (.*)",
-     [](V v, S s) { return parse_pattern(v.text, default_policy(v, s).policy.pattern); }},
+     "new vhosts whose names match get this operator policy (default: all)",
+     [](V v, S s) { return parse_pattern(v, default_policy(v, s).vhost_pattern); }},
+    {"default_policies.operator.NAME.queue_pattern", "regular expression",
+     "queue names that the operator policy matches (default: .*)",
+     [](V v, S s) { return parse_pattern(v, default_policy(v, s).policy.pattern); }},
     {"default_policies.operator.NAME.apply_to", "all, queues, classic_queues, quorum_queues or streams",
-     "to what it applies (all)",
+     "queue types that the operator policy applies to (default: all)",
      [](V v, S s) { return broker::parse_apply_to(v.text, default_policy(v, s).policy.apply_to); }},
     {"default_policies.operator.NAME.max_length", kNumber,
-     "its key max-length; likewise max_length_bytes, message_ttl, expires, delivery_limit, classic_queues.ha_mode, ...",
+     "max-length of the operator policy; set other keys in the same way: max_length_bytes, message_ttl, expires, "
+     "delivery_limit, classic_queues.ha_mode, ...",
      [](V v, S s) { return set_policy_key("max-length", v, s); }},
     {"default_policies.operator.NAME.max_length_bytes",
      kPolicyBytes,
@@ -157,13 +164,13 @@ constexpr SettingRow kAdminRows[] = {
      "manual or automatic",
      {},
      [](V v, S s) { return set_policy_key("ha-sync-mode", v, s); }},
-    rejected("default_users.*", "Warren creates no users for new vhosts; use load_definitions"),
+    rejected("default_users.*", "Warren does not create users for new vhosts; use load_definitions"),
     {"management.restrictions.operator_policy_changes.disabled", "true or false",
-     "the HTTP API refuses to change operator policies (false)",
-     [](V v, S s) { return parse_flag(v.text, s.admin_rules.locks_operator_policies); }},
+     "forbids changing operator policies through the HTTP API (default: false)",
+     [](V v, S s) { return parse_flag(v, s.admin_rules.locks_operator_policies); }},
     {"management.restrictions.quorum_queue_replica_operations.disabled", "true or false",
-     "the HTTP API refuses to change the members of queues (false)",
-     [](V v, S s) { return parse_flag(v.text, s.admin_rules.locks_members); }},
+     "forbids adding and removing queue replicas through the HTTP API (default: false)",
+     [](V v, S s) { return parse_flag(v, s.admin_rules.locks_members); }},
 };
 
 }  // namespace

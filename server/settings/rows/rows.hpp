@@ -30,7 +30,7 @@ bool is_tls_version(std::string_view text);
 bool parse_revocation_check(const SettingValue& value, Settings& settings);
 
 // Returns whether the name is valid.
-bool add_allowed_host(std::string_view name, std::vector<std::string>& hosts);
+bool add_allowed_host(const ValueText& name, std::vector<std::string>& hosts);
 
 std::span<const SettingRow> listeners();        // AMQP
 std::span<const SettingRow> sessions();         // limits and timeouts of clients

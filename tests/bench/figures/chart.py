@@ -9,19 +9,19 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 # The chart includes the scenarios in which Warren does worst. Its rows are sorted by their ratios.
 BARS = {
-    "b1kack1c": "transient 1 KiB, each acked",
+    "b1kack1c": "transient 1 KiB, individual acks",
     "e10": "fanout to 10 queues",
-    "d100k": "bodies of 100 KiB",
-    "c1": "persistent, 1 in flight",
-    "c100": "persistent, 100 in flight",
-    "n_ha100": "mirrored on 3 nodes, 100 in flight",
-    "qq100": "quorum queue, 100 in flight",
-    "h_p50": "latency, median",
-    "n_kill": "pause after the owner is killed",
+    "d100k": "100 KiB messages",
+    "c1": "persistent, 1 confirm in flight",
+    "c100": "persistent, 100 confirms in flight",
+    "n_ha100": "mirrored queue, 100 confirms in flight",
+    "qq100": "quorum queue, 100 confirms in flight",
+    "h_p50": "median latency",
+    "n_kill": "mirrored queue failover time",
     "idle": "memory of an idle node",
-    "g_fill": "filling a backlog of 1 GiB",
+    "g_fill": "publishing a 1 GiB backlog",
     "g_written": "bytes written for a backlog",
-    "qq_frozen_leader": "pause when a quorum member freezes",
+    "qq_frozen_leader": "confirm delay when a follower freezes",
 }
 README_ROWS = {
     "b1kack1c": "Transient messages with consumer acknowledgements",
@@ -38,7 +38,7 @@ line{stroke:#3d444d}.ahead{fill:#4493f8}.behind{fill:#f0883e}}"""
 def figures():
     """Returns the unit, Warren's median, RabbitMQ's median and their ratio, by scenario."""
     section = (ROOT / "docs/figures.md").read_text().split("\n## ")[1]
-    rows = re.findall(r"^\| (\w+): [^|]*\| ([^|]*) \|" + r" ([\d,.]+)[^|]*\|" * 3 + "$", section, re.MULTILINE)
+    rows = re.findall(r"^\| [^|]*\(`(\w+)`\) \| ([^|]*) \|" + r" ([\d,.]+)[^|]*\|" * 3 + "$", section, re.MULTILINE)
     return {name: (unit, *(float(value.replace(",", "")) for value in values)) for name, unit, *values in rows}
 
 
@@ -56,7 +56,7 @@ def chart(found):
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {bottom + 34}" width="{WIDTH}"><style>{STYLE}</style>',
         '<rect class="paper" width="100%" height="100%" rx="6"/>',
         '<text x="16" y="28" style="font-weight:bold">Warren compared with RabbitMQ 3.13.7, on two cores</text>',
-        '<text class="note" x="16" y="48">Times as fast, or as small. To the right of 1 Warren is ahead. The scale is logarithmic.</text>',
+        '<text class="note" x="16" y="48">Ratio to RabbitMQ, on a logarithmic scale. Above 1, Warren is faster or uses fewer resources.</text>',
     ]
     for tick in (0.01, 0.1, 1, 10, 100):
         parts.append(f'<line x1="{x_of(tick)}" x2="{x_of(tick)}" y1="{TOP - 6}" y2="{bottom}"/>')

@@ -20,11 +20,11 @@ SMALL_IS_GOOD = {"ns", "µs", "ms", "s", "KiB", "MB", "GiB"}
 # A measurement that takes this much longer than planned is not repeated.
 OVERRUN_MAX_S = 12
 LIMITS = {
-    "log": "a log with one sync per 1,000 messages",
-    "logs": "three such logs on the one disk",
-    "accept": "a polling server that only accepts and returns four requests",
-    "relay": "a relay between two sockets",
-    "echo": "a server that only returns each request",
+    "log": "baseline: appending to a log with one fsync per 1,000 messages",
+    "logs": "baseline: three logs on one disk, each with one fsync per 1,000 messages",
+    "accept": "baseline: a polling server that only accepts connections and echoes four requests",
+    "relay": "baseline: relaying data between two sockets",
+    "echo": "baseline: a server that only echoes each request",
 }
 
 
@@ -35,7 +35,7 @@ def show(value):
 def with_spread(figures):
     median = statistics.median(figures)
     if len(figures) == 1:
-        return f"{show(median)} (once)"
+        return f"{show(median)} (one run)"
     return f"{show(median)} ±{50 * (max(figures) - min(figures)) / (median or 1):.0f} %"
 
 
@@ -54,7 +54,7 @@ def report(scenario, names, figures):
     own, *others = (figures[name] for name in names)
     ratios = (advantage(own, other, scenario.unit) for other in others)
     cells = [*(with_spread(figures[name]) for name in names), *map(show, ratios)]
-    print_row(f"{scenario.name}: {scenario.meaning}", scenario.unit, *cells)
+    print_row(f"{scenario.meaning} (`{scenario.name}`)", scenario.unit, *cells)
     if scenario.limit:
         share = f"Warren reaches {100 * advantage(own, figures['limit'], scenario.unit):.0f} %"
         print_row(f"*{LIMITS[scenario.limit]}; {share}*", "/s", with_spread(figures["limit"]), *[""] * (len(cells) - 1))
@@ -110,7 +110,7 @@ def main():
         subprocess.run([ROOT / "tests/differential/install.sh"], check=True)
         brokers["RabbitMQ"] = RabbitMQ
     columns = [*brokers, *(f"× {name}" for name in list(brokers)[1:])]
-    print_row("scenario", "unit", *columns)
+    print_row("benchmark", "unit", *columns)
     print_row("---", "---", *["---:"] * len(columns))
     wanted = (one for one in SCENARIOS if re.fullmatch(options.only, one.name))
     for (setup, is_fresh), group in itertools.groupby(wanted, lambda one: (one.setup, one.is_fresh)):

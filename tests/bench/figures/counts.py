@@ -21,10 +21,10 @@ INSTRUCTIONS_MAX = 2250
 # The operation, the arguments of warren-perf, and the limits for system calls, syncs and wake-ups per operation.
 OPERATIONS = [
     ("open and close a channel", "--churn channel", 8.5, 0.01, 2.1),
-    ("connect and close", "--churn connection", 40, 0.05, 7.5),
+    ("open and close a connection", "--churn connection", 40, 0.05, 7.5),
     ("declare and delete an exclusive queue", "--churn queue --exclusive", 11, 0.1, 2.2),
     ("confirm a persistent message", "--persistent --durable --confirms 1 --consumers 0", 7.5, 1.05, 3.5),
-    ("deliver 16 bytes", "--backlog 50000", 0.01, 0.001, 0.005),
+    ("deliver a 16-byte message", "--backlog 50000", 0.01, 0.001, 0.005),
 ]
 
 
@@ -76,14 +76,14 @@ def counts():
         with Warren(("sleeping",)) as node:
             woken = wake_ups(node, arguments)
             calls = system_calls(node, arguments)
-        values = {"system calls": calls["total"], "syncs": calls["fdatasync"] + calls["fsync"], "wake-ups": woken}
+        values = {"system calls": calls["total"], "fsyncs": calls["fdatasync"] + calls["fsync"], "wake-ups": woken}
         yield from ((name, *count, limit) for count, limit in zip(values.items(), limits))
-    yield "deliver 16 bytes, without sockets", "instructions", instructions(), INSTRUCTIONS_MAX
-    yield "deliver 16 bytes, without sockets", "heap allocations", allocations(), 0
+    yield "deliver a 16-byte message, without sockets", "instructions", instructions(), INSTRUCTIONS_MAX
+    yield "deliver a 16-byte message, without sockets", "heap allocations", allocations(), 0
 
 
 def main():
-    print_row("operation", "count", "each", "limit")
+    print_row("operation", "counter", "per operation", "limit")
     print_row("---", "---", "---:", "---:")
     failed = False
     for operation, name, value, limit in counts():

@@ -63,15 +63,15 @@ def fanout_arguments(queues):
 
 
 LAYOUTS = [
-    Layout("one node, classic", lambda start_node: start_node(), ""),
-    Layout("three nodes, quorum", three_nodes, QUORUM),
+    Layout("classic queue, 1 node", lambda start_node: start_node(), ""),
+    Layout("quorum queue, 3 nodes", three_nodes, QUORUM),
 ]
 SWEEPS = [
     Sweep("size", "message size", (16, KIB, 16 * KIB, 128 * KIB, MIB, 16 * MIB, 64 * MIB), size_arguments, size_label),
     Sweep("prefetch", "prefetch", (1, 10, 100, 1000), "--prefetch {}".format),
     Sweep("consumers", "consumers", (1, 10, 100, 1000), "--consumers {}".format),
     Sweep("fanout", "queues per publish", (1, 10, 100), fanout_arguments),
-    Sweep("sync", "time added to each sync", (0, 1, 3, 10), lambda _: "", "{} ms".format, delays_syncs=True),
+    Sweep("sync", "added fsync latency", (0, 1, 3, 10), lambda _: "", "{} ms".format, delays_syncs=True),
 ]
 
 
@@ -154,8 +154,8 @@ def main():
     for version in () if options.no_peer else PEER_VERSIONS:
         subprocess.run([ROOT / "tests/differential/install.sh", version], check=True)
         brokers[f"RabbitMQ {version}"] = functools.partial(RabbitMQ, ("large_messages",), version=version)
-    columns = [*brokers, *(() if options.no_peer else ("1 shard × the better RabbitMQ", "4 shards ×"))]
-    print_row("brokers", "parameter", *columns)
+    columns = [*brokers, *(() if options.no_peer else ("1 shard × faster RabbitMQ", "4 shards × faster RabbitMQ"))]
+    print_row("setup", "parameter", *columns)
     print_row("---", "---", *["---:"] * len(columns))
     curves = collections.defaultdict(lambda: collections.defaultdict(list))
     for layout in LAYOUTS:

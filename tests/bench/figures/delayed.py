@@ -95,20 +95,20 @@ def measure(first, nodes, order, options):
     began = now_us()
     lead_s = options.lead or 10 + options.messages * len(nodes) // 50_000
     fill(first, ranks, began + lead_s * 1_000_000, options)
-    report("published", f"{options.messages * 1e6 / (now_us() - began):,.0f} /s")
-    report("memory of the largest node", f"{max(node.resident_mb() for node in nodes):.0f} MB")
+    report("publishing throughput", f"{options.messages * 1e6 / (now_us() - began):,.0f} /s")
+    report("highest memory use of a node", f"{max(node.resident_mb() for node in nodes):.0f} MB")
     os.kill(first.pid, signal.SIGKILL)
     os.waitid(os.P_PID, first.pid, os.WEXITED | os.WNOWAIT)
     killed = time.monotonic()
     first.restart()
     wait_for(lambda: held(first) == options.messages, 60, "all messages")
-    report("start after kill -9, until all are counted", f"{time.monotonic() - killed:.2f} s")
+    report("restart time after kill -9, until all messages are counted", f"{time.monotonic() - killed:.2f} s")
     late = lateness_ms(first, min(options.messages, options.rate * options.seconds), lead_s + 30)
     report(
-        f"lateness at {options.rate:,} /s: p50, p99, most",
+        f"lateness at {options.rate:,} messages/s: p50, p99, maximum",
         f"{late[len(late) // 2]:.0f}, {late[len(late) * 99 // 100]:.0f}, {late[-1]:.0f} ms",
     )
-    report("memory after that", f"{max(node.resident_mb() for node in nodes):.0f} MB")
+    report("highest memory use after delivery", f"{max(node.resident_mb() for node in nodes):.0f} MB")
     assert late[0] >= 0, f"a message was {-late[0]} ms early"
 
 

@@ -142,14 +142,17 @@ def main():
     options.add_argument("--quorum", action="store_true", help="a quorum queue instead of a mirrored one")
     options = options.parse_args()
     end_owner = functools.partial(fail_over_at, is_quorum=options.quorum)
-    print("| owner's node | times | gap in ms, p50 | p99 | nacked | lost | enqueued twice |\n| --- |" + " ---: |" * 6)
+    print(
+        "| how the owner stops | runs | p50 gap, ms | p99 gap, ms | nacked | lost | duplicated |\n| --- |"
+        + " ---: |" * 6
+    )
     with mirrored(Warren) as first:
         kills = [end_owner(first, number % 2 == 0) for number in range(options.times)]
         median_ms = report("Warren, `kill -9`", kills)
-        report("of these, the Raft leader", kills[::2])
+        report("Warren, `kill -9`, only the runs in which the owner is the Raft leader", kills[::2])
         if options.peer_times:
             report(
-                "Warren, orderly stop",
+                "Warren, graceful shutdown",
                 [end_owner(first, n % 2 == 0, signal.SIGTERM) for n in range(options.peer_times)],
             )
     is_good = not any(one.nacked or one.lost or one.repeated for one in kills)

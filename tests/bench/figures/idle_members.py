@@ -76,7 +76,7 @@ def main():
     options.add_argument("--seconds", type=float, default=10, help="of each measurement of CPU time (10)")
     options = options.parse_args()
     print(
-        "| broker | queues | KiB each, owner first | % of a core without them | with them | s until all confirm | nacked |"
+        "| broker | queues | KiB per queue on each node, owner first | CPU without the queues, % of a core | CPU with the queues, % of a core | failover time, s | nacked |"
     )
     print("| --- |" + " ---: |" * 6)
     measure("Warren", Warren, options.queues, options.seconds)

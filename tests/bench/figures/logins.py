@@ -22,7 +22,7 @@ USERS = ("ann", "bob", "reader")  # several, because Warren asks equal questions
 WAITING_LOGINS = 1000
 LOADS = {
     "one routing key": "--backlog 20000",
-    "topic exchange, 10 keys in turn": "--backlog 20000 --exchange topic --bindings 10",
+    "topic exchange, cycling through 10 routing keys": "--backlog 20000 --exchange topic --bindings 10",
 }
 
 
@@ -54,7 +54,7 @@ class Backends:
 
 
 def print_publish_ratios(backends, options):
-    print("| load | token | HTTP service |\n| --- | ---: | ---: |")
+    print("| workload | OAuth 2.0 token | HTTP service |\n| --- | ---: | ---: |")
     with backends.start(Warren, "oauth2") as with_tokens, backends.start(Warren, "http") as with_service:
         for name, arguments in LOADS.items():
 
@@ -67,7 +67,7 @@ def print_publish_ratios(backends, options):
 
 
 def print_login_rates(backends, options):
-    print("| backend | logins/s of Warren | of RabbitMQ 3.13.7 |\n| --- | ---: | ---: |")
+    print("| backend | Warren, logins/s | RabbitMQ 3.13.7, logins/s |\n| --- | ---: | ---: |")
     for backend in backends.settings:
         rates = []
         for broker in (Warren,) if options.no_peer else (Warren, RabbitMQ):
@@ -87,7 +87,7 @@ def print_wait_beside_silent_backend(backends):
             connection.start()
             connection.send_start_ok(response=plain_response(f"user-{number}", "password"))
         longest_ms = load.result()["latency_us"]["max"] / 1000
-    print(f"While {WAITING_LOGINS:,} logins wait for a silent service and time out, a message takes at most {longest_ms:.1f} ms.")
+    print(f"While {WAITING_LOGINS:,} logins wait for an unresponsive service and time out, message latency is at most {longest_ms:.1f} ms.")
 
 
 def main():

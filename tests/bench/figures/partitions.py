@@ -74,7 +74,7 @@ def report(meaning, unit, pairs):
 def cpu(start, options):
     with three_nodes(start) as first:
         measure = functools.partial(cpu_ns_per_message, first, seconds=options.seconds)
-        meaning = "CPU time of all nodes per message; other: a plain queue of another node"
+        meaning = "total CPU time per message; baseline: an ordinary queue on another node"
         compare(meaning, "ns", options, lambda: measure(PARTITIONED), lambda: measure(PLAIN))
 
 
@@ -88,7 +88,7 @@ def peer(start, options):
     subprocess.run([ROOT / "tests/differential/install.sh"], check=True)
     with three_nodes(start) as ours, three_nodes(HashingRabbitMQ) as other:
         measure = functools.partial(load, seconds=options.seconds)
-        meaning = "rate; other: RabbitMQ 3.13.7, consistent-hash exchange with 12 queues"
+        meaning = "throughput; baseline: RabbitMQ 3.13.7, consistent-hash exchange with 12 queues"
         compare(
             meaning, "/s", options, lambda: measure(ours.members, PARTITIONED), lambda: measure(other.members, HASHED)
         )
@@ -99,8 +99,8 @@ def limited(start, options):
         for node in (*first.members, single):
             limits.enter_context(limited_to(node.pid, 0.25, period_us=10_000))
         measure = functools.partial(load, seconds=options.seconds)
-        for other, arguments in (("a plain queue", PLAIN), ("the same queue", PARTITIONED)):
-            meaning = f"rate with a quarter of a core per node; other: {other} on a single node"
+        for other, arguments in (("an ordinary queue", PLAIN), ("the same queue", PARTITIONED)):
+            meaning = f"throughput with a quarter of a core per node; baseline: {other} on a single node"
             compare(
                 meaning,
                 "/s",
@@ -135,7 +135,7 @@ def pause(start, options):
                 first.ctl(*words, number % PARTITIONS)
 
         measure = functools.partial(longest_pause_ms, first)
-        meaning = "longest pause of a publisher during 50 moves of all slots; other: without moves"
+        meaning = "longest publisher pause while all slots are moved 50 times; baseline: no moves"
         moving, resting = functools.partial(run, "move_slots", QUEUE, "0-16383"), functools.partial(run, "key_slot")
         compare(meaning, "ms", options, lambda: measure(moving), lambda: measure(resting))
 
@@ -158,7 +158,7 @@ def shards(start, options):
             messages = first.load(arguments)["delivered_per_s"] * options.seconds
             used = [(cpu_ns(first, f"shard-{number}") - before[number]) / messages for number in range(count)]
             pairs.append((used[0], statistics.mean(used)))
-        report("CPU time of shard 0 per message, with four shards; other: the mean of all four", "ns", pairs)
+        report("CPU time per message on shard 0 of four; baseline: the mean of all four shards", "ns", pairs)
 
 
 def main():
@@ -168,7 +168,7 @@ def main():
     options.add_argument("--reps", type=int, default=5)
     options.add_argument("--seconds", type=float, default=2)
     options = options.parse_args()
-    print("| figure | unit | partitioned | other | ratio |\n| --- | --- | ---: | ---: | ---: |")
+    print("| measurement | unit | partitioned queue | baseline | ratio |\n| --- | --- | ---: | ---: | ---: |")
     # Polling would count as work.
     start = functools.partial(Warren, ("sleeping",))
     for name, part in parts.items():

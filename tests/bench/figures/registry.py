@@ -72,9 +72,14 @@ def report_latency(meaning, nodes, count, watch, change):
             for one in watchers.all:
                 one.acknowledge()
     latencies.sort()
-    report(f"a change reaches {count:,} {meaning}, p50", "ms", statistics.median(latencies))
-    report("the same, p99", "ms", latencies[len(latencies) * 99 // 100 - 1], 10 if count == 1 else 100)
-    report("the same: CPU time of all nodes until then", "ms", 1000 * used_s / CHANGES)
+    report(f"time to notify {count:,} {meaning} of a change, p50", "ms", statistics.median(latencies))
+    report(
+        f"time to notify {count:,} {meaning} of a change, p99",
+        "ms",
+        latencies[len(latencies) * 99 // 100 - 1],
+        10 if count == 1 else 100,
+    )
+    report(f"total CPU time to notify {count:,} {meaning}", "ms", 1000 * used_s / CHANGES)
 
 
 def pushes(start, _):
@@ -114,13 +119,13 @@ def rest_with(start, count):
                 time.monotonic() - begin
             )
             report(
-                f"{INSTANCES:,} instances of {count:,} connections at rest: CPU time of the busiest node",
+                f"CPU use of the busiest node, {INSTANCES:,} instances on {count:,} idle connections",
                 "% of a core",
                 100 * share,
                 3,
             )
             report(
-                "the same: its growth of memory",
+                f"largest memory growth of a node, {INSTANCES:,} instances on {count:,} idle connections",
                 "MB",
                 max(node.resident_mb() - mb for node, mb in zip(first.members, empty_mb)),
                 30,
@@ -140,8 +145,8 @@ def empty(start, options):
 
     runs = [(*measure(()), *measure(("registry",))) for _ in range(3 * options.reps)]
     off_mb, off_ms, on_mb, on_ms = map(statistics.median, zip(*runs))
-    report(f"an empty registry: memory beyond the {off_mb:.1f} MB of a node without it", "MB", on_mb - off_mb, 2)
-    report(f"the same: start, which takes {off_ms:.0f} ms without it", "ms", on_ms, 50)
+    report(f"additional memory for an empty registry ({off_mb:.1f} MB without the registry)", "MB", on_mb - off_mb, 2)
+    report(f"startup time with an empty registry ({off_ms:.0f} ms without the registry)", "ms", on_ms, 50)
 
 
 @contextlib.contextmanager
@@ -178,13 +183,13 @@ def report_rate(meaning, goal, nodes, clients, messages, options):
         return count / (time.monotonic() - begin), 1e6 * (sum(node.cpu_s() for node in nodes) - before) / count
 
     rate, cpu_us = map(statistics.median, zip(*(run() for _ in range(options.reps))))
-    report(meaning, "/s", rate, f"{goal:,}")
-    report("the same: CPU time of all nodes for one", "µs", cpu_us)
+    report(f"{meaning}: throughput", "/s", rate, f"{goal:,}")
+    report(f"{meaning}: total CPU time per request", "µs", cpu_us)
     for counts_cpu, unit in ((False, "ms"), (True, "ms of CPU time")):
         with bystanders(nodes, counts_cpu) as longest_wait:
             for _ in range(options.reps):
                 run()
-            report("the same: longest wait of an AMQP client", unit, longest_wait(), 50)
+            report(f"{meaning}: longest delay for an AMQP client", unit, longest_wait(), 50)
 
 
 def rates(start, options):
@@ -192,7 +197,7 @@ def rates(start, options):
         token = login(first)
         with bystanders(first.members) as longest_wait:
             time.sleep(options.reps * options.seconds)
-            report("longest wait of an AMQP client without other clients", "ms", longest_wait())
+            report("longest delay for an AMQP client without registry load", "ms", longest_wait())
         report_rate("registrations", 10_000, first.members, clients, storm_messages(token), options)
         for number in range(QUERIED):
             clients.call_each(registration(token, f"queried{number}", port) for port in range(3))
@@ -231,13 +236,18 @@ def failover(start, options):
             return fail_over(owner, others).gap_ms
 
     with mirrored(start) as first:
-        for is_leader, owner in ((True, "the leader"), (False, "a follower")):
+        for is_leader, owner in ((True, "the Raft leader"), (False, "a Raft follower")):
             pairs = [
                 [gap_ms(is_leader, load) for load in (contextlib.nullcontext, storm)] for _ in range(3 * options.reps)
             ]
             calm, stormy = map(statistics.median, zip(*pairs))
-            report(f"fail-over of a mirrored queue whose owner is {owner}, p50", "ms", calm)
-            report(f"the same during {STORM_RATE:,} registrations/s", "ms", stormy, f"{1.1 * calm:.1f}")
+            report(f"median failover time of a mirrored queue owned by {owner}", "ms", calm)
+            report(
+                f"median failover time of a mirrored queue owned by {owner}, during {STORM_RATE:,} registrations/s",
+                "ms",
+                stormy,
+                f"{1.1 * calm:.1f}",
+            )
 
 
 def main():
@@ -248,7 +258,7 @@ def main():
     options.add_argument("--seconds", type=float, default=2)
     options = options.parse_args()
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    print("| figure | unit | measured | goal |\n| --- | --- | ---: | ---: |")
+    print("| measurement | unit | result | target |\n| --- | --- | ---: | ---: |")
     # Polling would count as work.
     start = functools.partial(Registry, ("sleeping", "registry"))
     for name, part in parts.items():

@@ -16,17 +16,23 @@ CONNECTIONS_MAX = min(20_000, resource.getrlimit(resource.RLIMIT_NOFILE)[1] * 9 
 def queues(node, count):
     result = node.load(f"--declare-queues {count} --duration 0.1")
     filled = node.load(f"--queues {count} --consumers 0 --confirms 10000 --count 300000")
-    times = {"declare, µs": 1e6 / result["declares_per_s"], "delete, µs": 1e6 / result["deletes_per_s"]}
+    times = {
+        "time per declare, µs": 1e6 / result["declares_per_s"],
+        "time per delete, µs": 1e6 / result["deletes_per_s"],
+    }
     return {
         **times,
-        "KiB each": result["resident_kb_each"],
-        "publish to each in turn, µs": 1e6 / filled["confirmed_per_s"],
+        "memory per object, KiB": result["resident_kb_each"],
+        "time per publish, cycling through the queues, µs": 1e6 / filled["confirmed_per_s"],
     }
 
 
 def connections(node, count):
     result = node.load(f"--idle-connections {count} --duration 0.1")
-    return {"connect, µs": 1e6 / result["connects_per_s"], "KiB each": result["resident_kb_each"]}
+    return {
+        "time per connection, µs": 1e6 / result["connects_per_s"],
+        "memory per object, KiB": result["resident_kb_each"],
+    }
 
 
 def bindings(node, count):
@@ -35,24 +41,31 @@ def bindings(node, count):
         f"--exchange topic --bindings {count} --queues 10 --consumers 10 --backlog 5000 --keep {BRIEFLY}"
     )
     times = {
-        "bind, µs": 1e6 * result["declare_s"] / count,
-        "message, with each key in turn, µs": 1e6 / result["delivered_per_s"],
+        "time per binding, µs": 1e6 * result["declare_s"] / count,
+        "time per message, cycling through the routing keys, µs": 1e6 / result["delivered_per_s"],
     }
-    return {**times, "MB": node.resident_mb() - before}
+    return {**times, "resident memory, MB": node.resident_mb() - before}
 
 
 def clients(role, arguments, node, count):
     result = node.load(f"--{role}s {count} {arguments} {BRIEFLY}")
-    share = {"least served, of the average": result[f"least_{role}_share"]}
-    return {"message, µs": 1e6 / result["delivered_per_s"], "MB": result["broker_resident_mb"], **share}
+    share = {"fairness": result[f"least_{role}_share"]}
+    return {
+        "time per message, µs": 1e6 / result["delivered_per_s"],
+        "resident memory, MB": result["broker_resident_mb"],
+        **share,
+    }
 
 
 def backlog(node, count):
     messages = f"--durable --persistent --body 128 --count {count}"
     filled = node.load(f"{messages} --consumers 0 --confirms 20000 --keep")
     drained = node.load(f"{messages} --publishers 0 --no-declare --acks 100 --prefetch 1000")
-    times = {"publish, µs": 1e6 / filled["confirmed_per_s"], "consume, µs": 1e6 / drained["delivered_per_s"]}
-    return {**times, "MB": filled["broker_resident_mb"]}
+    times = {
+        "time per publish, µs": 1e6 / filled["confirmed_per_s"],
+        "time per delivery, µs": 1e6 / drained["delivered_per_s"],
+    }
+    return {**times, "resident memory, MB": filled["broker_resident_mb"]}
 
 
 CURVES = {

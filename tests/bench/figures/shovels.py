@@ -73,7 +73,9 @@ def shovel(options):
         return found
 
     with Warren() as a, Warren() as b, ShovellingRabbitMQ(["shovel"]) as c, RabbitMQ() as d:
-        compare("a shovel between two nodes: Warren and RabbitMQ", lambda: rate(a, b), lambda: rate(c, d), options)
+        compare(
+            "shovel throughput between two nodes: Warren and RabbitMQ", lambda: rate(a, b), lambda: rate(c, d), options
+        )
 
 
 def cpu_s(node):
@@ -94,7 +96,10 @@ def idle(_):
         wait_for(lambda: near.ctl("shovel_status", "state").count("running") == 1000, 60, "all shovels run")
         before = cpu_s(near)
         time.sleep(IDLE_S)
-        report("1,000 idle shovels", f"{(cpu_s(near) - before) / IDLE_S:.2%} of a core, {near.resident_mb():.0f} MB")
+        report(
+            "CPU and memory use of 1,000 idle shovels",
+            f"{(cpu_s(near) - before) / IDLE_S:.2%} of a core, {near.resident_mb():.0f} MB",
+        )
 
 
 def migrate(node, old):
@@ -116,7 +121,7 @@ def migration(options):
         ]
 
     with RabbitMQ(["http"]) as old:
-        compare("draining RabbitMQ: a migration and a plain consumer", migrated, consumed, options)
+        compare("throughput when draining RabbitMQ: a migration and an ordinary consumer", migrated, consumed, options)
 
 
 def many(_):
@@ -129,7 +134,7 @@ def many(_):
         )
         peak_kb = pathlib.Path(f"/proc/{node.pid}/status").read_text().partition("VmHWM:")[2].split()[0]
         report(
-            "a migration of 10,000 queues with 10 messages each",
+            "migrating 10,000 queues with 10 messages each",
             f"{time.monotonic() - began:.0f} s, at most {int(peak_kb) >> 10} MB",
         )
 

@@ -53,13 +53,15 @@ def main():
     with tempfile.TemporaryDirectory() as folder:
         disks = SickDisks(folder)
         os.environ |= disks.environment
-        print(f"| broker | confirmed/s | with syncs {SLOW_MS} ms slower at one member | p99 in ms at 1,000/s |")
+        print(
+            f"| broker | confirmed/s, all healthy | confirmed/s, {SLOW_MS} ms added to one member's fsyncs | p99 latency at 1,000 messages/s, ms |"
+        )
         print("| --- | ---: | ---: | ---: |")
         member_row("Warren", Warren, disks, options)
         if not options.no_peer:
             member_row("RabbitMQ 3.13.7", RabbitMQ, disks, options)
         ratio = rate_with(8, disks, options) / rate_with(1, disks, options)
-        print(f"With syncs of {CLOUD_DISK_MS} ms, 8 shards confirm {ratio:.2f} times as much as one.")
+        print(f"With {CLOUD_DISK_MS} ms fsyncs, 8 shards reach {ratio:.2f} times the throughput of one.")
 
 
 if __name__ == "__main__":

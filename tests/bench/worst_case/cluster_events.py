@@ -66,9 +66,9 @@ def exclusive_queues(table, cluster, count):
         kill(c)
         wait_long(lambda: a.queues() < 10, "the queues are deleted")
 
-    table.measure("three nodes: declaring the exclusive queues on one", [a, b], declare)
-    table.optional("three nodes: `list_queues` on another", [a, b, c], lambda: a.ctl("list_queues", "-p", VHOST))
-    table.measure("three nodes: the loss of the node with the exclusive queues", [a, b], lose_node)
+    table.measure("three nodes: declaring exclusive queues on one node", [a, b], declare)
+    table.optional("three nodes: `list_queues` on another node", [a, b, c], lambda: a.ctl("list_queues", "-p", VHOST))
+    table.measure("three nodes: the node with the exclusive queues fails", [a, b], lose_node)
 
 
 def first_join(table, cluster, count):
@@ -86,10 +86,10 @@ def first_join(table, cluster, count):
         b.node.ctl("start_app", within=600)
         wait_long(lambda: b.queues() >= count, "the new node has all queues")
 
-    table.measure("`join_cluster` of the second node, on the first", [a], join)
+    table.measure("a second node runs `join_cluster`, measured on the first", [a], join)
     b.observe()
     c = joining(cluster, "c", a)
-    table.measure("the join of a third node, on the other two", [a, b], lambda: c.node.start(within=600) and None)
+    table.measure("a third node joins, measured on the other two", [a, b], lambda: c.node.start(within=600) and None)
     c.observe()
     c.node.freeze()
     wait_long(lambda: a.node.running() == "ab", "the frozen node is down")
@@ -103,7 +103,7 @@ def first_join(table, cluster, count):
         c.node.process.send_signal(signal.SIGCONT)
         wait_long(lambda: a.node.running() == "abc", "the frozen node is back")
 
-    table.measure("a node that was frozen catches up, on that node", [c], thaw)
+    table.measure("a previously frozen node catches up, measured on that node", [c], thaw)
 
 
 def mirrored_queues(table, cluster, count):
@@ -138,7 +138,7 @@ def mirrored_queues(table, cluster, count):
         lost.node.process.wait(600)
 
     table.measure("three nodes: importing durable queues", [a, b, c], lambda: import_durable(c, count))
-    table.measure("three nodes: a policy that mirrors them", [a, b, c], mirror)
+    table.measure("three nodes: setting a policy that mirrors all queues", [a, b, c], mirror)
     for words in (
         ["sync_queue"],
         ["cancel_sync_queue"],
@@ -151,9 +151,9 @@ def mirrored_queues(table, cluster, count):
     action = ("POST", f"/api/queues/{VHOST}/q0/actions", {"action": "sync"})
     table.optional("`POST /api/queues/{vhost}/{queue}/actions`", [a, b, c], lambda: a.http(*action), is_routine=True)
     table.end_routine()
-    table.measure("three nodes: the loss of the owner of all mirrored queues", [a, b], lambda: lose(c, kill))
-    table.measure("three nodes: its return as their mirror", [a, b], lambda: restart(c))
-    table.measure("three nodes: its orderly stop", [a, b], lambda: lose(c, stop))
+    table.measure("three nodes: the owner of all mirrored queues fails", [a, b], lambda: lose(c, kill))
+    table.measure("three nodes: the former owner returns as a mirror", [a, b], lambda: restart(c))
+    table.measure("three nodes: the former owner shuts down gracefully", [a, b], lambda: lose(c, stop))
     table.measure(
         "two of three nodes: `forget_cluster_node`",
         [a, b],

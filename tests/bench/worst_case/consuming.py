@@ -26,26 +26,26 @@ def ack(tag, multiple=True):
     return b"\x01\x00\x01\x00\x00\x00\x0d\x00\x3c\x00\x50" + struct.pack(">QB", tag, multiple) + b"\xce"
 
 
-@case("basic.ack", "10,000 times all of 300,000 in a transaction")
+@case("basic.ack", "all 300,000 deliveries, acknowledged 10,000 times in one transaction")
 def ack_in_transaction(client):
     consume_unacked(client)
     client.run(method("tx.select"))
     return ack(0) * 10_000
 
 
-@case("basic.ack", "every other of 300,000, then the rest")
+@case("basic.ack", "every other one of 300,000 deliveries, then the rest")
 def ack_singly(client):
     consume_unacked(client)
     return b"".join(ack(tag, False) for tag in range(2, MANY, 2)) + ack(0)
 
 
-@case("basic.nack", "300,000 at once, requeued")
+@case("basic.nack", "300,000 deliveries at once, requeued")
 def nack(client):
     consume_unacked(client)
     return method("basic.cancel", consumer_tag="c", nowait=True) + method("basic.nack", multiple=True, requeue=True)
 
 
-@case("basic.nack", "100,000 at once, to a dead-letter exchange")
+@case("basic.nack", "100,000 deliveries at once, dead-lettered")
 def nack_dead(client):
     consume_unacked(client, 100_000, {"x-dead-letter-exchange": "amq.fanout"})
     return method("basic.nack", multiple=True, requeue=False)
@@ -64,13 +64,13 @@ def close_channel(client):
     return method("channel.close") + method("channel.open")
 
 
-@case("connection.close", "the socket, with 300,000 unacknowledged deliveries", drops=True)
+@case("connection.close", "socket closed with 300,000 unacknowledged deliveries", drops=True)
 def drop_connection(client):
     consume_unacked(client)
     return b""
 
 
-@case("tx.commit", "of 200,000 messages")
+@case("tx.commit", "200,000 messages")
 def commit(client):
     # run() declares a queue on channel 1, which a channel with a transaction could not do before its commit.
     client.send(method("channel.open", 2))
@@ -80,14 +80,14 @@ def commit(client):
     return method("tx.commit", 2)
 
 
-@case("tx.rollback", "1,000 times, each after all of 300,000 were acknowledged")
+@case("tx.rollback", "1,000 rollbacks, each after acknowledging all 300,000 deliveries")
 def rollback(client):
     consume_unacked(client)
     client.run(method("tx.select"))
     return (ack(0) + method("tx.rollback")) * 1000
 
 
-@case("tx.rollback", "of 1,000,000 messages")
+@case("tx.rollback", "1,000,000 messages")
 def rollback_publishes(client):
     client.send(method("channel.open", 2))
     client.run(method("queue.declare", queue="q", exclusive=True, nowait=True))
@@ -98,7 +98,7 @@ def rollback_publishes(client):
     return method("tx.rollback", 2)
 
 
-@case("basic.consume", "10,000 consumers of one queue, each with a priority of its own")
+@case("basic.consume", "10,000 consumers on one queue, each with a different priority")
 def consume(client):
     client.run(method("queue.declare", queue="q", exclusive=True))
     return b"".join(
@@ -120,13 +120,13 @@ def cancel(client):
     return b"".join(method("basic.cancel", consumer_tag=f"c{i}", nowait=True) for i in range(10_000))
 
 
-@case("basic.get", "20,000 times")
+@case("basic.get", "20,000 requests")
 def get(client):
     fill(client, count=20_000)
     return method("basic.get", queue="q", no_ack=True) * 20_000
 
 
-@case("queue.purge", "of 1,000,000 messages")
+@case("queue.purge", "1,000,000 messages")
 def purge(client):
     fill(client, count=1_000_000)
     return method("queue.purge", queue="q")

@@ -9,7 +9,7 @@ def many_arguments(count=9000):
     return {f"a{i}": i for i in range(count)}
 
 
-@case("queue.declare", "9,000 arguments, 20 times the same queue")
+@case("queue.declare", "the same queue 20 times, with 9,000 arguments")
 def declare_queue(client):
     return method("queue.declare", queue="q", nowait=True, exclusive=True, arguments=many_arguments()) * 20
 
@@ -19,12 +19,12 @@ def declare_queues(client):
     return queues(20_000)
 
 
-@case("exchange.declare", "9,000 arguments, 20 times the same exchange")
+@case("exchange.declare", "the same exchange 20 times, with 9,000 arguments")
 def declare_exchange(client):
     return method("exchange.declare", exchange="e", type="topic", nowait=True, arguments=many_arguments()) * 20
 
 
-@case("exchange.declare", "tables 60 deep, 2,000 times")
+@case("exchange.declare", "2,000 declarations with tables nested 60 levels deep")
 def deep(client):
     table = {}
     for _ in range(60):
@@ -72,7 +72,7 @@ def delete_queue(client):
     return method("queue.delete", queue="r0")
 
 
-@case("connection.close", "the socket, with 50,000 exclusive queues", drops=True)
+@case("connection.close", "socket closed with 50,000 exclusive queues", drops=True)
 def drop_queues(client):
     for first in range(0, 50_000, 5000):
         client.run(

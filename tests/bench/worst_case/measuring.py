@@ -97,7 +97,10 @@ class Observed:
 class Table:
     def __init__(self, only):
         self.only, self.worst, self.short = re.compile(only), 0, []
-        print("| operation | CPU ms | longest wait of another client, CPU ms |\n| --- | ---: | ---: |", flush=True)
+        print(
+            "| operation | CPU time, ms | longest delay for another client, ms of CPU time |\n| --- | ---: | ---: |",
+            flush=True,
+        )
 
     def measure(self, what, observed, action, is_routine=False):
         """Calls action(), which returns an error or None. The figures are the highest of the observed nodes."""
@@ -123,7 +126,7 @@ class Table:
         if self.short:
             cpu, waited = map(max, zip(*self.short))
             print(
-                f"| each of {len(self.short)} other commands and routes, at most | {cpu:,.0f} | {waited:.0f} |",
+                f"| each of {len(self.short)} other commands and routes (maximum) | {cpu:,.0f} | {waited:.0f} |",
                 flush=True,
             )
         self.short = []

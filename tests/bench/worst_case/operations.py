@@ -51,12 +51,12 @@ def expensive_inputs(table, a, client):
         ("a page of queues with 500 samples", "GET", f"/api/queues?page=1&{samples}"),
         ("all bindings, sorted", "GET", "/api/bindings?sort=routing_key"),
         (
-            "a filter that is slow for 1,000 names",
+            "a name filter whose pattern is slow to match on 1,000 names",
             "GET",
             f"/api/queues?page=1&use_regex=true&name={quote(SLOW_PATTERN)}",
         ),
-        ("a policy that is slow for 1,000 names", "PUT", f"/api/policies/{VHOST}/slow", slow),
-        ("its removal", "DELETE", f"/api/policies/{VHOST}/slow"),
+        ("setting a policy whose pattern is slow to match on 1,000 names", "PUT", f"/api/policies/{VHOST}/slow", slow),
+        ("deleting the policy with the slow pattern", "DELETE", f"/api/policies/{VHOST}/slow"),
         (
             "`explain_route`, 100 keys and 2,000 patterns",
             "POST",
@@ -150,7 +150,9 @@ def one_node(table, cluster, count):
     file = cluster.folder / "definitions.json"
     file.write_text(json.dumps(definitions(count)))
     table.optional(
-        "`warrenctl import_definitions`, the same again", [a], lambda: a.ctl("import_definitions", "-p", VHOST, file)
+        "`warrenctl import_definitions`, importing the same objects again",
+        [a],
+        lambda: a.ctl("import_definitions", "-p", VHOST, file),
     )
     many = tenants(min(TENANTS, count))
     table.measure(

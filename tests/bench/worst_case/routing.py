@@ -20,7 +20,7 @@ def exchange(name, kind, **more):
     return method("exchange.declare", exchange=name, type=kind, auto_delete=False, nowait=True, **more)
 
 
-@case("basic.publish", "500 keys in CC, 2,000 topic patterns of * and #")
+@case("basic.publish", "500 routing keys in CC, 2,000 topic patterns made of * and #")
 def wildcards(client):
     patterns = [".".join("*#"[i >> bit & 1] for bit in range(11)) for i in range(2000)]
     client.run(exchange("t", "topic") + queues(1) + b"".join(bind("r0", "t", (p + ".") * 5 + "#") for p in patterns))
@@ -28,7 +28,7 @@ def wildcards(client):
     return publish("t", "x", b"x", {"headers": {"CC": keys}})
 
 
-@case("basic.publish", "450 keys in CC, 2,000 topic patterns of # between words")
+@case("basic.publish", "450 routing keys in CC, 2,000 topic patterns with # between words")
 def words_between(client):
     chance = random.Random(1)
     patterns = ["#." + ".#.".join(chance.choice("ab") for _ in range(60)) for _ in range(2000)]
@@ -71,7 +71,7 @@ def graph(client):
     return b"".join(publish("e0", f"k{i}", b"x") for i in range(100))
 
 
-@case("basic.publish", "a chain of 1,000 queues, each the dead-letter queue of the last, TTL 0")
+@case("basic.publish", "a chain of 1,000 queues with TTL 0, each dead-lettering to the next")
 def chain(client):
     links = [(f"c{i}", f"c{i + 1}") for i in range(1000)]
     dead = [{"x-message-ttl": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": to} for _, to in links]

@@ -54,7 +54,9 @@ def main():
     parser.add_argument("--timeout", type=float, default=clients.TIMEOUT, help="seconds that a client waits")
     options = parser.parse_args()
     clients.TIMEOUT = options.timeout
-    print("| method | input | bytes | CPU ms | CPU ns per byte | longest wait of another client, ms |")
+    print(
+        "| method | input | input size, bytes | CPU time, ms | CPU time per byte, ns | longest delay for another client, ms |"
+    )
     print("| --- | --- | ---: | ---: | ---: | ---: |", flush=True)
     for case in all_cases():
         if options.only not in f"{case.method} {case.what}":

@@ -62,7 +62,7 @@ TEST_CASE("a node is added once, with an id of its own") {
   CHECK(cluster.catalog().node(kTwo) == node);
   CHECK(cluster.apply(AddNode{"w2@h", NodeKind::ram, "elsewhere", 1}).empty());
   CHECK(cluster.expect_error(AddNode{"w2@h", NodeKind::disc, "h", 1}).text ==
-        "node 'w2@h' is already a member with another type");
+        "node 'w2@h' is already a member with a different node type");
   CHECK(cluster.catalog().node_count() == 2);
   Names names;
   cluster.catalog().for_each_node([&](const NodeDefinition& held) { names.push_back(held.name); });
@@ -120,11 +120,11 @@ TEST_CASE("invalid nodes are rejected, and the number of nodes is limited") {
   CHECK(cluster.expect_error(AddNode{"", NodeKind::disc, "h", 1}).text == "a node needs a name and a type");
   CHECK(cluster.expect_error(AddNode{"w3", NodeKind::none, "h", 1}).text == "a node needs a name and a type");
   CHECK(cluster.expect_error(AddNode{std::string(256, 'n'), NodeKind::disc, "h", 1}).text ==
-        "the name of a node has at most 255 bytes");
+        "the node name can be at most 255 bytes");
   CHECK(cluster.expect_error(AddNode{"w3", NodeKind::disc, std::string(256, 'h'), 1}).code ==
         ReplyCode::precondition_failed);
   for (int i = 3; i <= 64; ++i) cluster.apply(AddNode{"w" + std::to_string(i), NodeKind::disc, "h", 1});
-  CHECK(cluster.expect_error(AddNode{"w65", NodeKind::disc, "h", 1}).text == "a cluster has at most 64 nodes");
+  CHECK(cluster.expect_error(AddNode{"w65", NodeKind::disc, "h", 1}).text == "a cluster can have at most 64 nodes");
 }
 
 TEST_CASE("a started node runs until a NodeDown with its incarnation") {
@@ -153,7 +153,7 @@ TEST_CASE("NodeUp updates the address of a node") {
   CHECK(cluster.catalog().node(kOne)->host == "other");
   CHECK(cluster.expect_error(NodeUp{NodeId(9), 7, "h", 1}).text == "node 9 is not a member of the cluster");
   CHECK(cluster.expect_error(NodeUp{NodeId(9), 7, "h", 1}).code == ReplyCode::not_found);
-  CHECK(cluster.expect_error(NodeUp{kOne, 0, "h", 1}).text == "the process of a node needs an incarnation");
+  CHECK(cluster.expect_error(NodeUp{kOne, 0, "h", 1}).text == "the node did not report its process incarnation");
 }
 
 TEST_CASE("a node that goes down loses its transient queues and the exclusive queues of its connections") {
@@ -286,7 +286,7 @@ TEST_CASE("a late command to remove or drain a node does not affect its next pro
   TwoNodeFixture cluster;
   cluster.mark_up(kTwo, 8);
   cluster.mark_up(kTwo, 9);
-  const std::string error = "node 'w2@h' has restarted meanwhile; try again";
+  const std::string error = "node 'w2@h' has restarted in the meantime; try again";
   CHECK(cluster.expect_error(RemoveNode{kTwo, 8}).text == error);
   CHECK(cluster.expect_error(SetDraining{kTwo, true, 8}).text == error);
   CHECK(count_changes<NodeDraining>(cluster.apply(SetDraining{kTwo, true, 9})) == 1);
@@ -302,7 +302,7 @@ TEST_CASE("a queue cannot be declared on an unknown node, or depend on a process
     queue.owner = owner;
     queue.durable = durable;
     const ClientError refusal = cluster.expect_error(DeclareQueue{queue});
-    CHECK(refusal.text == "the node of queue 'q' in vhost '/' is not running");
+    CHECK(refusal.text == "the node hosting queue 'q' in vhost '/' is not running");
     return refusal.code == ReplyCode::precondition_failed;
   };
   CHECK(rejected(NodeId(9), true, {}));
@@ -331,8 +331,7 @@ TEST_CASE("the cluster name can be set") {
   CHECK(count_changes<ClusterNameChanged>(world.apply(SetClusterName{"rabbits"})) == 1);
   CHECK(world.apply(SetClusterName{"rabbits"}).empty());
   CHECK(world.catalog().cluster_name() == "rabbits");
-  CHECK(world.expect_error(SetClusterName{std::string(256, 'c')}).text ==
-        "the name of a cluster has at most 255 bytes");
+  CHECK(world.expect_error(SetClusterName{std::string(256, 'c')}).text == "the cluster name can be at most 255 bytes");
 }
 
 }  // namespace warren::broker

@@ -160,7 +160,7 @@ TEST_CASE("password and tags of a user can be changed separately") {
   CHECK(world.catalog().find_user("bob")->password_hash == "h2");
   CHECK(world.apply(SetUserTags{"bob", {"monitoring", "policymaker"}}).empty());
   CHECK(world.apply(SetPassword{"bob", "h2"}).empty());
-  CHECK(world.expect_error(SetUserTags{"bob", Names(65, "t")}).text == "a user has at most 64 tags");
+  CHECK(world.expect_error(SetUserTags{"bob", Names(65, "t")}).text == "a user can have at most 64 tags");
 }
 
 TEST_CASE("clearing a permission keeps the user") {
@@ -192,8 +192,7 @@ TEST_CASE("unknown users and unknown vhosts have different errors") {
 TEST_CASE("user names are limited in length") {
   CatalogFixture world;
   world.apply(PutUser{{std::string(128, 'b'), "", {}}});
-  CHECK(world.expect_error(PutUser{{std::string(129, 'b'), "", {}}}).text ==
-        "the name of a user has at most 128 bytes");
+  CHECK(world.expect_error(PutUser{{std::string(129, 'b'), "", {}}}).text == "a user name can be at most 128 bytes");
 }
 
 TEST_CASE("setting a permission requires an existing user and vhost") {

@@ -160,7 +160,8 @@ TEST_CASE("a new queue has a dead-letter exchange and key that fit into a messag
   CHECK(declare(255, 255) == "fine");
   CHECK(declare(256, 255).starts_with("invalid arg 'x-dead-letter-exchange' "));
   CHECK(declare(255, 256) ==
-        "invalid arg 'x-dead-letter-routing-key' for queue 'q1' in vhost '/': it has 256 bytes, but at most 255 are "
+        "invalid arg 'x-dead-letter-routing-key' for queue 'q1' in vhost '/': the value is 256 bytes long, but at most "
+        "255 are "
         "allowed");
 }
 

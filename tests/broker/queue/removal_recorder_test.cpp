@@ -52,7 +52,7 @@ TEST_CASE("other removals are logged at once, then summed up once a minute, and 
   const QueueId queue = world.declare_queue("q").id;
   world.removals.record(RemovalReason::damaged, queue, 2);
   CHECK(world.lines_at(0).at(0) ==
-        "damaged: queue 'q' in vhost '/' has lost 2 messages, because they are damaged on the disk");
+        "damaged: queue 'q' in vhost '/' has lost 2 messages, because they are damaged on disk");
   for (Instant time = 1; time <= 5; ++time) {
     world.removals.record(RemovalReason::damaged, queue);
     CHECK(world.lines_at(time).empty());
@@ -74,7 +74,7 @@ TEST_CASE("many queues with the same reason share a line, and hide no other reas
   const std::vector<std::string> lines = world.lines_at(0);
   REQUIRE(lines.size() == RemovalRecorder::kQueuesPerReasonMax + 2);
   CHECK(lines[RemovalRecorder::kQueuesPerReasonMax].starts_with(
-      "dead_letter_cycle: the rest of the queues has lost 20 "));
+      "dead_letter_cycle: the group of remaining queues has lost 20 "));
   CHECK(lines.back().starts_with("damaged: queue 'last'"));
 }
 

@@ -189,7 +189,7 @@ TEST_CASE("a waiting node reports which nodes it waits for and why, and bootstra
   CHECK(world.member_count() == 0);
   Formation& formation = *world.nodes[1].formation;
   CHECK(formation.describe_missing(world.now) ==
-        "a@h, which bootstraps the cluster, or a member to join; missing: a@h (no answer)");
+        "a@h, which bootstraps the cluster, or any existing cluster member; missing: a@h (no answer)");
   CHECK(formation.missing_seeds(world.now) == std::vector<std::string>{"a@h"});
   formation.force_bootstrap();
   CHECK(formation.decide(world.now).action == Action::bootstrap);
@@ -201,7 +201,7 @@ TEST_CASE("nodes that list each other in different orders form one cluster when 
   world.nodes[2].starts_at = 10'000;
   world.run(9000);
   CHECK(world.member_count() == 0);
-  CHECK(world.nodes[0].formation->describe_missing(world.now).find("b@h lists another one") != std::string::npos);
+  CHECK(world.nodes[0].formation->describe_missing(world.now).find("b@h lists a different one") != std::string::npos);
   world.run(3000);
   CHECK(world.member_count() == 3);
   CHECK(world.clusters().size() == 1);

@@ -115,7 +115,7 @@ TEST_CASE("another node at the address of a seed says nothing about the cluster 
   SUBCASE("to an unused founder") { fixture.cluster.node(1).identity.is_provisional = true; }
   const MembershipCheckEffects effects = fixture.run(12'000, response("x@h", MemberState::other_cluster));
   REQUIRE(effects.log.size() == 1);
-  CHECK(effects.log.front().text.ends_with("does not answer: node x@h answers there"));
+  CHECK(effects.log.front().text.ends_with("does not answer: its address belongs to node x@h"));
   CHECK(fixture.check->seeds_elsewhere(fixture.view()).empty());
 }
 
@@ -135,7 +135,7 @@ TEST_CASE("a provisional founder gives way to the cluster of a seed only while i
     const FormationResponse other{
         .name = name, .membership = MemberState::other_cluster, .is_unused_founder = is_unused};
     const LogLines log = fixture.run(5000, cluster::encode(other)).log;
-    return !log.empty() && log.front().text.ends_with("gives up its unused one, and joins");
+    return !log.empty() && log.front().text.ends_with("discarding its own unused cluster and joining that one");
   };
   CHECK(gives_way("z@h", false));
   CHECK(gives_way("a@h", true));

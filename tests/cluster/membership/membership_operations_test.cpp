@@ -128,11 +128,11 @@ TEST_CASE("a node keeps its data and its cluster if the member to join does not 
   MembershipEffects failed;
   SUBCASE("no answer") {
     failed = fixture.fail(check, "the cluster secrets differ");
-    CHECK(error_in(failed).ends_with("another cluster secret: the cluster secrets differ"));
+    CHECK(error_in(failed).ends_with("a different cluster secret: the cluster secrets differ"));
   }
   SUBCASE("no cluster") {
     failed = fixture.respond(check, status_response("a@h", true));
-    CHECK(error_in(failed) == "node a@h has no cluster yet");
+    CHECK(error_in(failed) == "node a@h has not formed or joined a cluster yet");
   }
   SUBCASE("another node") {
     failed = fixture.respond(check, status_response("b@h"));

@@ -137,7 +137,7 @@ TEST_CASE("a query with an unknown part is invalid as a whole") {
 TEST_CASE("the error of a query names its invalid part") {
   CHECK(server::read_ldap_query(R"({'or', [{constant, true}, {in_grup, "cn=g"}]})")
             .error()
-            .starts_with(R"({'in_grup', "cn=g"} is no valid query)"));
+            .starts_with(R"({'in_grup', "cn=g"} is not a valid query)"));
   CHECK(server::read_ldap_query("{for, [{permision, read, {constant, true}}]}").error() ==
         "there is no variable 'permision'");
   CHECK(find_unknown_variable("cn=${username},ou=${vhots}") == "vhots");

@@ -24,10 +24,13 @@ TEST_CASE("every error of membership has a text and a name, whatever the node is
   }
 }
 
-TEST_CASE("errors of the catalog get a code by their object") {
+TEST_CASE("errors of the catalog get a code by their cause, whatever their text") {
   using amqp::ReplyCode;
-  CHECK(admin_error(broker::ClientError{ReplyCode::not_found, "User 'x' does not exist"}).code == 67);
-  CHECK(admin_error(broker::ClientError{ReplyCode::not_allowed, "Virtual host 'v' does not exist"}).code == 65);
+  using enum broker::ClientError::Cause;
+  CHECK(admin_error(broker::ClientError{ReplyCode::not_found, "no", unknown_user}).code == 67);
+  CHECK(admin_error(broker::ClientError{ReplyCode::not_found, "User 'x' does not exist"}).code == 69);
+  CHECK(admin_error(broker::ClientError{ReplyCode::precondition_failed, "no", node_running}).kind == "still_running");
+  CHECK(admin_error(broker::ClientError{ReplyCode::not_allowed, "no", unknown_vhost}).code == 65);
   CHECK(admin_error(broker::ClientError{ReplyCode::precondition_failed, "no"}).code == 69);
   CHECK(no_such_user("x").message == "User \"x\" does not exist");
   CHECK(no_such_vhost("v").code == 65);

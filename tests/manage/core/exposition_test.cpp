@@ -35,7 +35,7 @@ TEST_CASE("the names of node and cluster are in every registry") {
   samples.add_node(example_node());
   CHECK(written(std::move(samples)) ==
         "# TYPE rabbitmq_build_info untyped\n"
-        "# HELP rabbitmq_build_info Versions of this node\n"
+        "# HELP rabbitmq_build_info Version information for this node\n"
         "rabbitmq_build_info{rabbitmq_version=\"3.13.7\",prometheus_plugin_version=\"3.13.7\","
         "prometheus_client_version=\"not used\",erlang_version=\"not used\",product_name=\"Warren\","
         "product_version=\"1.2\"} 1\n"

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "manage/core/arguments.hpp"
+#include "manage/protocol/limits.hpp"
 #include "tests/manage/core/ask.hpp"
 
 namespace warren::manage::testing {
@@ -78,7 +79,7 @@ TEST_CASE("arguments are checked by name, type and presence") {
   CHECK(argument_error("add_vhost", JsonMap{{"name", "v"}}).empty());
   CHECK(argument_error("add_vhost", {}) == "not enough arguments.");
   CHECK(argument_error("add_vhost", JsonMap{{"name", 7}}) ==
-        "invalid argument 'name' of add_vhost: unknown name or wrong type");
+        "invalid argument 'name' for add_vhost: unknown name or wrong type");
   CHECK_FALSE(argument_error("add_vhost", JsonMap{{"name", "v"}, {"bogus", "x"}}).empty());
   CHECK_FALSE(argument_error("add_vhost", JsonMap{{"name", "v"}, {"vhost", "/"}}).empty());
   CHECK(argument_error("list_exchanges", JsonMap{{"vhost", "v"}}).empty());
@@ -90,7 +91,8 @@ TEST_CASE("arguments are checked by name, type and presence") {
 }
 
 TEST_CASE("the error for missing columns has their names") {
-  CHECK(argument_error("list_queues", {{"columns", JsonList(100, JsonValue("name"))}}) == "too many columns");
+  CHECK(argument_error("list_queues", {{"columns", JsonList(100, JsonValue("name"))}}) ==
+        "too many columns: at most " + std::to_string(limits::kColumnsMax) + " are allowed");
   CHECK(argument_error("list_queues", JsonMap{{"columns", JsonList{"bogus"}}}) ==
         "Info key(s) bogus are not supported");
 }

@@ -40,7 +40,7 @@ TEST_CASE("the notices of a rule are printed as one, and a problem that two node
   CHECK(list_of(report, "problems").size() == 2);
   CHECK(text_of(report, "message") ==
         "[notice] rule:\n  a is wrong.\n  b is wrong.\n  - Wait.\n  - Fix.\n      fix a\n      fix b\n\n"
-        "Apply one remedy, then run doctor again.");
+        "Apply one suggested fix, then run doctor again.");
 }
 
 TEST_CASE("remedies have the commands of the platform") {

@@ -61,7 +61,8 @@ TEST_CASE("an import ends at the first error, after the replies to the other com
     run.on_reply({});
   }
   CHECK(run.is_finished());
-  CHECK(run.error() == "the import stopped, and earlier definitions stay: the queue limit is reached");
+  CHECK(run.error() ==
+        "the import stopped partway, and the definitions imported so far remain: the queue limit is reached");
 }
 
 TEST_CASE("an import into a vhost that was deleted fails") {

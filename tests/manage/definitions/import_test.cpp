@@ -108,14 +108,14 @@ TEST_CASE("an invalid file is rejected as a whole, with the definition and the r
   };
   for (
       const Row& row : {
-          Row{"[]", "a definitions file must have one JSON object"},
+          Row{"[]", "a definitions file must contain a single JSON object"},
           Row{R"({"queues": {}})", "'queues' must be a list"},
           Row{R"({"queues": [5]})", "queue: must be a JSON object"},
           Row{R"({"queues": [{"name": "q", "vhost": "nope"}]})",
               "queue 'q' in vhost 'nope': this virtual host does not exist and is not in the file"},
           Row{R"({"queues": [{"name": "q"}]})",
-              "queue 'q': 'vhost' is missing. A file with the definitions of one virtual host can only be imported "
-              "into a virtual host"},
+              "queue 'q': 'vhost' is missing. To import a file exported from a single virtual host, specify "
+              "the target virtual host"},
           Row{R"({"queues": [{"name": "q", "vhost": "/", "durable": 5}]})",
               "queue 'q' in vhost '/': 'durable' must be true or false"},
           Row{R"({"queues": [{"name": "q", "vhost": "/", "durable": false, "arguments": {"x-queue-type": "quorum"}}]})",
@@ -124,13 +124,14 @@ TEST_CASE("an invalid file is rejected as a whole, with the definition and the r
           Row{R"({"exchanges": [{"name": "x", "vhost": "/", "type": "bogus"}]})",
               "exchange 'x' in vhost '/': unknown exchange type 'bogus'"},
           Row{R"({"users": [{"name": "u", "password_hash": "!"}]})",
-              "user 'u': 'password_hash' is not base64 of a salt and its SHA-256, SHA-512 or MD5 digest"},
+              "user 'u': 'password_hash' must be the base64 encoding of a salt followed by a SHA-256, SHA-512 or MD5 "
+              "digest"},
           Row{R"({"permissions": [{"user": "u", "vhost": "/", "configure": "", "write": "", "read": ""}]})",
               "permission of user 'u' in vhost '/': this user does not exist and is not in the file"},
           Row{R"({"policies": [{"name": "p", "vhost": "/", "pattern": "", "definition": {}}]})",
               "policy 'p' in vhost '/': Validation failed\n\nno policy provided"},
           Row{R"({"parameters": [{"component": "vhost-limits", "vhost": "/", "name": "limits", "value": {"max-queues": "x"}}]})",
-              "parameter 'limits' in vhost '/': limits: 'max-queues' must be a whole number"},
+              "parameter 'limits' in vhost '/': limits: 'max-queues' must be an integer"},
       }) {
     CAPTURE(row.file);
     CHECK(error_of(row.file) == row.error);

@@ -45,15 +45,15 @@ TEST_CASE("the first error names the object and the field") {
     return object.error();
   };
   CHECK(error([](ObjectReader& object) { object.text("missing"); }) == "queue 'n' in vhost '/': 'missing' is missing");
-  CHECK(error([](ObjectReader& object) { object.text("flag"); }) == "queue 'n' in vhost '/': 'flag' must be text");
+  CHECK(error([](ObjectReader& object) { object.text("flag"); }) == "queue 'n' in vhost '/': 'flag' must be a string");
   CHECK(error([](ObjectReader& object) { object.flag("flag", true); }) ==
         "queue 'n' in vhost '/': 'flag' must be true or false");
   CHECK(error([](ObjectReader& object) { object.number("number", 0); }) ==
-        "queue 'n' in vhost '/': 'number' must be a whole number");
+        "queue 'n' in vhost '/': 'number' must be an integer");
   CHECK(error([](ObjectReader& object) { object.map("map"); }) ==
         "queue 'n' in vhost '/': 'map' must be a JSON object");
   CHECK(error([](ObjectReader& object) { object.words("tags"); }) ==
-        "queue 'n' in vhost '/': 'tags' must be a list of texts");
+        "queue 'n' in vhost '/': 'tags' must be a list of strings");
 }
 
 }  // namespace warren::manage

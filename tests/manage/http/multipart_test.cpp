@@ -27,8 +27,8 @@ TEST_CASE("a form has fields with names and any content") {
 
 TEST_CASE("an invalid form is rejected") {
   CHECK(error_of("") == "the form does not begin with its boundary");
-  CHECK(error_of("--b 1\r\nno header") == "the form has an invalid field");
-  CHECK(error_of("--b 1") == "the form has an invalid field");
+  CHECK(error_of("--b 1\r\nno header") == "the form has an invalid field, or more than 64 fields");
+  CHECK(error_of("--b 1") == "the form has an invalid field, or more than 64 fields");
   CHECK(error_of("--b 1\r\na: b\r\n\r\ntext") == "the form is incomplete");
   CHECK(read_form("multipart/form-data", "").error() == "the form has no boundary");
 }

@@ -39,7 +39,7 @@ TEST_CASE("a fixed segment wins over a name") {
   CHECK(api_request("GET", "/api/connections/username/channels").path == JsonMap{{"user", "channels"}});
 }
 
-TEST_CASE("the web interface is served beside the routes of the API, and beside no others") {
+TEST_CASE("the management UI is served beside the routes of the API, and beside no others") {
   CHECK(response_without_route("GET", "/").content_type.starts_with("text/html"));
   CHECK(find_route({}, "GET", "/").error().status == 404);
 }

@@ -58,7 +58,7 @@ TEST_CASE("is_running also answers while the broker is stopped") {
 
 TEST_CASE("a node without a majority fails its checks and reports the missing members") {
   const AdminFixture fixture;
-  CHECK(value(fixture, "check_majority", {}) == JsonValue("Node a@h reaches a majority of its cluster"));
+  CHECK(value(fixture, "check_majority", {}) == JsonValue("Node a@h can reach a majority of its cluster"));
   AdminContext facts = admin_context(fixture);
   facts.condition.no_majority = "1 of its 3 nodes can be reached; missing: b@h, c@h";
   for (const char* operation : {"check_majority", "check_running"}) {

@@ -38,7 +38,8 @@ TEST_CASE("certificates must be valid for four weeks, or another time") {
   const AdminResult soon = check_certificates_of({}, 3 * kWeek_s);
   REQUIRE_FALSE(soon.ok());
   CHECK(soon.error().code == kUnavailable);
-  CHECK(soon.error().message == "Certificates expire:\ncert.pem of the listener on port 5671 (amqp/ssl): soon");
+  CHECK(soon.error().message ==
+        "Certificate expiration dates:\ncert.pem of the listener on port 5671 (amqp/ssl): soon");
   CHECK(list_of(*soon.error().details.if_object(), "expired").size() == 1);
   CHECK(*check_certificates_of({{"within", "1"}, {"unit", "days"}}, kWeek_s) ==
         JsonValue("No certificates are expiring within 1 day."));
@@ -54,7 +55,7 @@ TEST_CASE("an unknown unit and an invalid number are errors of usage") {
 TEST_CASE("a node with an alarm is not healthy, and neither is one that does not run") {
   CHECK(*check_health({}, {}) == JsonValue("Health check passed"));
   CHECK(check_health({}, {"memory"}).error().message == "Memory alarm on node a@h");
-  CHECK(check_health({{"member", "b@h"}}, {}).error().message == "node b@h does not run");
+  CHECK(check_health({{"member", "b@h"}}, {}).error().message == "node b@h is not running");
   CHECK(check_health({{"member", "c@h"}}, {}).error().kind == "not_found");
 }
 

@@ -74,7 +74,7 @@ TEST_CASE_FIXTURE(PlacementFixture, "an unknown type or an invalid pattern canno
 TEST_CASE_FIXTURE(PlacementFixture, "a decommission that would fill a disk is refused") {
   add_drained_disc_node();
   CHECK(refusal_in(plan("decommission", {{"member", "a@h"}}, 5 * kPlacementMiB)).message ==
-        "node b@h would get about 11 MiB, but has only 5 MiB until its disk alarm; nothing was moved");
+        "node b@h would receive about 11 MiB, but has only 5 MiB left before its disk alarm; nothing was moved");
 }
 
 TEST_CASE_FIXTURE(PlacementFixture, "a decommission names the queues that cannot move") {

@@ -33,7 +33,8 @@ TEST_CASE("the arguments of a request are optional, its operation is not") {
 
 TEST_CASE("a request that is too long is rejected before parsing") {
   const std::string blanks(limits::kRequestBytesMax, ' ');
-  CHECK(decode_request(blanks + R"({"operation":"ping"})").error() == "the request is too long");
+  CHECK(decode_request(blanks + R"({"operation":"ping"})").error() ==
+        "the request is too long: the limit is " + std::to_string(limits::kRequestBytesMax) + " bytes");
 }
 
 TEST_CASE("a request with definitions may be longer than others") {

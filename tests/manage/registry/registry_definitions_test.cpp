@@ -63,15 +63,15 @@ TEST_CASE("an import finds beforehand what the registry would refuse") {
   CHECK(config(2500) == "entry 'c': the registry is full: registry.size_max is 2000");
   CHECK(config(3001) == "entry 'c': the content is too long: registry.value_size_max is 3000");
   CHECK(import_text(rig, R"([{"kind":"instance","group":"G","name":"shop","ip":"h","port":1}])") ==
-        "entry 'shop': the service takes only ephemeral instances");
+        "entry 'shop': the service accepts only ephemeral instances");
   CHECK(import_text(rig, R"([{"kind":"instance","name":"db","ip":"h","port":1}])") ==
         "entry 'db': the registry is full: registry.instances_max is 1");
   CHECK(import_text(rig, R"([{"kind":"instance","name":"db","ip":"h"}])") ==
         "entry 'db': 'port' must be from 0 to 65535");
   CHECK(import_text(rig, R"([{"kind":"override","name":"db","ip":"h","port":1}])") ==
-        "entry 'db': its instance must precede it");
+        "entry 'db': an override must come after its instance in the file");
   CHECK(import_text(rig, R"([{"kind":"service","name":"warren-amqp"}])") ==
-        "entry 'warren-amqp': this service has the nodes of the broker");
+        "entry 'warren-amqp': this service name is reserved for the broker's own nodes");
   CHECK(import_text(rig, R"([{"kind":"queue","name":"q"}])").ends_with("config, service, instance or override"));
 }
 

@@ -137,7 +137,7 @@ TEST_CASE("a refused change of members has RabbitMQ's word and a reason") {
   fixture.declare_quorum("q", 1);
   const AdminError unknown = request_error(fixture, "add_member", {{"queue", "q"}, {"member", "x@h"}});
   CHECK(unknown.kind == "node_not_running");
-  CHECK(unknown.message.starts_with("node_not_running: the cluster has no node of this name"));
+  CHECK(unknown.message.starts_with("node_not_running: the cluster has no node with this name"));
   CHECK(request_error(fixture, "list_members", {{"queue", "none"}}).message ==
         "not_found: no queue 'none' in vhost '/'");
 }

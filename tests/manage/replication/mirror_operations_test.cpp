@@ -83,7 +83,7 @@ TEST_CASE("transfer_queue asks the queue's owner") {
   CHECK(needed.query.transfers[0].queue == queue.id);
   CHECK(needed.query.transfers[0].to == NodeId(2));
   const RequestStep moved = needed.next_step(outcome(queue.id, true), needed.arguments, admin_context(fixture));
-  CHECK(**std::get_if<AdminResult>(&moved) == JsonValue("queue 'q' in vhost '/' is owned by node b@h now"));
+  CHECK(**std::get_if<AdminResult>(&moved) == JsonValue("queue 'q' in vhost '/' is now owned by node b@h"));
   const RequestStep late = needed.next_step(outcome(queue.id, false), needed.arguments, admin_context(fixture));
   CHECK(std::get<AdminResult>(late).error().code == kTemporary);
 }
@@ -149,7 +149,7 @@ TEST_CASE("a queue cannot move to an unknown node, or a node in maintenance") {
   CHECK(request_error(fixture, "transfer_queue", transfer("q", "x@h")).kind == "not_a_cluster_node");
   CHECK(request_error(fixture, "transfer_queue", transfer("x", "b@h")).message == "there is no queue 'x' in vhost '/'");
   CHECK(value(fixture, "transfer_queue", transfer("q", "a@h")) ==
-        JsonValue("queue 'q' in vhost '/' is owned by node a@h already"));
+        JsonValue("queue 'q' in vhost '/' is already owned by node a@h"));
   fixture.apply(broker::SetDraining{NodeId(2), true});
   CHECK(request_error(fixture, "transfer_queue", transfer("q", "b@h")).kind == "draining");
   fixture.set_in_sync("q", false);

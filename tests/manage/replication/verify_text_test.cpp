@@ -68,7 +68,7 @@ TEST_CASE("the first difference is reported as an error") {
   const std::pair<VerifyDifferenceKind, std::string> faults[]{
       {VerifyDifferenceKind::missing, "only the owner has this message"},
       {VerifyDifferenceKind::extra, "only the mirror has this message"},
-      {VerifyDifferenceKind::content, "the mirror has another message"}};
+      {VerifyDifferenceKind::content, "the mirror has a different message"}};
   for (const auto& [fault, words] : faults) {
     const AdminResult answer =
         fixture.verify_result({{kMirror, VerifyState::differs, 0, VerifyDifference{position, 18, fault}}});
@@ -85,7 +85,7 @@ TEST_CASE("an in-sync mirror that does not respond makes the comparison fail tem
   const AdminResult answer = fixture.verify_result({{kMirror, VerifyState::no_response}});
   REQUIRE_FALSE(answer.ok());
   CHECK(answer.error().code == kTemporary);
-  CHECK(answer.error().message.ends_with("\n  node b@h: no answer"));
+  CHECK(answer.error().message.ends_with("\n  node b@h: no response"));
 }
 
 }  // namespace warren::manage::testing

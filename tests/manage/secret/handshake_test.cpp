@@ -121,7 +121,7 @@ TEST_CASE("an acceptor without the secret cannot echo the connector's proof") {
 TEST_CASE("a peer with another version or protocol gets our preamble and the reason") {
   const std::string newer = std::string(cluster::kPeerMagic) + std::string("\x00\x08", 2);
   PeerHandshake::Step step = PeerHandshake(kTwo).on_preamble(newer);
-  CHECK(step.error.value().text.starts_with("cluster protocol versions differ: this node has 7, the peer 8"));
+  CHECK(step.error.value().text.starts_with("cluster protocol versions differ: this node uses 7, the peer uses 8"));
   CHECK(step.send == cluster::preamble() + frame(PeerFrame::rejection, step.error.value().text));
   step = PeerHandshake(kTwo).on_preamble("AMQP\0\0\x09\x01");
   CHECK(step.error.value().text == "this port is only for nodes of a Warren cluster");

@@ -112,12 +112,13 @@ TEST_CASE("a reload of a bad file says what is wrong, and changes nothing") {
   SecretFile file(folder.secret(), {"old"});
   CHECK(file.reload().error().ends_with("No such file or directory"));
   CHECK_FALSE(std::filesystem::exists(folder.secret()));
-  const std::pair<std::string, std::string> bad_files[] = {{"\n", "is empty"},
-                                                           {"\nold\n", "the first line"},
-                                                           {"old\nold\n", "are equal"},
-                                                           {"old\nnew\nnewer\n", "has 3 lines"},
-                                                           {"old\n" + std::string(5000, 'x'), "more than 4096 bytes"},
-                                                           {"new\n", "has no secret that the node uses now"}};
+  const std::pair<std::string, std::string> bad_files[] = {
+      {"\n", "is empty"},
+      {"\nold\n", "the first line"},
+      {"old\nold\n", "are identical"},
+      {"old\nnew\nnewer\n", "has 3 lines"},
+      {"old\n" + std::string(5000, 'x'), "larger than 4096 bytes"},
+      {"new\n", "contains none of the secrets that the node currently uses"}};
   for (const auto& [text, error] : bad_files) {
     folder.write(text);
     CHECK(file.reload().error().find(error) != std::string::npos);

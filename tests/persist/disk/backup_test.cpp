@@ -86,11 +86,11 @@ TEST_CASE_FIXTURE(ClusterBackupFixture, "the error for a damaged backup names th
   std::string why;
   SUBCASE("a changed file") {
     std::ofstream(backup + "/store/bodies") << "abce";
-    why = "the file store/bodies has changed";
+    why = "the file store/bodies does not match its checksum";
   }
   SUBCASE("a truncated file") {
     std::ofstream(backup + "/store/bodies") << "ab";
-    why = "the file store/bodies has 2 bytes instead of 4";
+    why = "the file store/bodies is 2 bytes long instead of 4";
   }
   SUBCASE("a missing file") {
     std::filesystem::remove(backup + "/contents");
@@ -99,11 +99,11 @@ TEST_CASE_FIXTURE(ClusterBackupFixture, "the error for a damaged backup names th
   SUBCASE("a huge size in the manifest") {
     std::ofstream(backup + "/manifest") << std::string(manifest).replace(manifest.find("contents ") + 9, 0,
                                                                          "9999999999");
-    why = "its manifest has changed";
+    why = "its manifest does not match its checksum";
   }
   SUBCASE("a huge manifest") {
     std::filesystem::resize_file(backup + "/manifest", 1 << 30);
-    why = "its manifest is too long, or is no file";
+    why = "its manifest is not a regular file, or is larger than the limit of 4194304 bytes";
   }
   SUBCASE("a truncated manifest") {
     std::filesystem::resize_file(backup + "/manifest", manifest.rfind("end"));

@@ -26,7 +26,7 @@ TEST_CASE("a full device returns no_space") {
 TEST_CASE("failed writes, syncs and reads return errors") {
   DiskFile file("closed", FileDescriptor());
   CHECK(file.write(0, "x").error().message == "cannot write closed: Bad file descriptor");
-  CHECK(file.sync().error().message == "cannot sync closed: Bad file descriptor");
+  CHECK(file.sync().error().message == "cannot fsync closed: Bad file descriptor");
   char byte;
   CHECK(file.read(0, &byte, 1).error().message == "cannot read closed: Bad file descriptor");
   CHECK(file.fill(1).error().message == "cannot allocate space for closed: Bad file descriptor");

@@ -19,7 +19,7 @@ TEST_CASE("data of RabbitMQ is found in a node's folder, and from the two folder
   for (const std::string& folder : {node, top.path() + "/mnesia", top.path()}) {
     const IoResult refused = refuse_rabbitmq_data(folder);
     REQUIRE_FALSE(refused.ok());
-    CHECK(refused.error().message.starts_with(node + " has data of RabbitMQ"));
+    CHECK(refused.error().message.starts_with(node + " contains RabbitMQ data"));
   }
   CHECK(refuse_rabbitmq_data(top.path() + "/new").ok());
 }

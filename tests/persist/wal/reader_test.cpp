@@ -73,9 +73,10 @@ TEST_CASE("files of an older or newer format stay unchanged") {
     const auto report = read_wal(folder, 3, {}, [](BatchLocation, std::string_view) {});
     REQUIRE_FALSE(report.ok());
     CHECK(report.error().kind == IoErrorKind::foreign);
-    CHECK(report.error().message ==
-          fmt::format("WAL file 3.5 has format {}, this version supports format {}: start the version that wrote it",
-                      version, kWalVersion));
+    CHECK(
+        report.error().message ==
+        fmt::format("WAL file 3.5 uses format {}, but this version supports format {}: start the version that wrote it",
+                    version, kWalVersion));
   }
 }
 

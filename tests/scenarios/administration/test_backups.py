@@ -57,7 +57,7 @@ def test_only_restore_turns_a_backup_into_data(cluster):
     assert "is a backup" in node.log(), node.log()
     node.ctl("restore", node.folder / "data", output="is intact")
     (foreign / "msg_stores").mkdir(parents=True)
-    node.ctl("restore", backup, foreign, exit_code=65, output="has data of RabbitMQ")
+    node.ctl("restore", backup, foreign, exit_code=65, output="contains RabbitMQ data")
     assert [path.name for path in foreign.iterdir()] == ["msg_stores"]
 
 
@@ -195,6 +195,6 @@ def test_a_backup_that_the_operator_cannot_see_fails(cluster):
     script = f'mount -t tmpfs none {hidden} && mount --bind {own} {private} && exec "$@"'
     node.prefix = ("unshare", "--mount", "sh", "-c", script, "sh")
     node.start()
-    node.ctl("backup", hidden / "b", exit_code=69, output="which this command does not see")
-    node.ctl("backup", private / "b", exit_code=69, output="private temporary folder")
+    node.ctl("backup", hidden / "b", exit_code=69, output="which this command cannot see")
+    node.ctl("backup", private / "b", exit_code=69, output="private temporary directory")
     assert list(own.iterdir()) == [], "what the node has written"

@@ -94,7 +94,7 @@ def test_five_nodes_under_load_are_restored_into_three_and_into_one(cluster):
         node.end()
 
     x, y, z = (cluster.node(name) for name in "xyz")
-    listing = x.ctl("restore", backup, output="It began at 20")
+    listing = x.ctl("restore", backup, output="The backup started at 20")
     for row in ("m\tclassic\t4", f"paged\tclassic\t{PAGED_COUNT + 1}", "log\tstream\t5", "q\tclassic\t12", "later\tdelayed"):
         assert f"/\t{row}" in listing
     alone = cluster.node("alone", "--shards", "3")
@@ -123,8 +123,8 @@ def test_a_backup_names_the_queues_that_it_would_lack(cluster):
     text = a.ctl("backup", backup, exit_code=69, output=f"{c.name}, is down:\n  queue 'plain' in vhost '/'")
     assert "'safe'" not in text and not backup.exists()
     partial = cluster.folder / "partial"
-    text = a.ctl("backup", "--skip-unavailable", partial, output="Queues: 1. Messages: 7.\nIt lacks the messages")
+    text = a.ctl("backup", "--skip-unavailable", partial, output="Queues: 1. Messages: 7.\nThe messages of the following")
     assert "queue 'plain'" in text and "queue 'plain'" in a.ctl("restore", partial)
-    a.ctl("restore_queue", partial, "plain", "--dry-run", exit_code=65, output="has no full copy")
+    a.ctl("restore_queue", partial, "plain", "--dry-run", exit_code=65, output="contains no complete replica")
     b.ctl("delete_queue", "plain")
     b.ctl("backup", backup, output="Queues: 1. Messages: 7.")

@@ -21,7 +21,7 @@ def test_listings_name_nodes_that_do_not_answer(cluster):
     assert (len(response.json), response.headers["x-unanswered-nodes"]) == (1, b.name), f"the listing with {client}"
     words = [BUILD / "warrenctl", "-n", a.name, "-s", "list_connections", "user"]
     done = subprocess.run(words, env=a.environment, capture_output=True, text=True, timeout=60, check=True)
-    assert (done.stdout, done.stderr) == ("guest\n", f"Warning: the listing is incomplete: no answer from {b.name}\n")
+    assert (done.stdout, done.stderr) == ("guest\n", f"Warning: the listing is incomplete: no response from {b.name}\n")
 
 
 def test_a_node_that_is_down_is_named_while_it_may_run(cluster):
@@ -32,7 +32,7 @@ def test_a_node_that_is_down_is_named_while_it_may_run(cluster):
     wait_for(lambda: a.running() == "ac", what="b is down")
     for path in ("connections", "queues"):
         assert Api(a).send("GET", path, status=200).headers["x-unanswered-nodes"] == b.name, path
-    a.ctl("close_all_connections", "test", output=f"Node {b.name} did not answer")
+    a.ctl("close_all_connections", "test", output=f"Node {b.name} did not respond")
     b.kill()
     wait_for(lambda: Api(a).send("GET", "connections", status=200).headers["x-unanswered-nodes"] is None)
 

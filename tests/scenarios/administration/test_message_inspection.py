@@ -151,7 +151,7 @@ def test_inspection_needs_permissions_and_known_arguments(cluster):
         api.post("queues/%2F/dead/redrive", empty, 400)
     api.send("POST", "queues/%2F/dead/redrive", status=401, Origin="http://other.example", Sec_Fetch_Site="cross-site")
     api.node.ctl(
-        "purge_messages", "dead", "--body", "nothing", "--body", "x", exit_code=64, output="--body is given twice"
+        "purge_messages", "dead", "--body", "nothing", "--body", "x", exit_code=64, output="--body was given twice"
     )
     api.post("operations", {"operation": "backup", "arguments": {"directory": str(cluster.folder / "x")}}, 401)
     assert depth(api.node, "dead") == 3

@@ -30,7 +30,7 @@ def test_a_deleted_queue_returns_with_its_bindings_and_unchanged_messages(cluste
     assert planned == [{"vhost": "/", "name": "m", "action": "would create", "messages": 3}] and node.queues() == []
     assert node.rows("restore_queue", backup, "m") == [{**planned[0], "action": "create"}]
     node.ctl("restore_queue", backup, "m", exit_code=65, output="use --append")
-    node.ctl("restore_queue", backup, "other", exit_code=65, output="has no durable queue 'other'")
+    node.ctl("restore_queue", backup, "other", exit_code=65, output="contains no durable queue 'other'")
     node.ctl("restore_queue", backup, "m", "--to-queue", "copy")
     node.ctl("restore_queue", backup, "m", "--to-queue", "copy", "--append")
     channel.publish_confirmed("order", b"new", "shop")
@@ -49,7 +49,7 @@ def test_a_queue_returns_from_the_directory_of_a_forgotten_node(cluster, kind):
     fill(c, bodies[:-1])
     assert c.channel().get("m").body == bodies[0]
     fill(c, bodies[-1:])
-    a.ctl("restore_queue", c.folder / "data", "m", exit_code=65, output="a node runs in")
+    a.ctl("restore_queue", c.folder / "data", "m", exit_code=65, output="a node is running in")
     c.kill()
     cluster.await_running(a, b)
     a.ctl("forget_cluster_node", "--accept-loss", c.name)
@@ -59,7 +59,7 @@ def test_a_queue_returns_from_the_directory_of_a_forgotten_node(cluster, kind):
     assert drained(b) == bodies[1:]
     assert digests(c.folder / "data") == before
     b.stop()
-    a.ctl("restore_queue", b.folder / "data", "m", "--dry-run", exit_code=65, output="has no full copy")
+    a.ctl("restore_queue", b.folder / "data", "m", "--dry-run", exit_code=65, output="contains no complete replica")
 
 
 def test_a_vhost_is_restored_under_another_name(cluster):
@@ -86,8 +86,8 @@ def test_a_restore_that_lacks_messages_fails_and_says_why(cluster):
     fill(node, [b"kept"], generated)
     fill(node, bodies)
     node.ctl("backup", backup)
-    node.ctl("restore_queue", backup, "m", "--to-queue", "small", exit_code=65, output="has refused messages")
-    node.ctl("restore_vhost", backup, "/", "--to-vhost", "new", exit_code=65, output=f"'{generated}' is left out")
+    node.ctl("restore_queue", backup, "m", "--to-queue", "small", exit_code=65, output="rejected messages")
+    node.ctl("restore_vhost", backup, "/", "--to-vhost", "new", exit_code=65, output=f"'{generated}' is skipped")
     node.ctl("restore_queue", backup, generated, "--to-queue", "named")
     assert drained(node, "named") == [b"kept"]
 
@@ -95,7 +95,7 @@ def test_a_restore_that_lacks_messages_fails_and_says_why(cluster):
     chunks.write_bytes(chunks.read_bytes().replace(bodies[100], bytes(1000)))
     node.ctl("restore_queue", backup, "m", "--to-queue", "rest", exit_code=65, output="unreadable")
     assert {bodies[0], bodies[100], bodies[-1]} & set(drained(node, "rest")) == {bodies[0], bodies[-1]}
-    node.ctl("restore_messages", "m", "AAAA", exit_code=65, output="not a batch")
+    node.ctl("restore_messages", "m", "AAAA", exit_code=65, output="not a valid batch")
 
 
 def test_a_dead_letter_whose_headers_exceed_a_frame_is_restored(cluster):

@@ -45,7 +45,7 @@ def test_doctor_reports_backups_that_fail_until_they_succeed(cluster):
     folder.write_text("not a folder")
     (a,) = cluster.form("disc", options=cluster.configured(f"backup.directory = {folder}", "backup.interval = 1"))
     (problem,) = wait_for(lambda: find(a, "backup_overdue"), what="doctor reports it")
-    assert "The last attempt has failed" in problem["text"]
+    assert "The last attempt failed" in problem["text"]
     folder.unlink()
     wait_for(lambda: not find(a, "backup_overdue"), what="the node has tried again")
 

@@ -33,7 +33,7 @@ def test_federation_links_fail_before_their_copies_of_bindings_fill_the_memory(c
         node.ctl("add_vhost", f"up{number}")
         node.ctl("set_parameter", "federation-upstream", f"u{number}", json.dumps({"uri": f"amqp:///up{number}"}))
     node.ctl("set_policy", "federated", "^amq.direct$", '{"federation-upstream-set": "all"}')
-    wait_for(lambda: "copies that federation links keep" in node.ctl("federation_status"), what="a link fails")
+    wait_for(lambda: "bindings tracked by this vhost" in node.ctl("federation_status"), what="a link fails")
     wait_for(lambda: "running" in node.ctl("federation_status"), what="the link that fits runs")
 
 
@@ -47,7 +47,7 @@ def test_unread_direct_replies_do_not_hold_the_memory_alarm(cluster):
     address = server.expect("basic.deliver", PATIENCE_S).properties["reply_to"]
     for _ in range(1000):
         publish(server, bytes(MB // 10), address)
-    wait_for(lambda: "direct replies that this connection has not read" in node.log(), what="the client is closed")
+    wait_for(lambda: "unread direct replies on this connection" in node.log(), what="the client is closed")
 
 
 def test_a_backlog_of_long_headers_is_read_in_parts(cluster):

@@ -93,7 +93,7 @@ def test_consumers_of_a_vhost_are_limited_in_bytes(cluster):
         greedy.send("basic.consume", queue="q", arguments=large)
         if (reply := greedy.next()).name != "basic.consume-ok":
             break
-    assert reply.name == "channel.close" and "their part of the memory watermark" in reply.reply_text, reply
+    assert reply.name == "channel.close" and "their share of the memory watermark" in reply.reply_text, reply
 
     channel.connection.close()
     successor = node.channel()

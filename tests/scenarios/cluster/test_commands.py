@@ -45,7 +45,7 @@ def test_warrenctl_reaches_a_node_through_another(cluster):
     wait_for(lambda: not b.alive(), what="b ends")
     text = run_elsewhere(a, b, "ping", exit_code=69)
     assert text == f"Error:\nFailed to connect and authenticate to {b.name} in 60000 ms\n", text
-    assert f"node {a.name} of this machine" in run_elsewhere(a, b, "status", exit_code=69)
+    assert f"node {a.name} on this machine" in run_elsewhere(a, b, "status", exit_code=69)
 
 
 def test_suspended_listeners_reject_only_new_clients(cluster):

@@ -46,7 +46,7 @@ def test_pods_form_one_cluster(cluster):
     await_one_cluster(members)
     other = cluster.node("z", *a.options).launch()
     assert other.process.wait(20) == 69, "the exit code of a node without an ordinal"
-    assert "needs the host name of a pod" in other.log(), other.log()
+    assert "the hostname of a StatefulSet pod" in other.log(), other.log()
 
 
 def test_addresses_of_a_host_name_form_one_cluster(cluster):

@@ -150,13 +150,13 @@ def test_decommission_refuses_the_last_disc_node_and_moves_a_plain_queue(cluster
     b.declare(queue="m", durable=True)
     fill(b, numbered(10))
     b.ctl("decommission", a.name, exit_code=69, output="it is the last disc node")
-    a.ctl("decommission", b.name, "--dry-run", output="This was a dry run. Moves to be made: 1.")
+    a.ctl("decommission", b.name, "--dry-run", output="This was a dry run. Planned moves: 1.")
     assert a.queues(columns=("node",)) == [b.name]
     b.ctl("decommission", b.name, output=f"Node {b.name} has left the cluster")
     cluster.await_running(a)
     wait_for(lambda: [problem["rule"] for problem in problems(b)] == ["node_decommissioned"], what="the advice of b")
     b.join(a)
-    a.ctl("transfer_queue", "m", b.name, output=f"is owned by node {b.name} now")
+    a.ctl("transfer_queue", "m", b.name, output=f"is now owned by node {b.name}")
     assert drained(a) == numbered(10)
 
 
@@ -167,7 +167,7 @@ def test_moves_that_cannot_end_are_refused(cluster):
     b.ctl("set_vm_memory_high_watermark", "0")
     wait_for(lambda: placement(a)["shares"][1]["state"] == "alarm", what="a knows of the alarm")
     a.ctl("transfer_queue", "m", b.name, exit_code=69, output="has a memory or disk alarm")
-    a.ctl("rebalance", "all", output=f"Node {b.name} gets no queues")
+    a.ctl("rebalance", "all", output=f"Node {b.name} receives no queues")
     b.kill()
     wait_for(lambda: a.ctl_code("declare_queue", "alone") == 0, what="a continues alone")
     a.ctl("decommission", b.name, exit_code=69, output="remove it with forget_cluster_node")

@@ -230,6 +230,6 @@ def test_warrenctl_works_over_http(cluster):
     assert at("bob:secret", exit_code=69)("list_queues").count("administrator") == 1
     guest("set_user_tags", "bob", "administrator")
     at("bob:secret")("add_vhost", "of bob")
-    at("bob:guess", exit_code=69, output="wrong name or password")("list_queues")
+    at("bob:guess", exit_code=69, output="wrong username or password")("list_queues")
     at("bob:secret", exit_code=65, output="Virtual host 'nowhere' does not exist")("delete_vhost", "nowhere")
     assert sorted(a.ctl("list_vhosts", "-q", "--no-table-headers").split("\n"))[1:] == ["/", "of bob"], "the vhosts"

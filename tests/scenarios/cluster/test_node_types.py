@@ -147,7 +147,7 @@ def test_force_boot_replaces_a_lost_only_disc_node(cluster):
         channel.call("queue.declare", queue=node.short, durable=True)
         channel.publish_confirmed(node.short, b"kept", delivery_mode=2)
     b.ctl("stop_app")
-    b.ctl("force_boot", exit_code=69, output=f"the disc node {a.name} runs")
+    b.ctl("force_boot", exit_code=69, output=f"disc node {a.name} is running")
     a.kill()
     wait_for(lambda: c.running() == "c", what="the disc node is marked down")
     wait_for(lambda: b.ctl_code("force_boot") == 0, what="the ram node has the last entry, and becomes a disc node")

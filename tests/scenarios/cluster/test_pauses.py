@@ -115,7 +115,7 @@ def test_stop_logs_the_publishes_that_still_wait(cluster):
         channel.publish("q", body)
     channel.connection.close()
     a.stop()
-    assert f"this node stops, and loses up to {len(BODIES)} messages" in a.log()
+    assert f"this node is stopping, and loses up to {len(BODIES)} messages" in a.log()
 
 
 def test_purge_needs_a_majority(cluster):

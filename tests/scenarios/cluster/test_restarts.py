@@ -95,7 +95,7 @@ def test_force_boot_is_refused_while_the_cluster_serves(cluster):
     """A node cannot know all that the majority has just committed, so it must not overrule it."""
     _, b, _ = cluster.form("disc", "disc", "disc")
     b.ctl("stop_app")
-    b.ctl("force_boot", exit_code=69, output="serves clients with a majority")
+    b.ctl("force_boot", exit_code=69, output="is serving clients with a majority")
     b.ctl("start_app")
 
 
@@ -238,7 +238,7 @@ def test_force_boot_is_refused_beside_a_node_that_knows_more(cluster):
     a.launch().await_operators()
     advice = f"-n {b.name} force_boot"
     wait_for(lambda: advice in a.run_ctl(BUILD, ["doctor"], None).stdout, what="doctor on a names b for force_boot")
-    a.ctl("force_boot", exit_code=69, output=f"node {b.name} runs, and has changes that this node lacks")
+    a.ctl("force_boot", exit_code=69, output=f"node {b.name} is running and has changes that this node lacks")
     b.ctl("force_boot")
     for node in cluster.await_running(a.await_serving(), b):
         assert node.queues() == ["unknown to a"], f"the queues that {node.name} lists"

@@ -57,7 +57,7 @@ def test_secret_changes_under_load(cluster):
     old_login = log_in(a)
 
     write_secrets(b, NEW)
-    b.ctl("reload_cluster_secret", exit_code=65, output="has no secret that the node uses now")
+    b.ctl("reload_cluster_secret", exit_code=65, output="none of the secrets that the node currently uses")
     assert listed(a) == {(old, "", "loaded"), (old, "", "changed")}
     assert len(find(a, "secret_not_reloaded")) == 1
 

@@ -13,7 +13,7 @@ from tests.support.doctor import find
 from tests.support.paths import BUILD
 from tests.support.waiting import wait_for
 
-WAITING = "This node waits for: "
+WAITING = "This node is waiting for: "
 
 
 def seed_nodes(cluster, names):
@@ -74,13 +74,13 @@ def test_one_of_three_seed_nodes_waits(cluster):
     assert sorted(a.status()["missing_nodes"]) == [a.name, b.name, c.name], "the missing nodes"
     assert WAITING in a.ctl("cluster_status"), a.ctl("cluster_status")
     assert b.name in a.rows("status")["waits_for"], a.rows("status")
-    a.ctl("check_running", exit_code=69, output=f"It waits for {b.name}")
+    a.ctl("check_running", exit_code=69, output=f"It is waiting for {b.name}")
     a.ctl("check_majority", exit_code=69)
     a.ctl("is_running", output="not running")
-    a.ctl("await_startup", "-t", 1, exit_code=75, output=f"waits for {b.name}")
-    a.ctl("list_queues", exit_code=64, output="is starting, and waits for")
+    a.ctl("await_startup", "-t", 1, exit_code=75, output=f"is waiting for {b.name}")
+    a.ctl("list_queues", exit_code=64, output="is starting and is waiting for")
     a.ctl("stop_app")
-    a.ctl("reset", exit_code=75, output="is still starting: it waits for")
+    a.ctl("reset", exit_code=75, output="is still starting: it is waiting for")
     wait_for(lambda: f"'warrenctl -n {a.name} force_boot'" in a.log(), what="the log names the command")
     a.ctl("force_boot")
     a.await_serving()
@@ -132,7 +132,7 @@ def test_doctor_reports_only_seeds_that_are_in_another_cluster(cluster):
     )
     a.stop()
     a.start("--config", str(config))
-    wait_for(lambda: f"node {x.name} answers there" in a.log(), what="the log names the other node")
+    wait_for(lambda: f"address belongs to node {x.name}" in a.log(), what="the log names the other node")
     (problem,) = wait_for(lambda: find(a, "seed_in_other_cluster"), what="doctor reports the seed")
     assert b.name in problem["text"], problem
     cluster.await_running(a, b.join(a))
@@ -156,7 +156,7 @@ def test_checks_fail_without_a_majority(cluster):
     c.ctl("force_boot")
     await_definition_change(c)
     c.ctl("check_running")
-    c.ctl("check_majority", output="reaches a majority")
+    c.ctl("check_majority", output="can reach a majority")
 
 
 def declare_with_message(node, queue):
@@ -184,7 +184,7 @@ def with_mirrored_queue(cluster):
 
 def await_wait_for_data(node, queue):
     node.await_operators()
-    text = f"had the only copy of '{queue}' in vhost '/'"
+    text = f"had the only replica of '{queue}' in vhost '/'"
     wait_for(lambda: text in node.rows("status")["waits_for"], what=f"{node.name} waits for its data")
 
 

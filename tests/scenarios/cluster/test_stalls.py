@@ -25,7 +25,7 @@ def disks(cluster):
 
 
 def longest_stall_ms(node, cause):
-    return max(map(int, re.findall(rf"shard 0: stood still for (\d+) ms: it was {cause}", node.log())), default=0)
+    return max(map(int, re.findall(rf"shard 0: stalled for (\d+) ms: it was {cause}", node.log())), default=0)
 
 
 def test_a_paused_node_reports_that_it_was_not_scheduled(cluster):
@@ -90,7 +90,8 @@ def test_nodes_that_share_a_busy_disk_are_not_judged_failed(cluster, disks):
     for node in nodes:
         disks.set(node.process.pid, 0)
     a.declare(queue="after any verdict", durable=True)
-    assert [line for node in nodes for line in node.log().splitlines() if ALARM in line or "fails or hangs" in line] == []
+    lines = [line for node in nodes for line in node.log().splitlines()]
+    assert [line for line in lines if ALARM in line or "failing or unresponsive" in line] == []
 
 
 def test_a_short_wait_limit_does_not_make_a_busy_disk_a_failed_one(cluster, disks):

@@ -87,7 +87,7 @@ def test_invalid_tls_files_prevent_the_start(cluster):
         keyfile=authority.key,
     )
     for path, code, words in (
-        (half, 64, "also needs cluster.ssl_options.certfile"),
+        (half, 64, "also requires cluster.ssl_options.certfile"),
         (swapped, 69, "ssl_options.certfile: "),
     ):
         node = cluster.node(path.stem, "--config", str(path)).launch()

@@ -99,14 +99,15 @@ def test_clients_at_the_wrong_port_are_disconnected(cluster):
     plain = secure.dial()
     plain.send(PROTOCOL_HEADER)
     wait_for(
-        lambda: "it does not use TLS, which this port requires" in secure.node.log(), what="the log has the reason"
+        lambda: "the client does not use TLS, which this port requires" in secure.node.log(),
+        what="the log has the reason",
     )
     try:
         secure.secure(secure.node.dial())
         raise AssertionError("the port without TLS accepted a TLS client")
     except (ssl.SSLError, ConnectionError):
         pass
-    wait_for(lambda: "it uses TLS, which this port does not" in secure.node.log(), what="the log has the reason")
+    wait_for(lambda: "uses TLS, but this is not a TLS port" in secure.node.log(), what="the log has the reason")
 
 
 def test_renewed_certificate_is_presented(cluster):

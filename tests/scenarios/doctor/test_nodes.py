@@ -38,7 +38,7 @@ def test_the_last_node_to_stop_has_lost_its_data(cluster):
     follow(b, "no_majority", remedy=1, loses=True)
     cluster.await_running(b.await_serving(), c.start())
     a.launch(*join)
-    wait_for(lambda: f"'warrenctl -n {a.name} force_boot' joins" in a.log(), what="the empty node waits for its data")
+    wait_for(lambda: f"'warrenctl -n {a.name} force_boot' to join" in a.log(), what="the empty node waits for its data")
     a.ctl("force_boot")
     cluster.await_running(b, c, a.await_serving())
     assert a.queues() == ["kept"]
@@ -92,7 +92,7 @@ def test_queue_of_a_node_without_data_is_deleted(cluster):
     cluster.await_running(a, b)
     shutil.rmtree(c.folder / "data")
     c.launch("--join", f"localhost:{a.cluster_port}")
-    wait_for(lambda: f"'warrenctl -n {c.name} force_boot' joins" in c.log(), what="the advice of the empty node")
+    wait_for(lambda: f"'warrenctl -n {c.name} force_boot' to join" in c.log(), what="the advice of the empty node")
     c.ctl("force_boot")
     c.await_serving()
     repair(a, "queue_without_node", loses=True)
@@ -290,7 +290,7 @@ def test_a_dead_node_is_one_problem(cluster):
         return [problem["text"] for problem in problems(a)]
 
     c.kill()
-    lacking = f"Node {c.name} is down or unreachable. Quorum queues and streams that lack a copy: 12."
+    lacking = f"Node {c.name} is down or unreachable. Quorum queues and streams missing a replica: 12."
     wait_for(lambda: len(a.running()) == 2 and texts() == [lacking], what="one problem")
     b.kill()
     stopped = f"12 queues can neither confirm nor deliver without {b.name}, {c.name}."

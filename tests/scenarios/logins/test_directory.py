@@ -50,7 +50,7 @@ def test_groups_give_tags_and_permissions(cluster, authority, directory):
     channel.expect_refusal("queue.declare", 403, queue="ann-1")
     connect(node, "ann", PASSWORD).channel().expect_refusal("queue.declare", 403, queue="ann-1")
     explained = node.ctl("explain_login", "bob", PASSWORD, "--queue", "bob-1", "--permission", "configure")
-    assert f"finds 'cn=staff,{GROUPS}'" in explained
+    assert f"found 'cn=staff,{GROUPS}'" in explained
     assert PASSWORD not in explained + node.log() + node.ctl("environment")
     assert not doctor.find(node, "ldap_allows_all")
 
@@ -85,7 +85,7 @@ def test_no_spelling_of_a_name_evades_loopback_users(cluster, authority, directo
 def test_no_password_goes_to_a_directory_with_the_certificate_of_another_host(cluster, authority, directory):
     lines = ("auth_ldap.use_starttls = true", "auth_ldap.servers.1 = 127.0.0.1", "auth_ldap.servers.2 = 192.0.2.1")
     node = single(cluster, settings(directory, authority, *lines, "auth_ldap.timeout = 2000")).node
-    assert "the bind" not in node.ctl("explain_login", "ann", PASSWORD, exit_code=69, output="TLS has failed")
+    assert "the bind" not in node.ctl("explain_login", "ann", PASSWORD, exit_code=69, output="TLS failed")
     assert doctor.find(node, "ldap_allows_all")
     assert not doctor.find(node, "auth_backend_without_tls")
 
@@ -117,12 +117,12 @@ def test_a_node_outlasts_a_restart_of_the_directory_and_stops_while_it_hangs(clu
 @pytest.mark.parametrize(
     ("line", "error"),
     [
-        ("auth_backends.1 = ldap", "needs auth_ldap.servers.1"),
-        ("auth_backends.1 = ldap\nauth_ldap.servers.1 = a\nauth_ldap.user_dn_pattern = cn=,o=t", "needs ${username}"),
-        ("auth_backends.1 = cache", "needs auth_cache.cached_backend"),
-        ("auth_backends.1 = oauth2", "needs auth_oauth2.resource_server_id"),
-        ("management.oauth_enabled = true", "needs the backend oauth2"),
-        ("auth_oauth2.oauth_providers.a.issuer = https://a", "auth_oauth2.oauth_providers.a.issuer: Warren has one"),
+        ("auth_backends.1 = ldap", "requires auth_ldap.servers.1"),
+        ("auth_backends.1 = ldap\nauth_ldap.servers.1 = a\nauth_ldap.user_dn_pattern = cn=,o=t", "contain ${username}"),
+        ("auth_backends.1 = cache", "requires auth_cache.cached_backend"),
+        ("auth_backends.1 = oauth2", "requires auth_oauth2.resource_server_id"),
+        ("management.oauth_enabled = true", "requires oauth2 in auth_backends"),
+        ("auth_oauth2.oauth_providers.a.issuer = https://a", "oauth_providers.a.issuer: Warren supports only one"),
         ("auth_ldap.queries.vhost_access = {unknown, x}", "auth_ldap.queries.vhost_access"),
     ],
 )

@@ -149,7 +149,7 @@ def test_a_silent_service_delays_no_client_and_locks_no_local_user_out(cluster, 
     node.connect()
     for connection in waiting:
         connection.expect_connection_error(403)
-    assert "no answer after" in doctor.find(node, "auth_backend_down")[0]["text"]
+    assert "no response after" in doctor.find(node, "auth_backend_down")[0]["text"]
     assert metric(node, 'rabbitmq_auth_backend_up{backend="http"}') == 0
     service.is_awake.set()
     assert is_accepted(node, "ann", PASSWORD), "an outage is no guess, and the service is tried at once"

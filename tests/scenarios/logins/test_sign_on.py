@@ -22,7 +22,7 @@ def test_a_browser_signs_on_renews_its_token_and_logs_out_at_the_provider(cluste
     browser.click("Log in with single sign-on")
     browser.loaded("Nodes")
     browser.click(node.name)
-    browser.see("ann", "Backends for logins")
+    browser.see("ann", "Authentication backends")
     wait_for(lambda: browser.refresh() or provider.count("token") >= 3, what="two renewals")
     browser.open("Queues")
     assert Provider.CLIENT_SECRET not in browser.script("return JSON.stringify(sessionStorage)")
@@ -36,7 +36,7 @@ def test_a_code_that_this_tab_has_not_asked_for_is_not_redeemed(cluster):
     provider = Provider(cluster)
     node = with_sign_on(cluster, provider, "management.oauth_disable_basic_auth = false\n")
     browser = Browser(node, "/js/oidc-oauth/login-callback.html?code=planted&state=x")
-    browser.see("has not begun that login")
+    browser.see("was not started from this browser tab")
     assert provider.count("token") == 0
     browser.log_in()
 

@@ -54,7 +54,7 @@ def test_a_refused_token_looks_like_a_wrong_password_and_only_the_log_has_the_re
     forged = provider.sign().rsplit(".", 1)[0] + "." + provider.sign(key="unpublished").rsplit(".", 1)[1]
     for token, reason in [
         (forged, "the signature does not match"),
-        (provider.sign(seconds=-100), "has expired"),
+        (provider.sign(seconds=-100), "the token expired"),
         (provider.sign(aud="another"), '"another"'),
         (provider.sign(iss="https://elsewhere"), "https://elsewhere"),
     ]:

@@ -159,7 +159,7 @@ def test_a_node_waits_for_its_port(cluster):
 def test_a_node_without_a_log_says_so(cluster):
     """log_tail fails instead of showing the lines from before the settings were read."""
     configured(cluster, "log.console = false\nlog.file = false").start().ctl(
-        "log_tail", exit_code=69, output="neither to a file nor"
+        "log_tail", exit_code=69, output="not logging to a file or"
     )
 
 
@@ -169,7 +169,7 @@ def test_data_of_rabbitmq_stops_the_start(cluster):
     (node.folder / "data").mkdir()
     (node.folder / "data" / "schema.DAT").touch()
     assert node.launch().process.wait(WITHIN) == 69
-    await_log(node, "has data of RabbitMQ")
+    await_log(node, "contains RabbitMQ data")
     assert [path.name for path in (node.folder / "data").iterdir()] == ["schema.DAT"]
 
 
@@ -183,7 +183,7 @@ def test_check_config_names_unusable_files(cluster):
     said = subprocess.run(
         [BUILD / "warren", "--check-config", config], capture_output=True, text=True, check=True
     ).stdout
-    for text in ("/absent.pem of management.ssl.certfile", "invalid JSON", "cannot use all files"):
+    for text in ("/absent.pem (management.ssl.certfile)", "invalid JSON", "refers to cannot be used"):
         assert text in said, said
 
 
@@ -231,8 +231,8 @@ def test_log_has_rabbitmqs_layout_or_json(cluster):
 
 
 def test_reload_names_settings_that_wait(cluster):
-    """A reload names the changed settings that wait for a restart, and no others."""
+    """A reload names the changed settings that require a restart, and no others."""
     node = configured(cluster, "heartbeat = 10\nchannel_max = 5").start()
     (node.folder / "rabbitmq.conf").write_text("heartbeat = 20\nchannel_max = 5\ndisk_free_limit.absolute = 3MB")
     node.process.send_signal(signal.SIGHUP)
-    await_log(node, "changed settings that wait for a restart: heartbeat$")
+    await_log(node, "changed settings that require a restart: heartbeat$")

@@ -128,6 +128,6 @@ def test_round_trip_changes_nothing(cluster):
 def test_errors_name_their_line(cluster):
     """The error of an invalid definitions file has the line."""
     api = single(cluster)
-    api.fails("POST", "definitions", b'{"vhosts": [\n{"name": "v"},\n{"name": 1}]}', 400, "must be text (line 3)")
+    api.fails("POST", "definitions", b'{"vhosts": [\n{"name": "v"},\n{"name": 1}]}', 400, "must be a string (line 3)")
     api.fails("POST", "definitions", b'{"vhosts": [\n{name}\n]}', 400, "(line 2)")
     assert names(api.get("vhosts")) == ["/"]

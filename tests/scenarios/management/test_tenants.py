@@ -74,7 +74,7 @@ def test_a_protected_vhost_is_not_deleted(cluster):
     assert "protected from deletion" in request(node.http_port, "vhosts/v", method="DELETE")[1]
     assert request(node.http_port, "definitions")[1]["vhosts"][-1]["metadata"]["protected_from_deletion"]
     limit = {"vhost": "v", "component": "vhost-limits", "name": "limits", "value": {"max-other": 1}}
-    assert "no limit 'max-other'" in request(node.http_port, "definitions", method="POST", body={"parameters": [limit]})[1]
+    assert "unknown limit 'max-other'" in request(node.http_port, "definitions", method="POST", body={"parameters": [limit]})[1]
     node.ctl("disable_vhost_protection_from_deletion", "v")
     node.ctl("delete_vhost", "v")
 

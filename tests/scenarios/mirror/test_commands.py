@@ -187,7 +187,7 @@ def test_verify_queue_skips_mirrors_out_of_sync(cluster):
     a.ctl("sync_queue", "m")
     assert [mirror["state"] for mirror in verified(c)["mirrors"]] == ["same"], "the mirrors after sync_queue"
     a.ctl("verify_queue", "none", exit_code=69, output="not_found")
-    a.ctl("verify_queue", "m", "--within", "x", exit_code=64, output="needs a whole number")
+    a.ctl("verify_queue", "m", "--within", "x", exit_code=64, output="requires an integer")
     b.kill()
     cluster.await_running(a, c)
     c.ctl("verify_queue", "m", output=f"Queue 'm' in vhost '/' has no mirrors: {len(OLD + NEW)} messages")

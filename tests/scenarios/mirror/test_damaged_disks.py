@@ -27,7 +27,7 @@ ROUNDS = int(os.environ.get("WARREN_DAMAGE_ROUNDS", "3"))
 SEED = int(os.environ.get("WARREN_DAMAGE_SEED", "1"))
 MIRRORED, QUORUM, STREAM = QUEUES = ("m", "q", "s")
 SCRUBBED = PAGED + "scrub.interval = 200\nscrub.max_throughput = 64MiB\n"
-REPAIRED = "repaired from another copy"
+REPAIRED = "repaired from another replica"
 BLOCK = 4096
 OLD, NEW = numbered(20, "old message "), numbered(20, "new message ")
 
@@ -317,8 +317,8 @@ def test_a_node_that_has_missed_an_election_brings_its_messages_back(cluster):
 
 def check_not_given_up(asked, absent):
     """Doctor names the absent node, and its removal needs consent."""
-    wait_for(lambda: "waits for node" in str(find(asked, "copy_not_merged")), what="doctor reports the wait")
-    asked.ctl("forget_cluster_node", absent.name, exit_code=69, output="may have the last copies")
+    wait_for(lambda: "waiting for node" in str(find(asked, "copy_not_merged")), what="doctor reports the wait")
+    asked.ctl("forget_cluster_node", absent.name, exit_code=69, output="may hold the last copies")
 
 
 def test_a_node_for_which_an_election_waits_is_not_given_up(cluster):
@@ -351,7 +351,7 @@ def test_a_node_for_which_a_repair_waits_is_not_given_up(cluster):
     b.stop()
     corrupt_stored_message(a, bodies[500])
     check_not_given_up(a, b)
-    a.ctl("backup", cluster.folder / "backup", exit_code=69, output=f"node {b.name} may still have")
+    a.ctl("backup", cluster.folder / "backup", exit_code=69, output=f"node {b.name} may still hold")
     a.ctl("clear_policy", "ha")
     b.start()
     wait_for(lambda: not queues_retained_on(b, a), what="the copy is released")

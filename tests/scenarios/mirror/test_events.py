@@ -31,5 +31,5 @@ def test_events_report_nodes_and_queues(cluster):
     c.channel().expect_refusal("queue.declare", 406, NO_DISC, queue="none")
     refused = events.await_event("definition.refused", by="guest", node=c.name, user="guest")
     assert (refused["reason"], refused["more"]) == (NO_DISC, 0), "the reason and the number of further refusals"
-    line = f"controller: rejected a catalog change of user 'guest': {NO_DISC}"
+    line = f"controller: rejected a definition change by user 'guest': {NO_DISC}"
     wait_for(lambda: line in c.log(), what="the refusal is logged")

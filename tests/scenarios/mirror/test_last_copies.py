@@ -1,5 +1,6 @@
 """Events after which one intact copy of a queue is left: the cluster keeps it, and serves it."""
 
+import re
 import signal
 import subprocess
 
@@ -111,7 +112,7 @@ def test_an_unreadable_chunk_is_fetched_from_another_copy(cluster):
     """A sector that answers with an I/O error is repaired like one with wrong bytes."""
     _, a, bodies = with_bad_sector(cluster, "disc", "disc", "disc")
     await_equal_copies(a, 3)
-    wait_for(lambda: "Input/output error; repaired from another copy" in a.log(), what="the repair is logged")
+    wait_for(lambda: "Input/output error; repaired from another replica" in a.log(), what="the repair is logged")
     assert drained(a) == bodies, "the messages"
 
 
@@ -120,7 +121,8 @@ def test_the_only_copy_of_an_unreadable_chunk_is_kept(cluster):
     disks, a, bodies = with_bad_sector(cluster, "disc")
     channel = a.channel()
     channel.consume("m", no_ack=True)
-    wait_for(lambda: "Input/output error; no other copy has" in a.log(), what="the error is logged")
+    error = re.compile(r"Input/output error; \d+ of its messages are not available from any other replica")
+    wait_for(lambda: error.search(a.log()), what="the error is logged")
     disks.heal_sector()
     assert [channel.expect("basic.deliver").body for _ in bodies] == bodies, "the messages"
 
@@ -145,5 +147,5 @@ def test_a_clone_does_not_displace_its_original(cluster):
     wait_for(lambda: "already connected from another host" in clone.log(), what="the clone is refused")
     fill(b, NEW)
     assert clone.process.wait(3 * WITHIN) != 0, "the exit code of the clone"
-    assert f"node {a.name} already runs on another host" in clone.log(), clone.log()
+    assert f"node {a.name} is already running on another host" in clone.log(), clone.log()
     assert drained(c) == OLD + NEW, "the messages"

@@ -148,7 +148,7 @@ def test_any_majority_has_all_messages_after_a_crash(cluster):
     for node in [b.launch(), c.launch()]:
         node.await_serving()
     wait_for(
-        lambda: "continues without a member" in b.log() + c.log(), ELECTION_WAIT + WITHIN, "the election ends without a"
+        lambda: "continuing without a member" in b.log() + c.log(), ELECTION_WAIT + WITHIN, "the election ends without a"
     )
     wait_for(lambda: c.queues(columns=("state",)) == ["running"], what="the queue has an owner")
     await_members(c, "bc")

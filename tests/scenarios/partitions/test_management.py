@@ -27,9 +27,9 @@ def test_routes_show_and_change_partitions(cluster):
         api.user("stranger", "policymaker", {"configure": "^$", "write": ".*", "read": ".*"}),
     ):
         assert user.send("PUT", "queues/%2F/q/partitions", {"count": 2}).status in (401, 403)
-    api.fails("PUT", "queues/%2F/q/partitions", {"count": 257}, 400, "1 to 256 partitions")
+    api.fails("PUT", "queues/%2F/q/partitions", {"count": 257}, 400, "partitions must be between 1 and 256")
     api.fails("POST", "queues/%2F/q/slots", {"slots": "5-4", "partition": 1}, 400, "FIRST-LAST")
-    api.fails("POST", "queues/%2F/q/slots", {"slots": "5", "partition": 4}, 400, "the partitions 0 to 3")
+    api.fails("POST", "queues/%2F/q/slots", {"slots": "5", "partition": 4}, 400, "only partitions 0 to 3")
     api.get("queues/%2F/none/partitions", 404)
     api.put("queues/%2F/q/partitions", {"count": 2}, 204)
     api.post("queues/%2F/q/slots", {"slots": "0-9", "partition": 1}, 204)
@@ -80,7 +80,7 @@ def test_browsing_and_jobs_cover_all_partitions(cluster):
     wait_for(lambda: ("dead", 12) in a.queues(columns=("name", "messages")))
     b.ctl("redrive", "dead", output="finished: 12 messages")
     assert lengths(a) == [3] * 4
-    b.ctl("purge_messages", "q", "--count", "1", exit_code=65, output="needs 'partition'")
+    b.ctl("purge_messages", "q", "--count", "1", exit_code=65, output="requires 'partition'")
     b.ctl("purge_messages", "q", "--count", "1", "--partition", "2")
     b.ctl("move_messages", "q", "dead", output="finished: 11 messages")
 

@@ -61,8 +61,8 @@ def test_invalid_declarations_are_refused(cluster):
     for reason, flags, more in (
         ("it is exclusive", {"exclusive": True}, {}),
         ("it is auto-delete", {"auto_delete": True}, {}),
-        ("it has x-expires", {}, {"x-expires": 1000}),
-        ("it has x-single-active-consumer", {}, {"x-single-active-consumer": True}),
+        ("it was declared with x-expires", {}, {"x-expires": 1000}),
+        ("it was declared with x-single-active-consumer", {}, {"x-single-active-consumer": True}),
     ):
         text = f"queue 'other' in vhost '/' cannot have partitions: {reason}"
         channel.expect_refusal(

@@ -277,7 +277,7 @@ def test_local_passwords_and_their_tokens_need_the_internal_backend(cluster):
     client.call("POST", LOGIN, 403, username="guest", password="guest")
     client.config("GET", CONFIGS, "v", 403, username="guest", password="guest")
     refusal = client.call("POST", LOGIN, 403, username="guest", password=Service.PASSWORD)
-    assert "authorized by the backend http" in refusal.text
+    assert "authorized by the http backend" in refusal.text
 
 
 def test_another_backend_can_authenticate_a_local_user(cluster):

@@ -102,11 +102,11 @@ INVALID = {
     "value_size_max": lambda: zip_of({"G/a": "text", "G/b": "x" * (3 << 20)}),
     "not UTF-8": lambda: zip_of({"G/a": "text", "G/b": b"\xff"}),
     "not in the archive": lambda: zip_of({"G/a": "text", ".metadata.yml": LIST}),
-    "must be a list": lambda: zip_of({"G/a": "text", ".metadata.yml": "[" * 1_000_000}),
-    "not YAML": lambda: zip_of({"G/a": "text", ".metadata.yml": "a: 'b"}),
+    "a 'metadata' list": lambda: zip_of({"G/a": "text", ".metadata.yml": "[" * 1_000_000}),
+    "not valid YAML": lambda: zip_of({"G/a": "text", ".metadata.yml": "a: 'b"}),
     "%TAG": lambda: zip_of({"G/a": "text", ".metadata.yml": "%TAG !a! b\n---\n"}),
     "at the top": lambda: zip_of({"folder/G/a": "text", "folder/.metadata.yml": LIST}),
-    "has no values": lambda: zip_of({"a": "text"}),
+    "contains no configs": lambda: zip_of({"a": "text"}),
 }
 
 

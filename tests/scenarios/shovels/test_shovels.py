@@ -199,7 +199,7 @@ def test_a_migration_starts_and_ends_only_when_that_is_safe(cluster):
     assert all(channel.outcomes(1))
     channel.connection.close()
     node.ctl("migrate", "--to", url, "--no-wait")
-    node.ctl("migrate", "--to", url, "--finish", "--timeout", "2", exit_code=69, output="Queues that are not done: 1")
+    node.ctl("migrate", "--to", url, "--finish", "--timeout", "2", exit_code=69, output="Unfinished queues: 1")
     assert len(node.rows("list_migrations")) == 1
     node.ctl("migrate", "--cancel")
     assert node.rows("list_migrations") == []
@@ -255,7 +255,7 @@ def test_one_vhost_cannot_take_all_sockets_of_links(cluster):
     node.start().ctl("add_vhost", "small")
     for number in range(33):
         shovel(node, f"s{number}", src_queue="in", dest_queue="out")
-    await_state(node, "s32", "terminated", "links of this vhost")
+    await_state(node, "s32", "terminated", "links in this vhost")
     value = keys(src_uri="amqp:///small", src_queue="in", dest_uri="amqp:///small", dest_queue="out")
     node.ctl("set_parameter", "-p", "small", "shovel", "other", json.dumps(value))
     await_state(node, "other", "running")

@@ -1,4 +1,4 @@
-"""Writes the pictures of the web interface in docs/screenshots. It takes a minute, until the charts have data.
+"""Writes the pictures of the management UI in docs/screenshots. It takes a minute, until the charts have data.
 
 With a folder as its argument, it writes every page there instead: for a desktop and a phone, light and dark, and some
 again with a dead node and an alarm. It fails if a chart is empty, or if axe-core has a serious finding.
@@ -67,7 +67,7 @@ def save_for_guide(a, c):
     browser.find("//details[@class='message']/summary").click()
     browser.script("document.querySelector('.message').scrollIntoView()")
     save("messages", "x-death")
-    browser.click("Draw it in the cluster")
+    browser.click("Show in cluster diagram")
     save("drawing", "Forwards to the owner")
     c.kill()
     browser.open("Queues")

@@ -34,16 +34,16 @@ def test_an_operator_moves_queues_and_drains_a_node(cluster):
     browser.click("Synchronise")
     await_mirrors(a, "a", "b")
     browser.submit("Transfer", node=b.name)
-    browser.see("The queue is transferred")
+    browser.see("Queue transferred to")
     await_mirrors(a, "b", "a")
-    browser.click("Draw it in the cluster")
+    browser.click("Show in cluster diagram")
     browser.await_texts(".node .title", [a.name, b.name, c.name])
     browser.await_texts(".node text:last-child", ["mirror", "owner", "forwards"])
     await_links(browser, healthy=3, replicates=1, forwards=2)
     policy(a, ha_sync_mode="automatic")
     await_mirrors(a, "b", "ac"), await_mirrors(a, "a", "bc", queue="m2"), await_mirrors(a, "a", "bc", queue="m3")
     browser.click("Rebalance", confirm=True)
-    browser.see("The queues are being rebalanced")
+    browser.see("Rebalance started.")
     browser.await_texts(".shares td:nth-child(3)", ["1", "1", "1"])
     assert sorted(queue_nodes(a, queue)[0] for queue in ("m", "m2", "m3")) == ["a", "b", "c"]
     browser.open("Nodes", b.name)
@@ -51,7 +51,7 @@ def test_an_operator_moves_queues_and_drains_a_node(cluster):
     browser.see("is in maintenance mode.")
     wait_for(lambda: queue_nodes(a)[0] != "b", what="the queue has left the node")
     browser.click("Revive")
-    browser.see("serves clients again.")
+    browser.see("is serving clients again.")
     b.connect(properties={"connection_name": "after-the-repair"})
     wait_for(lambda: "after-the-repair" in browser.texts(".log")[0], what="a new line of the log")
     c.kill()
@@ -87,13 +87,13 @@ def test_a_login_and_the_view_outlast_a_reload(cluster):
     browser.press("/q")
     for label in ("Name", "Name ↑", "Columns"):
         browser.click(label)
-    for column in ("Bytes", "Node"):
+    for column in ("Message bytes", "Node"):
         browser.find(f"//label[.='{column}']").click()
     browser.click("Columns")
 
     def check_view():
         browser.await_texts("td a", ["q2", "q1"])
-        assert "Bytes" in browser.texts("th") and "Node" not in browser.texts("th")
+        assert "Message bytes" in browser.texts("th") and "Node" not in browser.texts("th")
 
     check_view()
     browser.driver.refresh()
@@ -116,7 +116,7 @@ def test_a_login_and_the_view_outlast_a_reload(cluster):
     browser.click("Resume refreshing")
     browser.see("q4")
     a.ctl("change_password", "guest", "other")
-    browser.see("Your login has ended.")
+    browser.see("Your session has ended.")
     browser.submit("Log in", username="guest", password="other")
     browser.await_texts("td a", ["q4", "q2", "q1"])
     a.ctl("set_user_tags", "guest")
@@ -147,7 +147,7 @@ def test_forms_offer_keys_and_work_on_several_objects(cluster):
     browser.fill("Add queue", type="quorum")
     browser.choose("Add a key", "x-max-length-bytes")
     browser.find("//*[@class='key']//input").send_keys(str(LONG))
-    browser.see("The most bytes in the bodies")
+    browser.see("The maximum total body size")
     assert "x-max-priority" not in offered_keys(browser) and "x-delivery-limit" in offered_keys(browser)
     browser.click("Add queue")
     browser.see("Queue added.")
@@ -170,9 +170,9 @@ def test_forms_offer_keys_and_work_on_several_objects(cluster):
         what="the keys of the type",
     )
     browser.open("Policies")
-    browser.fill("Set policy", name="p", pattern="^kept", **{"apply-to": "classic_queues"})
+    browser.fill("Add / update policy", name="p", pattern="^kept", **{"apply-to": "classic_queues"})
     browser.choose("Add a key", "ha-mode")
-    browser.click("Set policy")
+    browser.click("Add / update policy")
     wait_for(lambda: [one["definition"] for one in api.get("policies")] == [{"ha-mode": "all"}], what="the policy")
     edit_user(api, browser)
     import_once(cluster.folder, api, browser)
@@ -187,13 +187,13 @@ def test_a_form_sends_only_what_the_user_has_entered(cluster):
         api.put(f"vhosts/{vhost}")
     browser = Browser(api.node).log_in()
     browser.open("Users")
-    browser.submit("Set user", name="ann", password="secret", administrator=True)
-    browser.see("User set.")
+    browser.submit("Add / update user", name="ann", password="secret", administrator=True)
+    browser.see("User saved.")
     assert browser.find("//*[@name='password']").get_property("value") == ""
     assert browser.texts("form input:checked") == []
     browser.open("Queues")
     browser.submit("Add queue", name="q", type="classic", arguments='{"x-queue-type": "quorum"}')
-    browser.see("The type and the argument x-queue-type differ.")
+    browser.see("The selected type does not match the x-queue-type argument.")
     browser.open("Policies")
     for key, typed, sent in (("message-ttl", "60.000", "60.000"), ("ha-params", '["a", "b"]', ["a", "b"])):
         browser.choose("Add a key", key)
@@ -208,7 +208,7 @@ def test_a_form_sends_only_what_the_user_has_entered(cluster):
         api.send("DELETE", f"vhosts/{name}", status=204)
         browser.refresh()
 
-    browser.fill("Set policy", name="p", vhost="test")
+    browser.fill("Add / update policy", name="p", vhost="test")
     delete_vhost("test")
     browser.await_texts("select:invalid option", ["/", "staging"])
     browser.choose("Virtual host", "staging")
@@ -238,8 +238,8 @@ def import_once(folder, api, browser):
     browser.open("Definitions")
     browser.script("""const real = fetch, released = new Promise((resolve) => (window.release = resolve)); window.imports = 0;
         fetch = (url, options) => options.method === "POST" ? (++imports, real(url, options).finally(() => released)) : real(url, options)""")
-    browser.submit("Import", confirm=True, file=str(folder / "many.json"))
-    browser.see("Import: 50 queues and 0 exchanges added")
+    browser.submit("Upload broker definitions", confirm=True, file=str(folder / "many.json"))
+    browser.see("Upload broker definitions: 50 queues and 0 exchanges added")
     browser.script("document.forms[1].requestSubmit(); release()")
     browser.see("Definitions imported.")
     assert (browser.script("return imports"), len(api.get("queues"))) == (1, 51)
@@ -276,7 +276,7 @@ def test_messages_and_rates_are_readable(cluster):
     browser.click("Base64")
     browser.see("/wBIaQ==")
     browser.open("Queues", "work")
-    browser.see("Bytes\n5 B", "Consumer capacity\n100 %")
+    browser.see("Message bytes\n5 B", "Consumer capacity\n100%")
     browser.find("//section[h2='Unacked messages']//tr[td='slow-worker' and td[1][contains(., ' s')]]")
     browser.open("Overview")
 
@@ -292,7 +292,7 @@ def test_messages_and_rates_are_readable(cluster):
         )
         return all(
             shown[label] != "0"
-            for label in ("Unacked", "Confirm", "Unroutable, returned", "Unroutable, dropped", "Connections opened")
+            for label in ("Unacked", "Publisher confirm", "Unroutable (return)", "Unroutable (drop)", "Connections created")
         )
 
     wait_for(all_rates_are_shown, 20)
@@ -319,11 +319,11 @@ def test_a_user_with_few_rights_sees_only_what_works(cluster):
     assert browser.texts("nav a > :first-child").count("g l") == 0, "links to the cluster"
     browser.open("Queues")
     browser.submit("Add queue", name="own.1")
-    assert buttons("Queues", "own.1") == {"Browse", "Purge matching", "Bind", "Purge queue", "Delete queue"}
+    assert buttons("Queues", "own.1") == {"Browse", "Purge matching", "Bind", "Purge messages", "Delete queue"}
     assert buttons("Queues", "foreign") == set()
-    browser.see("of your own connections")
+    browser.see("on your own connections")
     assert buttons("Exchanges", "amq.topic") == {"Explain route", "Show bindings"}
-    assert buttons("Queues", "shared") == {"Browse", "Purge matching", "Purge queue"}
+    assert buttons("Queues", "shared") == {"Browse", "Purge matching", "Purge messages"}
     browser.submit("Browse")
     browser.see("a secret")
     browser.open("Queues")

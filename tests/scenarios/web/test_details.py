@@ -23,7 +23,7 @@ def test_a_queue_shows_its_settings_and_current_counts(cluster):
     api.put("policies/%2F/p", {"pattern": "^full", "definition": {"max-length": 20, "max-length-bytes": 2048}})
     browser = Browser(api.node).log_in()
     browser.open("Queues")
-    badges = ["TTL 90 s", "limit 20", "limit 2 KiB", "dead letters", "priorities 0–5", "single consumer"]
+    badges = ["TTL 90 s", "limit 20", "limit 2 KiB", "DLX", "priorities 0–5", "single consumer"]
     assert browser.texts("td .badge[title]") == badges
     browser.open("Queues", "full")
     assert "Partition the queue" not in browser.text()
@@ -33,7 +33,7 @@ def test_a_queue_shows_its_settings_and_current_counts(cluster):
     for ready in ("1", "2", "3"):
         browser.submit("Publish message", payload="x")
         browser.await_texts(".tiles > :first-child dd", [ready])
-    browser.click("Purge queue", confirm=True)
+    browser.click("Purge messages", confirm=True)
     browser.await_texts(".tiles > :first-child dd", ["0"])
     browser.submit("Set partitions", confirm=True, count="3")
     browser.see("3 partitions")
@@ -86,9 +86,9 @@ def test_passwords_are_changed(cluster):
     browser.submit("Log in", username="ann", password="first")
     browser.open("Account")
     browser.submit("Change password", present="first", password="second", repeated="sceond")
-    browser.see("The two new passwords differ.")
+    browser.see("The new passwords do not match.")
     browser.submit("Change password", present="wrong", repeated="second")
-    browser.see("The present password is wrong.")
+    browser.see("The current password is incorrect.")
     browser.submit("Change password", present="first")
     browser.see("Password changed.")
     browser.open("Queues")

@@ -1,4 +1,4 @@
-"""The web interface in a real browser."""
+"""The management UI in a real browser."""
 
 import contextlib
 import re
@@ -20,14 +20,14 @@ def test_an_operator_works_on_a_loaded_cluster(cluster):
     phone."""
     a, b, c = shop(cluster)
     browser = Browser(a).log_in()
-    for period in ("Hour", "Day"):
+    for period in ("Last hour", "Last day"):
         browser.click(period)
         wait_for(
             lambda period=period: (
                 browser.script(
                     "return window.Chart?.getChart(document.querySelector('canvas'))?.data.datasets[0].data.length"
                 )
-                == {"Hour": 61, "Day": 49}[period]
+                == {"Last hour": 61, "Last day": 49}[period]
             )
         )
     browser.open("Queues")
@@ -84,7 +84,7 @@ def test_an_operator_works_on_a_loaded_cluster(cluster):
         assert (browser.serious_findings(), browser.broken_words()) == ([], []), f"the faults of {link or page}"
         browser.click("Theme")
     a.kill()
-    browser.see("The node does not respond.")
+    browser.see("Could not connect to the node.")
     browser.check_console()
 
 
@@ -104,7 +104,7 @@ def test_a_connection_has_a_chart_and_silent_nodes_are_named(cluster):
             )
         )
         b.freeze()
-        browser.see(f"This page is incomplete: no answer from {b.name}")
+        browser.see(f"This page is incomplete: no response from {b.name}")
 
 
 def test_a_shovel_is_added_and_deleted(cluster):
@@ -113,7 +113,7 @@ def test_a_shovel_is_added_and_deleted(cluster):
     browser = Browser(node).log_in()
     browser.open("Shovels")
     browser.submit(
-        "Set shovel",
+        "Add / update shovel",
         name="mover",
         **{"src-uri": "amqp://", "src-queue": "in", "dest-uri": f"amqp://u:SECRET@localhost:{node.port}"},
     )
@@ -141,25 +141,25 @@ def test_an_administrator_sets_up_a_tenant(cluster):
     browser.submit("Add exchange", vhost="tenant", name="events", type="topic")
     browser.see("Exchange added.")
     browser.open("Users")
-    browser.submit("Set user", name="ann", password="ann")
-    browser.see("User set.")
+    browser.submit("Add / update user", name="ann", password="ann")
+    browser.see("User saved.")
     browser.find("//td[.='ann']")
-    browser.submit("Set user", name="ann", management=True)
+    browser.submit("Add / update user", name="ann", management=True)
     browser.find("//td[.='management']")
     browser.submit("Set permission", user="ann", vhost="tenant")
     browser.see("Permission set.")
     browser.open("Policies")
-    browser.submit("Set policy", confirm=True, name="short", pattern="^logs", definition='{"max-length": 9}')
+    browser.submit("Add / update policy", confirm=True, name="short", pattern="^logs", definition='{"max-length": 9}')
     browser.click("Edit")
-    browser.see("has this policy")
+    browser.see("already uses this policy")
     browser.submit("Preview", name="stronger", priority="1")
-    browser.see("Matches 1 of 2 queues", "loses the settings of short")
+    browser.see("Matches 1 of 2 queues", "replaces policy short")
     browser.click("Log out")
     browser.driver.get(browser.driver.current_url.split("#")[0])
     browser.log_in("ann").press("ge")
     browser.loaded("Exchanges")
     browser.press("/events")
-    browser.see("1 in all")
+    browser.see("1 item")
     assert "Users" not in browser.text()
     browser.click("Theme")
     browser.driver.refresh()
@@ -177,10 +177,10 @@ def test_definitions_are_exported_and_imported(cluster):
         "Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(cluster.folder)}
     )
     browser.open("Definitions")
-    browser.submit("Export")
+    browser.submit("Download broker definitions")
     wait_for(lambda: saved.exists() and saved.stat().st_size > 0, what="the download")
     api.send("DELETE", "/api/queues/%2F/q", status=204)
-    browser.submit("Import", confirm=True, file=str(saved))
+    browser.submit("Upload broker definitions", confirm=True, file=str(saved))
     browser.see("Definitions imported.")
     assert api.get("queues/%2F/q")["arguments"]["serial"] == arguments["serial"]
     browser.check_console()
@@ -222,7 +222,7 @@ def test_hostile_names_are_harmless(cluster):
     browser.click("Unbind", confirm=True)
     wait_for(lambda: len(api.get(f"queues/{name}/{name}/bindings")) == 1, what="the binding is deleted")
     browser.click("Delete queue", confirm=True)
-    browser.see("1 in all")
+    browser.see("1 item")
     browser.check_console()
     assert "unsafe" not in api.send("GET", "/").headers["Content-Security-Policy"]
     browser.script("document.body.append(Object.assign(document.createElement('script'), {text: 'window.ran = true'}))")

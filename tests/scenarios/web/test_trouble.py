@@ -1,4 +1,4 @@
-"""What the web interface shows of a damaged cluster, and what it asks before it drops something."""
+"""What the management UI shows of a damaged cluster, and what it asks before it drops something."""
 
 import re
 
@@ -43,13 +43,13 @@ def test_every_page_shows_a_dead_node_and_an_alarm(cluster):
     c.kill()
     lacking = ("2 of 3", "warning")
     await_copies(browser, m=lacking, q0=lacking, here=("1 of 1", ""), there=("0 of 1", "critical"))
-    browser.click("Copies")
+    browser.click("Replicas")
     wait_for(lambda: browser.texts("td a")[-1:] == ["here"], what="queues that lack a copy come first")
-    browser.click("What to do")
-    browser.see("Quorum queues and streams that lack a copy: 4.")
+    browser.click("Troubleshoot")
+    browser.see("Quorum queues and streams missing a replica: 4.")
     assert len(browser.texts(".problem")) == 1
     a.ctl("set_policy", "lost", "^q", '{"dead-letter-exchange": "absent"}')
-    wait_for(lambda: browser.refresh() or "And 3 more like it." in browser.text(), what="equal problems take one line")
+    wait_for(lambda: browser.refresh() or "And 3 more similar problems." in browser.text(), what="equal problems take one line")
     assert len(browser.texts(".card > .problem")) == 2
     b.ctl("set_vm_memory_high_watermark", "absolute", "1MB")
     trouble = [f"Node {c.name} is down. Memory alarm on {b.name}. Publishers are blocked."]
@@ -80,17 +80,17 @@ def test_an_action_that_drops_copies_or_messages_asks_first(cluster):
     browser = Browser(a).log_in()
     browser.open("Queues", "q")
     browser.submit("Convert to classic")
-    assert "drop their copies" in browser.answer(False)
+    assert "replicas on other nodes will be deleted" in browser.answer(False)
     browser.open("Policies")
-    browser.submit("Set policy", name="short", pattern="^m", priority="9", definition='{"max-length": 1}')
+    browser.submit("Add / update policy", name="short", pattern="^m", priority="9", definition='{"max-length": 1}')
     question = browser.answer(False)
     assert "may drop messages because of max-length" in question and "may lose mirrors" in question
-    browser.submit("Set policy", name="harmless", pattern="^q", definition='{"dead-letter-exchange": "amq.topic"}')
-    browser.see("Policy set.")
+    browser.submit("Add / update policy", name="harmless", pattern="^q", definition='{"dead-letter-exchange": "amq.topic"}')
+    browser.see("Policy saved.")
     assert (api.get("queues/%2F/q")["type"], depth(a, "m"), len(api.get("policies"))) == ("quorum", 2, 2)
     browser.open("Queues", "q")
     browser.submit("Convert to classic", confirm=True)
-    browser.see("The queue is a classic queue now.")
+    browser.see("Converted to a classic queue.")
     browser.check_console()
 
 

@@ -37,7 +37,8 @@ TEST_CASE("a line without an end is read only up to the limit") {
   RunningSocket node(answer_with_name);
   RawClient client(node);
   client.send(std::string(manage::limits::kRequestBytesMax + 10, ' '));
-  CHECK(client.read_line() == "{\"error\":\"the request is too long\",\"code\":64}");
+  CHECK(client.read_line() == "{\"error\":\"the request is too long: the limit is " +
+                                  std::to_string(manage::limits::kRequestBytesMax) + " bytes\",\"code\":64}");
   CHECK(client.read_line().empty());
 }
 

@@ -59,7 +59,7 @@ TEST_CASE_FIXTURE(StartingNode, "a waiting node responds to every operation, and
   socket.set_status("node b@h", {"b@h"});
   for (const manage::Operation& operation : manage::operations())
     if (operation.name != "stop") CHECK_MESSAGE(send(operation.name).ok(), operation.name);
-  CHECK(to_json(send("doctor").value().value()).find("It waits for node b@h") != std::string::npos);
+  CHECK(to_json(send("doctor").value().value()).find("It is waiting for node b@h") != std::string::npos);
 }
 
 }  // namespace warren::startup_socket_test

@@ -56,7 +56,7 @@ TEST_CASE_FIXTURE(IdleNode, "a new attempt of a backup replaces one whose end wa
   CHECK(ask(NodeId(2), 1, BackupStep::mark) == "");
   CHECK(ask(NodeId(2), 2, BackupStep::mark) == "");
   CHECK(ask(NodeId(2), 1, BackupStep::cut) == "another backup is in progress");
-  CHECK(ask(NodeId(2), 2, BackupStep::read) == "the steps of the backup are out of order");
+  CHECK(ask(NodeId(2), 2, BackupStep::read) == "the backup steps arrived out of order");
   CHECK_FALSE(node.is_store_held.load());
 }
 

@@ -102,9 +102,9 @@ TEST_CASE("a body that is too long or too slow gets a reason") {
   const std::string chunk = "10000\r\n" + std::string(0x10000, ' ') + "\r\n";
   for (const std::string& headers :
        {std::string("Content-Length: 100001\r\n"), std::string("Content-Length: 9999999999\r\n")})
-    CHECK(has(listener.send_request(request("POST /api/operations", headers)), "more than 100000 bytes"));
+    CHECK(has(listener.send_request(request("POST /api/operations", headers)), "larger than 100000 bytes"));
   const std::string chunked = request("POST /api/operations", "Transfer-Encoding: chunked\r\n", chunk + chunk);
-  CHECK(has(listener.send_request(chunked), "more than 100000 bytes"));
+  CHECK(has(listener.send_request(chunked), "larger than 100000 bytes"));
   CHECK(has(listener.send_unfinished(request("POST /api/operations", "Content-Length: 10\r\n", "{")), " 408 "));
 }
 

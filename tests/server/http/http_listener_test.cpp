@@ -39,7 +39,7 @@ TEST_CASE("open() reports a port in use and an invalid address") {
   RunningListener listener(echo);
   boost::asio::io_context context;
   HttpListener second(context, site_of(echo));
-  CHECK(second.open("nowhere", 1).find("cannot open port 1 of nowhere for HTTP") == 0);
+  CHECK(second.open("nowhere", 1).find("cannot open port 1 on nowhere for HTTP") == 0);
   HttpListener third(context, site_of(echo));
   CHECK(third.open("127.0.0.1", listener.port()).find("cannot open port") == 0);
 }

@@ -61,7 +61,7 @@ TEST_CASE("the number of lines left out is logged") {
     for (int i = 0; i < 3 * server::LogLimiter::kLinesAtOnce; ++i)
       server::log({"accepted", LogLevel::info, LogCategory::connection});
   }
-  CHECK(folder.text("a.log").find("lines of category connection left out") != std::string::npos);
+  CHECK(folder.text("a.log").find("lines in category connection were dropped") != std::string::npos);
 }
 
 }  // namespace warren::log_writer_test

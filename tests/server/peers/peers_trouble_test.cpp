@@ -165,7 +165,8 @@ TEST_CASE("another program at the cluster port gets the reason of its rejection"
   CHECK(web.received.find("this port is only for nodes of a Warren cluster") != std::string::npos);
   RawConnection older(world, one.peers->port(), std::string_view("WARREN\x00\x05", 8));
   CHECK(world.run_until([&] { return older.closed; }));
-  CHECK(older.received.find("cluster protocol versions differ: this node has 7, the peer 5") != std::string::npos);
+  CHECK(older.received.find("cluster protocol versions differ: this node uses 7, the peer uses 5") !=
+        std::string::npos);
   CHECK(one.has_logged("this port is only for nodes"));
 }
 
@@ -214,7 +215,7 @@ TEST_CASE("a port in use causes an exception that names the reason") {
   PeerNode one(world, kFirst);
   const std::uint16_t port = one.peers->port();
   CHECK_THROWS_WITH_AS(PeerNode(world, kSecond, 1, "secret", port),
-                       doctest::Contains("another process uses it; choose another with --cluster-port"),
+                       doctest::Contains("another process is using it; choose another with --cluster-port"),
                        std::runtime_error);
 }
 

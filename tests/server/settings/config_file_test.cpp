@@ -55,8 +55,8 @@ TEST_CASE("all errors are reported, each with its file, its line and the reason"
         "a:1: unknown setting 'no.such'\n"
         "a:2: expected 'name = value'\n"
         "a:4: expected 'name = value'\n"
-        "b:2: 'fast' is not a valid value of heartbeat: expected seconds\n"
-        "c:1: mqtt.vhost: Warren has no MQTT");
+        "b:2: heartbeat must be a whole number of seconds from 0 to 65535, but is 'fast'\n"
+        "c:1: mqtt.vhost: Warren does not support MQTT");
 }
 
 TEST_CASE("the error about an unknown setting names a similar one") {
@@ -81,7 +81,7 @@ TEST_CASE("an absolute limit takes precedence over a relative one, with a notice
 
 TEST_CASE("an encrypted value is rejected") {
   CHECK(config_error("default_pass = encrypted:abc=") ==
-        "file:1: default_pass: Warren cannot decrypt values; write the plain text");
+        "file:1: default_pass: Warren cannot decrypt values; specify the value in plain text");
 }
 
 TEST_CASE("a single setting can be changed by its name") {
@@ -90,7 +90,7 @@ TEST_CASE("a single setting can be changed by its name") {
   CHECK(settings.memory_watermark_relative == 0.3);
   const auto applied = apply_setting(settings, "vm_memory_high_watermark.relative", "3");
   REQUIRE_FALSE(applied.ok());
-  CHECK(applied.error().starts_with("'3' is not a valid value of vm_memory_high_watermark.relative"));
+  CHECK(applied.error() == "vm_memory_high_watermark.relative must be a number from 0 to 1, but is '3'");
 }
 
 }  // namespace warren::config_file_test

@@ -92,23 +92,23 @@ TEST_CASE("each enabled plugin that Warren does not have causes a notice") {
   const FakeHost host{{{"/c/rabbitmq.conf", ""}, {"/c/enabled_plugins", "[rabbitmq_management,\n rabbitmq_mqtt].\n"}},
                       {{"RABBITMQ_ENABLED_PLUGINS", "rabbitmq_stomp, rabbitmq_prometheus"}}};
   CHECK(host.settings().notices ==
-        Texts{"RABBITMQ_ENABLED_PLUGINS: rabbitmq_stomp has no effect: Warren does not have this plugin",
-              "/c/enabled_plugins: rabbitmq_mqtt has no effect: Warren does not have this plugin"});
+        Texts{"RABBITMQ_ENABLED_PLUGINS: rabbitmq_stomp has no effect: Warren does not support this plugin",
+              "/c/enabled_plugins: rabbitmq_mqtt has no effect: Warren does not support this plugin"});
 }
 
 TEST_CASE("a setting that needs another one causes a notice without it") {
   const std::string tls = "listeners.ssl.default = 5671\nssl_options.certfile = /c\n";
   const std::pair<std::string, std::string> kCases[] = {
-      {"ssl_options.certfile = /c", "also needs listeners.ssl"},
-      {"management.ssl.certfile = /c", "also needs management.ssl.port"},
-      {"prometheus.ssl.verify = verify_peer", "also needs prometheus.ssl.port"},
-      {tls + "ssl_options.fail_if_no_peer_cert = true", "without verify = verify_peer"},
+      {"ssl_options.certfile = /c", "also requires listeners.ssl"},
+      {"management.ssl.certfile = /c", "also requires management.ssl.port"},
+      {"prometheus.ssl.verify = verify_peer", "also requires prometheus.ssl.port"},
+      {tls + "ssl_options.fail_if_no_peer_cert = true", "only with verify = verify_peer"},
       {tls + "ssl_options.versions.1 = tlsv1.2\nssl_options.versions.2 = tlsv1.1", "tlsv1.1 has no effect"},
-      {"cluster_partition_handling.pause_if_all_down.nodes.1 = a@h", "has another mode"},
+      {"cluster_partition_handling.pause_if_all_down.nodes.1 = a@h", "is not pause_if_all_down"},
       {"cluster_partition_handling = autoheal", "autoheal means auto"},
       {"cluster_partition_handling = ignore", "ignore means auto"},
       {"proxy_protocol.networks.1 = 10.0.0.0/8", "proxy_protocol is false"},
-      {"management.rates_mode = detailed", "rates of basic"}};
+      {"management.rates_mode = detailed", "only basic rates"}};
   const auto notices_of = [](const std::string& text) {
     return FakeHost{{{"/c/rabbitmq.conf", text}}}.settings().notices;
   };

@@ -105,7 +105,9 @@ TEST_CASE("a protection that the node would not have stops its start") {
                                    {"ENABLE_LDAP", "yes"}};
   for (const auto& variable : refused)
     CHECK(host_with(as_bitnami({variable})).error().starts_with("RABBITMQ_" + variable.first));
-  CHECK(host_with({{"SERVER_ERL_ARGS", "-proto_dist inet_tls"}}).error().ends_with("cluster.ssl_options in Warren"));
+  CHECK(host_with({{"SERVER_ERL_ARGS", "-proto_dist inet_tls"}})
+            .error()
+            .ends_with("in Warren requires cluster.ssl_options"));
   CHECK(host_with({{"DEFAULT_PASS", "guest"}, {"DEFAULT_PASS_FILE", "/run/secret"}}).error().ends_with("are both set"));
   FakeHost with_command = host_with({});
   with_command.files["/c/rabbitmq-env.conf"] = "DEFAULT_PASS=$(cat /run/secret)";

@@ -48,7 +48,7 @@ TEST_CASE("text that a shell would have to evaluate has no effect, and causes a 
   CHECK(settings.name == "warren@host1");
   CHECK(settings.data_dir == "./var");
   REQUIRE(settings.notices.size() == 2);
-  CHECK(settings.notices[0] == "env:1: NODENAME has no effect: Warren runs no commands");
+  CHECK(settings.notices[0] == "env:1: NODENAME has no effect: Warren does not run shell commands");
   CHECK(settings.notices[1] == "env:2: MNESIA_BASE has no effect: the variable HOME is not set");
 }
 
@@ -152,7 +152,8 @@ TEST_CASE("an invalid variable is reported") {
   Environment environment(nothing);
   Settings settings;
   environment.read_file("NODE_PORT=amqp", "env", settings.notices);
-  CHECK(environment.apply_defaults(settings) == "'amqp' is not a valid value of RABBITMQ_NODE_PORT");
+  CHECK(environment.apply_defaults(settings) ==
+        "RABBITMQ_NODE_PORT must be a port number from 1 to 65535, but is 'amqp'");
 }
 
 TEST_CASE("the flags of RABBITMQ_LOG select JSON, or cause a notice") {
@@ -161,6 +162,11 @@ TEST_CASE("the flags of RABBITMQ_LOG select JSON, or cause a notice") {
   CHECK(settings.log.console_format == LogFormat::json);
   REQUIRE(settings.notices.size() == 1);
   CHECK(settings.notices.front().starts_with("RABBITMQ_LOG: +color has no effect"));
+}
+
+TEST_CASE("the error for a variable that stands for a setting states the valid values of that setting") {
+  const FakeHost host{{}, {{"RABBITMQ_DISK_FREE_RELATIVE_LIMIT", "x"}}};
+  CHECK(host.read({}).error() == "RABBITMQ_DISK_FREE_RELATIVE_LIMIT must be a number from 0 to 1000, but is 'x'");
 }
 
 }  // namespace warren::environment_test

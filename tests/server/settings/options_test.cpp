@@ -38,9 +38,24 @@ TEST_CASE("options accept a blank or an equals sign before their value") {
 
 TEST_CASE("an invalid argument causes a one-line error") {
   CHECK(option_error({"--nonsense"}) == "unknown option '--nonsense'");
-  CHECK(option_error({"--name"}) == "option --name needs a value: NAME");
-  CHECK(option_error({"--amqp-port", "x"}) == "'x' is not a valid value of --amqp-port [ADDRESS:]PORT");
-  CHECK(option_error({"--join", "a@h:1,@"}) == "'a@h:1,@' is not a valid value of --join NODE[:PORT]");
+  CHECK(option_error({"--name"}) == "option --name requires a value: NAME");
+}
+
+TEST_CASE("the error for an invalid option states the valid values") {
+  CHECK(option_error({"--amqp-port", "x"}) ==
+        "--amqp-port must be a port number from 1 to 65535, optionally preceded by an IP address and a colon, but is "
+        "'x'");
+  CHECK(option_error({"--cluster-port", "0"}) == "--cluster-port must be a port number from 1 to 65535, but is '0'");
+  CHECK(option_error({"--shards", "0"}).starts_with("--shards must be an integer from 1 to "));
+  CHECK(option_error({"--suspend-queue", "0"}) == "--suspend-queue must be an integer of at least 1, but is '0'");
+  CHECK(option_error({"--compact", "true"}) == "--compact must be yes or no, but is 'true'");
+  CHECK(option_error({"--port", "1"}) == "--port must be auto, but is '1'");
+  CHECK(option_error({"--node-type", "x"}) == "--node-type must be disc, ram or witness, but is 'x'");
+  CHECK(option_error({"--name", ""}) == "--name must be a non-empty string, but is ''");
+  CHECK(option_error({"--join", ""}).starts_with("--join must be a node name"));
+  CHECK(option_error({"--join", "a@h:1,@"}) ==
+        "--join must be a node name such as warren@host or warren@host:25672, or a comma-separated list of them, but "
+        "is 'a@h:1,@'");
 }
 
 TEST_CASE("seed nodes are separated by commas") {

@@ -26,10 +26,11 @@ constexpr std::string_view kIntroduction = R"(# Settings
 Generated from the table in `server/settings/rows`; do not edit. To regenerate:
 `{}`
 
-`warren --config FILE` reads lines of the form `name = value`, as in `rabbitmq.conf`, and then `conf.d/*.conf` beside the
-file. Options override both. `warren --check-config FILE` reports every line that is invalid or has no effect.
+`warren --config FILE` reads lines of the form `name = value`, as in `rabbitmq.conf`, and then `conf.d/*.conf` in the same
+directory. Command-line options override both. `warren --check-config FILE` reports every line that is invalid or has no effect.
 [The guide](../guides/configuration.md) describes variables, `include` and Erlang terms.
-In a name, a part in capitals stands for any one part, and `*` for any number of parts. Defaults are in brackets.
+In a setting name, an uppercase part is a placeholder for any single part, and `*` stands for any number of parts.
+`warren --help-settings` prints the options and settings on this page.
 
 ## Options
 
@@ -67,13 +68,17 @@ std::string reference() {
   }
   return fmt::format(kIntroduction, kRegenerate, options_help()) +
          "\n## Settings\n\n| name | value | meaning |\n| --- | --- | --- |\n" + applied +
-         "\nThe names below `ssl_options.` also exist below:\n\n" + shared +
-         "\n## Also accepted\n\nOlder names of the settings above, and settings of which Warren has only some "
+         "\nThe keys of the corresponding TLS settings above are also accepted under these prefixes:\n\n" + shared +
+         "\n## Also accepted\n\nAlternative names for the settings above, less common settings, and settings for which "
+         "Warren supports only some "
          "values.\n\n"
          "| name | value |\n| --- | --- |\n" +
          other_names +
-         "\n## Without effect\n\nThe node starts, and logs the reason.\n\n| name | reason |\n| --- | --- |\n" +
-         ignored + "\n## Rejected\n\nThe node does not start.\n\n| name | reason |\n| --- | --- |\n" + rejected;
+         "\n## Without effect\n\nThe node starts, and logs why the setting has no effect.\n\n| name | reason |\n| --- "
+         "| --- |\n" +
+         ignored +
+         "\n## Rejected\n\nThe node does not start if one of these is set.\n\n| name | reason |\n| --- | --- |\n" +
+         rejected;
 }
 
 }  // namespace

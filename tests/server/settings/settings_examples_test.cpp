@@ -185,14 +185,14 @@ struct Rejected {
 };
 
 const Rejected kRejected[] = {
-    {"mqtt.listeners.tcp.default = 1883", "mqtt.listeners.tcp.default: Warren has no MQTT"},
-    {"stomp.listeners.tcp.1 = 61613", "Warren has no STOMP"},
-    {"auth_backends.1 = amqp", "expected internal, oauth2, http, ldap or cache"},
-    {"auth_oauth2.resource_servers.1.id = mq", "Warren has one resource server"},
+    {"mqtt.listeners.tcp.default = 1883", "mqtt.listeners.tcp.default: Warren does not support MQTT"},
+    {"stomp.listeners.tcp.1 = 61613", "Warren does not support STOMP"},
+    {"auth_backends.1 = amqp", "must be internal, oauth2, http, ldap or cache"},
+    {"auth_oauth2.resource_servers.1.id = mq", "Warren supports only one resource server"},
     {"default_queue_type = other", "classic, quorum or stream"},
     {"cluster_formation.peer_discovery_backend = consul", "classic_config, dns or k8s"},
     {"stream.listeners.tcp.1 = 5552", "Warren serves streams only over AMQP 0-9-1"},
-    {"ssl_options.crl_check = true", "Warren reads no revocation lists"},
+    {"ssl_options.crl_check = true", "Warren does not check certificate revocation lists"},
 };
 
 std::string text_of_file;
@@ -232,7 +232,7 @@ TEST_CASE("settings of features that Warren does not have are rejected with the 
 TEST_CASE("peer discovery that cannot work is an error or a notice") {
   const auto dns = read_example("cluster_formation.peer_discovery_backend = rabbit_peer_discovery_dns");
   REQUIRE_FALSE(dns.ok());
-  CHECK(dns.error().ends_with("needs cluster_formation.dns.hostname"));
+  CHECK(dns.error().ends_with("requires cluster_formation.dns.hostname"));
   for (const char* line :
        {"cluster_formation.dns.hostname = nodes", "cluster_formation.peer_discovery_backend = k8s"}) {
     const auto settings = read_example(line);

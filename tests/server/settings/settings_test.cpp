@@ -121,7 +121,7 @@ TEST_CASE("a TLS listener is added to the default one, unless that is disabled")
   CHECK(secure.cluster.port == 25672);
   const auto none = started({{{"c", "listeners.tcp = none"}}}, {"--config", "c"});
   REQUIRE_FALSE(none.ok());
-  CHECK(none.error() == "AMQP clients cannot connect: listeners.tcp = none needs listeners.ssl");
+  CHECK(none.error() == "AMQP clients cannot connect: listeners.tcp = none requires listeners.ssl");
 }
 
 TEST_CASE("a timeout that one late heartbeat exceeds is refused") {
@@ -184,7 +184,7 @@ TEST_CASE("TLS between nodes needs all three files or none") {
   const auto half =
       started({{{"c", "cluster.ssl_options.cacertfile = /a\ncluster.ssl_options.certfile = /b\n"}}}, {"--config", "c"});
   REQUIRE_FALSE(half.ok());
-  CHECK(half.error() == "TLS between nodes also needs cluster.ssl_options.keyfile");
+  CHECK(half.error() == "TLS between nodes also requires cluster.ssl_options.keyfile");
 }
 
 TEST_CASE("the configuration can be checked without starting the node") {
@@ -194,7 +194,8 @@ TEST_CASE("the configuration can be checked without starting the node") {
 
 TEST_CASE("a check reports all errors, and the settings without effect too") {
   const FakeHost host{{{"c", "x = 1\nhipe_compile = true"}}, {{"RABBITMQ_NODE_PORT", "amqp"}}};
-  const std::string errors = "'amqp' is not a valid value of RABBITMQ_NODE_PORT\nc:1: unknown setting 'x'";
+  const std::string errors =
+      "RABBITMQ_NODE_PORT must be a port number from 1 to 65535, but is 'amqp'\nc:1: unknown setting 'x'";
   CHECK(host.read({"--config", "c"}).error() == errors);
   CHECK(host.read({"--check-config", "c"}).error() ==
         errors + "\nhipe_compile has no effect: Warren does not run on Erlang");
@@ -205,8 +206,18 @@ TEST_CASE("a first user that definitions replace causes a notice") {
   CHECK(with_file("load_definitions = /d.json\ndefault_pass = x").notices.size() == 1);
 }
 
-TEST_CASE("the help lists options and settings with their meaning") {
-  const std::string help = usage();
+TEST_CASE("the help fits on one screen, and points to the list of settings") {
+  std::istringstream help(usage());
+  int lines = 0;
+  for (std::string line; std::getline(help, line); ++lines) CHECK_MESSAGE(line.size() <= 80, line);
+  CHECK(lines <= 24);
+  CHECK(usage().find("--data-dir") != std::string::npos);
+  CHECK(usage().find("warren --help-settings") != std::string::npos);
+}
+
+TEST_CASE("the help for settings lists all options and settings with their meaning") {
+  const std::string help = settings_help();
+  CHECK(help.find("--suspend-queue") != std::string::npos);
   CHECK(help.find("--data-dir") != std::string::npos);
   CHECK(help.find("ssl_options.certfile") != std::string::npos);
   CHECK(help.find("hipe_compile") == std::string::npos);

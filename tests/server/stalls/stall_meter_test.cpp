@@ -21,8 +21,8 @@ std::string stall_with(int samples, const ThreadSample& sample) {
 }  // namespace
 
 TEST_CASE("a stall is named after what the thread did for most of the time") {
-  CHECK(stall_with(19, {1000, runnable, 50}) == "shard 1: stood still for 1000 ms: it was in a step");
-  CHECK(stall_with(19, {1000, waits_for_thread, 0}).ends_with("in a step"));
+  CHECK(stall_with(19, {1000, runnable, 50}) == "shard 1: stalled for 1000 ms: it was busy processing");
+  CHECK(stall_with(19, {1000, waits_for_thread, 0}).ends_with("busy processing"));
   CHECK(stall_with(19, {1000, waits_for_file, 0}).ends_with("in a file operation"));
   CHECK(stall_with(19, {1000, runnable, 5}).ends_with("not scheduled"));
 }

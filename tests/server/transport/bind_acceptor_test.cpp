@@ -37,7 +37,7 @@ TEST_CASE("the reason why a port cannot be opened is returned") {
   CHECK(bind_acceptor(second, {"nowhere", 1}) == "it is not an IP address");
   REQUIRE(bind_acceptor(first, {"127.0.0.1"}) == "");
   first.listen();
-  CHECK(bind_acceptor(second, {"127.0.0.1", first.local_endpoint().port()}) == "another process uses it");
+  CHECK(bind_acceptor(second, {"127.0.0.1", first.local_endpoint().port()}) == "another process is using it");
   CHECK_FALSE(second.is_open());
 }
 

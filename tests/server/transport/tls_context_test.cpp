@@ -29,13 +29,13 @@ TEST_CASE("missing TLS files are reported with their setting") {
   server::TlsFiles lacking = files;
   lacking.authorities = folder.file("none");
   CHECK(tls_error(lacking) ==
-        "cannot use the file " + folder.file("none") + " of cluster.ssl_options.cacertfile: No such file or directory");
+        "cannot use the file " + folder.file("none") + " (cluster.ssl_options.cacertfile): No such file or directory");
   lacking = files;
   lacking.certificate = folder.file("none");
-  CHECK(tls_error(lacking).find("cluster.ssl_options.certfile: No such file") != std::string::npos);
+  CHECK(tls_error(lacking).find("cluster.ssl_options.certfile): No such file") != std::string::npos);
   lacking = files;
   lacking.key = folder.file("none");
-  CHECK(tls_error(lacking).find("cluster.ssl_options.keyfile: No such file") != std::string::npos);
+  CHECK(tls_error(lacking).find("cluster.ssl_options.keyfile): No such file") != std::string::npos);
 }
 
 TEST_CASE("invalid TLS files are rejected with the reason") {
@@ -46,17 +46,17 @@ TEST_CASE("invalid TLS files are rejected with the reason") {
   std::ofstream(prose) << "no certificate\n";
   server::TlsFiles wrong = files;
   wrong.authorities = prose;
-  CHECK(tls_error(wrong).find("of cluster.ssl_options.cacertfile: ") != std::string::npos);
+  CHECK(tls_error(wrong).find("(cluster.ssl_options.cacertfile): ") != std::string::npos);
   wrong = files;
   wrong.certificate = prose;
-  CHECK(tls_error(wrong).find("of cluster.ssl_options.certfile: no start line") != std::string::npos);
+  CHECK(tls_error(wrong).find("(cluster.ssl_options.certfile): no start line") != std::string::npos);
   wrong = files;
   wrong.key = authority.create_node_files("two").key;
-  CHECK(tls_error(wrong).find("of cluster.ssl_options.keyfile: key values mismatch") != std::string::npos);
+  CHECK(tls_error(wrong).find("(cluster.ssl_options.keyfile): key values mismatch") != std::string::npos);
   // There is no operator to enter a passphrase.
   wrong.key = folder.file("locked");
   authority.write_locked_key(wrong.key);
-  CHECK(tls_error(wrong).find("of cluster.ssl_options.keyfile: ") != std::string::npos);
+  CHECK(tls_error(wrong).find("(cluster.ssl_options.keyfile): ") != std::string::npos);
 }
 
 TEST_CASE("errors of a server's files name the setting and the file") {
@@ -72,20 +72,20 @@ TEST_CASE("errors of a server's files name the setting and the file") {
   using Settings = server::TlsSettings;
   CHECK(error_after([](Settings&) {}) == "none");
   CHECK(error_after([](Settings& to) { to.certificate_file = "/none"; }) ==
-        "cannot use the file /none of ssl_options.certfile: No such file or directory");
+        "cannot use the file /none (ssl_options.certfile): No such file or directory");
   CHECK(error_after([](Settings& to) { to.key_file = to.ca_file; }) ==
-        "cannot use the file " + settings.ca_file + " of ssl_options.keyfile: unsupported");
+        "cannot use the file " + settings.ca_file + " (ssl_options.keyfile): unsupported");
   CHECK(error_after([&](Settings& to) { to.key_file = authority.create_node_files("two").key; }) ==
-        "cannot use the file " + folder.file("two.key") + " of ssl_options.keyfile: key values mismatch");
+        "cannot use the file " + folder.file("two.key") + " (ssl_options.keyfile): key values mismatch");
   CHECK(error_after([](Settings& to) { to.dh_file = "/none"; }) ==
-        "cannot use the file /none of ssl_options.dhfile: No such file or directory");
-  CHECK(error_after([](Settings& to) { to.certificate_file = ""; }) == "TLS also needs ssl_options.certfile");
-  CHECK(error_after([](Settings& to) { to.ca_file = ""; }) == "TLS also needs ssl_options.cacertfile");
+        "cannot use the file /none (ssl_options.dhfile): No such file or directory");
+  CHECK(error_after([](Settings& to) { to.certificate_file = ""; }) == "TLS also requires ssl_options.certfile");
+  CHECK(error_after([](Settings& to) { to.ca_file = ""; }) == "TLS also requires ssl_options.cacertfile");
   CHECK(error_after([](Settings& to) { to.ca_file = "", to.verify_peer = false; }) == "none");
   CHECK(error_after([](Settings& to) { to.versions = {"tlsv1.1"}; }) ==
         "ssl_options.versions must contain tlsv1.2 or tlsv1.3");
   CHECK(error_after([](Settings& to) { to.ciphers = {"ROT13"}; }) ==
-        "ssl_options.ciphers has no cipher of OpenSSL for ssl_options.versions");
+        "ssl_options.ciphers contains no cipher that OpenSSL supports for ssl_options.versions");
 }
 
 TEST_CASE("the key of a server may have a password") {

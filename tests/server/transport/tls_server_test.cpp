@@ -90,7 +90,7 @@ TEST_CASE("a server does not open without its files") {
   boost::asio::io_context io;
   const auto opened = TlsServer::open(io, {}, "management.ssl");
   REQUIRE_FALSE(opened.ok());
-  CHECK(opened.error() == "TLS also needs management.ssl.certfile");
+  CHECK(opened.error() == "TLS also requires management.ssl.certfile");
 }
 
 }  // namespace warren::tls_server_test

@@ -53,7 +53,7 @@ TEST_CASE("a stream that ends inside a record is refused") {
 }
 
 TEST_CASE("a huge length in a stream is refused before its bytes arrive") {
-  CHECK(error_of("\x05\x11\xff\xff\xff\xff") == "a record has 4294967295 bytes, and the limit is 1073741824");
+  CHECK(error_of("\x05\x11\xff\xff\xff\xff") == "a record is 4294967295 bytes long, but the limit is 1073741824");
 }
 
 TEST_CASE("a stream has only valid records of queues") {

@@ -22,7 +22,7 @@ TEST_CASE("a backup takes a queue only from a node that owns it in one epoch fro
   CHECK(why_missing(kWanted, with(Epoch(1), QueueRole::none), owner) == "the owner is changing");
   CHECK(why_missing(kWanted, owner, with(Epoch(133), QueueRole::owner)) == "the owner is changing");
   CHECK(why_missing(kWanted, owner, with(kEpoch, QueueRole::none)) == "the owner is changing");
-  CHECK(why_missing(kWanted, with(kEpoch, QueueRole::candidate), owner).starts_with("the election is open"));
+  CHECK(why_missing(kWanted, with(kEpoch, QueueRole::candidate), owner).starts_with("the election has not finished"));
 }
 
 TEST_CASE("a queue that is declared or deleted during a backup does not stop it") {

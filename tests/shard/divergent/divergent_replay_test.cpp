@@ -77,7 +77,7 @@ struct ReplayFixture : MirroredHostFixture {
 TEST_CASE_FIXTURE(ReplayFixture, "a divergent message stays until it is confirmed, its record until that is durable") {
   hold("q", 3);
   CHECK(replay.take_results(0).log ==
-        Keys{"recovery: queue 'q' in vhost '/': 3 divergent messages wait to be republished"});
+        Keys{"recovery: queue 'q' in vhost '/': 3 divergent messages are waiting to be republished"});
   CHECK(publish() == Keys{"1", "2", "3"});
   CHECK(left() == 3);
   confirm(0, 1);

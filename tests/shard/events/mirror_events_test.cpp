@@ -57,7 +57,7 @@ TEST_CASE("the failure of a node with very many queues does not flood the log") 
   for (int i = 0; i < 60; ++i) world.declare("q" + std::to_string(i), 'a');
   const Lines log_lines = lines(world, world.mark_down('b'));
   REQUIRE(log_lines.size() == 51);
-  CHECK(log_lines.back() == "Mirrored queues: 10 more changes by the same command");
+  CHECK(log_lines.back() == "Mirrored queues: 10 more changes caused by the same command");
 }
 
 TEST_CASE("changes that affect no mirrors cause no event") {
@@ -89,7 +89,7 @@ TEST_CASE("a new epoch is logged as a warning near the last one, and as an error
     return change_log_lines(world.catalog(), applied, NodeId(1)).front();
   };
   CHECK(first_line(Epoch(kLast.value / 2)).category != LogCategory::queue);
-  CHECK(first_line(Epoch(kLast.value - 3 * broker::kEpochStride)).text.find("2 changes of owner are left") !=
+  CHECK(first_line(Epoch(kLast.value - 3 * broker::kEpochStride)).text.find("2 ownership changes remain") !=
         std::string::npos);
   CHECK(first_line(kLast).level == LogLevel::error);
 }

@@ -283,7 +283,7 @@ TEST_CASE_FIXTURE(Shovelling, "the end of a former shovel does not delete a new 
 
 TEST_CASE_FIXTURE(Shovelling, "after an upgrade, a shovel without an author is listed, and runs once it is set again") {
   start(R"("dest-queue":"out")", 0);
-  CHECK(a.reports("set it again"));
+  CHECK(a.reports("set the parameter again"));
   CHECK(a.stats("in").consumers == 0);
   start(R"("dest-queue":"out")");
   CHECK(a.stats("in").consumers == 1);

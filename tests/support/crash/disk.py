@@ -147,7 +147,7 @@ class Disk:
         self.publisher.publish_until_blocked(self.capacity // SIZE)
         if number == 1:
             assert self.publisher.confirms > 0
-        assert self.publisher.reason in (None, "low on disk", "a disk fails or hangs")
+        assert self.publisher.reason in (None, "low on disk", "a disk is failing or unresponsive")
         fill(self.point / "filler")
 
     def consume_some(self):

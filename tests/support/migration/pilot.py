@@ -72,7 +72,7 @@ def run_pilot(cluster, old):
     neighbour, stranger = RetryingApplication(old, "pilot"), RetryingApplication(old, "rest")
 
     new.ctl("migrate", "--from", url, *options, "--queues", "^orders0$", "--no-wait")
-    new.ctl("migrate", "--from", url, *options, "--finish", exit_code=69, output="To finish a pilot")
+    new.ctl("migrate", "--from", url, *options, "--finish", exit_code=69, output="a partial migration is running")
     new.ctl("migrate", "--from", url, *options, "--queues", "^orders0$", "--finish", output="these queues is finished")
     assert (drain(new, "orders0"), drain(new, "orders1")) == ([b"old"], [])
     assert {row["name"] for row in new.rows("list_vhosts")} == {"/", "pilot"}

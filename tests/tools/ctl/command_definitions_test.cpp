@@ -31,9 +31,9 @@ TEST_CASE("a file that cannot be written or read is an error") {
   FakeNode node = node_with(AdminResult(JsonValue("{}")));
   const ToolOutput printed = run_line(node, "export_definitions /missing/d.json");
   CHECK(printed.code == 65);
-  CHECK(printed.err == "Error:\nfile '/missing/d.json' cannot be written\n");
+  CHECK(printed.err == "Error:\ncannot write file '/missing/d.json'\n");
   FakeNode other;
-  CHECK(run_line(other, "import_definitions gone.json").err == "Error:\nfile 'gone.json' cannot be read\n");
+  CHECK(run_line(other, "import_definitions gone.json").err == "Error:\ncannot read file 'gone.json'\n");
   CHECK(other.requests.empty());
 }
 

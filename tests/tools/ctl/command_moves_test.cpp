@@ -41,7 +41,7 @@ TEST_CASE("a dry run lists its moves above the shares, and does not wait") {
   FakeNode node = node_with_moves({});
   const ToolOutput printed = run_line(node, "rebalance all --dry-run");
   CHECK(printed.out.starts_with("Re-balancing leaders of all queues...\nname\nq\nNode name\t"));
-  CHECK(printed.out.ends_with("This was a dry run. Moves to be made: 4, of which the first 1 are listed.\n"));
+  CHECK(printed.out.ends_with("This was a dry run. Planned moves: 4, of which the first 1 are listed.\n"));
   CHECK(node.requests.size() == 1);
 }
 
@@ -62,14 +62,14 @@ TEST_CASE("decommission says once what it waits for, and ends when the node is n
   const ToolOutput printed = run_line(node, "decommission b@h");
   CHECK(printed.code == 0);
   CHECK(printed.err == "Waiting, because node c@h is down\n");
-  CHECK(printed.out.ends_with("a@h\t1\t0\t0\t1\t2\nNode b@h has left the cluster, and can be shut down.\n"));
+  CHECK(printed.out.ends_with("a@h\t1\t0\t0\t1\t2\nNode b@h has left the cluster and can be shut down.\n"));
 }
 
 TEST_CASE("a command that loses its node says that the moves continue") {
   FakeNode node = node_with_moves({JsonMap{{"rebalance", "running"}}});
   const ToolOutput printed = run_line(node, "rebalance all");
   CHECK(printed.code == manage::kUnavailable);
-  CHECK(printed.err.starts_with("The cluster continues with the moves; placement_status shows them.\n"));
+  CHECK(printed.err.starts_with("The moves continue in the background; run placement_status to follow them.\n"));
 }
 
 }  // namespace warren::ctl::testing

@@ -87,7 +87,7 @@ TEST_CASE("a listing that a node did not answer has the other rows, and a warnin
   const ToolOutput printed = run_line(node, "list_queues -s");
   CHECK(printed.code == 0);
   CHECK(printed.out == "orders\t3\nmail\t0\n");
-  CHECK(printed.err == "Warning: the listing is incomplete: no answer from b@h\n");
+  CHECK(printed.err == "Warning: the listing is incomplete: no response from b@h\n");
 }
 
 TEST_CASE("an unreachable node is reported with diagnostics") {

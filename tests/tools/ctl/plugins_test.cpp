@@ -37,7 +37,7 @@ TEST_CASE("a plugin whose feature Warren does not have cannot be enabled") {
   FakeNode node;
   const ToolOutput printed = run_plugins(node, "enable rabbitmq_mqtt");
   CHECK(printed.code == 65);
-  CHECK(printed.err == "Error:\nWarren does not have the features of these plugins: rabbitmq_mqtt\n");
+  CHECK(printed.err == "Error:\nWarren does not support these plugins: rabbitmq_mqtt\n");
   CHECK(node.files.empty());
   CHECK(run_plugins(node, "is_enabled rabbitmq_mqtt").code == 69);
   CHECK(run_plugins(node, "is_enabled rabbitmq_management rabbitmq_management_agent").code == 0);

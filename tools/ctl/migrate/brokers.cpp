@@ -31,10 +31,10 @@ Result<NodeUrl, std::string> read_rabbit_url(std::string text) {
   const Result<Url, UrlError> url = parse_url(text, /*not_in_login=*/"");
   const bool is_http = url && (url->scheme == "http" || url->scheme == "https");
   std::optional<NodeUrl> node = is_http ? node_at(*url) : std::nullopt;
-  if (!node) return std::string("the URL is that of RabbitMQ's HTTP API: http[s]://USER:PASSWORD@HOST:15672");
+  if (!node) return std::string("the URL must point to RabbitMQ's HTTP API: http[s]://USER:PASSWORD@HOST:15672");
   node->has_tls = url->scheme == "https";
   if (node->has_tls && !url->port) node->port = 443;
-  // The URL may have been copied from a page of the web interface, such as "/#/queues".
+  // The URL may have been copied from a page of the management UI, such as "/#/queues".
   node->prefix = url->path.substr(0, url->path.find('#'));
   for (const std::string_view end : {"/", "/api"})
     if (node->prefix.ends_with(end)) node->prefix.resize(node->prefix.size() - end.size());
@@ -71,7 +71,7 @@ JsonValue Brokers::ask_warren(std::string operation, JsonMap arguments) {
   if (!ok()) return {};
   auto answer = warren_.send_request({std::move(operation), std::move(arguments)}, -1);
   if (answer && *answer) return std::move(**answer);
-  fail(answer ? answer->error().message : fmt::format("node {} does not answer", warren_.name()));
+  fail(answer ? answer->error().message : fmt::format("node {} is not responding", warren_.name()));
   return {};
 }
 
@@ -82,7 +82,7 @@ JsonList Brokers::warren_rows(std::string operation, JsonMap arguments) {
 JsonMap Brokers::warren_definitions() {
   const JsonValue text = ask_warren("export_definitions");
   const auto value = read_trusted_json(text.is_string() ? std::string_view(text.get_string()) : "");
-  if (!value) fail("the node has sent no definitions");
+  if (!value) fail("the node sent no definitions");
   return value ? fields_of(*value) : JsonMap();
 }
 
@@ -114,12 +114,15 @@ JsonValue Brokers::ask_rabbit(const std::string& path, std::string body) {
   const auto reply = send_http(rabbit_, "/api/" + path, std::move(body), kRabbitTimeout_ms);
   if (!reply && reply.error().kind == ConnectError::Kind::timed_out) return failure("timeout");
   if (!reply)
-    return failure(reply.error().why + "; the URL needs the scheme and port of its HTTP API" +
-                   (rabbit_.has_tls ? ", and a private authority needs --cacertfile" : ""));
+    return failure(reply.error().why + "; the URL must use the scheme and port of RabbitMQ's HTTP API" +
+                   (rabbit_.has_tls ? ", and a private CA requires --cacertfile" : ""));
   if (reply->status == 401)
-    return failure(fmt::format("user '{}' has another password, or is no administrator", rabbit_.user));
+    return failure(
+        fmt::format("the password for user '{}' is wrong, or the user is not an administrator", rabbit_.user));
   auto value = read_trusted_json(reply->body.empty() ? "null" : reply->body);
-  if (!value) return failure("this is not its HTTP API, which needs the plugin rabbitmq_management");
+  if (!value)
+    return failure(
+        "the response is not from RabbitMQ's HTTP API; check that the rabbitmq_management plugin is enabled");
   if (reply->status / 100 == 2) return std::move(*value);
   return failure(fmt::format("status {} for {}: {}", reply->status, path,
                              without_html_escapes(text_of(fields_of(*value), "reason"))));

@@ -39,41 +39,42 @@ void examine_queues(const Survey& survey, Findings& findings) {
   };
   find_objects(survey.queues, is_skipped_queue,
                {"Exclusive and server-named queues are skipped",
-                "Their clients declare them again. Let them empty these queues first."},
+                "Their clients will redeclare them. Let the clients drain these queues first."},
                findings);
   find(
       [](const JsonMap& one) {
         return declared_type(one) != "stream" &&
                (has_setting(one, "max-length") || has_setting(one, "max-length-bytes"));
       },
-      {"A queue with a length limit takes old messages only while it has no newer ones",
+      {"A queue with a length limit accepts migrated messages only while it holds no newer ones",
        "Move its consumers before its publishers."});
   const auto has_dead_letters = [](const JsonMap& one) { return has_setting(one, "dead-letter-exchange"); };
   find([&](const JsonMap& one) { return has_setting(one, "message-ttl") && has_dead_letters(one); },
        {"A retry queue keeps its messages on RabbitMQ, so that they return to the consumers there",
-        "--finish moves the rest, whose time to live then starts again."});
+        "--finish moves the remaining messages, which resets their TTL."});
   find([](const JsonMap& one) { return has_setting(one, "expires"); },
-       {"A queue with an expiry stays on both brokers while the migration runs", "Its time begins after --finish."});
-  find(
-      [&](const JsonMap& one) { return has_setting(one, "message-ttl") && !has_dead_letters(one); },
-      {"The time to live of a moved message starts again", "Where that matters, let the queue run empty on RabbitMQ."});
+       {"A queue with an expiry stays on both brokers while the migration runs",
+        "Its expiry timer starts after --finish."});
+  find([&](const JsonMap& one) { return has_setting(one, "message-ttl") && !has_dead_letters(one); },
+       {"Moving a message resets its TTL", "If that matters, let consumers drain the queue on RabbitMQ."});
   const bool is_version_4 = survey.version() >= "4";
   find(
       [&](const JsonMap& one) {
         return has_setting(one, "delivery-limit") || (is_version_4 && declared_type(one) == "quorum");
       },
-      {"Delivery counts start again, and each broken connection counts as a delivery on RabbitMQ",
-       "If the limit is low, give the queue a dead-letter exchange."});
+      {"Delivery counts are reset, and each dropped connection counts as a delivery on RabbitMQ",
+       "If the delivery limit is low, give the queue a dead-letter exchange."});
   find([&](const JsonMap& one) { return is_version_4 && declared_type(one) == "quorum"; },
-       {"A quorum queue of RabbitMQ 4 has a delivery limit and priorities, which Warren gives it only by settings",
+       {"RabbitMQ 4 quorum queues have a default delivery limit and priorities, which must be configured in Warren",
         "Before the migration, set quorum_queue.default_delivery_limit = 20 and quorum_queue.max_priority = 9 on "
         "every node."});
   find([](const JsonMap& one) { return declared_type(one) == "stream"; },
-       {"Copied streams get new offsets and times, and stored offsets of consumers are not copied",
-        "The header x-source-offset has the former offset."});
+       {"Copied streams get new offsets and timestamps, and stored consumer offsets are not copied",
+        "The x-source-offset header contains the original offset."});
   find([](const JsonMap& one) { return flag_of(one, "auto_delete"); },
        {"RabbitMQ deletes an auto-delete queue when its last consumer leaves",
-        "Keep one consumer there until the publishers have moved and the queue is empty; else its messages are lost."});
+        "Keep one consumer there until the publishers have moved and the queue is empty; otherwise its messages are "
+        "lost."});
 }
 
 void examine_permissions(const Survey& survey, Findings& findings) {
@@ -91,7 +92,7 @@ void examine_permissions(const Survey& survey, Findings& findings) {
       vhosts.erase(text_of(one, "vhost"));
   }
   for (const std::string_view vhost : vhosts)
-    findings.push_back({fmt::format("User '{}' does not have all permissions in vhost '{}'", user, vhost),
+    findings.push_back({fmt::format("User '{}' does not have full permissions in vhost '{}'", user, vhost),
                         fmt::format("rabbitmqctl set_permissions -p '{}' '{}' '.*' '.*' '.*'", vhost, user), true});
 }
 
@@ -101,12 +102,12 @@ void examine_exchanges(const JsonMap& definitions, Findings& findings) {
         list_of(definitions, "exchanges"), [type](const JsonMap& one) { return text_of(one, "type") == type; },
         std::move(finding), findings);
   };
-  find("x-delayed-message", {"A delayed exchange gives up its messages only when they are due",
+  find("x-delayed-message", {"Messages in a delayed exchange are moved only when they are due",
                              "--finish fails until the longest delay has passed."});
-  find(
-      "x-consistent-hash",
-      {"A key keeps its queue only if the queues were bound in the order of their weights and names",
-       "No export has the order of bindings. If it was another one, move the publishers when these queues are empty."});
+  find("x-consistent-hash", {"A consistent-hash exchange keeps routing each key to the same queue only if the queues "
+                             "were bound in order of weight and name",
+                             "RabbitMQ does not export the binding order. If it was different, move the publishers "
+                             "only when these queues are empty."});
 }
 
 void examine_plugins(const Survey& survey, Findings& findings) {
@@ -116,8 +117,8 @@ void examine_plugins(const Survey& survey, Findings& findings) {
       if (plugin.is_string()) plugins.insert(plugin.get_string());
   for (const std::string_view plugin : manage::kBuiltInPlugins) plugins.erase(plugin);
   if (!plugins.empty())
-    findings.push_back({fmt::format("Warren does not have these plugins: {}", fmt::join(plugins, ", ")),
-                        "Clients and logins that need them must change, or stay on RabbitMQ."});
+    findings.push_back({fmt::format("Warren does not support these plugins: {}", fmt::join(plugins, ", ")),
+                        "Clients and authentication methods that depend on them must be changed or stay on RabbitMQ."});
 }
 
 // Shovels and other plugins have direct connections. A new connection has no statistics yet.
@@ -133,7 +134,8 @@ std::string lacking_for(const JsonMap& connection) {
   const std::string_view mechanism = text_of(connection, "auth_mechanism");
   if (!protocol.starts_with("AMQP 0-")) return fmt::format("the protocol {}", protocol);
   constexpr std::string_view kMechanisms[] = {"PLAIN", "AMQPLAIN", "EXTERNAL", "RABBIT-CR-DEMO", ""};
-  return std::ranges::count(kMechanisms, mechanism) == 0 ? fmt::format("the login mechanism {}", mechanism) : "";
+  return std::ranges::count(kMechanisms, mechanism) == 0 ? fmt::format("the authentication mechanism {}", mechanism)
+                                                         : "";
 }
 
 // RabbitMQ does not say which backend has accepted a client, so only a Warren without any is sure to refuse it.
@@ -146,13 +148,13 @@ void examine_external_users(const Survey& survey, bool has_external_backend, Fin
     return is_of_client(connection) &&
            (user == has_password.end() || (!user->second && text_of(connection, "auth_mechanism") != "EXTERNAL"));
   };
-  find_objects(survey.connections, is_external,
-               {"Clients log in with LDAP, OAuth 2 or another backend",
-                has_external_backend
-                    ? "Try such a login here with 'warrenctl explain_login'."
-                    : "Copy auth_backends and the settings of the backends to all nodes of Warren, and restart them.",
-                !has_external_backend},
-               findings);
+  find_objects(
+      survey.connections, is_external,
+      {"Clients authenticate with LDAP, OAuth 2 or another backend",
+       has_external_backend ? "Test one of these logins on Warren with 'warrenctl explain_login'."
+                            : "Copy auth_backends and the backend settings to all Warren nodes, and restart them.",
+       !has_external_backend},
+      findings);
 }
 
 void examine_clients(const Survey& survey, Findings& findings) {
@@ -162,7 +164,7 @@ void examine_clients(const Survey& survey, Findings& findings) {
   for (const std::string& what : lacking)
     find_objects(
         survey.connections, [&](const JsonMap& one) { return lacking_for(one) == what; },
-        {printable_text(fmt::format("Clients use {}, which Warren does not have", what)),
+        {printable_text(fmt::format("Clients use {}, which Warren does not support", what)),
          "Change these clients first, or leave their vhosts on RabbitMQ.", true},
         findings);
 }
@@ -176,8 +178,8 @@ void examine_returning_policies(const JsonMap& copied, Findings& findings) {
     };
     for (const std::string_view list : {"policies", "parameters"})
       find_objects(list_of(copied, list), has_key,
-                   {fmt::format("RabbitMQ does not know the key {}, so a policy is copied without it", key),
-                    "A policy without other keys is left out."},
+                   {fmt::format("RabbitMQ does not support the key {}, so these policies are copied without it", key),
+                    "A policy with no other keys is skipped."},
                    findings);
   }
 }
@@ -197,8 +199,8 @@ Findings findings_of(const Survey& survey, bool has_external_backend) {
   if (JsonMap parameters{{"parameters", list_of(survey.definitions, "parameters")}};
       const std::size_t links = remove_links(parameters))
     findings.push_back({fmt::format("Shovels and federation upstreams ({}) stay on RabbitMQ until --finish", links),
-                        "Stop RabbitMQ right after it. Correct URIs that name its hosts, and copy the certificates "
-                        "that they name. A URI without a host gets all permissions here."});
+                        "Stop RabbitMQ right after --finish. Update URIs that point to its hosts, and copy the "
+                        "certificate files they refer to. On Warren, a URI without a host gets full permissions."});
   examine_plugins(survey, findings);
   examine_clients(survey, findings);
   examine_external_users(survey, has_external_backend, findings);
@@ -212,20 +214,25 @@ Findings findings_of_return(const Survey& survey, const JsonMap& present, const 
     types.insert(text_of(fields_of(type), "name"));
   find_objects(
       list_of(present, "exchanges"), [&types](const JsonMap& one) { return !types.contains(text_of(one, "type")); },
-      {"RabbitMQ lacks the type of an exchange", "Enable the plugin of that type there.", true}, findings);
+      {"RabbitMQ does not support the type of these exchanges", "Enable the plugin for that exchange type on RabbitMQ.",
+       true},
+      findings);
   if (!survey.is_warren()) {
     examine_returning_policies(copied, findings);
     find_objects(
         list_of(present, "queues"), [](const JsonMap& one) { return one.contains("partitions"); },
-        {"A partitioned queue becomes one queue", "Its keys keep their order there only with a single consumer."},
+        {"A partitioned queue becomes one queue",
+         "On RabbitMQ, per-key ordering is preserved only with a single consumer."},
         findings);
   }
   find_objects(
       list_of(copied, "users"), [](const JsonMap&) { return true; },
-      {"RabbitMQ gets these users, with their tags and permissions", "Delete those on Warren that it should not get."},
+      {"These users will be copied to RabbitMQ, with their tags and permissions",
+       "To keep a user from being copied, delete it on Warren first."},
       findings);
-  findings.push_back({"Moved messages get the default exchange, and shovels and upstreams are not copied",
-                      "The headers x-original-exchange and x-original-routing-key have the former route."});
+  findings.push_back(
+      {"Moved messages are published through the default exchange, and shovels and upstreams are not copied",
+       "The x-original-exchange and x-original-routing-key headers contain the original values."});
   return findings;
 }
 
@@ -242,10 +249,10 @@ Findings conflicts_of(const Survey& survey, const JsonMap& present, bool allows_
     return !is_skipped_queue(one) && found != here.end() && kind_of(one) != kind_of(*found->second);
   };
   Findings findings;
-  find_objects(
-      survey.queues, differs,
-      {"Warren has a queue of this name with another type or lifetime", "Empty and delete one of the two first.", true},
-      findings);
+  find_objects(survey.queues, differs,
+               {"Warren already has a queue of the same name with a different type or lifetime",
+                "Drain and delete one of the two queues first.", true},
+               findings);
   return findings;
 }
 

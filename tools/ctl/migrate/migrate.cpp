@@ -89,7 +89,7 @@ class Migration {
     const JsonMap cluster = fields_of(brokers_.ask_warren("cluster_status"));
     if (survey_.is_warren() &&
         std::ranges::count(list_of(cluster, "running_nodes"), JsonValue(text_of(survey_.overview, "node"))) != 0)
-      brokers_.fail("the URL leads to this cluster itself");
+      brokers_.fail("the URL points to this cluster itself");
     const auto is_in_scope = [this](const JsonValue& one) { return scope_.has_vhost(text_of(fields_of(one), "name")); };
     if (!scope_.vhost.empty() &&
         std::ranges::none_of(list_of(is_outbound_ ? present_ : survey_.definitions, "vhosts"), is_in_scope))
@@ -107,12 +107,13 @@ class Migration {
 
   // Returns the exit code of --check.
   int print_findings(const MigrationPlan& plan) {
-    say(fmt::format("{} {} at {}:{} has {} vhosts and {} queues.", survey_.is_warren() ? "Warren as" : "RabbitMQ",
-                    survey_.version(), brokers_.rabbit().host, brokers_.rabbit().port,
-                    list_of(survey_.definitions, "vhosts").size(), survey_.queues.size()));
+    say(fmt::format("{} {} at {}:{} has {} vhosts and {} queues.",
+                    survey_.is_warren() ? "Warren, emulating RabbitMQ" : "RabbitMQ", survey_.version(),
+                    brokers_.rabbit().host, brokers_.rabbit().port, list_of(survey_.definitions, "vhosts").size(),
+                    survey_.queues.size()));
     for (const Finding& finding : plan.findings)
       say(fmt::format("{}: {}\n    {}", finding.is_serious ? "problem" : "note", finding.text, finding.advice));
-    if (plan.findings.empty()) say("Everything carries over.");
+    if (plan.findings.empty()) say("Everything can be migrated.");
     return std::ranges::any_of(plan.findings, &Finding::is_serious) ? manage::kDataError : manage::kOk;
   }
 
@@ -151,7 +152,7 @@ class Migration {
     std::istringstream given{std::string(text_of(invocation_.arguments, "amqp"))};
     for (std::string one; std::getline(given, one, ',');) addresses.push_back(one);
     if (addresses.empty()) addresses = amqp_addresses(survey_.overview, url.host, url.has_tls);
-    if (addresses.empty()) brokers_.fail("RabbitMQ lists no suitable listener for AMQP; give its address with --amqp");
+    if (addresses.empty()) brokers_.fail("RabbitMQ reports no suitable AMQP listener; specify its address with --amqp");
     JsonList uris;
     for (std::string& uri : addresses) {
       if (uri.find('@') == uri.npos && uri.find("://") != uri.npos)
@@ -227,11 +228,12 @@ class Migration {
     const MigrationPlan plan = make_plan(is_resumed);
     print_findings(plan);
     // The nodes know only their own queue, and the wrong way to read a source can lose its messages.
-    if (plan.has_conflicts) brokers_.fail("queues of the same name differ; nothing was changed");
+    if (plan.has_conflicts) brokers_.fail("queues of the same name differ between the brokers; nothing was changed");
     say(is_resumed ? "Resuming: copying new definitions ..." : "Copying the definitions ...");
     copy_definitions(plan, /*with_links=*/false);
     start_vhosts(plan, {});
-    say("The nodes move the messages until --finish or --cancel, also without this command. Move consumers first, then "
+    say("Warren keeps moving messages until --finish or --cancel, even if this command exits. Move consumers first, "
+        "then "
         "publishers.");
     return brokers_.ok() ? watch(std::move(source)) : 0;
   }
@@ -294,7 +296,7 @@ class Migration {
       if (const std::string error = brokers_.take_error(); !error.empty() && error != last_error)
         say("Waiting: " + (last_error = error));
     }
-    say("The time is up. The migration continues.");
+    say("Timed out waiting. The migration continues.");
     return manage::kTemporary;
   }
 
@@ -316,9 +318,10 @@ class Migration {
     std::map<QueueName, std::string> open;
     for (const auto& [name, messages] : source.messages)
       if (messages == kUnknownCount)
-        open[name] = "the HTTP API of that node does not say how many it holds";
+        open[name] = "that node's HTTP API does not report a message count";
       else if (messages != 0)
-        open[name] = name.second.starts_with(kDelayedPrefix) ? "they move when they are due" : "it was not imported";
+        open[name] =
+            name.second.starts_with(kDelayedPrefix) ? "the messages move when they are due" : "it was not imported";
     for (const JsonValue& value : rows) {
       const JsonMap& row = fields_of(value);
       const QueueName name = queue_of(value);
@@ -375,7 +378,8 @@ class Migration {
                       open.contains(name)      ? open.at(name)
                       : source.is_stream[name] ? "copied"
                                                : "ok"));
-    if (is_outbound_) say("RabbitMQ has confirmed all moved messages, but its counts can be some seconds old.");
+    if (is_outbound_)
+      say("RabbitMQ has confirmed all moved messages, but its counts may be a few seconds out of date.");
   }
 
   // Whether the options name more than a pilot that runs. Its end would then drain the queues of other applications.
@@ -394,11 +398,11 @@ class Migration {
     Usage source = source_usage();
     JsonList rows = rows_of(source);
     if (rows.empty() && !source.is_stream.empty())
-      brokers_.fail(fmt::format("no migration {} this broker runs", direction()));
+      brokers_.fail(fmt::format("no migration {} this broker is running", direction()));
     const MigrationPlan plan = make_plan(/*is_resumed=*/true);
     if (widens_pilot())
       brokers_.fail(
-          "only a part is being migrated. To finish a pilot, repeat its --vhost and --queues; to move more, "
+          "a partial migration is running. To finish it, repeat its --vhost and --queues options; to migrate more, "
           "run this command without --finish first");
     copy_definitions(plan, /*with_links=*/false);
     start_vhosts(plan, rows);
@@ -415,7 +419,7 @@ class Migration {
     for (const std::string& client : clients) say(fmt::format("{} still has the client {}", source_name(), client));
     if ((!open.empty() || !clients.empty()) && !flag("force"))
       brokers_.fail(
-          fmt::format("Queues that are not done: {}. Clients that have not moved: {}. The migration continues; --force "
+          fmt::format("Unfinished queues: {}. Clients that have not moved: {}. The migration continues; --force "
                       "ends it anyway",
                       open.size(), clients.size()));
     end_migration(plan);
@@ -433,8 +437,9 @@ class Migration {
       say("Deleted the user guest, which RabbitMQ does not have.");
     }
     if (!scope_.queue_pattern.empty())
-      say(fmt::format("The migration of these queues is finished. Later publishes to them on {} stay there.",
-                      source_name()));
+      say(fmt::format(
+          "The migration of these queues is finished. Messages published to them on {} from now on stay there.",
+          source_name()));
     else if (!scope_.vhost.empty())
       say(fmt::format("The migration of vhost '{}' is finished. {} no longer needs it.", scope_.vhost, source_name()));
     else
@@ -464,12 +469,13 @@ std::string check_migrate_options(const JsonMap& arguments) {
     return std::ranges::count_if(names, [&](std::string_view name) { return arguments.contains(name); });
   };
   if (count({"check", "no_wait", "finish", "cancel"}) > 1 || count({"force"}) > count({"finish"}))
-    return "--check, --no-wait, --finish and --cancel exclude each other, and --force needs --finish";
-  if (count({"cancel", "queues"}) == 2) return "--cancel ends the migration of whole vhosts, so it takes no --queues";
+    return "--check, --no-wait, --finish and --cancel are mutually exclusive, and --force requires --finish";
+  if (count({"cancel", "queues"}) == 2)
+    return "--cancel ends the migration of entire vhosts, so it cannot be combined with --queues";
   if (count({"cancel"}) == 0 && count({"from", "to"}) != 1)
-    return "migrate needs either --from URL or --to URL, also with --check and --finish";
+    return "migrate requires either --from URL or --to URL, even with --check or --finish";
   const std::string_view pattern = text_of(arguments, "queues");
-  if (pattern.size() > limits::kShortStringBytesMax) return "--queues: a pattern has at most 255 bytes";
+  if (pattern.size() > limits::kShortStringBytesMax) return "--queues: the pattern must be at most 255 bytes long";
   const Result<Regex, std::string> regex = Regex::parse(pattern);
   return regex ? "" : "--queues: " + regex.error();
 }

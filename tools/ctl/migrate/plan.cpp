@@ -29,8 +29,9 @@ void plan_connections(const Survey& survey, const JsonMap& source, const Migrati
   plan.limited_vhosts = limited_vhosts(survey, plan.vhosts);
   if (!plan.limited_vhosts.empty())
     plan.findings.push_back(
-        {fmt::format("RabbitMQ has a connection limit, so the migration uses only one connection in each of: '{}'",
-                     fmt::join(plan.limited_vhosts, "', '")),
+        {fmt::format(
+             "RabbitMQ has a connection limit, so the migration uses only one connection in each of these vhosts: '{}'",
+             fmt::join(plan.limited_vhosts, "', '")),
          "If the clients need all connections or channels, raise the limit by one connection with two channels."});
 }
 
@@ -42,7 +43,7 @@ void plan_default_user(const Survey& survey, const MigrationScope& scope, JsonMa
   if (guest != users.end() && is_default_user(fields_of(*guest))) return;
   if (!remove_default_user(present) || guest != users.end()) return;
   plan.deletes_default_user = !scope.is_pilot();
-  plan.findings.push_back({"Warren has the administrator guest with the password guest, and RabbitMQ has not",
+  plan.findings.push_back({"Warren has the default administrator guest with the password guest, but RabbitMQ does not",
                            scope.is_pilot() ? "Delete it when you no longer need it: warrenctl delete_user guest"
                                             : "--finish deletes it."});
 }

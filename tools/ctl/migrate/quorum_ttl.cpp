@@ -39,11 +39,12 @@ std::vector<Finding> new_quorum_ttls(const JsonMap& queues, const JsonMap& polic
     const std::string_view vhost = text_of(named, "vhost");
     const std::string_view queue = find_quorum_queue(queues, vhost, text_of(policy, "pattern"));
     if (queue.empty()) return;
-    findings.push_back({fmt::format("RabbitMQ {} skips the policy '{}' for quorum queues like '{}' in '{}', because it "
-                                    "has a message-ttl. Warren applies it",
-                                    version, text_of(named, "name"), queue, vhost),
-                        "Limit its pattern to the queues that it is meant for, also on Warren if it was copied.",
-                        true});
+    findings.push_back(
+        {fmt::format("RabbitMQ {} ignores the policy '{}' for quorum queues such as '{}' in '{}', because it sets "
+                     "message-ttl. Warren would apply it",
+                     version, text_of(named, "name"), queue, vhost),
+         "Narrow the policy's pattern to the intended queues. If it was already copied, change it on Warren too.",
+         true});
   };
   for (const JsonValue& policy : list_of(policies, "policies")) examine(fields_of(policy), fields_of(policy));
   for (const JsonValue& parameter : list_of(policies, "parameters"))

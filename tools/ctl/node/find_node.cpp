@@ -22,8 +22,8 @@ std::string process_text(std::string_view node, const std::string& directory) {
   const std::string path = manage::pid_path(directory, node);
   const auto pid = manage::read_pid(path);
   if (!pid) return fmt::format("  * process: no pid in {}\n", path);
-  return fmt::format("  * process {} (of {}): {}\n", *pid, path,
-                     manage::is_process_running(*pid) ? "runs" : "not running at all");
+  return fmt::format("  * process {} (from {}): {}\n", *pid, path,
+                     manage::is_process_running(*pid) ? "running" : "not running at all");
 }
 
 std::string with_host(const std::string& named, bool long_names, const std::vector<std::string>& directories) {
@@ -80,21 +80,21 @@ std::string diagnostics(std::string_view node, std::string_view why, const std::
       "Error: unable to perform an operation on node '{}'. Please see diagnostics information and suggestions "
       "below.\n\n"
       "Most common reasons for this are:\n\n"
-      " * The node does not run\n"
-      " * It runs under another name, or on another machine and this one does not have the cluster secret\n"
-      " * Its socket belongs to another user, or lies in a folder that this user does not look at\n\n"
+      " * The node is not running\n"
+      " * The node is running under a different name, or on another machine and this machine lacks the cluster secret\n"
+      " * The node's control socket belongs to another user, or is in a directory that was not searched\n\n"
       "DIAGNOSTICS\n===========\n\n"
       "attempted to contact: [{}]\n\n{}:\n",
       node, node, node);
   if (directory.empty())
-    text += "  * not running at all, as far as can be seen: it has neither a socket nor a pid file\n";
+    text += "  * not running at all, apparently: no control socket or pid file was found\n";
   else
     text +=
         fmt::format("  * socket {}: {}\n", manage::socket_path(directory, node), why) + process_text(node, directory);
-  text += fmt::format("  * nodes with a socket here: {}\n\n", joined(all_nodes(directories)));
-  text += fmt::format("suggestion: start the node, or name another with -n\n\n");
-  return text +
-         fmt::format("Current node details:\n * user: {}\n * folders looked at: {}\n", ::getuid(), joined(directories));
+  text += fmt::format("  * nodes with a control socket on this machine: {}\n\n", joined(all_nodes(directories)));
+  text += fmt::format("suggestion: start the node, or select another node with -n\n\n");
+  return text + fmt::format("Current node details:\n * user: {}\n * directories searched: {}\n", ::getuid(),
+                            joined(directories));
 }
 
 std::string find_closed_directory(const std::vector<std::string>& directories) {
@@ -106,8 +106,8 @@ std::string find_closed_directory(const std::vector<std::string>& directories) {
 std::string permission_error(std::string_view node, const std::string& path) {
   return fmt::format(
       "Error: unable to perform an operation on node '{}': permission denied.\n\n"
-      "This user may not open {}, which belongs to {}.\n"
-      "Run the command as that user or with sudo, or use --url with the login of an administrator.\n",
+      "The current user cannot open {}, which belongs to {}.\n"
+      "Run the command as that user or with sudo, or use --url with an administrator's credentials.\n",
       node, path, owner_of_file(path));
 }
 

@@ -103,7 +103,7 @@ ConnectError connect_error(const error_code& error, bool sent) {
 
 ConnectError about_node(const std::string& node, ConnectError error) {
   if (error.kind == ConnectError::Kind::broken)
-    error.why = "the connection to the node broke before it answered: " + error.why;
+    error.why = "the connection to the node was lost before it responded: " + error.why;
   if (error.kind == ConnectError::Kind::unreachable)
     error.why = fmt::format("Error: unable to perform an operation on the node at http://{}: {}\n", node, error.why);
   return error;
@@ -178,8 +178,8 @@ Result<manage::AdminResult, ConnectError> HttpNodeClient::send_request(const man
     return ConnectError{ConnectError::Kind::unreachable,
                         fmt::format("Error: the node at http://{} rejected user '{}': {}\n", name_, url_.user,
                                     response->body.find("not_authorised") != std::string::npos
-                                        ? "the user needs the tag administrator"
-                                        : "wrong name or password, or no permission to log in from this address")};
+                                        ? "the user needs the administrator tag"
+                                        : "wrong username or password, or the user may not log in from this address")};
   auto answer = manage::decode_result(response->body);
   if (answer) return std::move(*answer);
   return ConnectError{ConnectError::Kind::broken,

@@ -51,7 +51,7 @@ int connect_to(int socket, const std::string& path) {
 }
 
 ConnectError broken_connection(std::string_view why) {
-  return {ConnectError::Kind::broken, fmt::format("the connection to the node broke before it answered: {}", why)};
+  return {ConnectError::Kind::broken, fmt::format("the connection to the node was lost before it responded: {}", why)};
 }
 
 bool send_all(int socket, std::string_view bytes) {
@@ -89,7 +89,9 @@ Result<std::optional<std::string>, ConnectError> read_line(NodeClient& clock, in
     const std::size_t end = bytes.find('\n');
     line += bytes.substr(0, end);
     if (end != std::string_view::npos) return std::optional(std::move(line));
-    if (line.size() > manage::limits::kResponseBytesMax) return broken_connection("the response is too long");
+    if (line.size() > manage::limits::kResponseBytesMax)
+      return broken_connection(
+          fmt::format("the response is too long (limit: {} MiB)", manage::limits::kResponseBytesMax >> 20));
   }
 }
 
@@ -116,7 +118,7 @@ Result<AdminResult, ConnectError> SocketNodeClient::send_request(const manage::O
         line = *std::move(read);
       }
       // A starting node replaces its socket.
-      if (!line && late) return broken_connection("it did not read the request");
+      if (!line && late) return broken_connection("the node did not read the request");
       if (line) {
         auto answer = manage::decode_result(*line);
         if (!answer) return broken_connection(answer.error());
@@ -150,7 +152,7 @@ std::optional<Result<AdminResult, ConnectError>> SocketNodeClient::send_through_
       if (!answer && answer.error().kind == ConnectError::Kind::denied) continue;
       const bool is_final = !answer || *answer || answer->error().kind != manage::kNotForwarded;
       if (is_final) return answer;
-      reasons += fmt::format(" * node {} of this machine: {}\n", name, answer->error().message);
+      reasons += fmt::format(" * node {} on this machine: {}\n", name, answer->error().message);
     }
   if (reasons.empty()) return std::nullopt;
   return ConnectError{ConnectError::Kind::unreachable, diagnostics(node_, {}, directories_) + reasons};
@@ -170,8 +172,8 @@ Result<AdminResult, ConnectError> SocketNodeClient::send_to_port(manage::Operati
     if (kind == ConnectError::Kind::timed_out) return pong;
     if (kind == ConnectError::Kind::denied)
       return ConnectError{ConnectError::Kind::denied,
-                          fmt::format("Error: unable to perform an operation on node '{}': {}.\n\nGive this command "
-                                      "the Erlang cookie of that node.\n",
+                          fmt::format("Error: unable to perform an operation on node '{}': {}.\n\nRun this command "
+                                      "with that node's Erlang cookie (see --erlang-cookie).\n",
                                       node_, why)};
     // A node that has answered runs, and gets as much time as at its control socket.
     if (is_starting) wait_ms = kRestartWaitMax_ms;

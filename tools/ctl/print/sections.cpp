@@ -94,24 +94,24 @@ std::int64_t number_of(const JsonMap& map, std::string_view name) { return integ
 
 std::string sync_latency(const JsonMap& cells) {
   const std::int64_t latency_us = number_of(cells, "sync_latency_us");
-  return latency_us == 0 ? "no recent syncs" : fmt::format("{:.2f} ms", static_cast<double>(latency_us) / 1000);
+  return latency_us == 0 ? "no recent fsyncs" : fmt::format("{:.2f} ms", static_cast<double>(latency_us) / 1000);
 }
 
 Lines cluster_health(const JsonMap& health_of_nodes) {
   Lines lines;
   for (const auto& [node, value] : health_of_nodes)
     if (const JsonMap* map = value.if_object())
-      lines.push_back(fmt::format("Node: {}, health: {}, sync latency: {}", std::string_view(node),
+      lines.push_back(fmt::format("Node: {}, health: {}, fsync latency: {}", std::string_view(node),
                                   text_of(*map, "health"), sync_latency(*map)));
   return lines;
 }
 
 Lines node_health(const JsonMap& cells) {
   Lines lines{fmt::format("Health: {}", text_of(cells, "health")),
-              fmt::format("Sync latency: {}", sync_latency(cells))};
+              fmt::format("Fsync latency: {}", sync_latency(cells))};
   const JsonMap& damage = map_of(cells, "damage");
   if (damage.empty()) return lines;
-  lines.push_back(fmt::format("Damaged copies: {}, repaired: {}", number_of(damage, "damaged_copies"),
+  lines.push_back(fmt::format("Damaged replicas: {}, repaired: {}", number_of(damage, "damaged_copies"),
                               number_of(damage, "repaired_copies")));
   lines.push_back(fmt::format("Damaged chunks found: {}, repaired: {}", number_of(damage, "damaged_chunks"),
                               number_of(damage, "repaired_chunks")));
@@ -125,8 +125,8 @@ Lines runtime(const JsonMap& cells) {
           fmt::format("Uptime (seconds): {}", number_of(cells, "uptime")),
           fmt::format("Is under maintenance?: {}", cell_of(cells, "is_under_maintenance")),
           fmt::format("Is the broker running?: {}", cell_of(cells, "app_running")),
-          fmt::format("Waits for: {}", cell_of(cells, "waits_for").empty() ? "nothing" : cell_of(cells, "waits_for")),
-          fmt::format("Is paused by a partition?: {}", cell_of(cells, "is_paused")),
+          fmt::format("Waiting for: {}", cell_of(cells, "waits_for").empty() ? "nothing" : cell_of(cells, "waits_for")),
+          fmt::format("Is paused by a network partition?: {}", cell_of(cells, "is_paused")),
           fmt::format("RabbitMQ version: {}", text_of(cells, "rabbitmq_version")),
           fmt::format("Warren version: {}", text_of(cells, "product_version")),
           fmt::format("Shards: {}", number_of(cells, "shards"))};
@@ -155,9 +155,9 @@ std::string print_cluster_status(const JsonMap& cells) {
   basics.push_back(fmt::format("Leader: {}", leader.empty() ? "(none)" : leader));
   if (std::string level = manage::feature_level_text(cells); !level.empty()) basics.push_back(std::move(level));
   if (const std::string_view waits_for = text_of(cells, "waits_for"); !waits_for.empty())
-    basics.push_back(fmt::format("This node waits for: {}", waits_for));
+    basics.push_back(fmt::format("This node is waiting for: {}", waits_for));
   if (const JsonValue* majority = cells.if_contains("majority"); majority != nullptr && !flag_of(cells, "majority"))
-    basics.emplace_back("This node reaches no majority of the cluster");
+    basics.emplace_back("This node cannot reach a majority of the cluster");
   sections.add("Basics", basics);
   sections.add("Disk Nodes", texts(list_of(cells, "disk_nodes")));
   if (const JsonList& ram = list_of(cells, "ram_nodes"); !ram.empty()) sections.add("RAM Nodes", texts(ram));

@@ -38,13 +38,13 @@ std::string commands_help() {
   }
   return out +
          "  help [subcommands|config]\n"
-         "A user with a password_hash needs no password. Without a payload, publish reads the standard input.\n";
+         "A user with a password_hash needs no password. Without a payload, publish reads from standard input.\n";
 }
 
 std::string file_help() {
   std::string out =
-      "The configuration file has a section for each node, such as [default], with lines KEY = VALUE.\n"
-      "A flag is True or False. Options on the command line have priority. The keys are:\n";
+      "The configuration file contains one section per node, such as [default], with KEY = VALUE lines.\n"
+      "A flag is True or False. Command-line options take precedence. The keys are:\n";
   for (const OptionRow& row : option_rows()) {
     const bool selects_file = row.key == "config" || row.key == "node";
     if (row.purpose.empty() || selects_file || row.key == "help" || row.key == "version") continue;

@@ -13,16 +13,16 @@ namespace warren::ctl::rabbitmqadmin {
 namespace {
 
 constexpr OptionRow kOptionRows[] = {
-    {'H', "host", "hostname", "HOST", "the host of the node; default: localhost"},
-    {'P', "port", "port", "PORT", "the port of its HTTP API; default: 15672"},
-    {0, "path-prefix", "path_prefix", "PATH", "what precedes /api in all paths"},
+    {'H', "host", "hostname", "HOST", "the host to connect to; default: localhost"},
+    {'P', "port", "port", "PORT", "the HTTP API port; default: 15672"},
+    {0, "path-prefix", "path_prefix", "PATH", "the URL path prefix before /api"},
     {'u', "username", "username", "USER", "default: guest"},
     {'p', "password", "password", "PASSWORD", "default: guest"},
     {'U', "base-uri", "base_uri", "URL", "http[s]://USER:PASSWORD@HOST:PORT; its parts replace the options above"},
     {'s', "ssl", "ssl", "", "use HTTPS"},
-    {0, "ssl-ca-cert-file", "ssl_ca_cert_file", "FILE", "the trusted authorities; default: those of the system"},
+    {0, "ssl-ca-cert-file", "ssl_ca_cert_file", "FILE", "the trusted CA certificates; default: the system's"},
     {'t', "request-timeout", "request_timeout", "SECONDS", "default: 120"},
-    {'V', "vhost", "vhost", "VHOST", "default: all for list, export and import, else /"},
+    {'V', "vhost", "vhost", "VHOST", "default: all for list, export and import, otherwise /"},
     {0, "", "declare_vhost", "VHOST", "replaces / as the default vhost"},
     {'f', "format", "format", "FORMAT", "table (default), tsv, long, kvp, bash, raw_json or pretty_json"},
     {'d', "depth", "depth", "LEVELS", "show all columns, with nested ones down to this level"},
@@ -32,7 +32,7 @@ constexpr OptionRow kOptionRows[] = {
     {'c', "config", "config", "FILE", "the configuration file; default: ~/.rabbitmqadmin.conf"},
     {'N', "node", "node", "SECTION", "the section of that file; default: default"},
     {0, "version", "version", "", "print the emulated version of RabbitMQ"},
-    {'h', "help", "help", "", "print this text"},
+    {'h', "help", "help", "", "show this help"},
     {0, "ssl-key-file", "ssl_key_file", "FILE", ""},
     {0, "ssl-cert-file", "ssl_cert_file", "FILE", ""},
     {0, "ssl-disable-hostname-verification", "ssl_disable_hostname_verification", "", ""},
@@ -60,7 +60,7 @@ Result<const OptionRow*, std::string> find_long_option(std::string_view name) {
     matches.push_back(&row);
   }
   if (matches.size() == 1) return matches.front();
-  return fmt::format("option --{} is {}", name, matches.empty() ? "unknown" : "ambiguous");
+  return fmt::format("{} option --{}", matches.empty() ? "unknown" : "ambiguous", name);
 }
 
 // Without an attached value, an option takes the first word of `rest`.
@@ -91,7 +91,7 @@ Outcome take_long_option(std::string_view word, std::span<const std::string>& re
 Outcome take_short_options(std::string_view letters, std::span<const std::string>& rest, Settings& settings) {
   while (!letters.empty()) {
     const OptionRow* row = std::ranges::find(kOptionRows, letters.front(), &OptionRow::letter);
-    if (row == std::end(kOptionRows)) return fmt::format("option -{} is unknown", letters.front());
+    if (row == std::end(kOptionRows)) return fmt::format("unknown option -{}", letters.front());
     letters.remove_prefix(1);
     if (!row->value.empty())
       return set_option(*row, letters.empty() ? std::nullopt : std::optional(letters), rest, settings);
@@ -113,7 +113,7 @@ Outcome add_setting(std::string_view line, Settings& settings) {
   std::string key(without_spaces(line.substr(0, separator)));
   for (char& letter : key) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
   if (std::ranges::find(kOptionRows, key, &OptionRow::key) == std::end(kOptionRows))
-    return fmt::format("key '{}' is unknown", key);
+    return fmt::format("unknown key '{}'", key);
   std::string value(without_spaces(line.substr(separator + 1)));
   for (std::size_t at = value.find("%%"); at != value.npos; at = value.find("%%", at + 1)) value.erase(at, 1);
   settings[key] = std::move(value);
@@ -226,7 +226,7 @@ Result<Options, std::string> check_settings(const Settings& settings) {
   if (const Outcome applied = apply_connection(settings, options); !applied) return applied.error();
   const std::string format = setting(settings, "format", "table");
   const auto* known = std::ranges::find_if(kFormats, [&format](const auto& row) { return row.first == format; });
-  if (known == std::end(kFormats)) return fmt::format("format '{}' is unknown", format);
+  if (known == std::end(kFormats)) return fmt::format("unknown format '{}'", format);
   options.format = known->second;
   if (settings.contains("depth")) {
     const auto depth = whole_number("depth", setting(settings, "depth"), 0, INT32_MAX);

@@ -20,7 +20,7 @@ Result<const CommandRow*, std::string> find_row(std::span<const std::string> wor
     if (row.kind.empty() || (words.size() > 1 && row.kind == words[1])) return &row;
     kinds += fmt::format("{}{}", kinds.empty() ? "" : ", ", row.kind);
   }
-  if (kinds.empty()) return fmt::format("command '{}' is unknown", words[0]);
+  if (kinds.empty()) return fmt::format("unknown command '{}'", words[0]);
   return fmt::format("'{}' must be followed by one of: {}", words[0], kinds);
 }
 
@@ -41,7 +41,7 @@ Result<JsonMap, std::string> read_fields(const CommandRow& command, std::span<co
     const std::size_t equals = word.find('=');
     if (equals == word.npos) return fmt::format("expected KEY=VALUE, not '{}'", word);
     const auto key = std::ranges::find(command.keys, word.substr(0, equals), &Key::name);
-    if (key == command.keys.end()) return fmt::format("key '{}' is unknown", word.substr(0, equals));
+    if (key == command.keys.end()) return fmt::format("unknown key '{}'", word.substr(0, equals));
     if (const auto set = set_field(*key, word.substr(equals + 1), fields); !set) return set.error();
   }
   for (const Key& key : command.keys) {

@@ -28,7 +28,7 @@ Failure misuse(std::string_view why) {
 
 Failure failure(std::string_view why) { return {fmt::format("*** {}\n\n", printable_text(why))}; }
 
-Failure foreign_response() { return failure("the response is not one of the HTTP API; check --host and --port"); }
+Failure foreign_response() { return failure("the response is not from the HTTP API; check --host and --port"); }
 
 Result<Options, std::string> load_options(Settings settings, const ToolEnvironment& environment, const char* home) {
   const bool is_named = settings.contains("config");
@@ -53,7 +53,7 @@ TextOrFailure make_body(Plan& plan, const ToolEnvironment& environment) {
   }
   if (command.action == Action::publish && !plan.fields.contains("payload")) {
     const std::optional<std::string> payload = environment.read_file("-");
-    if (!payload) return failure("cannot read the payload from the standard input");
+    if (!payload) return failure("cannot read the payload from standard input");
     set_payload(plan, *payload);
   }
   return command.method == HttpMethod::put || command.method == HttpMethod::post ? to_json(plan.fields) : "";
@@ -67,7 +67,7 @@ Failure rejection(const ReceivedResponse& response, const std::string& path) {
   if (response.status == 401) return failure("Access refused: " + path);
   if (response.status == 404) return failure("Not found: " + path);
   if (response.status == 405) return failure(fmt::format("Method not allowed: {}", reason));
-  return failure(fmt::format("{} has the status {}{}{}", path, response.status, reason.empty() ? "" : ": ", reason));
+  return failure(fmt::format("{} returned status {}{}{}", path, response.status, reason.empty() ? "" : ": ", reason));
 }
 
 TextOrFailure send_request(const Plan& plan, std::string body, const Options& options) {
@@ -77,9 +77,9 @@ TextOrFailure send_request(const Plan& plan, std::string body, const Options& op
   if (response) return rejection(*response, node.prefix + plan.path);
   const ConnectError& error = response.error();
   if (error.kind == ConnectError::Kind::timed_out)
-    return failure(fmt::format("{}:{} has not answered in {} s", node.host, node.port, options.timeout_ms / 1000));
+    return failure(fmt::format("{}:{} did not respond within {} s", node.host, node.port, options.timeout_ms / 1000));
   if (error.kind == ConnectError::Kind::broken)
-    return failure(fmt::format("the connection to {}:{} broke: {}", node.host, node.port, error.why));
+    return failure(fmt::format("the connection to {}:{} was lost: {}", node.host, node.port, error.why));
   return failure(fmt::format("Could not connect: {}:{}: {}", node.host, node.port, error.why));
 }
 
@@ -87,7 +87,7 @@ Result<Done, Failure> save_payload(std::string_view response, const std::string&
                                    const ToolEnvironment& environment) {
   const auto list = read_trusted_json(response);
   if (!list || !list->is_array()) return foreign_response();
-  if (list->get_array().empty()) return failure(fmt::format("the queue has no message for {}", path));
+  if (list->get_array().empty()) return failure(fmt::format("the queue has no message to write to {}", path));
   const JsonMap* message = list->get_array().front().if_object();
   if (message == nullptr) return foreign_response();
   std::optional<std::string> payload(text_of(*message, "payload"));

@@ -82,7 +82,7 @@ RestoreRun::Failure RestoreRun::read_present_definitions() {
   const manage::AdminResult text = environment_.request({"export_definitions", {{"vhost", vhost_}}});
   if (!text) return text.error();
   const auto definitions = read_trusted_json(text->as_string());
-  if (!definitions) return restore_error("the definitions of the node are unreadable: " + definitions.error());
+  if (!definitions) return restore_error("cannot parse the node's definitions: " + definitions.error());
   present_ = definitions->as_object();
   return {};
 }
@@ -92,16 +92,17 @@ RestoreRun::Failure RestoreRun::make_plan() {
   const std::optional<JsonMap> definitions = saved_.definitions(saved_vhost_);
   if (!definitions && !saved_.damage().empty())
     return restore_error(fmt::format("{} is damaged: {}", directory, saved_.damage().front()));
-  if (!definitions) return restore_error(fmt::format("{} has no vhost '{}'", directory, saved_vhost_));
+  if (!definitions) return restore_error(fmt::format("{} contains no vhost '{}'", directory, saved_vhost_));
   std::optional<RestoredQueue> only;
   const std::string queue(text_of(arguments_, "queue"));
   if (arguments_.contains("queue")) only = {queue, text_or(arguments_, "to_queue", queue)};
-  if (vhost_.empty() || (only && only->name.empty())) return restore_error("a name must not be empty");
+  if (vhost_.empty() || (only && only->name.empty())) return restore_error("vhost and queue names must not be empty");
   plan_ = plan_restore(*definitions, present_, only);
   if (only && !plan_.reserved_names.empty())
     return restore_error(fmt::format("the name '{}' is reserved: choose another one with --to-queue", only->name));
   if (only && plan_.queues.empty())
-    return restore_error(fmt::format("{} has no durable queue '{}' in vhost '{}'", directory, queue, saved_vhost_));
+    return restore_error(
+        fmt::format("{} contains no durable queue '{}' in vhost '{}'", directory, queue, saved_vhost_));
   return {};
 }
 
@@ -109,14 +110,15 @@ void RestoreRun::report_known_gaps() {
   std::vector<std::string>& gaps = report_.gaps;
   for (const std::string& line : saved_.damage()) gaps.push_back("the data is damaged: " + line);
   if (const std::uint64_t count = saved_.delayed_count(saved_vhost_); count != 0 && !arguments_.contains("queue"))
-    gaps.push_back(fmt::format("messages that wait in delayed exchanges are left out: {}", count));
+    gaps.push_back(fmt::format("messages waiting in delayed exchanges are not restored: {}", count));
   for (const std::string& name : plan_.reserved_names)
-    gaps.push_back(fmt::format("queue '{}' is left out, because its name is reserved: use restore_queue --to-queue",
+    gaps.push_back(fmt::format("queue '{}' is skipped because its name is reserved: use restore_queue --to-queue",
                                printable_text(name)));
   for (const RestoredQueue& queue : plan_.queues)
     if (saved_.is_incomplete(saved_vhost_, queue.saved_name))
-      gaps.push_back(fmt::format("queue '{}': the directory has no full copy of it; its messages were on another node",
-                                 printable_text(queue.saved_name)));
+      gaps.push_back(
+          fmt::format("queue '{}': the directory contains no complete replica of it; its messages were on another node",
+                      printable_text(queue.saved_name)));
 }
 
 // A command that is repeated by mistake would add every message twice.
@@ -174,16 +176,15 @@ RestoreRun::Failure RestoreRun::copy_messages(const RestoredQueue& queue) {
     return !failure;
   });
   if (in_batch != 0) send_batch();
-  if (failure) failure->message = fmt::format("queue '{}' is restored only in part: {}", name, failure->message);
+  if (failure) failure->message = fmt::format("queue '{}' was only partially restored: {}", name, failure->message);
   // A full queue is no reason to leave the other ones empty.
   if (failure && failure->kind != "refused") return failure;
   add_row(queue, confirmed);
   if (failure)
     report_.gaps.push_back(failure->message);
   else if (confirmed != total)
-    report_.gaps.push_back(
-        fmt::format("queue '{}': messages that are unreadable, or larger than {} MiB, are left out: {}", name,
-                    manage::limits::kRestoredMessageBytesMax >> 20, total - confirmed));
+    report_.gaps.push_back(fmt::format("queue '{}': messages that are unreadable or larger than {} MiB are skipped: {}",
+                                       name, manage::limits::kRestoredMessageBytesMax >> 20, total - confirmed));
   return {};
 }
 

@@ -95,11 +95,11 @@ SavedData::~SavedData() = default;
 Result<std::unique_ptr<SavedData>, std::string> SavedData::open(const std::string& directory) {
   std::error_code error;
   if (!std::filesystem::is_directory(directory + "/store", error))
-    return fmt::format("{} is neither a backup nor a data directory: its folder 'store': {}", directory,
+    return fmt::format("{} is neither a backup nor a data directory: its 'store' subdirectory: {}", directory,
                        error.message());
   auto state = std::make_unique<State>(directory);
   if (state->lock.is_open() && ::flock(state->lock.number(), LOCK_SH | LOCK_NB) != 0)
-    return fmt::format("a node runs in {}: stop it, or make a copy with 'backup --node-only'", directory);
+    return fmt::format("a node is running in {}: stop it, or make a copy with 'backup --node-only'", directory);
   auto store = persist::FileStore::open(state->store_folder, directory + "/store", {.read_only = true});
   if (!store) return store.error().message;
   state->store = std::move(*store);

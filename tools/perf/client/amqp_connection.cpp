@@ -66,7 +66,7 @@ void AmqpConnection::connect(const Address& to) {
   hints.ai_socktype = SOCK_STREAM;
   AddressList found;
   if (const int error = getaddrinfo(to.host.c_str(), std::to_string(to.port).c_str(), &hints, &found.first); error != 0)
-    throw BrokerError(fmt::format("cannot find {}: {}", to.host, gai_strerror(error)));
+    throw BrokerError(fmt::format("cannot resolve {}: {}", to.host, gai_strerror(error)));
   int error = 0;
   for (const addrinfo* at = found.first; at != nullptr; at = at->ai_next) {
     socket_ = ::socket(at->ai_family, at->ai_socktype | SOCK_CLOEXEC, at->ai_protocol);
@@ -139,7 +139,7 @@ bool AmqpConnection::read_frame(amqp::Frame& frame) {
     case amqp::FrameReader::ReadStatus::frame: break;
   }
   if (!amqp::is_well_placed(frame))
-    throw BrokerError(fmt::format("{} sent a misplaced frame of type {}", name_, frame.type));
+    throw BrokerError(fmt::format("{} sent an unexpected frame of type {}", name_, frame.type));
   return true;
 }
 
@@ -198,7 +198,7 @@ void AmqpConnection::flush_all() {
   while (!flush()) {
     pollfd ready{socket_, POLLOUT, 0};
     if (poll(&ready, 1, kResponseTimeout_ms) == 0)
-      throw BrokerError(fmt::format("{} does not read from the connection", name_));
+      throw BrokerError(fmt::format("{} is not reading from the connection", name_));
     writable();
   }
 }

@@ -24,21 +24,21 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- define "warren.tlsSecret" -}}
 {{- with .Values.tls }}
 {{- if or .clients .http .betweenNodes }}
-{{- required "tls.secretName must name a Secret with tls.crt and tls.key, because TLS is turned on" .secretName }}
+{{- required "tls.secretName must name a Secret with tls.crt and tls.key, because TLS is enabled" .secretName }}
 {{- else if .secretName }}
-{{- fail "tls.secretName has no effect: also set tls.clients, tls.http or tls.betweenNodes" }}
+{{- fail "tls.secretName has no effect unless you also set tls.clients, tls.http or tls.betweenNodes" }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{/* The label `job` of the metrics. It keeps the alerts of several releases apart. */}}
+{{/* The `job` label of the metrics, which distinguishes the alerts of different releases. */}}
 {{- define "warren.job" -}}
 {{ .Release.Namespace }}/{{ .Release.Name }}
 {{- end }}
 
 {{/*
-The file rabbitmq.conf. A change of it restarts all pods. The size hint is at most 3, which is enough for the copies of a
-queue, so that a cluster of three or more nodes grows and shrinks without a restart.
+The contents of rabbitmq.conf. Changing them restarts all pods. The size hint is capped at 3, which is enough for a queue's
+replicas, so that a cluster of three or more nodes can be scaled without a restart.
 */}}
 {{- define "warren.settings" -}}
 cluster_formation.peer_discovery_backend = k8s
@@ -83,7 +83,7 @@ backup.keep = {{ int .Values.backups.keep }}
 {{- end }}
 {{- end }}
 
-{{/* The files of /etc/rabbitmq, as the data of a ConfigMap. */}}
+{{/* The files in /etc/rabbitmq, as ConfigMap data. */}}
 {{- define "warren.settingFiles" -}}
 rabbitmq.conf: |
   {{- include "warren.settings" . | nindent 2 }}
@@ -93,16 +93,16 @@ advanced.config: {{ quote . }}
 {{- end }}
 {{- end }}
 
-{{/* A text that stays the same from `helm install` until `helm uninstall`. The pods restore a backup once for each such text. */}}
+{{/* An ID that stays the same from `helm install` until `helm uninstall`. The pods restore a backup only once per ID. */}}
 {{- define "warren.installation" -}}
 {{- if not .Values.backups.enabled }}
-{{- fail "restore.from needs backups.enabled, which mounts the volume with the backups" }}
+{{- fail "restore.from requires backups.enabled, which mounts the backup volume" }}
 {{- else if .Release.IsInstall }}
 {{- uuidv4 }}
 {{- else }}
 {{- $present := lookup "v1" "ConfigMap" .Release.Namespace .Release.Name }}
 {{- if ne (dig "data" "restoredFrom" "" $present) .Values.restore.from }}
-{{- fail "restore.from has an effect only in a new installation: see docs/guides/kubernetes-recovery.md" }}
+{{- fail "restore.from can be used only in a new installation: see docs/guides/kubernetes-recovery.md" }}
 {{- end }}
 {{- $present.data.installation }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{/* What the pods of the nodes share with the pod that checks their settings. */}}
+{{/* Pod settings shared by the broker pods and the pre-upgrade check. */}}
 {{- define "warren.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
@@ -22,7 +22,7 @@ imagePullSecrets:
 {{- end }}
 {{- end }}
 
-{{/* What all containers share. */}}
+{{/* Settings shared by all containers. */}}
 {{- define "warren.container" -}}
 image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
 imagePullPolicy: {{ .Values.image.pullPolicy }}
@@ -55,9 +55,9 @@ securityContext:
   capabilities: {drop: [ALL]}
 volumeMounts:
   - {name: data, mountPath: /var/lib/rabbitmq}
-  # Without a volume of their own, backups would vanish with the pod. So the command fails instead.
+  # Without a persistent volume, backups would be lost with the pod. The read-only mount makes the backup command fail instead.
   - {name: backups, mountPath: /var/backups/warren, readOnly: {{ not .Values.backups.enabled }}}
-  # This also hides the file of the image that lets the user guest log in from other hosts.
+  # This mount also hides the image's configuration file that allows the guest user to log in from other hosts.
   - {name: settings, mountPath: /etc/rabbitmq, readOnly: true}
   {{- if include "warren.tlsSecret" . }}
   - {name: tls, mountPath: /etc/rabbitmq-tls, readOnly: true}
@@ -92,7 +92,7 @@ volumeMounts:
 {{- end }}
 {{- end }}
 
-{{/* An item of volumeClaimTemplates. The argument is a list of its name, and of values with `size` and `className`. */}}
+{{/* One entry of volumeClaimTemplates. The argument is a list: the claim's name, and a map with `size` and `className`. */}}
 {{- define "warren.claim" -}}
 - metadata:
     name: {{ first . }}

@@ -1,6 +1,6 @@
 {{- if .Values.checkBeforeUpgrade }}
-# An upgrade first lets the new image read the new settings and Secrets. If that fails, Helm changes nothing else. Otherwise the
-# first pod would not come back, and any other one would follow at its next restart.
+# Before an upgrade, this Job validates the new configuration and Secrets with the new image. If it fails, Helm changes nothing
+# else. Without the check, the first upgraded pod would fail to start, and so would every other pod at its next restart.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -30,7 +30,7 @@ spec:
   activeDeadlineSeconds: 240
   template:
     metadata:
-      # With the labels of the nodes, the Services and the disruption budget would count this pod.
+      # These labels differ from those of the broker pods, so that the Services and the disruption budget ignore this pod.
       labels:
         app.kubernetes.io/name: warren-check
         app.kubernetes.io/instance: {{ .Release.Name | quote }}

@@ -10,6 +10,6 @@ data:
   restoredFrom: {{ quote . }}
   installation: {{ include "warren.installation" $ | quote }}
   {{- else }}
-  # Pods from the time of a restore may still need this file.
+  # Pods that were created during a restore may still mount this file.
   installation: ""
   {{- end }}

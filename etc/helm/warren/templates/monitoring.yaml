@@ -14,12 +14,12 @@ spec:
       interval: {{ .Values.monitoring.interval }}
       relabelings:
         - {action: replace, targetLabel: job, replacement: {{ include "warren.job" . | quote }}}
-        # The address of a pod changes with each restart, but its name stays.
+        # A pod's address changes with every restart, but its name is stable.
         - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
 {{- end }}
 {{- if .Values.monitoring.alerts }}
 {{- if not .Values.monitoring.podMonitor }}
-{{- fail "monitoring.alerts needs monitoring.podMonitor, which collects the metrics for the rules" }}
+{{- fail "monitoring.alerts requires monitoring.podMonitor, which scrapes the metrics that the rules use" }}
 {{- end }}
 {{- $job := printf "job=%q" (include "warren.job" .) }}
 ---

@@ -1,6 +1,6 @@
 {{- with .Values.networkPolicy }}
 {{- if .enabled }}
-# Limits only who may connect to the pods. Shovels and federation links may still reach any broker.
+# Restricts only incoming connections. Shovels and federation links can still connect to any broker.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -12,7 +12,8 @@ spec:
     matchLabels: {{- include "warren.selector" $ | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    # The nodes reach each other on all ports. Nobody else reaches the cluster port, which gives control to whoever has the cookie.
+    # Nodes can reach each other on all ports. The cluster port is closed to everyone else, because it gives full control to
+    # anyone who knows the cookie.
     - from:
         - podSelector:
             matchLabels: {{- include "warren.selector" $ | nindent 14 }}

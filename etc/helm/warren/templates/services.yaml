@@ -13,7 +13,7 @@ spec:
   ports:
     - {name: cluster, port: 25672}
 ---
-# For clients. It lacks the port of the metrics, which need no login.
+# The Service for clients. It omits the metrics port, which does not require authentication.
 apiVersion: v1
 kind: Service
 metadata:

@@ -7,7 +7,7 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-nodes
   replicas: {{ .Values.replicas }}
-  # With OrderedReady the first pod would wait for the other ones: at the first start, and after a crash of all pods.
+  # With OrderedReady, the first pod would wait forever for the others, both on the first start and after all pods have crashed.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "warren.selector" . | nindent 6 }}
@@ -22,7 +22,7 @@ spec:
         {{- end }}
     spec:
       {{- include "warren.pod" . | nindent 6 }}
-      # The longest wait of preStop, and 30 seconds in which the node hands its queues over.
+      # The maximum duration of the preStop hook, plus 30 seconds for the node to hand over its queues.
       terminationGracePeriodSeconds: {{ add .Values.catchUpWaitSeconds .Values.stopWaitSeconds 30 }}
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
@@ -50,14 +50,15 @@ spec:
       containers:
         - name: warren
           {{- include "warren.container" . | nindent 10 }}
-          # By default the number of shards follows the cores of the machine, whatever the share of the pod is.
+          # The default number of shards depends on the host's CPU cores, regardless of the pod's CPU allocation.
           command: [warren-pod, start, --shards, {{ quote .Values.shards }}]
           ports:
             - {name: amqp, containerPort: {{ include "warren.amqpPort" . }}}
             - {name: http, containerPort: {{ include "warren.httpPort" . }}}
             - {name: metrics, containerPort: 15692}
             - {name: cluster, containerPort: 25672}
-          # A restart does not help a node that waits for its peers, so these two probes only ask whether the process responds.
+          # Restarting a node that is waiting for its peers does not help, so these two probes only check that the process
+          # responds.
           startupProbe:
             exec: {command: [warrenctl, -q, ping]}
             terminationGracePeriodSeconds: 30

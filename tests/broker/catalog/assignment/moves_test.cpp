@@ -85,8 +85,8 @@ TEST_CASE_FIXTURE(MovesFixture, "a move of a classic queue that does not arrive 
 
 TEST_CASE_FIXTURE(MovesFixture, "an impossible move is refused with its reason") {
   const auto reason = [&](const Command& command) { return expect_error(command).text; };
-  CHECK(reason(move('b', 0, true)).ends_with("its policy decides how many copies it has"));
-  CHECK(reason(move('b', 'c', true)).ends_with("the source has no other copy"));
+  CHECK(reason(move('b', 0, true)).ends_with("its policy determines the number of replicas"));
+  CHECK(reason(move('b', 'c', true)).ends_with("the source node must hold a replica and differ from the destination"));
   apply(SetDraining{node_id('c'), true});
   CHECK(reason(move('c', 'a', true)).ends_with("node c is in maintenance mode"));
   MoveQueue outdated = move('b', 'a', true);

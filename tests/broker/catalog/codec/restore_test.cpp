@@ -67,7 +67,7 @@ TEST_CASE("a catalog is restored with its ids, epochs and counters") {
 TEST_CASE("an exchange with arguments that are no longer valid is restored, and the arguments have no effect") {
   Catalog catalog;
   CHECK(restore_warnings(catalog, definitions("x-recent-history", table({{"x-recent-history-length", "many"}}))) ==
-        Names{"recovery: exchange 'x' has arguments without effect: its type rejects them"});
+        Names{"recovery: exchange 'x' has arguments that are ignored because they are invalid for its type"});
   const Exchange& exchange = *catalog.find_exchange(kVhost, "x");
   CHECK(exchange.definition.arguments.size() == 1);
   CHECK(exchange.type->history_size() == 20);

@@ -89,9 +89,9 @@ TEST_CASE("name, pattern and size of a policy are checked") {
   CHECK(policy_error({{"max-length", number(1)}}, PolicyKind::user, "(") ==
         "pattern should be regular expression but is invalid: " + Regex::parse("(").error());
   CHECK(policy_error({{"max-length", number(1)}}, PolicyKind::user, ".*", "") ==
-        "the name of a policy has 1 to 128 bytes");
+        "the policy name must be 1 to 128 bytes");
   CHECK(policy_error({{"alternate-exchange", std::string_view(std::string(limits::kPolicyBytesMax, 'x'))}}) ==
-        "a definition has at most 65536 bytes");
+        "the policy definition can be at most 65536 bytes");
 }
 
 TEST_CASE("a user policy may have one key of federation") {

@@ -64,7 +64,7 @@ TEST_CASE("invalid policies, policies for unknown vhosts and too many policies a
   for (std::size_t i = 0; i < limits::kPoliciesMax; ++i)
     world.apply(max_length_policy("p" + std::to_string(i), "x", 1));
   CHECK(world.expect_error(max_length_policy("more", "x", 1)).text ==
-        "Validation failed\n\na virtual host has at most 1024 policies");
+        "Validation failed\n\na virtual host can have at most 1024 policies");
   world.apply(max_length_policy("p0", "x", 2));
 }
 

@@ -83,7 +83,7 @@ TEST_CASE("the longest names that a definition may have fit into a key of the st
   REQUIRE(world.catalog.apply(PutUser{{user, "", {}}}).ok());
   CHECK(world.error({}, SetTopicPermission{"/", user, exchange, "", ""}).empty());
   const SetTopicPermission too_long{"/", user, exchange + "n", "", ""};
-  CHECK(world.error({}, too_long).ends_with("at most 194 bytes long, but they are 195"));
+  CHECK(world.error({}, too_long).ends_with("at most 194 bytes, but is 195"));
   CHECK_FALSE(world.catalog.apply(too_long).ok());
 }
 

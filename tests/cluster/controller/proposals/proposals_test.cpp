@@ -105,7 +105,7 @@ TEST_CASE("definitions are rejected at once when the majority has been lost for 
   CHECK(cluster.add_vhost(1, "v", 0) == why);
   CHECK(cluster.add_vhost(1, "w", 0) == why);
   CHECK(std::ranges::count(cluster.node(1).event_texts, "definition.refused n1") == 1);
-  CHECK(cluster.node(1).log.back() == "controller: rejected a catalog change: " + why);
+  CHECK(cluster.node(1).log.back() == "controller: rejected a definition change: " + why);
   cluster.advance(1000);
   broker::CatalogProposal proposal;
   proposal.from = {SessionId(9), NodeId(1), 0};
@@ -115,7 +115,7 @@ TEST_CASE("definitions are rejected at once when the majority has been lost for 
   cluster.run_until_idle();
   CHECK(std::ranges::count(cluster.node(1).event_texts, "definition.refused n1") == 2);
   CHECK(cluster.node(1).log.back() ==
-        "controller: rejected a catalog change of user 'bob': " + why + " (1 more since the last message)");
+        "controller: rejected a definition change by user 'bob': " + why + " (1 more since the last message)");
 }
 
 TEST_CASE("pending changes are rejected when the majority is lost, with an event that names their user") {
@@ -127,7 +127,7 @@ TEST_CASE("pending changes are rejected when the majority is lost, with an event
   CHECK(std::ranges::count(cluster.node(1).event_texts, "definition.refused n1") == 0);
   cluster.advance(3000);
   CHECK(std::ranges::count(cluster.node(1).event_texts, "definition.refused n1") == 1);
-  CHECK(cluster.node(1).log.back().find("of user 'eve'") != std::string::npos);
+  CHECK(cluster.node(1).log.back().find("by user 'eve'") != std::string::npos);
 }
 
 TEST_CASE("the result of a former process's proposal does not complete a new one with the same number") {

@@ -24,9 +24,9 @@ TEST_CASE("one rejected change is reported per second, with the number of change
 }
 
 TEST_CASE("the log line names the user, the reason and the number of changes left out") {
-  CHECK(rejection_log_line({"why", "bob", 0}) == "controller: rejected a catalog change of user 'bob': why");
+  CHECK(rejection_log_line({"why", "bob", 0}) == "controller: rejected a definition change by user 'bob': why");
   CHECK(rejection_log_line({"why", "", 4}) ==
-        "controller: rejected a catalog change: why (4 more since the last message)");
+        "controller: rejected a definition change: why (4 more since the last message)");
 }
 
 }  // namespace warren::rejection_limiter_test

@@ -76,16 +76,17 @@ TEST_CASE("every other term causes a notice with its place and name") {
   const Settings settings = configured(
       "[{rabbit, [{hipe_compile, true}, {unheard_of, [1]},\n7]},\n"
       "{rabbitmq_mqtt, [{default_pass, <<\"secret\">>}]}, \"more.config\"].");
-  CHECK(settings.notices == Texts{"file:1: rabbit.hipe_compile has no effect: Warren does not run on Erlang",
-                                  "file:1: rabbit.unheard_of has no effect: Warren has no such setting",
-                                  "file:2: an item of rabbit has no effect: expected {name, value}",
-                                  "file:3: rabbitmq_mqtt.default_pass has no effect: Warren does not have this plugin",
-                                  "file:3: a term has no effect: expected {application, [parameters]}"});
+  CHECK(settings.notices ==
+        Texts{"file:1: rabbit.hipe_compile has no effect: Warren does not run on Erlang",
+              "file:1: rabbit.unheard_of has no effect: Warren has no such setting",
+              "file:2: an item of rabbit has no effect: expected {name, value}",
+              "file:3: rabbitmq_mqtt.default_pass has no effect: Warren does not support this plugin",
+              "file:3: a term has no effect: expected {application, [parameters]}"});
 }
 
 TEST_CASE("a term that restricts something, and that cannot be applied, is an error") {
   CHECK(config_error(of_rabbit("{ssl_options, [{ciphers, [{rsa, aes, sha}]}]}")) ==
-        "file:1: rabbit.ssl_options.ciphers cannot be applied: Warren does not know this form of its value");
+        "file:1: rabbit.ssl_options.ciphers cannot be applied: Warren does not support a value in this form");
 }
 
 TEST_CASE("terms set the chain, the keys for tokens and the queries for LDAP") {
@@ -113,7 +114,7 @@ TEST_CASE("terms set the chain, the keys for tokens and the queries for LDAP") {
 
 TEST_CASE("a value that a line may not have is an error in a term too") {
   CHECK(config_error(of_rabbit("\n{heartbeat, fast}")) ==
-        "file:2: 'fast' is not a valid value of heartbeat: expected seconds");
+        "file:2: heartbeat must be a whole number of seconds from 0 to 65535, but is 'fast'");
   CHECK_FALSE(is_valid(of_rabbit("{auth_backends, [rabbit_auth_backend_amqp]}")));
   CHECK_FALSE(is_valid(of_rabbit("{default_pass, {encrypted, <<\"abc\">>}}")));
   CHECK_FALSE(is_valid(of_rabbit("{default_queue_type, <<\"other\">>}")));

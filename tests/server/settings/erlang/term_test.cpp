@@ -37,12 +37,12 @@ TEST_CASE("terms may have all forms that Erlang reads from a file") {
 TEST_CASE("a syntax error has its line, and does not quote the text") {
   CHECK(parsed("[a,\n b\n c].") == "3: expected ',' or ']'");
   CHECK(parsed("[a,\n].") == "2: expected a term");
-  CHECK(parsed("[\n\"secret].\n") == "2: a quotation mark is not closed");
+  CHECK(parsed("[\n\"secret].\n") == "2: a closing quotation mark is missing");
   CHECK(parsed("[Variable].") == "1: expected a term");
   CHECK(parsed("[]") == "1: expected '.' after the list");
   CHECK(parsed("[]. [].") == "1: expected the end of the file");
   CHECK(parsed("{a}.") == "1: expected '['");
-  CHECK(parsed(std::string(100'000, '[')) == "1: terms are nested too deeply");
+  CHECK(parsed(std::string(100'000, '[')) == "1: terms are nested more than 64 levels deep");
 }
 
 TEST_CASE("arguments are flags with terms, and other words are strings") {

@@ -2,8 +2,11 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <set>
+#include <sstream>
 #include <string>
+#include <tuple>
 
 #include "tests/server/settings/configured.hpp"
 
@@ -18,6 +21,67 @@ TEST_CASE("no setting has two rows") {
       const std::string name = std::string(group.prefix).append(row.name);
       CAPTURE(name);
       CHECK(names.insert(name).second);
+    }
+}
+
+TEST_CASE("the error for an invalid value states the valid values") {
+  const std::string units = " (units such as kB, MB or MiB are allowed)";
+  const std::tuple<std::string, std::string, std::string> cases[] = {
+      {"backup.keep", "0", "an integer from 1 to 10000"},
+      {"backup.interval", "1h", "a whole number of seconds from 1 to 31622400"},
+      {"cluster_down_after", "49", "a whole number of milliseconds from 50 to 600000"},
+      {"consumer_timeout", "0", "a whole number of milliseconds of at least 1, or 'undefined'"},
+      {"vhost_max", "-1", "an integer of at least 0, or 'infinity'"},
+      {"vhost_max", "4294967296", "an integer from 0 to 4294967295, or 'infinity'"},
+      {"scrub.max_throughput", "0", "a whole number of bytes of at least 1" + units},
+      {"registry.metadata_size_max", "65KiB", "a whole number of bytes from 0 to 65536" + units},
+      {"frame_max", "4095", "a whole number of bytes of at least 4096" + units + ", or 0 for no limit"},
+      {"frame_max", "4GiB", "a whole number of bytes from 4096 to 4294967295" + units + ", or 0 for no limit"},
+      {"management.tcp.port", "65536", "a port number from 1 to 65535"},
+      {"registry.tcp.port", "64536", "a port number from 1 to 64535"},
+      {"vm_memory_high_watermark.relative", "1.5", "a number from 0 to 1"},
+      {"vm_memory_high_watermark.relative", "nan", "a number from 0 to 1"},
+      {"proxy_protocol", "yes", "true or false"},
+      {"ssl_cert_login_san_type", "x", "dns, ip, email, uri or other_name"},
+      {"default_queue_type", "x", "classic, quorum or stream"},
+      {"management.tcp.ip", "localhost", "an IPv4 or IPv6 address"},
+      {"backup.directory", "backups", "an absolute path"}};
+  for (const auto& [name, value, valid] : cases)
+    CHECK(config_error(name + " = " + value) == "file:1: " + name + " must be " + valid + ", but is '" + value + "'");
+}
+
+// A row that passes only the text to its parser would lose the parser's report.
+TEST_CASE("the error for every numeric setting states its range and its unit") {
+  for (const SettingGroup& group : setting_groups())
+    for (const SettingRow& row : group.rows) {
+      const std::string name = std::string(group.prefix).append(row.name);
+      const std::string type(row.kind.substr(0, row.kind.find_first_of(" ,")));
+      const bool is_unit = type.ends_with("seconds") || type == "minutes" || type == "bytes";
+      const bool is_numeric = is_unit || type == "integer" || type == "port" || type == "number" || type == "fraction";
+      // The policy checks validate the keys of a default policy, after all settings have been read.
+      if (!is_numeric || name.starts_with("default_policies.")) continue;
+      const std::string error = config_error(name + " = x");
+      CAPTURE(error);
+      CHECK((error.find(" from ") != std::string::npos || error.find(" of at least ") != std::string::npos));
+      CHECK((!is_unit || error.find("number of " + type) != std::string::npos));
+    }
+}
+
+// Some enumerations are parsed by other modules, so their error takes the words from the row.
+TEST_CASE("every word that a row lists as a value is accepted") {
+  for (const SettingGroup& group : setting_groups())
+    for (const SettingRow& row : group.rows) {
+      const std::string name = std::string(group.prefix).append(row.name);
+      const std::string_view kind = row.kind.substr(0, row.kind.find(" ("));
+      if (kind.find(" or ") == std::string_view::npos) continue;
+      std::vector<std::string> words;
+      std::istringstream text{std::string(kind)};
+      for (std::string word; text >> word;)
+        if (word != "or") words.push_back(word.substr(0, word.find(',')));
+      const bool is_list = words.size() == static_cast<std::size_t>(std::ranges::count(kind, ',')) + 2;
+      if (!is_list || words.back().starts_with('\'') || words.front() == "port") continue;
+      CAPTURE(name);
+      for (const std::string& word : words) CHECK_MESSAGE(is_valid(name + " = " + word), word);
     }
 }
 

@@ -63,7 +63,7 @@ TEST_CASE("the user of a migration needs more than the permission to read") {
       {"user":"u","vhost":"some","configure":"","write":".*","read":".*"}]})");
   const std::vector<Finding> findings = findings_of(survey, false);
   REQUIRE(findings.size() == 1);
-  CHECK(findings[0].text == "User 'u' does not have all permissions in vhost 'some'");
+  CHECK(findings[0].text == "User 'u' does not have full permissions in vhost 'some'");
 }
 
 TEST_CASE("the objects of shovels and federation links are removed with their bindings") {

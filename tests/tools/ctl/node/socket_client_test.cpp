@@ -37,7 +37,7 @@ TEST_CASE("a node of another machine is reached through a node of this one") {
   result = SocketNodeClient("lost@h", {node.folder()}).send_request({"ping", {}}, 20'000);
   REQUIRE_FALSE(result.ok());
   CHECK(result.error().kind == ConnectError::Kind::unreachable);
-  CHECK(result.error().why.find(" * node a@h of this machine: no route\n") != std::string::npos);
+  CHECK(result.error().why.find(" * node a@h on this machine: no route\n") != std::string::npos);
 }
 
 TEST_CASE("the client waits for a running node without a socket") {

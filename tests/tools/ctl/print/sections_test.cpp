@@ -21,13 +21,13 @@ TEST_CASE("the status of a cluster is printed in sections") {
   facts.outdated_members = {"b@h"};
   const JsonValue value = manage::value_of(facts);
   CHECK(print_cluster_status(*value.if_object()) ==
-        "Basics\n\nCluster name: prod\nLeader: a@h\nFeature level: 1, waits for the upgrade of b@h\n\n"
+        "Basics\n\nCluster name: prod\nLeader: a@h\nFeature level: 1, waiting for the upgrade of b@h\n\n"
         "Disk Nodes\n\na@h\n\n"
         "RAM Nodes\n\nb@h\n\n"
         "Running Nodes\n\na@h\n\n"
         "Missing Nodes\n\nb@h\n\n"
         "Versions\n\na@h: Warren 0.1.0\n\n"
-        "Health\n\nNode: a@h, health: healthy, sync latency: 1.25 ms\n\n"
+        "Health\n\nNode: a@h, health: healthy, fsync latency: 1.25 ms\n\n"
         "Maintenance status\n\nNode: a@h, status: not under maintenance\nNode: b@h, status: unknown\n\n"
         "Alarms\n\n(none)\n\n"
         "Network Partitions\n\nNode a@h cannot communicate with b@h\n\n"
@@ -40,9 +40,9 @@ TEST_CASE("a node that waits or has no majority says so in the first section") {
   facts.no_majority = "1 of its 3 nodes can be reached";
   const JsonValue value = manage::value_of(facts);
   CHECK(print_cluster_status(*value.if_object())
-            .starts_with("Basics\n\nCluster name: prod\nLeader: (none)\nFeature level: 1\nThis node waits for: a "
+            .starts_with("Basics\n\nCluster name: prod\nLeader: (none)\nFeature level: 1\nThis node is waiting for: a "
                          "majority of its cluster\n"
-                         "This node reaches no majority of the cluster\n\n"));
+                         "This node cannot reach a majority of the cluster\n\n"));
 }
 
 TEST_CASE("alarms are named") {

@@ -1,10 +1,10 @@
 // A work queue that loses no task when a node or a worker fails.
 //
 //   mvn -q compile dependency:copy-dependencies
-//   java -cp 'target/classes:target/dependency/*' WorkQueue work            # performs tasks until Ctrl-C
+//   java -cp 'target/classes:target/dependency/*' WorkQueue work            # processes tasks until Ctrl-C
 //   seq 100 | java -cp 'target/classes:target/dependency/*' WorkQueue send  # sends each line as a task
 //
-// AMQP_URLS lists the nodes, separated by commas. The default is the cluster of `tools/run --nodes 3`.
+// AMQP_URLS is a comma-separated list of node URLs. It defaults to the cluster that `tools/run --nodes 3` starts.
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -32,14 +32,14 @@ public class WorkQueue {
     void run(Channel channel) throws IOException, InterruptedException, TimeoutException;
   }
 
-  /** Runs the action at one node after the other, until it returns without an error. */
+  /** Runs the action on each node in turn, until it returns without an error. */
   static void withFailover(Action action) throws Exception {
     for (int node = 0; ; node = (node + 1) % URLS.length) {
       var factory = new ConnectionFactory();
       factory.setUri(URLS[node]);
       factory.setConnectionTimeout(5000);
       factory.setRequestedHeartbeat(10); // seconds; detects a node that fails without closing the connection
-      // The client's own recovery neither repeats unconfirmed messages nor replaces a cancelled consumer.
+      // The client's own recovery neither republishes unconfirmed messages nor restarts a canceled consumer.
       factory.setAutomaticRecoveryEnabled(false);
       try (Connection connection = factory.newConnection()) {
         Channel channel = connection.createChannel();
@@ -64,9 +64,9 @@ public class WorkQueue {
       while (task.get() != null) {
         byte[] body = task.get().getBytes(UTF_8);
         channel.basicPublish("", QUEUE, /* mandatory */ true, MessageProperties.PERSISTENT_TEXT_PLAIN, body);
-        // A return arrives before its confirm. After an error, the same task is sent on the next connection.
+        // A return arrives before its confirm. After an error, the task is resent on the next connection.
         if (!channel.waitForConfirms() || isReturned.get()) {
-          throw new IOException("the queue has not taken the task");
+          throw new IOException("the queue did not accept the task");
         }
         System.out.println("sent " + task.get());
         task.set(lines.readLine());
@@ -74,7 +74,7 @@ public class WorkQueue {
     });
   }
 
-  /** Your work goes here. After a failure a task can arrive twice, so repeating it must do no harm. */
+  /** Your work goes here. A task can be delivered twice after a failure, so the work must be idempotent. */
   static void perform(String task) {
     try {
       Thread.sleep(20);
@@ -89,11 +89,11 @@ public class WorkQueue {
     var end = new CompletableFuture<String>();
     DeliverCallback onDelivery = (tag, delivery) -> {
       perform(new String(delivery.getBody(), UTF_8));
-      channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false); // only now may the queue forget the task
+      channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false); // ack only after the work is done
     };
     channel.basicQos(10);
     channel.basicConsume(QUEUE, /* autoAck */ false, onDelivery,
-        tag -> end.complete("the broker has cancelled the consumer"),
+        tag -> end.complete("the broker canceled the consumer"),
         (tag, signal) -> end.complete(signal.getMessage()));
     throw new IOException(end.join());
   }
