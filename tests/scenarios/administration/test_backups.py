@@ -168,7 +168,7 @@ def test_an_empty_mirror_replaces_no_restored_queue(cluster):
     for node in members:
         if node is not without_copy:
             node.launch()
-    wait_for(lambda: "waits for a decision" in owner.log(), what="the owner waits")
+    wait_for(lambda: "for a decision about queues" in owner.log(), what="the owner waits")
     owner.await_operators().ctl("doctor", exit_code=69, output="such as 'm'")
     owner.ctl("start_app")
     assert drained(cluster.await_running(*members)[0]) == numbered(100)

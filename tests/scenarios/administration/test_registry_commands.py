@@ -44,7 +44,7 @@ def test_commands_edit_values(cluster):
     assert piped(node, "get_config", "app") == TEXT.encode()
     assert nacos(node, "GET", "cs/configs", dataId="app", group="DEFAULT_GROUP") == TEXT
     node.ctl("set_config", "app", "secret-text", "--expected-md5", "0" * 32, exit_code=65, output="has changed")
-    node.ctl("set_config", "app", "secret-text", "--expected-md5", "", exit_code=65, output="32 hexadecimal digits")
+    node.ctl("set_config", "app", "secret-text", "--expected-md5", "", exit_code=65, output="32 lowercase hexadecimal digits")
     node.ctl("set_config", "app", "secret-text", "--expected-md5", hashlib.md5(TEXT.encode()).hexdigest())
     assert node.rows("list_configs", "name", "type", "bytes") == [{"name": "app", "type": "yaml", "bytes": 11}]
     entry = str(node.rows("config_history", "app")[0]["entry"])

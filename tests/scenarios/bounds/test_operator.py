@@ -67,7 +67,7 @@ def test_definitions_of_a_vhost_are_limited_by_default(cluster):
 
     node.ctl("set_vm_memory_high_watermark", "absolute", "10MB")
     (holder,) = wait_for(lambda: find(node, "memory_holder"), what="doctor names who holds the memory")
-    assert "Vhost '/' holds 24 MB" in str(holder)
+    assert "Vhost '/' uses 24 MB" in str(holder)
 
 
 def test_doctor_warns_of_a_short_cluster_secret(cluster):

@@ -88,7 +88,7 @@ def test_invalid_tls_files_prevent_the_start(cluster):
     )
     for path, code, words in (
         (half, 64, "also requires cluster.ssl_options.certfile"),
-        (swapped, 69, "ssl_options.certfile: "),
+        (swapped, 69, "(cluster.ssl_options.certfile): "),
     ):
         node = cluster.node(path.stem, "--config", str(path)).launch()
         assert node.process.wait(10) == code, f"the exit code with {path.name}"
