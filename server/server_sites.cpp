@@ -24,7 +24,8 @@ void Server::open_http() {
   site.on_sign_on = std::bind_front(&LoginBackends::sign_on, logins_.get());
   site.starts_on_loopback = !site.settings.listeners.empty() && !site.settings.has_address && !has_remote_user();
   if (site.starts_on_loopback) {
-    log("admin: HTTP API: listening on loopback only, until a user is allowed to log in from another host");
+    log("admin: HTTP API: listening on loopback only, until a user is allowed to log in from another host; "
+        "create one with warrenctl add_user, or set management.tcp.ip");
     peer_driver_->watch_catalog([this] {
       if (!has_remote_user()) return false;
       http_server_->leave_loopback([this] { asio::post(context_, [this] { publish_listeners(); }); });

@@ -20,7 +20,7 @@ namespace {
 Result<std::optional<std::uint32_t>, std::string> read_limit(std::string_view name, const JsonValue& value) {
   const std::optional<std::int64_t> number = integer_in(value);
   if (!number || *number > std::numeric_limits<std::uint32_t>::max())
-    return fmt::format("the limit {} must be a number no greater than {}", name,
+    return fmt::format("the limit {} must be an integer from 0 to {}, or -1 for no limit", name,
                        std::numeric_limits<std::uint32_t>::max());
   if (*number < 0) return std::optional<std::uint32_t>();
   return std::optional(static_cast<std::uint32_t>(*number));
