@@ -96,7 +96,7 @@ void find_policy_problems(const broker::Catalog& catalog, const std::string& vho
     problems.add("policy_names_unknown_node", Severity::warning, [&] {
       return changed(fmt::format("places mirrors on '{}', which is not a cluster member", *unknown->text()),
                      "Correct the node name, or specify a number of replicas instead of node names.",
-                     with_copies(std::min(std::ssize(*names), hosts)));
+                     with_copies(std::min(std::max<std::int64_t>(std::ssize(*names), 2), hosts)));
     });
 }
 
