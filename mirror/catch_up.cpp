@@ -96,8 +96,8 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
   // A new mirror waits until an operator requests the catch-up or consumers have removed all messages that it lacks.
   if (!is_catch_up_wanted(progress) && !progress.missing.empty()) return progress.collected.clear();
   // While publishers wait for confirms, only one batch of catch-up is in flight. A new message would otherwise queue
-  // behind up to 8 MiB of older ones.
-  const std::size_t window = pending_confirms_.empty() ? kCatchUpWindowBytes : 1;
+  // behind up to 8 MiB of older ones. That does not help publishers who wait for this catch-up itself.
+  const std::size_t window = pending_confirms_.empty() || is_awaited(progress) ? kCatchUpWindowBytes : 1;
   while (progress.unacked_bytes < window && !progress.loading) {
     const std::uint64_t rate = catch_up_rate(progress, now.instant_ms);
     if (!progress.rate_limiter.try_acquire(rate, now.instant_ms)) return;
@@ -120,12 +120,16 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
   }
 }
 
-// Bytes per second; 0: no limit. Catch-up normally gives way to the clients of the queue. But publishers wait for an
-// in-sync mirror, and for a member that completes the majority, so to slow those down would only block them longer.
-std::uint64_t Replicator::catch_up_rate(const MirrorProgress& progress, Instant now) const {
+// Publishers wait for an in-sync mirror, and for a member that completes the majority. Catch-up normally gives way to
+// the clients of the queue, but to slow down these catch-ups would only block the clients longer.
+bool Replicator::is_awaited(const MirrorProgress& progress) const {
   const auto has_caught_up = [](const MirrorProgress& one) { return one.has_caught_up(); };
-  const bool is_needed = quorum_.has_members() && !quorum_.is_majority(mirrors_, has_caught_up);
-  if (progress.in_sync || is_needed || now >= last_used_at_ + kInUseFor_ms) return catch_up_max_bytes_per_s_;
+  return progress.in_sync || (quorum_.has_members() && !quorum_.is_majority(mirrors_, has_caught_up));
+}
+
+// Bytes per second; 0: no limit.
+std::uint64_t Replicator::catch_up_rate(const MirrorProgress& progress, Instant now) const {
+  if (is_awaited(progress) || now >= last_used_at_ + kInUseFor_ms) return catch_up_max_bytes_per_s_;
   return catch_up_max_bytes_per_s_ == 0 ? kCatchUpBytesPerSecondInUse
                                         : std::min(catch_up_max_bytes_per_s_, kCatchUpBytesPerSecondInUse);
 }

@@ -189,6 +189,8 @@ class Replicator {
   void release_overdue(Instant until, ReplicatorEffects& effects);
   Instant removal_due_at() const;
   std::uint64_t catch_up_rate(const MirrorProgress& progress, Instant now) const;
+  // Whether the confirms of the queue wait until this mirror has caught up.
+  bool is_awaited(const MirrorProgress& progress) const;
   bool is_behind(const MirrorProgress& progress, Instant now) const;
   void propose_joins(ReplicatorEffects& effects);
   void propose_removals(Instant now, ReplicatorEffects& effects);
