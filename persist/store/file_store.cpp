@@ -87,12 +87,16 @@ IoResult FileStore::restore_body_file() {
 
 // ---- changes ----
 
+void FileStore::return_free_space() {
+  body_file_.return_free_space();
+  reusable_bytes_.store(body_file_.reusable_bytes(), std::memory_order_relaxed);
+}
+
 template <class Step>
 auto FileStore::with_space(const Step& step) {
   auto outcome = step();
   if (outcome || outcome.error().kind != IoErrorKind::no_space) return outcome;
-  body_file_.return_free_space();
-  reusable_bytes_.store(body_file_.reusable_bytes(), std::memory_order_relaxed);
+  return_free_space();
   return step();
 }
 

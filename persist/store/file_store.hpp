@@ -56,6 +56,8 @@ class FileStore final : public Store {
   // pin_bodies() and body_locations(), and the bodies are still pinned.
   IoResult read_pinned(const BodyLocations& locations, std::string_view key, ByteBuffer& value) const;
 
+  // Returns the reusable space to the file system, for other files. Requires: on the thread that commits.
+  void return_free_space();
   // Space that later commits can use without taking more of the disk. Callable from any thread.
   std::uint64_t reusable_bytes() const { return reusable_bytes_.load(std::memory_order_relaxed); }
   // Damage that open() found, and what it did, for the log.

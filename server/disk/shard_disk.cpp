@@ -181,6 +181,9 @@ void ShardDisk::retry_later() {
     // In this order, because the new file may need the space of the old ones.
     remove_obsolete_files();
     if (is_clustered_) preallocate_segment();
+    // The space of erased messages counts as free, but only the store can use it until the store returns it.
+    if (!outcome && outcome.error().kind == persist::IoErrorKind::no_space && disk_.reusable_bytes() != 0)
+      disk_.writer().post([&store = disk_.store()] { store.return_free_space(); });
     if (!outcome) return retry_later();
     is_sync_due_ = true;
     sync_now();

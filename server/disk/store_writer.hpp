@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <mutex>
+#include <span>
 #include <vector>
 
 #include "persist/store.hpp"
@@ -32,6 +33,8 @@ class StoreWriter {
   };
 
   void commit_waiting();
+  // Commits the jobs in one transaction.
+  persist::IoResult commit(std::span<const Waiting> jobs);
 
   persist::Store& store_;
   DiskThread& thread_;
