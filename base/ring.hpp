@@ -38,6 +38,12 @@ class Ring {
 
   bool empty() const { return size_ == 0; }
   std::size_t size() const { return size_; }
+  // The size of the array, including unused slots.
+  std::size_t heap_bytes() const { return capacity_ * sizeof(T); }
+  // Frees the array if the ring is empty.
+  void shrink() {
+    if (size_ == 0) release();
+  }
 
   T& operator[](std::size_t index) { return data_[slot(index)]; }
   const T& operator[](std::size_t index) const { return data_[slot(index)]; }

@@ -103,6 +103,7 @@ broker_sources = fifo_sources + files(
   'session/external_user.cpp',
   'session/handshake.cpp',
   'session/mechanisms.cpp',
+  'session/memory.cpp',
   'session/methods/access.cpp',
   'session/methods/names.cpp',
   'session/methods/on_ack.cpp',

@@ -74,6 +74,10 @@ void ClientConnection::set_reading(bool on) {
   wait_readable();
 }
 
+void ClientConnection::check_hang_up() {
+  if (!closed_ && stream_.has_hung_up()) thread_.run_input(shard::ClientHungUp{session_});
+}
+
 void ClientConnection::write(broker::session::Output output) {
   output_ = std::move(output);
   sent_bytes_ = 0;

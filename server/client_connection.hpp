@@ -40,6 +40,8 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   // Requires: ClientBytesSent was reported for the previous output.
   void write(broker::session::Output output);
   void set_reading(bool on);
+  // Reports ClientHungUp if the client has closed or reset the connection. Reads no input.
+  void check_hang_up();
   // Closes now or after all output. The session then gets ClientDisconnected.
   void close(bool at_once);
   // Stops using the socket and returns it; see ByteStream::release(). The session gets no ClientDisconnected.

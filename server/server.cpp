@@ -47,8 +47,14 @@ std::shared_ptr<TlsServer> read_tls(asio::io_context& context, const TlsFiles& f
 }
 
 // The threads of clients and of the system need cores too. With few cores, passing messages between shards costs more
-// than more shards gain.
-ShardIndex default_shards() { return static_cast<ShardIndex>(std::max(1u, cores() / 2)); }
+// than more shards gain. Each shard also has its own copy of the definitions and its own part of the memory, so a small
+// container on a large host gets fewer shards than its cores would allow.
+ShardIndex default_shards(const Settings& settings) {
+  constexpr std::uint64_t kShardBytesMin = 128 << 20;
+  const std::uint64_t watermark = resource_limits(settings).memory_high_watermark_bytes;
+  const std::uint64_t by_memory = watermark == 0 ? cores() : watermark / kShardBytesMin;
+  return static_cast<ShardIndex>(std::max<std::uint64_t>(1, std::min<std::uint64_t>(cores() / 2, by_memory)));
+}
 
 // A node with a new name would begin with an empty data directory, or refuse its present one.
 void keep_former_name(Settings& settings) {
@@ -88,7 +94,7 @@ Server::Server(Settings settings, ReadSettings read_settings, bool is_restart)
       start_{settings_.definitions_file.empty() ? FileImportState::done : FileImportState::pending},
       signals_(context_, {SIGTERM, SIGINT, SIGHUP}, [this](int signal) { on_signal(signal); }),
       cluster_tls_(read_tls(context_, settings_.cluster.tls)) {
-  const ShardIndex shards = settings_.shards != 0 ? settings_.shards : default_shards();
+  const ShardIndex shards = settings_.shards != 0 ? settings_.shards : default_shards(settings_);
   logins_ = std::make_unique<LoginBackends>(settings_);
   auto startup = std::make_unique<StartupSocket>(settings_, run_dir_);
   disk_ = std::make_unique<NodeDisk>(settings_);
@@ -183,8 +189,9 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.suspended_queues = settings_.suspended_queues;
   of_shard.controller.wait_limit_ms = settings_.cluster.wait_limit_ms();
   of_shard.storage = disk_->storage_settings(shards);
-  of_shard.hot_bytes = of_shard.storage.ready_bytes;
-  of_shard.divide_memory(0);
+  of_shard.ceilings.ready_bytes =
+      std::max<std::size_t>(settings_.hot_messages_bytes / shards, of_shard.storage.chunk_bytes);
+  of_shard.follow_memory(0, 0);
   return of_shard;
 }
 

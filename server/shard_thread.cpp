@@ -235,6 +235,8 @@ void ShardThread::apply_effects(shard::ShardEffects& effects) {
     if (ClientConnection* to = connection(write.session)) to->write(std::move(write.output));
   for (const shard::SetReading& reading : effects.readings)
     if (ClientConnection* client = connection(reading.session)) client->set_reading(reading.on);
+  for (const SessionId session : effects.socket_checks)
+    if (ClientConnection* client = connection(session)) client->check_hang_up();
   for (const shard::CloseSocket& close : effects.closes) {
     const auto found = connections_.find(close.session.value);
     if (found == connections_.end()) continue;

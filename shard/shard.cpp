@@ -63,10 +63,10 @@ Shard::Shard(ShardSettings settings)
               [this](QueueId partition) { return spare_capacity(queues_, partition, now_.instant_ms); }),
       rng_(settings_.seed),
       shard_sender_(settings_.identity.self, settings_.shard, settings_.shards, settings_.controller.wait_limit_ms,
-                    settings_.bulk_window_bytes, settings_.peer_batch_bytes),
-      wal_tracker_(settings_.storage),
-      queues_(catalog(), router_, timers_, settings_.storage, settings_.shard, settings_.identity.self,
-              &deferred_consumers_, settings_.controller.wait_limit_ms),
+                    settings_.bulk_window_bytes, settings_.peer_batch_bytes, settings_.thresholds),
+      wal_tracker_(settings_.storage, settings_.thresholds),
+      queues_(catalog(), router_, timers_, settings_.storage, settings_.thresholds, settings_.shard,
+              settings_.identity.self, &deferred_consumers_, settings_.controller.wait_limit_ms),
       reconciler_(settings_, catalog(), queues_, wal_tracker_),
       repairs_(catalog(), queues_, settings_.identity.self, first_id(settings_)),
       scrubber_(queues_, settings_.storage),
@@ -85,7 +85,7 @@ Shard::Shard(ShardSettings settings)
                                   .queries = queries_,
                                   .flow = flow_})),
       publishers_(catalog(), router_, rng_, pending_),
-      order_barriers_(settings_.controller.wait_limit_ms),
+      order_barriers_(settings_.controller.wait_limit_ms, settings_.thresholds),
       resender_(catalog(), shard_sender_, pending_, queues_.removals(), {settings_.identity.self, settings_.shard},
                 settings_.controller.wait_limit_ms, first_id(settings_)),
       forwarder_(settings_, catalog(), pending_, shard_sender_, sessions_, queues_.removals()),
@@ -103,7 +103,7 @@ Shard::Shard(ShardSettings settings)
   // Random, because numbers of a former process must not be used again. Half of the range is left.
   queues_.dead_letter_publisher().start(address_of(broker::Service::dead_letters), rng_.next() >> 1);
   queues_.suspend(settings_.suspended_queues);
-  publishers_.set_limit(settings_.history_bytes);
+  publishers_.set_limit(settings_.thresholds.history_bytes);
   // Must come before the catalog: new writes follow what the WAL holds.
   wal_tracker_.restore(std::exchange(settings_.wal, {}));
   wal_tracker_.ensure_buffer();
@@ -184,6 +184,7 @@ void Shard::on(Tick&) {
   for (const NodeId owner : order_barriers_.take_expired_owners(now_.instant_ms)) give_up_forwarded(owner);
   if (resender_.reject_expired(now_.instant_ms)) flow_.check_paused_publishers();
   flow_.report_waits();
+  sessions_.check_paused_clients();
   store_scheduler_.retry_requests();
   queues_.dead_letter_publisher().publish_due(now_.instant_ms, pending_.queue_commands);
   while (timers_.next_ms() <= now_.instant_ms) {
@@ -207,15 +208,21 @@ void Shard::on(ResourceUsage& input) {
   if (input.limits) {
     settings_.memory_high_watermark_bytes = input.limits->memory_high_watermark_bytes;
     settings_.disk_free_limit_bytes = input.limits->disk_free_limit_bytes;
-    settings_.divide_memory(input.memory_used_bytes - std::min(input.memory_used_bytes, input.message_bytes));
-    wal_tracker_.change_settings(settings_.storage);
-    publishers_.set_limit(settings_.history_bytes);
+    const std::uint64_t used = input.memory_used_bytes;
+    settings_.follow_memory(used - std::min(used, input.message_bytes),
+                            std::max(used, settings_.memory_high_watermark_bytes) - used);
+    wal_tracker_.free_spare_buffers();
+    shard_sender_.windows().on_thresholds_changed();
+    publishers_.set_limit(settings_.thresholds.history_bytes);
   }
   flow_.alarms().check(input, settings_.memory_high_watermark_bytes, settings_.disk_free_limit_bytes);
   queries_.record_usage(input, sessions_.counts().interval());
   control_->report_space(queues_.measure_sizes(), room_for_copies(input.disk_free_bytes, settings_));
   flow_.update_alarms();
-  sessions_.close_alarm_holders(flow_.alarms().causes.memory);
+  flow_.check_paused_publishers();
+  sessions_.relieve_memory({.used_bytes = input.memory_used_bytes,
+                            .watermark_bytes = settings_.memory_high_watermark_bytes,
+                            .is_paging = store_scheduler_.is_paging()});
 }
 
 void Shard::on(Shutdown&) {

@@ -197,7 +197,7 @@ class Shard final : private CatalogFollower {
             shard_sender_.windows().stalled(),
             shard_sender_.windows().overloaded(),
             flow_.is_disk_behind(),
-            settings_.storage.deferred_bytes};
+            settings_.thresholds.deferred_bytes};
   }
   RepairEffects repair_effects() {
     return {pending_.outbound_replication, store_scheduler_.chunk_requests(), pending_.log};

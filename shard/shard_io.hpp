@@ -60,6 +60,11 @@ struct ClientDisconnected {
   SessionId session;
 };
 
+// The answer to ShardEffects::socket_checks if the client has closed its socket. Input may still be unread.
+struct ClientHungUp {
+  SessionId session;
+};
+
 // An authentication or authorization backend has replied to a SessionRequest.
 struct BackendReplied {
   SessionId session;
@@ -209,11 +214,11 @@ struct RegistryInputs {
 
 // StoreJobDone and ChunkReply respond to effects of this step or an earlier one (storage/store_jobs.hpp).
 using ShardInputVariant =
-    std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, BackendReplied,
-                 SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable, WalSegmentStarted, WalHealth,
-                 DiskMeasured, StoreJobDone, ChunkReply, ControlReceived, PeerBatchReceived, PeerReset, PortRefused,
-                 PeerConnected, RpcReceived, AdminProposal, SetServing, RefuseClients, ForceRecovery, SetListeners,
-                 RunQuery, RegistryInputs>;
+    std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, ClientHungUp,
+                 BackendReplied, SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable,
+                 WalSegmentStarted, WalHealth, DiskMeasured, StoreJobDone, ChunkReply, ControlReceived,
+                 PeerBatchReceived, PeerReset, PortRefused, PeerConnected, RpcReceived, AdminProposal, SetServing,
+                 RefuseClients, ForceRecovery, SetListeners, RunQuery, RegistryInputs>;
 using ShardInput = OutOfLine<ShardInputVariant>;
 
 // ---- effects ----
@@ -275,6 +280,7 @@ struct ShardEffects {
   std::uint64_t free_before_segment = 0;    // older WAL segments may be recycled; 0: no change
   std::vector<WriteSocket> writes;
   std::vector<SetReading> readings;
+  std::vector<SessionId> socket_checks;  // sockets that are not being read; the driver may respond with ClientHungUp
   std::vector<CloseSocket> closes;
   std::vector<MoveSession> moves;
   std::vector<broker::session::SessionRequest> backend_requests;  // the driver responds with BackendReplied
@@ -320,6 +326,7 @@ struct ShardEffects {
     free_before_segment = 0;
     writes.clear();
     readings.clear();
+    socket_checks.clear();
     closes.clear();
     moves.clear();
     backend_requests.clear();

@@ -1,7 +1,6 @@
 // Settings and recovered state with which a shard starts.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <set>
@@ -19,6 +18,7 @@
 #include "cluster/controller/raft_state.hpp"
 #include "registry/settings.hpp"
 #include "shard/divergent/divergent_queue.hpp"
+#include "shard/flow/thresholds.hpp"
 #include "shard/storage/shared_bodies.hpp"
 #include "shard/storage/storage_settings.hpp"
 #include "shard/storage/wal_tracker.hpp"
@@ -29,8 +29,6 @@ namespace warren::shard {
 inline constexpr ShardIndex kControllerShard = 0;
 
 struct ShardSettings {
-  static constexpr std::uint64_t kUnlimitedBytes = std::uint64_t{1} << 60;
-
   cluster::NodeIdentity identity;
   cluster::ControllerSettings controller;
   registry::Settings registry;
@@ -42,9 +40,8 @@ struct ShardSettings {
   broker::session::SessionSettings session;
   std::uint64_t memory_high_watermark_bytes = 0;  // zero: publishing is always blocked
   std::uint64_t disk_free_limit_bytes = 0;
-  std::uint64_t hot_bytes = 32 << 20;  // limit for ready messages in memory; divide_memory() may apply a lower one
-  std::uint64_t incomplete_bytes = kUnlimitedBytes;  // limit for partly received messages; see IncompleteMessages
-  std::uint64_t history_bytes = kUnlimitedBytes;     // limit for the whole node's ExchangeHistory
+  Thresholds ceilings;    // from which follow_memory() derives `thresholds`
+  Thresholds thresholds;  // those in effect; the components of the shard refer to this member
   std::int64_t bulk_window_bytes = limits::kBulkWindowBytes;  // see BulkWindow
   std::size_t peer_batch_bytes = limits::kPeerBatchBytes;     // see ShardSender
   // Work budget per step; a smaller one makes clients alternate more often.
@@ -61,25 +58,10 @@ struct ShardSettings {
   cluster::RaftStateRecords raft_state;  // for the controller shard
   RecoveredBodies bodies;
 
-  // Derives the shard's memory limits from the high watermark, minus `other_bytes` that the process uses for things
-  // other than messages. The limits make the shard page out messages and slow down publishers before the memory alarm
-  // has to block them (decision 57).
-  void divide_memory(std::uint64_t other_bytes) {
-    constexpr std::uint64_t kPartBytesMin = 1 << 20;
-    const std::uint64_t watermark = memory_high_watermark_bytes;
-    const std::uint64_t share = (watermark - std::min(watermark, other_bytes)) / shards;
-    storage.ready_bytes = std::min(hot_bytes, std::max(share / 8, kPartBytesMin));
-    storage.unacked_bytes = std::max(share / 4, kPartBytesMin);
-    storage.unsynced_bytes_max = std::min(StorageSettings().unsynced_bytes_max, std::max(share / 8, kPartBytesMin));
-    storage.catch_up_bytes = std::min(StorageSettings().catch_up_bytes, std::max(share / 8, kPartBytesMin));
-    storage.deferred_bytes = std::min(StorageSettings().deferred_bytes, std::max(share / 16, kPartBytesMin));
-    // With a watermark of zero, an operator blocks publishers on a node that does not lack memory.
-    incomplete_bytes = watermark == 0 ? kUnlimitedBytes : std::max(share / 4, 4 * kPartBytesMin);
-    // Dropped history does not come back, so its limit does not follow the other uses of memory.
-    if (watermark != 0) history_bytes = watermark / 16;
-    // The limit for channels is also independent of other memory use, so that a backlog cannot lock out the consumers
-    // that would drain it.
-    if (watermark != 0) session.vhost_channel_bytes_max = std::max(watermark / 4 / shards, 16 * kPartBytesMin);
+  // Adjusts the thresholds to the watermark and to the memory in use; see NodeMemory for the arguments.
+  void follow_memory(std::uint64_t other_bytes, std::uint64_t free_bytes) {
+    thresholds = divide_memory(ceilings, {memory_high_watermark_bytes, other_bytes, free_bytes, shards});
+    session.vhost_channel_bytes_max = thresholds.vhost_channel_bytes;
   }
 };
 

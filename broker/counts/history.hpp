@@ -74,6 +74,9 @@ class Tracked {
       record(interval, retention);
   }
 
+  // Frees the samples. Past values then count as the present ones.
+  void drop_history() { history_.reset(); }
+
   // The values at the start of an interval. If they were dropped, those at the earliest known time after it.
   Values at(StatsInterval interval, std::size_t level = 0) const {
     if (interval <= first_) return {};

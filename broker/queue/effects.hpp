@@ -43,6 +43,8 @@ constexpr RemovalReason removal_reason(DeathReason reason) {
 // address needs no node or shard. The channel number encodes the DeathReason. The service acks a message when all
 // target queues have confirmed its dead letter.
 inline constexpr SessionId kDeadLetterSession = session_id(Service::dead_letters);
+// Marks a Delivery to kDeadLetterSession as the answer to Queue::recall_dead().
+inline constexpr ConsumerId kRecalledDead{1};
 // The channel on which the dead-letter service publishes at-most-once dead letters, which it never retries. It requests
 // confirms for them only to count the lost ones.
 inline constexpr ChannelRef kAtMostOnceChannel{1, 2};
@@ -92,12 +94,16 @@ struct QueueEffects {
   // True if too many dead letters wait in the shard's memory, and this queue's are bound for a node that is far behind.
   // The queue must then keep even its at-most-once dead letters, because the queue can page them out.
   bool dead_letters_held = false;
+  // Only for end_batch(): the dead messages that wait in the queues of this vhost use too much memory.
+  bool dead_backlog_full = false;
   Majority majority = Majority::not_needed;
   QueuePhase phase = QueuePhase::serving;
   // How long the queue waits for an unresponsive node.
   Instant wait_limit_ms = timeouts::kDefaultWaitLimit_ms;
   // Set by a queue that has dead letters to send as soon as the shard has room for them.
   bool has_blocked_dead_letters = false;
+  // Set by end_batch() to the memory that the queue's waiting dead messages use even if they are paged out.
+  std::size_t dead_backlog_bytes = 0;
   // Takes the messages of a purged or deleted queue. Null: the queue frees them within the call.
   DroppedMessages* dropped = nullptr;
   // Counters of the queue and of all queues of the shard. Null: nothing is counted.

@@ -102,6 +102,13 @@ class Queue {
   // and the members has ended. Requires: end_batch() follows.
   virtual void on_committed(const StreamCommitted&, const Now&) {}
 
+  // Sets aside a dead message that was delivered to kDeadLetterSession and whose target queue does not accept it yet
+  // (see DeadMessages). Returns false if there is no such message. end_batch() must follow.
+  virtual bool set_dead_aside(Position) { return false; }
+  // Delivers a dead message that was set aside once more, with the consumer id kRecalledDead. Returns false if there is
+  // no such message. end_batch() must follow.
+  virtual bool recall_dead(Position) { return false; }
+
   // ---- contents ----
 
   virtual QueueMessages& messages() = 0;

@@ -35,6 +35,11 @@ class ClientCounts {
   StatsInterval interval() const { return interval_; }
   // For counters of channels and connections.
   const Retention& retention() const { return retention_; }
+  // For the counters of exchanges, of which one connection can use any number.
+  Retention exchange_retention() const { return object_retention(exchanges_.size()); }
+  void drop_exchange_histories() {
+    exchanges_.for_each([](ExchangeId, const auto& counts) { counts->drop_history(); });
+  }
 
   ChurnCounts& churn() {
     churn_.enter(interval_, {});

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "amqp/frame_writer.hpp"
 #include "broker/session/checks/client_limits.hpp"
 #include "broker/session/client_events.hpp"
 #include "broker/session/connection_log.hpp"
@@ -33,6 +34,27 @@ bool Session::outlast_socket(SessionContext& context) {
   session_.has_lost_socket = true;
   close_when_idle(context);
   return is_finishing_methods();
+}
+
+bool Session::holds_resources() const {
+  bool holds = session_.owns_exclusive_queues;
+  for_each_channel([&](const Channel& channel) { holds |= !channel.unacked.empty() || channel.consumer_count() != 0; });
+  return holds;
+}
+
+// Even a client that has disabled heartbeats must accept them (AMQP 0-9-1, 4.2.7).
+void Session::probe_client() {
+  if (running() && session_.pending_output_bytes() == 0) amqp::append_heartbeat(session_.output.bytes());
+}
+
+void Session::on_hang_up(SessionContext& context) {
+  if (!throttle_.waits_for_alarm(session_, context)) {
+    throttle_.on_hang_up();
+    return update_reading(context);
+  }
+  log_problem(session_, "client closed the TCP connection while it was blocked; its unread publishes are dropped",
+              context);
+  abort();
 }
 
 void Session::on_disconnect(SessionContext& context) {

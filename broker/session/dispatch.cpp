@@ -130,6 +130,11 @@ void Session::on_channel_frame(const amqp::Frame& frame, SessionContext& context
     MethodContext ctx{session_, channel, context};
     channel.method_id = kPublish;
     finish_method(channel, on_publish(ctx, publish), context);
+    // The channel keeps the publish for reuse, but must not keep its routing keys or a refused body.
+    if (publish && (publish->extras || publish->builder)) [[unlikely]] {
+      publish->extras.reset();
+      publish->builder = MessageBuilder();
+    }
   } else {
     const std::size_t bytes = publish->footprint_bytes();
     defer_method(channel, std::move(publish), bytes, context);
@@ -221,6 +226,9 @@ void Session::resume_channel(Channel& channel, const MethodError& failure, Sessi
 
 void Session::finish_method(Channel& channel, const MethodError& failure, SessionContext& context) {
   wants_turn_ |= !session_.unfinished_channels.empty();
+  // An idle channel must not keep its last method, which can be as large as a frame.
+  if (!channel.method_payload.empty() && (failure || channel.awaiting == ChannelWait::none)) [[unlikely]]
+    std::string().swap(channel.method_payload);
   if (!failure) [[likely]]
     return;
   if (amqp::is_connection_error(failure->code))

@@ -34,10 +34,18 @@ class InputThrottle {
     if (session.pending_output_bytes() > (is_memory_short ? limits::kOutputInAlarmBytesMax : limits::kOutputBytesMax))
       return true;
     if (state != ConnectionState::running) return false;
-    if (is_window_full_ || holds_bodies_ || session.wanted_shard) return true;
+    if ((is_window_full_ && !has_hung_up_) || holds_bodies_ || session.wanted_shard) return true;
     return (holds_publish_ && (alarms_of(session, context) != kNoAlarm || context.publishers_paused)) ||
-           session.deferred_bytes > limits::kDeferredBytesMax;
+           (session.deferred_bytes > limits::kDeferredBytesMax && !has_hung_up_);
   }
+
+  // Whether the input waits for an alarm or a failed disk, which may last for any time.
+  bool waits_for_alarm(const SessionState& session, const SessionContext& context) const {
+    return (holds_publish_ || holds_bodies_) && alarms_of(session, context) != kNoAlarm;
+  }
+  // The client has closed its socket, so no more input can come than the socket buffers hold. From now on the input
+  // does not wait for credit or for the replies of queues.
+  void on_hang_up() { has_hung_up_ = true; }
 
   void pause() { is_paused_ = true; }
   // Pauses before a frame for which must_hold() is true.
@@ -70,9 +78,7 @@ class InputThrottle {
       is_blocked_ = false;
       if (session.capabilities.connection_blocked) session.send(0, amqp::ConnectionUnblocked{});
     }
-    const bool holds_input = holds_publish_ || holds_bodies_;
-    if (holds_input && state == ConnectionState::running && alarms_of(session, context) != kNoAlarm)
-      block(session, context);
+    if (state == ConnectionState::running && waits_for_alarm(session, context)) block(session, context);
   }
   // The connection closes with an error, so its publishes no longer matter.
   void on_close_sent() { is_blocked_ = holds_publish_ = holds_bodies_ = is_window_full_ = is_wait_reported_ = false; }
@@ -98,6 +104,7 @@ class InputThrottle {
   bool holds_publish_ = false;  // the unprocessed input begins with a publish; only while is_paused_
   bool holds_bodies_ = false;
   bool is_window_full_ = false;
+  bool has_hung_up_ = false;
   bool is_wait_reported_ = false;  // only while is_window_full_
   bool is_blocked_ = false;  // from the first publish during an alarm, or report_wait(), until both causes have ended
 };

@@ -353,6 +353,7 @@ void Session::tick(SessionContext& context) {
   if (!timers_.is_unacked_check_due(now)) return;
   timers_.plan_unacked_check(now, context.settings.consumer_timeout_ms);
   lifecycle(context).fail_overdue();
+  release_idle_buffers();
 }
 
 }  // namespace warren::broker::session

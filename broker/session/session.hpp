@@ -42,6 +42,14 @@ class Session {
   // The socket is closed: the session requeues unacked deliveries and deletes its exclusive queues. It may be destroyed
   // afterwards.
   void on_disconnect(SessionContext& context);
+  // The client has closed its socket, which is not being read. The session processes the remaining input without
+  // waiting for credit, and then gets on_disconnect(). If an alarm blocks that input, the session drops it and aborts.
+  void on_hang_up(SessionContext& context);
+  // Sends a heartbeat, unless there is other output. If the client's process has ended, its host answers with a reset;
+  // its end of stream may be stuck behind input that the socket cannot take.
+  void probe_client();
+  // Frees the buffers, cached routes and statistics histories that the session can work without.
+  void drop_caches();
   // Events of queues, and messages of the controller or another session. If the channel is gone, undeliverable messages
   // return to their queue.
   void deliver(QueueEvent& event, SessionContext& context);
@@ -108,6 +116,11 @@ class Session {
         [&bytes](const Channel& channel) { bytes += channel.transaction ? channel.transaction->open_bytes : 0; });
     return bytes;
   }
+  // An estimate of all memory that closing this connection would free. Visits all channels.
+  std::uint64_t held_bytes() const;
+  // Whether other clients may be waiting for this one: it has unacked deliveries, consumers or exclusive queues. Visits
+  // all channels.
+  bool holds_resources() const;
   // An alarm blocks the publishes of this connection.
   bool blocked() const { return throttle_.is_blocked(); }
   // Null: there is none with this number.
@@ -123,6 +136,9 @@ class Session {
   static constexpr std::int64_t kProtocolErrorDelay_ms = 3000;
 
   using State = ConnectionState;
+
+  // Frees the empty per-channel buffers, which otherwise keep the size of the largest burst.
+  void release_idle_buffers();
 
   // Runs work that the client has asked for. If a library throws, the connection is aborted and the node continues.
   template <class Work>

@@ -149,7 +149,6 @@ shard::StorageSettings NodeDisk::storage_settings(ShardIndex shards) const {
   shard::StorageSettings storage;
   storage.enabled = true;
   storage.segment_bytes = segment_bytes(settings_.data_dir);
-  storage.ready_bytes = std::max<std::size_t>(settings_.hot_messages_bytes / shards, storage.chunk_bytes);
   storage.catch_up_max_bytes_per_s = settings_.catch_up_max_bytes_per_s;
   storage.member_wait_ms = settings_.cluster.member_wait_ms;
   storage.scrub_interval_ms = settings_.scrub_interval_ms;

@@ -31,6 +31,8 @@ std::uint64_t descriptors_used() {
   return count;
 }
 
+}  // namespace
+
 shard::ResourceLimits resource_limits(const Settings& settings) {
   const auto memory =
       static_cast<double>(settings.memory_total_bytes != 0 ? settings.memory_total_bytes : memory_total_bytes());
@@ -39,8 +41,6 @@ shard::ResourceLimits resource_limits(const Settings& settings) {
           settings.disk_free_limit_relative > 0 ? static_cast<std::uint64_t>(settings.disk_free_limit_relative * memory)
                                                 : settings.disk_free_limit_bytes};
 }
-
-}  // namespace
 
 ResourceMonitor::ResourceMonitor(boost::asio::io_context& context, const Settings& settings, AmqpListeners& listeners,
                                  const NodeDisk& disk, const std::vector<std::unique_ptr<ShardThread>>& threads)

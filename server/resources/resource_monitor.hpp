@@ -19,6 +19,9 @@ class AmqpListeners;
 class NodeDisk;
 class ShardThread;
 
+// Returns the memory watermark and the free disk limit in bytes, as the settings give them for this machine.
+shard::ResourceLimits resource_limits(const Settings& settings);
+
 // Requires: the constructor's references outlive it.
 class ResourceMonitor {
  public:

@@ -35,7 +35,7 @@ struct Settings {
   std::string data_base_dir;  // RABBITMQ_MNESIA_BASE: has a data directory for each name of a node; empty: not set
   std::string listen_address = "::";
   std::uint16_t amqp_port = 5672;
-  std::uint16_t shards = 0;        // 0: one per two CPU cores
+  std::uint16_t shards = 0;        // 0: chosen by the number of CPU cores and the memory watermark
   int poll_time_us = 60;           // for which a shard waits for the next event without sleeping
   bool has_shard_affinity = true;  // sessions move to the shards of their queues
   bool port_auto = false;          // if a port is taken, use a free one

@@ -2,6 +2,7 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -79,6 +80,11 @@ ByteStream ByteStream::move_to(asio::io_context& context) {
   // The session knows only the number of the descriptor, which may be used again.
   if (!socket.is_open()) tls_.reset();
   return {std::move(socket), std::move(tls_)};
+}
+
+bool ByteStream::has_hung_up() {
+  pollfd request{socket_.native_handle(), POLLRDHUP, 0};
+  return ::poll(&request, 1, 0) > 0;
 }
 
 void ByteStream::detect_dead_peer() {

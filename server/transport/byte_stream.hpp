@@ -100,6 +100,8 @@ class ByteStream {
   ByteStream move_to(boost::asio::io_context& context);
   // Closes the connection within seconds if the peer's host has crashed.
   void detect_dead_peer();
+  // Whether the peer has closed or reset the connection, even if its last input is still unread.
+  bool has_hung_up();
 
   // IPv4 addresses of a dual-stack socket are shown as such.
   Endpoint peer(Error& error) const;

@@ -13,9 +13,6 @@
 namespace warren::shard {
 namespace {
 
-// A shard publishes this much to a stalled disk before it blocks the publishers, so light traffic only waits longer.
-constexpr std::size_t kStalledDiskCreditBytes = 1 << 20;
-
 // Whether the publishes among these commands take more than `bytes_max`, without the large bodies that they share.
 bool exceeds(const std::vector<broker::AddressedCommand>& commands, std::size_t bytes_max) {
   std::size_t bytes = 0;
@@ -122,7 +119,7 @@ bool FlowControl::waits_for_disk(QueueId id) const {
   if (queue == nullptr || !queue->survives_restart()) return false;
   const auto stalled = stalled_disks_.find(queue->owner);
   return contains(failed_disks_, queue->owner) ||
-         (stalled != stalled_disks_.end() && stalled->second > kStalledDiskCreditBytes);
+         (stalled != stalled_disks_.end() && stalled->second > parts_.settings.thresholds.stalled_disk_bytes);
 }
 
 void FlowControl::block_for_disks(std::span<const broker::AddressedCommand> commands) {
@@ -149,7 +146,7 @@ void FlowControl::unblock_for_disks() {
 }
 
 bool FlowControl::is_disk_behind() const {
-  const std::size_t limit = parts_.wal_tracker.settings().unsynced_bytes_max;
+  const std::size_t limit = parts_.settings.thresholds.unsynced_bytes;
   return parts_.wal_tracker.unsynced_bytes() > (has_own_disk_failed() || is_own_disk_stalled() ? limit / 8 : 2 * limit);
 }
 
@@ -172,7 +169,8 @@ bool FlowControl::is_congested() const {
   // alarm, so a stalled disk needs a last limit.
   const WalTracker& wal = parts_.wal_tracker;
   const bool blocks_selectively =
-      has_own_disk_failed() || (is_own_disk_stalled() && wal.unsynced_bytes() <= 2 * wal.settings().unsynced_bytes_max);
+      has_own_disk_failed() ||
+      (is_own_disk_stalled() && wal.unsynced_bytes() <= 2 * parts_.settings.thresholds.unsynced_bytes);
   return is_disk_busy && !blocks_selectively;
 }
 

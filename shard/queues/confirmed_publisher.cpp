@@ -16,10 +16,15 @@ void ConfirmedPublisher::publish(SessionRef session, const broker::QueueDefiniti
       SentPublish{.publish = std::move(publish), .queue = queue.ref.id, .sent_at = now, .owner = queue.owner});
 }
 
-void ConfirmedPublisher::publish_once(SessionRef session, const broker::QueueDefinition& queue, Publish publish,
-                                      Instant now, std::vector<broker::AddressedCommand>& commands) {
+void ConfirmedPublisher::publish_unkept(SessionRef session, const broker::QueueDefinition& queue, Publish publish,
+                                        Instant now, std::vector<broker::AddressedCommand>& commands) {
   this->publish(session, queue, std::move(publish), now, commands);
   sent_.rbegin()->second.publish.message = {};
+}
+
+void ConfirmedPublisher::publish_once(SessionRef session, const broker::QueueDefinition& queue, Publish publish,
+                                      Instant now, std::vector<broker::AddressedCommand>& commands) {
+  publish_unkept(session, queue, std::move(publish), now, commands);
   // Its source has removed the message already, so the WAL must not have that removal without this copy.
   std::get<broker::Enqueue>(commands.back().command).is_transactional = true;
 }

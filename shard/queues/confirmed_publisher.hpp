@@ -44,8 +44,10 @@ class ConfirmedPublisher {
   // Appends the publish to `commands`. The queue replies to `session`, whose events must be given to on_reply().
   void publish(SessionRef session, const broker::QueueDefinition& queue, Publish publish, Instant now,
                std::vector<broker::AddressedCommand>& commands);
-  // Like publish(), for a caller that will not retry. The message is not kept in memory, so the EndedPublish contains
-  // no message.
+  // Like publish(), but the message is not kept in memory, so the EndedPublish contains none.
+  void publish_unkept(SessionRef session, const broker::QueueDefinition& queue, Publish publish, Instant now,
+                      std::vector<broker::AddressedCommand>& commands);
+  // Like publish_unkept(), for a caller that will not retry because its source has removed the message.
   void publish_once(SessionRef session, const broker::QueueDefinition& queue, Publish publish, Instant now,
                     std::vector<broker::AddressedCommand>& commands);
   // Returns the publishes that the event confirms or rejects. Ignores other events, and events for other channels.
@@ -66,6 +68,21 @@ class ConfirmedPublisher {
   EndedPublishes on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed,
                                   const broker::Catalog& catalog, NodeId self);
 
+  // Calls visit(tag, queue) for each unconfirmed publish that was sent at `time` or earlier, once per publish. The
+  // publishes stay unconfirmed.
+  template <class Visit>
+  void report_late(Instant time, const Visit& visit) {
+    for (auto at = sent_.upper_bound(last_late_); at != sent_.end() && at->second.sent_at <= time; ++at) {
+      last_late_ = at->first;
+      visit(at->second.publish.tag, at->second.queue);
+    }
+  }
+  // When the oldest publish was sent that report_late() has not reported yet; kNever if there is none.
+  Instant first_unreported_at() const {
+    const auto next = sent_.upper_bound(last_late_);
+    return next == sent_.end() ? kNever : next->second.sent_at;
+  }
+
   std::size_t unconfirmed() const { return sent_.size(); }
   // When the oldest unconfirmed publish was sent. Requires: there is one.
   Instant oldest_sent_at() const { return sent_.begin()->second.sent_at; }
@@ -85,6 +102,7 @@ class ConfirmedPublisher {
 
   broker::ChannelRef channel_;
   std::uint64_t last_sequence_;
+  std::uint64_t last_late_ = 0;                // the last sequence number that report_late() has reported
   std::map<std::uint64_t, SentPublish> sent_;  // by sequence number
 };
 

@@ -48,7 +48,7 @@ void DeadLetterLines::begin_step(const Conditions& conditions) {
 bool DeadLetterLines::may_pass(const Dead& dead) const {
   if (is_spent() || lines_.contains(dead.queue())) return false;
   const bool is_any_behind = conditions_.is_congested || conditions_.is_busy;
-  return !is_any_behind || spent_bytes_ + dead.message()->footprint_bytes() <= kLightBytesMax;
+  return !is_any_behind || spent_bytes_ + dead.message()->footprint_bytes() <= thresholds_.dead_light_line_bytes;
 }
 
 void DeadLetterLines::add(Dead dead) {
@@ -105,7 +105,7 @@ DeadLetterLines::Dead DeadLetterLines::take_first(Lines::iterator at) {
 void DeadLetterLines::list(Lines::iterator at) {
   const QueueId source = at->first;
   at->second.state = Line::State::quick;
-  const bool is_light = at->second.bytes <= kLightBytesMax;
+  const bool is_light = at->second.bytes <= thresholds_.dead_light_line_bytes;
   (is_light ? heavy_ : light_).erase(source);
   if (!at->second.dead.empty()) {
     (is_light ? light_ : heavy_).insert(source);
@@ -146,7 +146,7 @@ const BusyTargets* DeadLetterLines::busy_targets_for(const Dead& dead) const {
   if (!conditions_.is_busy) return nullptr;
   const auto line = lines_.find(dead.queue());
   const std::size_t bytes = dead.message()->footprint_bytes() + (line == lines_.end() ? 0 : line->second.bytes);
-  return bytes > kLightBytesMax ? &conditions_.is_busy : nullptr;
+  return bytes > thresholds_.dead_light_line_bytes ? &conditions_.is_busy : nullptr;
 }
 
 void DeadLetterLines::hold(Dead dead, QueueId target) {
@@ -157,7 +157,7 @@ void DeadLetterLines::hold(Dead dead, QueueId target) {
 bool DeadLetterLines::has_room(QueueId source) const {
   const auto at = held_.empty() ? lines_.end() : lines_.find(source);
   if (at == lines_.end() || at->second.state != Line::State::held) return true;
-  return at->second.bytes <= kHeldLineBytesMax && !is_full(at->second.dead.front().vhost);
+  return at->second.bytes <= thresholds_.dead_held_line_bytes && !is_full(at->second.dead.front().vhost);
 }
 
 // ---- slow lines ----

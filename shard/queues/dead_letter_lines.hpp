@@ -3,14 +3,15 @@
 // A message that dies in 1,000 queues becomes 1,000 dead letters, and the dead-letter exchange may route each of them
 // to 1,000 queues. There is no publisher to apply backpressure to. So each step has a byte allowance, which is charged
 // for every routed copy. Once the allowance is spent, dead messages wait here in one FIFO *line* per source queue, and
-// the lines are served round-robin. A line is *light* up to kLightBytesMax, and *heavy* above that.
+// the lines are served round-robin. A line is *light* up to Thresholds::dead_light_line_bytes, and *heavy* above that.
 //
 // Routing can take long too. If the first message of a line cannot be routed in one attempt, the line becomes *slow*
 // and leaves the round-robin. Each step continues routing for one slow line; the vhosts alternate, each with its oldest
 // slow line.
 //
 // A heavy line whose first message goes to a busy queue (see BusyTargets) is *held* until that queue is no longer busy.
-// So a slow or paused node delays only the lines that need it.
+// So a slow or paused node delays only the lines that need it. An at-least-once dead letter for a durable queue holds
+// no line, because it can wait in the DeadLetterPublisher.
 //
 // Invariants:
 // - The dead messages of a queue leave in their order.
@@ -35,6 +36,7 @@
 #include "broker/exchange/resumable_route.hpp"
 #include "broker/queue/effects.hpp"
 #include "shard/flow/busy_targets.hpp"
+#include "shard/flow/thresholds.hpp"
 #include "shard/queues/dead_letter_source.hpp"
 
 namespace warren::shard {
@@ -51,6 +53,9 @@ class DeadLetterLines {
     QueueId queue() const;
     const broker::MessageRef& message() const;
   };
+
+  // Requires: `thresholds` outlives this.
+  explicit DeadLetterLines(const Thresholds& thresholds = kDefaultThresholds) : thresholds_(thresholds) {}
 
   struct Conditions {
     std::size_t allowance_bytes = 4 << 20;
@@ -83,7 +88,7 @@ class DeadLetterLines {
 
   // Whether too many bytes of dead messages are waiting. If so, the queues of this vhost should keep any further dead
   // messages, and not read any from the store.
-  bool is_full(VhostId vhost) const { return waiting_.must_give_way(vhost, kWaitingBytesMax); }
+  bool is_full(VhostId vhost) const { return waiting_.must_give_way(vhost, thresholds_.dead_lines_bytes); }
 
   // ---- held lines ----
 
@@ -120,10 +125,6 @@ class DeadLetterLines {
   void check_invariants() const;
 
  private:
-  // A line with at most this many bytes is light.
-  static constexpr std::size_t kLightBytesMax = 64 << 10;
-  static constexpr std::size_t kHeldLineBytesMax = 8 << 20;
-  static constexpr std::size_t kWaitingBytesMax = 64 << 20;
   // Decoding and encoding the properties of a letter takes about 10 microseconds, and more for many headers.
   static constexpr std::int64_t kLetterUnits = 1000;
   static constexpr std::int64_t kUnitsPerPropertyByte = 2;
@@ -152,6 +153,7 @@ class DeadLetterLines {
   Dead take_first(Lines::iterator at);
   void list(Lines::iterator at);
 
+  const Thresholds& thresholds_;
   Conditions conditions_;
   std::size_t spent_bytes_ = 0;                 // in this step
   std::int64_t spent_units_ = 0;                // in this step

@@ -130,6 +130,10 @@ DeadLetterAttempt DeadLetterPublisher::publish_at_least_once(const broker::Deliv
                                                              DeadLetterEffects effects) {
   const QueueDefinition* queue = catalog_.queue(dead.queue.id);
   if (queue != nullptr && queue->is_delayed()) return publish_delayed(dead, *queue, now.instant_ms, rng, effects);
+  if (dead.consumer == broker::kRecalledDead) {
+    publish_recalled(dead, source, now.instant_ms, effects.queue_commands);
+    return {};
+  }
   const auto reason = static_cast<broker::DeathReason>(dead.channel.number);
   if (source == nullptr) {
     removals_.record(removal_reason(reason), dead.queue.id);
@@ -137,8 +141,16 @@ DeadLetterAttempt DeadLetterPublisher::publish_at_least_once(const broker::Deliv
     return {};
   }
   const std::optional<Route> found = route({dead.message, dead.queue.id, reason}, *source, now, rng, effects);
-  const DeadLetterAttempt attempt = begin_publish(found, effects);
-  if (attempt.outcome == Outcome::done) publish_routed(dead, *source, *found, now, effects);
+  // The letter can wait in the backlog of a durable target queue, which does not hold up the letters behind it.
+  const auto is_busy = [&](QueueId id) { return effects.is_busy != nullptr && (*effects.is_busy)(id); };
+  const BusyTargets holds_line = [&](QueueId id) { return is_busy(id) && !catalog_.queue(id)->survives_restart(); };
+  DeadLetterEffects checked = effects;
+  if (effects.is_busy != nullptr) checked.is_busy = &holds_line;
+  const DeadLetterAttempt attempt = begin_publish(found, checked);
+  if (attempt.outcome != Outcome::done) return attempt;
+  for (const QueueDefinition* to : found->queues)
+    if (is_busy(to->ref.id)) backlog_of(to->ref.id, now.instant_ms);
+  publish_routed(dead, *source, *found, now, effects);
   return attempt;
 }
 
@@ -163,7 +175,9 @@ void DeadLetterPublisher::publish_routed(const broker::Delivery& dead, const Dea
   if (durable.empty()) return ack(letter, effects.queue_commands);
   letter.unconfirmed = static_cast<std::uint32_t>(durable.size());
   letter.vhost = from.vhost;
-  bytes_.add(letter.vhost, letter.message->footprint_bytes());
+  letter.footprint_bytes = static_cast<std::uint32_t>(letter.message->footprint_bytes());
+  letter.died_at_s = now.wall_s;
+  bytes_.add(letter.vhost, letter.footprint_bytes);
   const LetterId id = ++last_letter_;
   letters_.emplace(id, std::move(letter));
   for (const QueueDefinition* to : durable) {
@@ -176,7 +190,7 @@ void DeadLetterPublisher::publish_routed(const broker::Delivery& dead, const Dea
 
 void DeadLetterPublisher::send(LetterId id, const QueueDefinition& target, bool repeated, Instant now,
                                std::vector<AddressedCommand>& queue_commands) {
-  publisher_.publish(self_, target, {letters_.at(id).message, repeated, id}, now, queue_commands);
+  publisher_.publish_unkept(self_, target, {letters_.at(id).message, repeated, id}, now, queue_commands);
 }
 
 // ---- confirms and rejections ----
@@ -185,6 +199,7 @@ void DeadLetterPublisher::on_reply(const broker::QueueEvent& event, Instant now,
                                    std::vector<AddressedCommand>& queue_commands) {
   record_unconfirmed(once_publisher_.on_reply(event));
   for (const auto& [publish, target, outcome] : publisher_.on_reply(event)) {
+    end_resend(target, publish.tag);
     if (outcome == ConfirmedPublisher::Outcome::confirmed) {
       on_confirmed(target, publish.tag, now, queue_commands);
       continue;
@@ -200,7 +215,7 @@ void DeadLetterPublisher::on_confirmed(QueueId target, LetterId id, Instant now,
   finish(id, true, queue_commands);
   const auto backlog = backlogs_.find(target);
   if (backlog == backlogs_.end()) return;
-  if (backlog->second.deferred.empty()) {
+  if (!backlog->second.has_letters()) {
     backlogs_.erase(backlog);
     return;
   }
@@ -217,7 +232,12 @@ void DeadLetterPublisher::finish(LetterId id, bool complete, std::vector<Address
   const std::optional<Due>& due = letter->second.due;
   if (due && !due->refused.empty()) return schedule_retry(id);
   if (due && due->is_kept) kept_weight_ -= broker::due_weight(*letter->second.message);
-  if (!due) bytes_.remove(letter->second.vhost, letter->second.message->footprint_bytes());
+  if (!letter->second.message) {
+    aside_bytes_.remove(letter->second.vhost, kAsideRecordBytes);
+    if (!letter->second.source_moved) aside_.erase({letter->second.source.id, letter->second.position});
+  } else if (!due) {
+    bytes_.remove(letter->second.vhost, letter->second.footprint_bytes);
+  }
   if (!letter->second.incomplete) ack(letter->second, queue_commands);
   letters_.erase(letter);
 }
@@ -240,16 +260,25 @@ void DeadLetterPublisher::ack(const Letter& letter, std::vector<AddressedCommand
 
 void DeadLetterPublisher::defer(QueueId target, LetterId id, bool repeated, Instant now) {
   if (leave_to_retry(target, id, repeated)) return;
-  const auto [at, is_new] = backlogs_.try_emplace(target);
-  Backlog& backlog = at->second;
-  if (is_new) backlog.delay = kBacklogDelayMin_ms;
+  Backlog& backlog = backlog_of(target, now);
   if (backlog.due == kNever) backlog.due = now + backlog.delay;
   backlog.deferred.emplace(id, repeated);
   next_due_ = std::min(next_due_, backlog.due);
+  if (backlog.is_stuck)
+    to_set_aside_.push_back(id);
+  else
+    check_stuck(backlog, now);
+}
+
+DeadLetterPublisher::Backlog& DeadLetterPublisher::backlog_of(QueueId target, Instant now) {
+  const auto [at, is_new] = backlogs_.try_emplace(target);
+  if (is_new) at->second = {.delay = kBacklogDelayMin_ms, .stuck_at = now + kStuckAfter_ms};
+  return at->second;
 }
 
 void DeadLetterPublisher::repeat_now(const ConfirmedPublisher::EndedPublishes& lost, Instant now) {
   for (const ConfirmedPublisher::EndedPublish& one : lost) {
+    end_resend(one.queue, one.publish.tag);
     defer(one.queue, one.publish.tag, one.publish.redelivered, now);
     if (backlogs_.contains(one.queue)) backlogs_.at(one.queue).due = next_due_ = now;
   }
@@ -268,12 +297,20 @@ void DeadLetterPublisher::on_forwarded_lost(NodeId node, Instant now) {
 void DeadLetterPublisher::on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed, Instant now) {
   record_unconfirmed(once_publisher_.on_owner_changes(moves, missed, catalog_, self_.node));
   repeat_now(publisher_.on_owner_changes(moves, missed, catalog_, self_.node), now);
+  for (const broker::OwnerChanged& move : moves) on_source_left(move.queue);
   for (auto& [id, letter] : letters_)
     letter.source_moved |= std::ranges::find(moves, letter.source.id, &broker::OwnerChanged::queue) != moves.end();
 }
 
+Instant DeadLetterPublisher::deadline() const {
+  if (!retries_.empty()) return 0;
+  const Instant sent_at = publisher_.first_unreported_at();
+  return sent_at == kNever ? next_due_ : std::min(next_due_, sent_at + kStuckAfter_ms);
+}
+
 void DeadLetterPublisher::publish_due(Instant now, std::vector<AddressedCommand>& queue_commands) {
   send_retries(now, queue_commands);
+  find_late_publishes(now);
   if (next_due_ > now) return;
   std::vector<QueueId> due;
   for (const auto& [target, backlog] : backlogs_)
@@ -286,6 +323,7 @@ void DeadLetterPublisher::publish_due(Instant now, std::vector<AddressedCommand>
     }
     backlog.due = now + backlog.delay;
     backlog.delay = std::min(2 * backlog.delay, kBacklogDelayMax_ms);
+    check_stuck(backlog, now);
     send_deferred(target, 1, now, queue_commands);
   }
   next_due_ = kNever;
@@ -299,14 +337,23 @@ void DeadLetterPublisher::send_deferred(QueueId target, std::size_t count, Insta
   if (queue != nullptr && queue->owner != self_.node && !catalog_.node_reachable(queue->owner)) return;
   const auto backlog = backlogs_.find(target);
   std::map<LetterId, bool>& waiting = backlog->second.deferred;
+  if (queue == nullptr) waiting.merge(backlog->second.recalled);
   std::vector<std::tuple<QueueId, LetterId, bool>> moved;
   while (!waiting.empty() && (count != 0 || queue == nullptr)) {
     const auto [id, repeated] = *waiting.begin();
-    waiting.erase(waiting.begin());
     const Letter& letter = letters_.at(id);
-    if (queue == nullptr || letter.source_moved || (letter.due && catalog_.queue(letter.source.id) == nullptr)) {
+    const bool is_void =
+        queue == nullptr || letter.source_moved || (letter.due && catalog_.queue(letter.source.id) == nullptr);
+    if (!is_void && !may_leave(letter, backlog->second)) break;
+    waiting.erase(waiting.begin());
+    if (is_void) {
       if (queue == nullptr) removals_.record(RemovalReason::queue_gone, target);
       finish(id, queue == nullptr, queue_commands);
+      continue;
+    }
+    if (!letter.message) {
+      recall(id, target, repeated);
+      --count;
       continue;
     }
     // The slot may have moved to another partition.

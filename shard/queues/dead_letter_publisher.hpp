@@ -3,9 +3,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -21,6 +24,7 @@
 #include "broker/queue/settings.hpp"
 #include "broker/session/session_messages.hpp"
 #include "shard/flow/busy_targets.hpp"
+#include "shard/flow/thresholds.hpp"
 #include "shard/queues/confirmed_publisher.hpp"
 #include "shard/queues/dead_letter_source.hpp"
 
@@ -55,14 +59,19 @@ struct DeadLetterAttempt {
 // message is acked. A target queue that rejects dead letters, or whose owner is down, receives them later. If a confirm
 // may be lost, the dead letter is published again and marked as redelivered.
 //
+// A target that has not confirmed for a second is *stuck*. Its letters would use up the limits for unconfirmed letters,
+// and stop those for healthy targets. So their messages are set aside in the source queue, which can page them out.
+// This class then keeps only a record of each letter, and recalls the message when the target's turn comes.
+//
 // A due message of a delayed queue is handled the same way, but all its target queues must confirm. Only a limited
 // amount of rejected due messages waits here. The rest return to their delayed queue as retries, so that the delayed
 // queue can continue (shard/delayed).
 class DeadLetterPublisher {
  public:
   // Requires: the references outlive this.
-  DeadLetterPublisher(const broker::Catalog& catalog, broker::Router& router, broker::RemovalRecorder& removals)
-      : catalog_(catalog), router_(router), removals_(removals) {}
+  DeadLetterPublisher(const broker::Catalog& catalog, broker::Router& router, broker::RemovalRecorder& removals,
+                      const Thresholds& thresholds = kDefaultThresholds)
+      : catalog_(catalog), router_(router), removals_(removals), thresholds_(thresholds) {}
 
   // Target queues send their confirms to `self`. Sequence numbers start after `last_sequence`, because the numbers of
   // an earlier process must not be reused.
@@ -92,16 +101,34 @@ class DeadLetterPublisher {
   // dead messages itself. `missed`: the changes come from a snapshot, so the fate of the former owners is unknown.
   void on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed, Instant now);
 
+  // A request to the queue that holds a dead message: Queue::set_dead_aside() or Queue::recall_dead().
+  struct SourceRequest {
+    enum class Kind : std::uint8_t { set_aside, recall };
+    Kind kind = Kind::set_aside;
+    QueueRef source;
+    Position position = 0;
+  };
+  bool has_source_requests() const { return !to_set_aside_.empty() || !to_recall_.empty(); }
+  // Calls ask(request) for each pending request. `ask` returns whether the source queue has accepted it, and must not
+  // call this object.
+  void ask_sources(const std::function<bool(const SourceRequest&)>& ask);
+  // The queue has left this shard, or was deleted. Gives up the letters whose messages were set aside in it.
+  void on_source_left(QueueId source);
+  // The queue has lost messages to corruption, so some recalls may never be answered. Requests its recalls again.
+  void repeat_recalls(QueueId source);
+
   // Publishes the waiting dead letters whose retry is due. Must be called at deadline().
   void publish_due(Instant now, std::vector<broker::AddressedCommand>& queue_commands);
-  Instant deadline() const { return retries_.empty() ? next_due_ : 0; }
+  Instant deadline() const;
   // Whether the queues of this vhost must stop sending dead messages, because too many bytes are unconfirmed.
-  bool is_full(VhostId vhost) const { return bytes_.must_give_way(vhost, kBytesMax); }
+  bool is_full(VhostId vhost) const { return bytes_.must_give_way(vhost, thresholds_.dead_unconfirmed_bytes); }
   std::size_t unconfirmed() const { return letters_.size(); }
 
  private:
   using LetterId = std::uint64_t;  // in the order of dead-lettering
-  static constexpr std::size_t kBytesMax = 64 << 20;
+  static constexpr Instant kStuckAfter_ms = 1000;
+  // The memory of all records of a letter whose message is set aside, here and in its source queue.
+  static constexpr std::size_t kAsideRecordBytes = 448;
   static constexpr broker::ChannelRef kChannel{1, 1};
 
   struct Due {
@@ -114,12 +141,15 @@ class DeadLetterPublisher {
     QueueRef source;
     Position position = 0;
     broker::ChannelRef channel;
-    broker::MessageRef message = {};
-    VhostId vhost = {};             // not set for a due message
-    std::uint32_t unconfirmed = 0;  // number of target queues that have not confirmed yet
-    bool source_moved = false;      // the source queue has a new epoch, and resends the message itself
-    bool incomplete = false;        // publishing to some target was abandoned, so the message must not be acked
-    std::optional<Due> due = {};    // set for a due message, empty for a dead letter
+    broker::MessageRef message = {};         // null: the dead message is set aside
+    std::uint32_t footprint_bytes = 0;       // of the message; not set for a due message
+    WallSeconds died_at_s = 0;               // for x-death, when the letter is built again
+    std::vector<QueueId> recalled_for = {};  // the target queues that wait for a recall of the message
+    VhostId vhost = {};                      // not set for a due message
+    std::uint32_t unconfirmed = 0;           // number of target queues that have not confirmed yet
+    bool source_moved = false;               // the source queue resends the message itself, if it still has it
+    bool incomplete = false;      // publishing to some target was abandoned, so the message must not be acked
+    std::optional<Due> due = {};  // set for a due message, empty for a dead letter
   };
   // The dead letters that wait for one target queue, after that queue has rejected some or a confirm may have been
   // lost. The backlog is removed when a confirm arrives and no letter is waiting.
@@ -127,6 +157,14 @@ class DeadLetterPublisher {
     std::map<LetterId, bool> deferred = {};  // value: whether the letter may have been published before
     Instant due = kNever;                    // when to send the next letter; never kNever while letters are waiting
     Instant delay = 0;
+    Instant stuck_at = kNever;  // from then on, the messages of the deferred letters are set aside
+    bool is_stuck = false;      // stuck_at has passed, and that has begun
+    // The letters with a message set aside that have left `deferred`. Each is first recalled, then published.
+    std::map<LetterId, bool> recalled = {};  // value: as in `deferred`
+    std::set<LetterId> resent = {};          // published, and not answered yet
+    std::size_t resend_bytes = 0;            // the sum of resend_weight() over `recalled` and `resent`
+
+    bool has_letters() const { return !deferred.empty() || !recalled.empty(); }
   };
 
   // Where a dead letter goes.
@@ -160,6 +198,27 @@ class DeadLetterPublisher {
   static void ack(const Letter& letter, std::vector<broker::AddressedCommand>& queue_commands,
                   broker::AckOutcome outcome = broker::AckOutcome::acked);
 
+  // ---- stuck targets (dead_letters_aside.cpp) ----
+
+  Backlog& backlog_of(QueueId target, Instant now);
+  // Marks the targets of late publishes as stuck.
+  void find_late_publishes(Instant now);
+  // If the backlog is stuck by now, asks to set aside the messages of its deferred letters.
+  void check_stuck(Backlog& backlog, Instant now);
+  void set_aside(LetterId id, const std::function<bool(const SourceRequest&)>& ask);
+  // Whether a deferred letter may leave its backlog now, without overtaking a recalled one or exceeding the memory
+  // limit for recalls.
+  static bool may_leave(const Letter& letter, const Backlog& backlog);
+  static std::size_t resend_weight(const Letter& letter);
+  void recall(LetterId id, QueueId target, bool repeated);
+  // Publishes the letter of a recalled message to the targets that wait for it. `source`: see publish_at_least_once().
+  void publish_recalled(const broker::Delivery& dead, const DeadLetterSource* source, Instant now,
+                        std::vector<broker::AddressedCommand>& queue_commands);
+  // A publish of the letter to this target has been answered or lost.
+  void end_resend(QueueId target, LetterId id);
+  // Removes the letters that are set aside and have `source_moved` from all backlogs, without acking them.
+  void drop_abandoned();
+
   // ---- due messages (shard/delayed/due_publishes.cpp) ----
 
   DeadLetterAttempt publish_delayed(const broker::Delivery& held, const broker::QueueDefinition& source, Instant now,
@@ -177,15 +236,21 @@ class DeadLetterPublisher {
   const broker::Catalog& catalog_;
   broker::Router& router_;
   broker::RemovalRecorder& removals_;
+  const Thresholds& thresholds_;
   SessionRef self_;
   ConfirmedPublisher publisher_{kChannel};  // tags are keys of letters_
   ConfirmedPublisher once_publisher_{broker::kAtMostOnceChannel};
   LetterId last_letter_ = 0;
   std::map<LetterId, Letter> letters_;
   std::map<QueueId, Backlog> backlogs_;
-  VhostShares bytes_;              // footprints of the dead letters in letters_; delayed queues have their own windows
-  std::size_t kept_weight_ = 0;    // total due_weight() of the kept due messages; at most kRefusedWeightMax
-  std::vector<LetterId> retries_;  // due messages that the next publish_due() returns to their delayed queues
+  VhostShares bytes_;  // footprints of the messages in letters_; delayed queues have their own windows
+  // The letters whose messages are set aside, by source queue and position. None has `source_moved`.
+  std::map<std::pair<QueueId, Position>, LetterId> aside_;
+  VhostShares aside_bytes_;             // kAsideRecordBytes for each letter without a message
+  std::vector<LetterId> to_set_aside_;  // for ask_sources(); some may have finished since
+  std::vector<LetterId> to_recall_;     // likewise
+  std::size_t kept_weight_ = 0;         // total due_weight() of the kept due messages; at most kRefusedWeightMax
+  std::vector<LetterId> retries_;       // due messages that the next publish_due() returns to their delayed queues
   Instant next_due_ = kNever;
 };
 

@@ -45,7 +45,8 @@ class QueueDeletions {
       : catalog_(catalog), self_{{}, self, shard} {}
 
   bool empty() const { return running_.empty() && agreements_.empty(); }
-  // Whether the queue is in the state *deleting* or *deleted*, or waits for the result of its veto.
+  // Whether the queue's clients must wait for the controller: this shard has proposed the queue's deletion or, for a
+  // partition, a veto that would stop the deletion of the whole partitioned queue.
   bool contains(QueueId queue) const { return running_.contains(queue); }
   bool is_in_doubt(QueueId queue) const { return contains(queue) && running_.find(queue)->is_in_doubt; }
 
@@ -85,7 +86,9 @@ class QueueDeletions {
   // The promise of a partition to keep the conditions of a deletion true.
   struct Agreement {
     QueueRef queue;
-    std::uint64_t vetoes = 0;  // the queue's veto count at the time; the agreement ends when that count changes
+    // How many deletions of the partitioned queue had been vetoed by its partitions when this promise was made. The
+    // next veto stops this deletion too, and so ends the promise.
+    std::uint64_t vetoes = 0;
     bool if_unused = false;
     bool if_empty = false;
   };

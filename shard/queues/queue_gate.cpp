@@ -118,7 +118,8 @@ QueueGate::Verdict QueueGate::verdict_for(const broker::QueueCommand& command, Q
   // The commands of the former phase come first, and only update() can release them.
   if (wait.phase != phase) return Verdict::hold;
   const GateRule rule = rule_for(phase, std::visit(GateInputOf{}, command));
-  if (rule == GateRule::wait && held_bytes_ > kHeldBytesMax && unnumbered_bytes(command) != 0) return Verdict::refuse;
+  if (rule == GateRule::wait && held_bytes_ > thresholds_.gate_bytes() && unnumbered_bytes(command) != 0)
+    return Verdict::refuse;
   return verdict_of(rule, wait.ends_at == kNever, !wait.commands.empty());
 }
 

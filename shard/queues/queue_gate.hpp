@@ -5,7 +5,9 @@
 //
 // Invariants:
 // - A queue's commands leave the gate in arrival order, and before all later commands.
-// - Held publishes are bounded: numbered publishes by their senders' credit (Resender), the rest by kHeldBytesMax.
+// - Held publishes are bounded: numbered publishes by their senders' credit (Resender), the rest by
+// Thresholds::gate_bytes().
+//   Beyond that they are refused, except during a transfer, which has a short timeout.
 //   Other requests are bounded because a channel sends only one at a time.
 #pragma once
 
@@ -19,6 +21,7 @@
 #include "base/time.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/queue/phase.hpp"
+#include "shard/flow/thresholds.hpp"
 #include "shard/storage/store_jobs.hpp"
 
 namespace warren::shard {
@@ -32,15 +35,11 @@ struct GateEffects {
 // One gate serves all queues of a shard. It keeps no state for a queue that is serving.
 class QueueGate {
  public:
-  // The limit for held publishes without a Resender number, across all queues, in waiting_publish_bytes(). Further
-  // publishes are refused, except during a transfer, which has a short timeout.
-  static constexpr std::int64_t kHeldBytesMax = 16 << 20;
-
   enum class Verdict : std::uint8_t { run, hold, refuse };
 
-  // Requires: `removals` outlives this.
-  QueueGate(Instant wait_limit_ms, broker::RemovalRecorder& removals)
-      : wait_limit_ms_(wait_limit_ms), removals_(removals) {}
+  // Requires: the references outlive this.
+  QueueGate(Instant wait_limit_ms, broker::RemovalRecorder& removals, const Thresholds& thresholds = kDefaultThresholds)
+      : wait_limit_ms_(wait_limit_ms), removals_(removals), thresholds_(thresholds) {}
 
   Instant wait_limit_ms() const { return wait_limit_ms_; }
   // Whether all inputs pass straight to the queue. If so, no other function of the gate needs to be called for the
@@ -96,6 +95,7 @@ class QueueGate {
 
   Instant wait_limit_ms_;
   broker::RemovalRecorder& removals_;
+  const Thresholds& thresholds_;
   FlatMap<QueueId, Wait> waits_;
   std::int64_t held_bytes_ = 0;  // of the unnumbered publishes in waits_
   std::vector<ChunkReply> released_chunks_;

@@ -240,6 +240,8 @@ void QueueHost::erase(LocalQueue& hosted, const HostEffects& effects) {
   paging_.lists().remove(hosted.paged);
   statistics_.remove(hosted.traffic.get());
   sizes_.set(hosted.ref.id, hosted.counted_bytes, 0);
+  dead_backlogs_.set(hosted.ref.id, {}, 0);
+  dead_letter_publisher_.on_source_left(hosted.ref.id);
   last_found_ = nullptr;
   queues_.erase(hosted.ref.id);
 }
@@ -378,13 +380,15 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     const broker::OwnerProposals proposals(effects.proposals);
     out.proposals = &proposals;
     if (hosted->has_members) out.running_nodes = running_nodes();
+    // A queue may still have dead messages when a policy has taken its dead-letter exchange away.
+    const VhostId dead_vhost = hosted->dead_letters == nullptr ? VhostId() : hosted->dead_letters->vhost;
+    out.dead_backlog_full = dead_backlogs_.is_full(dead_vhost, thresholds_.dead_backlog_bytes);
     hosted->queue->end_batch(now, out);
     if (!deletion_requests_.empty()) start_deletions(effects);
     update_gate(*hosted, now, effects);
     statistics_.end_call(hosted->traffic, *hosted->queue);
-    // A queue may still have dead messages when a policy has taken its dead-letter exchange away.
-    if (out.has_blocked_dead_letters)
-      blocked_dead_letters_[hosted->dead_letters == nullptr ? VhostId() : hosted->dead_letters->vhost].insert(id);
+    dead_backlogs_.set(id, dead_vhost, out.dead_backlog_bytes);
+    if (out.has_blocked_dead_letters) blocked_dead_letters_[dead_vhost].insert(id);
     finish_replication(*hosted, out.majority, now, effects);
     if (transfers_.contains(id)) {
       transfers_.step(hosted->ref, hosted->replicator.get(), now, proposals);

@@ -27,6 +27,8 @@
 #include "mirror/replicator.hpp"
 #include "mirror/verification.hpp"
 #include "shard/divergent/divergent_messages.hpp"
+#include "shard/flow/thresholds.hpp"
+#include "shard/queues/dead_backlogs.hpp"
 #include "shard/queues/dead_letter_lines.hpp"
 #include "shard/queues/dead_letter_publisher.hpp"
 #include "shard/queues/dead_reads.hpp"
@@ -98,24 +100,27 @@ broker::QueueSettings hosted_settings(const broker::Catalog& catalog, const Stor
 class QueueHost {
  public:
   QueueHost(const broker::Catalog& catalog, broker::Router& router, Timers& timers, const StorageSettings& storage,
-            ShardIndex shard = 0, NodeId self = {}, broker::DeferredConsumers* deferred_consumers = nullptr,
+            const Thresholds& thresholds, ShardIndex shard = 0, NodeId self = {},
+            broker::DeferredConsumers* deferred_consumers = nullptr,
             Instant wait_limit_ms = broker::timeouts::kDefaultWaitLimit_ms)
       : catalog_(catalog),
         self_(self),
         timers_(timers),
         storage_(storage),
-        paging_(storage, shard),
+        thresholds_(thresholds),
+        paging_(storage, thresholds, shard),
         mirrors_(catalog, paging_.lists()),
         divergent_(paging_.lists()),
         transfers_(catalog),
         deletions_(catalog, self, shard),
         window_reserve_(self),
-        catch_up_budget_(storage.catch_up_bytes),
+        catch_up_budget_(thresholds.catch_up_bytes),
         streams_{{broker::session_id(broker::Service::stream_commits), self, shard}},
         deferred_consumers_(deferred_consumers),
         removals_(catalog),
-        gate_(wait_limit_ms, removals_),
-        dead_letter_publisher_(catalog, router, removals_),
+        gate_(wait_limit_ms, removals_, thresholds),
+        dead_letter_publisher_(catalog, router, removals_, thresholds),
+        dead_letter_lines_(thresholds),
         statistics_(catalog) {}
 
   // Must be called at the start of a step of the shard. `interval`: 0 if no history is kept.
@@ -257,7 +262,7 @@ class QueueHost {
   // Whether end_batch has work.
   bool has_work() const {
     return !dirty_.empty() || mirrors_.has_work() || catch_up_budget_.has_turns() || dead_letter_lines_.has_work() ||
-           streams_.can_continue();
+           dead_letter_publisher_.has_source_requests() || streams_.can_continue();
   }
 
   // Whether end_batch will have work in the next step, even without input.
@@ -416,6 +421,8 @@ class QueueHost {
   bool has_too_many_dead(VhostId vhost) const;
   void unblock_dead_letters();
   void continue_after_line(QueueId source);
+  // Passes a request of the DeadLetterPublisher to its queue. Returns whether the queue has accepted it.
+  bool ask_source(const DeadLetterPublisher::SourceRequest& request);
   void request_dead_chunks(std::size_t bytes_ahead, std::vector<broker::ChunkRequest>& loads);
   // Publishes the dead letters of this batch and those waiting in DeadLetterLines, as far as the step's allowance
   // permits.
@@ -467,6 +474,7 @@ class QueueHost {
   NodeId self_;
   Timers& timers_;
   const StorageSettings& storage_;
+  const Thresholds& thresholds_;
   QueuePaging paging_;
   mirror::MirrorHost mirrors_;
   DivergentMessages divergent_;
@@ -490,6 +498,7 @@ class QueueHost {
   DeadLetterPublisher dead_letter_publisher_;
   std::vector<broker::DeadLetter> at_most_once_dead_letters_;  // produced since the last end_batch()
   DeadLetterLines dead_letter_lines_;
+  DeadBacklogs dead_backlogs_;
   // The last message of this batch that make_persistent() has replaced, and its replacement.
   std::pair<broker::MessageRef, broker::MessageRef> made_persistent_;
   std::map<VhostId, std::set<QueueId>> blocked_dead_letters_;  // queues that wait because of has_too_many_dead()

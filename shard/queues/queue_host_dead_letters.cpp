@@ -11,8 +11,8 @@ namespace {
 using Outcome = DeadLetterAttempt::Outcome;
 
 // The limit of DeadLetterLines::is_overflowing() and take_slow_surplus().
-std::size_t waiting_dead_bytes_max(const StorageSettings& storage) {
-  return std::max<std::size_t>(8 << 20, storage.unacked_bytes);
+std::size_t waiting_dead_bytes_max(const Thresholds& thresholds) {
+  return std::max(thresholds.dead_held_line_bytes, thresholds.unacked_bytes);
 }
 
 }  // namespace
@@ -52,7 +52,20 @@ void QueueHost::publish_dead_letters(const Now& now, Rng& rng, const HostEffects
     continue_after_line(source);
   }
   continue_slow_route(now, rng, effects);
+  if (dead_letter_publisher_.has_source_requests())
+    dead_letter_publisher_.ask_sources([this](const auto& request) { return ask_source(request); });
   unblock_dead_letters();
+}
+
+bool QueueHost::ask_source(const DeadLetterPublisher::SourceRequest& request) {
+  LocalQueue* hosted = find(request.source.id);
+  if (hosted == nullptr || hosted->ref != request.source) return false;
+  mark_dirty(*hosted);
+  if (request.kind == DeadLetterPublisher::SourceRequest::Kind::recall)
+    return hosted->queue->recall_dead(request.position);
+  // A message that is set aside ends with its queue. So the publisher keeps those of a queue that may end at any time.
+  return !hosted->is_exclusive && !deletions_.contains(hosted->ref.id) &&
+         hosted->queue->set_dead_aside(request.position);
 }
 
 // While a queue has a line, it reads no dead messages, and may keep those that need no confirm.
@@ -90,7 +103,7 @@ void QueueHost::continue_slow_route(const Now& now, Rng& rng, const HostEffects&
     continue_after_line(source);
     return;
   }
-  for (const DeadLetterLines::Dead& dead : dead_letter_lines_.take_slow_surplus(waiting_dead_bytes_max(storage_))) {
+  for (const DeadLetterLines::Dead& dead : dead_letter_lines_.take_slow_surplus(waiting_dead_bytes_max(thresholds_))) {
     removals_.record(broker::RemovalReason::dead_letter_unconfirmed, dead.queue());
     continue_after_line(dead.queue());
   }
@@ -101,12 +114,12 @@ DeadLetterAttempt QueueHost::try_publish(const DeadLetterLines::Dead& dead, brok
   const ServedQueue served(catalog_, dead.queue());
   const std::size_t before = effects.queue_commands.size();
   WorkBudget work;
-  work.refill();
+  work.refill(thresholds_.route_units);
   DeadLetterEffects out{effects.queue_commands, effects.history, route, work};
   out.is_busy = dead_letter_lines_.busy_targets_for(dead);
   DeadLetterAttempt attempt;
   if (const auto* letter = std::get_if<broker::DeadLetter>(&dead.event)) {
-    out.is_overflowing = dead_letter_lines_.is_overflowing(dead.vhost, waiting_dead_bytes_max(storage_));
+    out.is_overflowing = dead_letter_lines_.is_overflowing(dead.vhost, waiting_dead_bytes_max(thresholds_));
     attempt = dead_letter_publisher_.publish_at_most_once(*letter, *dead.source, now, rng, out);
   } else {
     // A queue that has a new owner or a new epoch sends the message again. A deleted one cannot.
@@ -116,7 +129,7 @@ DeadLetterAttempt QueueHost::try_publish(const DeadLetterLines::Dead& dead, brok
     else if (dead.source != nullptr && catalog_.queue(kept.queue.id) == nullptr)
       attempt = dead_letter_publisher_.publish_at_least_once(kept, dead.source.get(), now, rng, out);
   }
-  dead_letter_lines_.pay(dead.message(), WorkBudget::kStepUnits - work.units_left(),
+  dead_letter_lines_.pay(dead.message(), thresholds_.route_units - work.units_left(),
                          effects.queue_commands.size() - before);
   return attempt;
 }

@@ -107,7 +107,7 @@ void QueueHost::on_job_committed(const StoreJob& job) {
 }
 
 void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool paging_is_behind) {
-  const std::size_t ahead = paging_.ready_bytes() > storage_.ready_bytes
+  const std::size_t ahead = paging_.ready_excess_bytes() != 0
                                 ? std::min(storage_.chunk_bytes, storage_.read_ahead_bytes)
                                 : storage_.read_ahead_bytes;
   for (const QueueId id : may_need_chunks_) {
@@ -116,7 +116,7 @@ void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool pa
   }
   may_need_chunks_.clear();
   if (!paging_is_behind) request_dead_chunks(ahead, loads);
-  streams_.cache.trim(storage_.ready_bytes / 2);
+  streams_.cache.trim(thresholds_.ready_bytes / 2);
 }
 
 void QueueHost::request_dead_chunks(std::size_t bytes_ahead, std::vector<broker::ChunkRequest>& loads) {
@@ -151,7 +151,10 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
   } else if (gate_.admit(phase_of(*hosted), read, now.instant_ms)) {
     broker::QueueEffects out = hosted.begin_input();
     lost = hosted->queue->on_chunk_loaded(read.load.level, read.load.first, read.messages, now, out);
-    if (lost != 0) removals_.record(broker::RemovalReason::damaged, hosted->ref.id, lost);
+    if (lost != 0) {
+      removals_.record(broker::RemovalReason::damaged, hosted->ref.id, lost);
+      dead_letter_publisher_.repeat_recalls(hosted->ref.id);
+    }
     statistics_.end_call(hosted->traffic, *hosted->queue);
   }
   mark_dirty(*hosted);

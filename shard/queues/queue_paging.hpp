@@ -10,6 +10,7 @@
 #include "base/time.hpp"
 #include "broker/queue/storage/paging_list.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
+#include "shard/flow/thresholds.hpp"
 #include "shard/storage/shared_bodies.hpp"
 #include "shard/storage/storage_settings.hpp"
 #include "shard/storage/store_jobs.hpp"
@@ -19,8 +20,9 @@ namespace warren::shard {
 
 class QueuePaging {
  public:
-  // Requires: the settings outlive this.
-  QueuePaging(const StorageSettings& settings, ShardIndex shard) : settings_(settings), bodies_(shard) {}
+  // Requires: the references outlive this.
+  QueuePaging(const StorageSettings& settings, const Thresholds& thresholds, ShardIndex shard)
+      : settings_(settings), thresholds_(thresholds), bodies_(shard) {}
 
   // The lists from which paging picks the largest queues. Queues and mirrors keep their own entries up to date.
   broker::PagingLists& lists() { return lists_; }
@@ -35,13 +37,15 @@ class QueuePaging {
   }
   // Footprints of all messages in memory.
   std::size_t memory_bytes() const { return lists_.ready.total() + lists_.unacked.total(); }
+  // By how much ready messages exceed their memory limit.
+  std::size_t ready_excess_bytes() const { return ready_bytes() - std::min(ready_bytes(), thresholds_.ready_bytes); }
   // By how much unacked messages exceed their memory limit.
-  std::size_t unacked_excess_bytes() const { return lists_.unacked.excess_over(settings_.unacked_bytes); }
+  std::size_t unacked_excess_bytes() const { return lists_.unacked.excess_over(thresholds_.unacked_bytes); }
   // By how many messages the replicated queues and the mirrors exceed their limit.
   std::size_t replicated_excess() const { return lists_.replicated.excess_over(settings_.replicated_messages); }
   // Whether messages arrive faster than paging moves them out of memory.
   bool is_overfull() const {
-    return ready_bytes() > 2 * settings_.ready_bytes || unacked_excess_bytes() > settings_.unacked_bytes;
+    return ready_bytes() > 2 * thresholds_.ready_bytes || unacked_excess_bytes() > thresholds_.unacked_bytes;
   }
 
   // Pages out about `bytes` of ready messages from the tails of the largest queues.
@@ -76,7 +80,7 @@ class QueuePaging {
   std::size_t kept_bytes() const { return std::min(kKeptBytes, settings_.chunk_bytes / 2); }
   // Whether even the messages at the heads of the queues must be paged out. Consumers then wait for disk reads, so this
   // threshold is far above that of ordinary paging.
-  bool must_evict() const { return ready_bytes() > settings_.ready_bytes + settings_.unacked_bytes; }
+  bool must_evict() const { return ready_bytes() > thresholds_.ready_bytes + thresholds_.unacked_bytes; }
   // Calls page_out for the largest entries of a list until they have freed about this many bytes. Spares the entries
   // whose size is at most `kept`, in the unit of the list.
   void page_out_largest(broker::PagingList& list, std::size_t kept, PageOut page_out, std::size_t bytes, const Now& now,
@@ -87,6 +91,7 @@ class QueuePaging {
                        StoreJob& job);
 
   const StorageSettings& settings_;
+  const Thresholds& thresholds_;
   SharedBodies bodies_;
   broker::PagingLists lists_;
   // Upper bound for all large bodies in the process.

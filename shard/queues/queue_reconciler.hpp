@@ -57,7 +57,8 @@ class QueueReconciler {
   void execute(const ReviewMissingQueue& action, const Now& now, HostEffects effects);
   void execute(const CheckDiscardedGeneration&, const Now& now, HostEffects effects);
 
-  // Whether a generation was discarded and the new log is not complete yet.
+  // Whether this node has discarded its Raft log (a generation) after a split brain, and has not yet caught up with the
+  // log that replaces it.
   bool is_changing_generation() const { return change_.has_value(); }
   // When the current generation change times out, even if the new log has not yet listed this node as up.
   Instant change_deadline() const { return change_ ? change_->deadline_ms : kNever; }

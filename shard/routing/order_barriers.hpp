@@ -25,6 +25,7 @@
 #include "base/time.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/session/session_messages.hpp"
+#include "shard/flow/thresholds.hpp"
 #include "shard/routing/shard_sender.hpp"
 
 namespace warren::shard {
@@ -39,11 +40,10 @@ class OrderBarriers {
     ShardAddress route;
   };
 
-  // The limit for all waiting publishes, in waiting_publish_bytes().
-  static constexpr std::size_t kHeldBytesMax = 4 << 20;
-
   // `wait_limit_ms`: after this time a publish that a former owner should forward counts as lost.
-  explicit OrderBarriers(Instant wait_limit_ms) : wait_limit_ms_(wait_limit_ms) {}
+  // Requires: `thresholds` outlives this.
+  explicit OrderBarriers(Instant wait_limit_ms, const Thresholds& thresholds = kDefaultThresholds)
+      : wait_limit_ms_(wait_limit_ms), thresholds_(thresholds) {}
 
   // Starts a barrier for a queue that has a new epoch on `owner`. `route`: where this shard has sent the queue's
   // commands so far; empty if the route is unchanged or there were no commands. `has_publishes`: those commands may
@@ -83,7 +83,9 @@ class OrderBarriers {
   // Returns the released commands in order. They are older than all pending commands, and must be delivered first.
   std::vector<broker::AddressedCommand> take_released();
   // Whether the publishers of this queue must wait.
-  bool is_full(QueueId queue) const { return held_bytes_ > kHeldBytesMax && barriers_.contains(queue); }
+  bool is_full(QueueId queue) const {
+    return std::cmp_greater(held_bytes_, thresholds_.barrier_bytes()) && barriers_.contains(queue);
+  }
 
  private:
   // The commands to one queue that wait for the answer to a Barrier.
@@ -104,6 +106,7 @@ class OrderBarriers {
   void finish(std::map<QueueId, Hold>::iterator barrier);
 
   Instant wait_limit_ms_;
+  const Thresholds& thresholds_;
   std::map<QueueId, Hold> barriers_;
   Instant first_deadline_ms_ = kNever;  // no barrier expires earlier
   std::vector<broker::AddressedCommand> released_;

@@ -9,11 +9,16 @@ namespace warren::shard {
 
 template <class Change>
 void PublishWindows::change(Window& window, const Change& change) {
-  const bool was_full = window.full();
   change(window);
-  const bool is_full = window.full();
+  const bool is_full = window.bytes > thresholds_.window_bytes && !window.stalled;
+  const bool was_full = std::exchange(window.is_full, is_full);
   full_count_ += static_cast<int>(is_full) - static_cast<int>(was_full);
   freed_ |= was_full && !is_full;
+}
+
+void PublishWindows::on_thresholds_changed() {
+  for (Window& window : local_) change(window, [](Window&) {});
+  for (auto& [node, window] : remote_) change(window, [](Window&) {});
 }
 
 void PublishWindows::charge(ShardAddress to, std::int64_t bytes) {
@@ -68,27 +73,27 @@ const PublishWindows::Window* PublishWindows::find(ShardAddress to) const {
 
 bool PublishWindows::full(ShardAddress to) const {
   const Window* window = find(to);
-  return window != nullptr && window->full();
+  return window != nullptr && window->is_full;
 }
 
 bool PublishWindows::is_flooded(NodeId node) const {
   const auto found = remote_.find(node);
-  return found != remote_.end() && found->second.bytes > kFloodedWindowBytes;
+  return found != remote_.end() && found->second.bytes > thresholds_.flooded_bytes();
 }
 
 bool PublishWindows::is_any_shard_overwhelmed() const {
-  return any_full() && std::ranges::any_of(local_, &Window::is_overwhelmed);
+  return any_full() && std::ranges::any_of(local_, [this](const Window& window) { return is_overwhelmed(window); });
 }
 
 bool PublishWindows::is_any_node_overwhelmed() const {
-  return any_full() && std::ranges::any_of(remote_, [](const auto& entry) { return entry.second.is_overwhelmed(); });
+  return any_full() && std::ranges::any_of(remote_, [this](const auto& entry) { return is_overwhelmed(entry.second); });
 }
 
 bool PublishWindows::needs_overwhelmed_node(const broker::QueueDefinition& queue,
                                             const broker::Catalog& catalog) const {
-  const auto is_overwhelmed = [this](ShardAddress to) { return full(to) && find(to)->is_overwhelmed(); };
-  if (queue.owner != self_) return is_overwhelmed({queue.owner});
-  return std::ranges::any_of(full_mirror_windows(queue, catalog), is_overwhelmed);
+  const auto is_far_behind = [this](ShardAddress to) { return full(to) && is_overwhelmed(*find(to)); };
+  if (queue.owner != self_) return is_far_behind({queue.owner});
+  return std::ranges::any_of(full_mirror_windows(queue, catalog), is_far_behind);
 }
 
 bool PublishWindows::take_freed() { return std::exchange(freed_, false); }
@@ -106,13 +111,12 @@ PublishWindows::Changes PublishWindows::update(Instant now_ms) {
   Changes changes;
   for (auto& [node, one] : remote_) {
     one.is_run_open = false;
-    if (one.bytes > kOverloadedWindowBytes && !contains(overloaded_, node)) overloaded_.push_back(node);
-    if (one.bytes <= limits::kPublishWindowBytes && std::erase(overloaded_, node) != 0)
-      changes.relieved.push_back(node);
+    if (one.bytes > thresholds_.overloaded_bytes() && !contains(overloaded_, node)) overloaded_.push_back(node);
+    if (one.bytes <= thresholds_.window_bytes && std::erase(overloaded_, node) != 0) changes.relieved.push_back(node);
     const bool moved = std::exchange(one.progressed, false) || !one.is_busy();
     if (moved) one.since_ms = now_ms;
     const bool timed_out = now_ms - one.since_ms >= stalled_after_ms_;
-    const bool recovered = moved && !one.unreachable && one.bytes <= limits::kPublishWindowBytes;
+    const bool recovered = moved && !one.unreachable && one.bytes <= thresholds_.window_bytes;
     const bool stalled = one.stalled ? !recovered : timed_out;
     if (stalled == one.stalled) continue;
     change(one, [stalled](Window& window) { window.stalled = stalled; });

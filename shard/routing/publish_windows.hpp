@@ -16,6 +16,7 @@
 #include "base/ring.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "shard/flow/thresholds.hpp"
 
 namespace warren::shard {
 
@@ -30,23 +31,21 @@ struct ShardAddress {
 // publishes are kept on the publisher's own shard (by Resender or OrderBarriers).
 using Destination = std::variant<ShardAddress, QueueId>;
 
-// A hard limit far above the size of a full window. The broker's own publishes, which credit does not slow down, are
-// refused beyond it.
-inline constexpr std::int64_t kFloodedWindowBytes = 128 << 20;
-static_assert(kFloodedWindowBytes > 4 * limits::kPublishWindowBytes);
-
-// A node with more than this many unprocessed bytes is *overloaded* until its window has room again. At full publish
-// rate, a frozen member of a queue reaches this limit in about half a second.
-inline constexpr std::int64_t kOverloadedWindowBytes = 4 * limits::kPublishWindowBytes;
-
 // There is one window per shard of this node, and one per other node. A window is full above
-// limits::kPublishWindowBytes; its publishers wait until it has room. Another node is *stalled* when it has been
-// unreachable, or has processed nothing of what it was sent, for `stalled_after_ms`; the amount in flight does
-// not matter. It is stalled until it processes messages again. Publishers do not wait for a stalled node.
+// Thresholds::window_bytes; its publishers wait until it has room. A node that exceeds Thresholds::overloaded_bytes()
+// is *overloaded* until its window has room again. Another node is *stalled* when it has been unreachable, or has
+// processed nothing of what it was sent, for `stalled_after_ms`; the amount in flight does not matter. It is stalled
+// until it processes messages again. Publishers do not wait for a stalled node.
 class PublishWindows {
  public:
-  PublishWindows(NodeId self, ShardIndex shards, Instant stalled_after_ms)
-      : self_(self), stalled_after_ms_(stalled_after_ms), local_(shards) {}
+  // Requires: `thresholds` outlives this.
+  PublishWindows(NodeId self, ShardIndex shards, Instant stalled_after_ms,
+                 const Thresholds& thresholds = kDefaultThresholds)
+      : self_(self), stalled_after_ms_(stalled_after_ms), thresholds_(thresholds), local_(shards) {}
+
+  const Thresholds& thresholds() const { return thresholds_; }
+  // Decides again which windows are full. Must be called after the thresholds have changed.
+  void on_thresholds_changed();
 
   // Adds bytes that were sent to the destination to its window.
   void charge(ShardAddress to, std::int64_t bytes);
@@ -68,11 +67,12 @@ class PublishWindows {
   // Empties the node's window, because everything in flight to that node is lost.
   void reset(NodeId node);
   bool full(ShardAddress to) const;
-  // Whether the node's unprocessed bytes exceed kFloodedWindowBytes. Publishers that cannot be paused must then send no
-  // more.
+  // Whether the node's unprocessed bytes exceed Thresholds::flooded_bytes(). Publishers that cannot be paused must then
+  // send no more.
   bool is_flooded(NodeId node) const;
   // Whether any other shard of this node, or any other node, is *overwhelmed*: it is not stalled, and has more than
-  // kOverloadedWindowBytes unprocessed. Work that multiplies messages, such as dead-lettering, should then wait.
+  // Thresholds::overloaded_bytes() unprocessed. Work that multiplies messages, such as dead-lettering, should then
+  // wait.
   bool is_any_shard_overwhelmed() const;
   bool is_any_node_overwhelmed() const;
   // Whether the publishers of this queue wait for an overwhelmed node.
@@ -122,15 +122,17 @@ class PublishWindows {
     bool is_run_open = false;      // the last run began in this step, and may be extended
     bool unreachable = false;
     bool stalled = false;
+    bool is_full = false;    // not stalled, and above Thresholds::window_bytes; counted in full_count_
     bool progressed = true;  // since the last update() something was processed, or the first bytes were sent
     Instant since_ms = 0;
     std::uint64_t rejected = 0;  // number of publishes rejected while the node was stalled
 
     bool is_busy() const { return bytes > 0 || bulk_bytes > 0 || unreachable; }
-    bool full() const { return bytes > limits::kPublishWindowBytes && !stalled; }
-    bool is_overwhelmed() const { return bytes > kOverloadedWindowBytes && !stalled; }
   };
 
+  bool is_overwhelmed(const Window& window) const {
+    return window.bytes > thresholds_.overloaded_bytes() && !window.stalled;
+  }
   const Window* find(ShardAddress to) const;
   Window& window(ShardAddress to) { return to.node == self_ ? local_[to.shard] : remote_[to.node]; }
   template <class Change>
@@ -138,6 +140,7 @@ class PublishWindows {
 
   NodeId self_;
   Instant stalled_after_ms_;
+  const Thresholds& thresholds_;
   std::vector<Window> local_;
   std::map<NodeId, Window> remote_;
   std::vector<NodeId> stalled_;

@@ -86,7 +86,7 @@ void Resender::answer(ProducerId id, std::uint64_t first, std::uint64_t last, bo
     if (publish.sequence != 0 && !is_confirmed) answer_publisher<broker::PublishRejected>(publish);
   }
   if (is_confirmed) unnumbered_at_.erase(producer->queue.id);
-  has_freed_ |= kept_bytes_ > kKeptBytesMax;
+  has_freed_ |= kept_bytes_ > sender_.windows().thresholds().resender_bytes();
   for (; !producer->kept.empty() && producer->kept.front().is_answered; ++producer->first) {
     kept_bytes_ -= broker::waiting_publish_bytes(*producer->kept.pop_front().message);
     producer->expires_at = kNever;

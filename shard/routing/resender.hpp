@@ -28,9 +28,6 @@ namespace warren::shard {
 
 class Resender {
  public:
-  // The limit for all kept publishes together, in waiting_publish_bytes(). Above it, publishers must wait.
-  static constexpr std::int64_t kKeptBytesMax = 2 * limits::kPublishWindowBytes;
-
   // `timeout_ms`: how long publishes wait for an answer after they were resent or dropped. `first_producer` must be
   // random, so that no queue confuses it with a producer of an earlier process. Requires: the references outlive this.
   Resender(const broker::Catalog& catalog, ShardSender& sender, PendingMessages& pending,
@@ -52,9 +49,11 @@ class Resender {
   // Passes a queue's answer on to the publishers.
   void on_reply(const broker::QueueEvent& event, Instant now);
 
-  // Whether the publishers of this queue must wait. Above kKeptBytesMax, publishers wait only for their own queue's
+  // Whether the publishers of this queue must wait. Above resender_bytes(), publishers wait only for their own queue's
   // answers, so a queue that cannot serve slows down other queues but does not stop them.
-  bool is_full(QueueId queue) const { return kept_bytes_ > kKeptBytesMax && producer_ids_.contains(queue); }
+  bool is_full(QueueId queue) const {
+    return kept_bytes_ > sender_.windows().thresholds().resender_bytes() && producer_ids_.contains(queue);
+  }
   // The number of unanswered publishes whose clients did not request a confirm.
   std::uint64_t unconfirmed() const;
   bool idle() const { return producers_.empty(); }

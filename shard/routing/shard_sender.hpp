@@ -24,14 +24,14 @@ namespace warren::shard {
 class ShardSender {
  public:
   // `stalled_after_ms`: see PublishWindows. `bulk_window_bytes`: see BulkWindow. `peer_batch_bytes`: see
-  // limits::kPeerBatchBytes.
+  // limits::kPeerBatchBytes. Requires: `thresholds` outlives this.
   ShardSender(NodeId node, ShardIndex self, ShardIndex shards, Instant stalled_after_ms = 10'000,
               std::int64_t bulk_window_bytes = limits::kBulkWindowBytes,
-              std::size_t peer_batch_bytes = limits::kPeerBatchBytes)
+              std::size_t peer_batch_bytes = limits::kPeerBatchBytes, const Thresholds& thresholds = kDefaultThresholds)
       : node_(node),
         self_(self),
         batches_(shards),
-        windows_(node, shards, stalled_after_ms),
+        windows_(node, shards, stalled_after_ms, thresholds),
         bulk_window_bytes_(bulk_window_bytes),
         peer_batch_bytes_(peer_batch_bytes) {}
 

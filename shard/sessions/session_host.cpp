@@ -1,5 +1,7 @@
 #include "shard/sessions/session_host.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -17,8 +19,8 @@ namespace {
 // Output buffers kept for new sessions, and their largest capacity.
 constexpr std::size_t kSpareOutputsMax = 64;
 constexpr std::size_t kSpareOutputBytesMax = 512 << 10;
-// During a memory alarm, clients have this time to commit their transactions and read their direct replies.
-constexpr Instant kAlarmGrace_ms = 5000;
+// Between two calls of check_paused_clients(). A client is probed only if it is paused for a whole interval.
+constexpr Instant kCheckPausedEach_ms = 500;
 // A shorter wait for credit is ordinary flow control, of which a client is not notified.
 constexpr Instant kReportWaitAfter_ms = 1000;
 
@@ -147,6 +149,13 @@ void SessionHost::on(const ClientDisconnected& input) {
     touch(input.session, *at);
   else
     end_session(input.session, *at);
+}
+
+void SessionHost::on(const ClientHungUp& input) {
+  SessionEntry* at = find(input.session);
+  if (at == nullptr) return;
+  touch(input.session, *at);
+  at->session.on_hang_up(context_);
 }
 
 void SessionHost::end_session(SessionId id, SessionEntry& entry) {
@@ -328,7 +337,7 @@ bool SessionHost::use_own_credit(SessionRef publisher, std::int64_t bytes) {
   SessionEntry* at = is_here ? find(publisher.id) : nullptr;
   if (at == nullptr) return false;
   if (now_.instant_ms >= at->credit_renews_at) {
-    at->own_credit_bytes = limits::kReadBytesMax;
+    at->own_credit_bytes = settings_.thresholds.own_credit_bytes;
     at->credit_renews_at = now_.instant_ms + settings_.controller.wait_limit_ms;
   }
   at->own_credit_bytes -= bytes;
@@ -372,8 +381,8 @@ void SessionHost::resume_publishers(const std::function<bool(const Destination&)
 
 void SessionHost::limit_incomplete_messages() {
   using Kind = IncompleteMessages::Decision::Kind;
-  const IncompleteMessages::Conditions conditions{settings_.incomplete_bytes, settings_.session.max_message_size,
-                                                  has_alarm()};
+  const IncompleteMessages::Conditions conditions{settings_.thresholds.incomplete_bytes,
+                                                  settings_.session.max_message_size, has_alarm()};
   for (const auto& [id, kind] : incomplete_.decide(conditions, now_.instant_ms)) {
     SessionEntry& entry = *find(id);
     touch(id, entry);
@@ -384,30 +393,60 @@ void SessionHost::limit_incomplete_messages() {
   }
 }
 
-void SessionHost::close_alarm_holders(bool has_alarm) {
-  const bool is_due = has_alarm && now_.instant_ms >= check_holders_at_;
-  if (!has_alarm)
-    check_holders_at_ = kNever;
-  else if (is_due || check_holders_at_ == kNever)
-    check_holders_at_ = now_.instant_ms + kAlarmGrace_ms;
-  if (!is_due) return;
-  std::vector<std::pair<std::uint64_t, SessionId>> by_size;
-  std::uint64_t total_bytes = 0;
-  inspect([&](const Session& session) {
-    const std::uint64_t bytes = session.transaction_bytes() + session.session_state().unread_reply_bytes();
-    if (bytes != 0) by_size.emplace_back(bytes, session.session_state().self.id);
-    total_bytes += bytes;
-  });
-  for (std::ranges::sort(by_size); total_bytes > settings_.incomplete_bytes; by_size.pop_back()) {
-    const auto [bytes, id] = by_size.back();
-    total_bytes -= bytes;
-    SessionEntry& entry = *find(id);
-    touch(id, entry);
-    const bool is_for_replies = 2 * entry.session.transaction_bytes() < bytes;
-    entry.session.force_close(is_for_replies ? kUnreadRepliesReason : kOpenTransactionsReason, context_,
-                              amqp::ReplyCode::resource_error);
-    if (is_for_replies) entry.session.abort();
+void SessionHost::check_paused_clients() {
+  if (now_.instant_ms < check_paused_at_) return;
+  check_paused_at_ = kNever;
+  // The list may name a session twice.
+  for (const SessionId id : std::set<SessionId>(paused_.begin(), paused_.end())) {
+    SessionEntry* at = find(id);
+    if (at == nullptr || !at->session.holds_resources()) continue;
+    // After the reset that a probe causes, the next write would fail and drop the unread input. So checks and probes
+    // alternate.
+    if (at->paused_checks++ % 2 == 0) {
+      socket_checks_.push_back(id);
+      continue;
+    }
+    touch(id, *at);
+    at->session.probe_client();
   }
+}
+
+void SessionHost::relieve_memory(const LastResort::Measurement& memory) {
+  const LastResort::Action action = last_resort_.on_measurement(memory, now_.instant_ms);
+  if (action == LastResort::Action::none) return;
+  if (action == LastResort::Action::drop_caches) {
+    context_.log.push_back(
+        {"memory: the alarm persists; dropping caches and the history of statistics", LogLevel::warning});
+    spare_outputs_.clear();
+    context_.counts.drop_exchange_histories();
+    sessions_.for_each([](SessionId, std::unique_ptr<SessionEntry>& entry) { entry->session.drop_caches(); });
+  }
+  std::vector<LastResort::Holder> holders;
+  inspect([&](const Session& session) {
+    const SessionState& state = session.session_state();
+    if (!session.running() || state.client.internal) return;
+    holders.push_back({state.self.id, session.transaction_bytes() + state.unread_reply_bytes(), session.held_bytes()});
+  });
+  const LastResort::Limits limits{settings_.thresholds.incomplete_bytes, settings_.shards};
+  for (const LastResort::Victim& victim : last_resort_.choose(std::move(holders), limits)) close_memory_holder(victim);
+}
+
+void SessionHost::close_memory_holder(const LastResort::Victim& victim) {
+  SessionEntry& entry = *find(victim.session);
+  touch(victim.session, entry);
+  Session& session = entry.session;
+  const std::uint64_t output_bytes = session.session_state().pending_output_bytes();
+  const bool is_for_replies = session.transaction_bytes() < session.session_state().unread_reply_bytes();
+  const std::string reason = !victim.is_for_blocked_work
+                                 ? fmt::format(
+                                       "this connection holds {} MiB, which keep the memory alarm in effect; "
+                                       "acknowledge deliveries, lower the prefetch count or use fewer channels",
+                                       victim.bytes >> 20)
+                             : is_for_replies ? kUnreadRepliesReason
+                                              : kOpenTransactionsReason;
+  session.force_close(reason, context_, amqp::ReplyCode::resource_error);
+  // A client that does not read would keep its output in memory until the close times out.
+  if (2 * output_bytes > victim.bytes) session.abort();
 }
 
 // ---- the end of a step ----
@@ -420,6 +459,9 @@ void SessionHost::collect_effects(ShardEffects& effects) {
   for (const SessionId id : busy_)
     if (SessionEntry* at = find(id)) collect_effects(id, *at, effects);
   busy_.clear();
+  if (!paused_.empty()) check_paused_at_ = std::min(check_paused_at_, now_.instant_ms + kCheckPausedEach_ms);
+  for (const SessionId id : socket_checks_) effects.socket_checks.push_back(id);
+  socket_checks_.clear();
   for (MoveSession& move : moves_) effects.moves.push_back(std::move(move));
   moves_.clear();
   for (auto& request : context_.backend_requests) effects.backend_requests.push_back(std::move(request));
@@ -439,6 +481,7 @@ void SessionHost::collect_effects(SessionId id, SessionEntry& entry, ShardEffect
   if (entry.reading != session.wants_reading()) {
     entry.reading = session.wants_reading();
     effects.readings.push_back({id, entry.reading});
+    entry.paused_checks = 0;
     if (!entry.reading) paused_.push_back(id);
   }
   if ((session.wants_close() && !entry.closing) || (session.wants_abort() && !entry.aborting)) {

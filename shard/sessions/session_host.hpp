@@ -19,6 +19,7 @@
 #include "broker/session/context.hpp"
 #include "broker/session/session.hpp"
 #include "shard/flow/incomplete_messages.hpp"
+#include "shard/flow/last_resort.hpp"
 #include "shard/pending_messages.hpp"
 #include "shard/queues/timers.hpp"
 #include "shard/routing/publish_windows.hpp"
@@ -60,6 +61,7 @@ class SessionHost {
   void on(ClientBytesSent& input);
   void on(const PartlySent& input);
   void on(const ClientDisconnected& input);
+  void on(const ClientHungUp& input);
   void on(const BackendReplied& input);
   // The timer of a session has expired.
   void tick(SessionId id);
@@ -153,14 +155,18 @@ class SessionHost {
   // deliveries.
   bool is_backlogged(SessionId id) {
     const SessionEntry* at = find(id);
-    return at != nullptr && at->session.session_state().pending_output_bytes() > kBacklogBytes;
+    return at != nullptr &&
+           at->session.session_state().pending_output_bytes() > settings_.thresholds.session_backlog_bytes;
   }
-  // If open transactions and unread direct replies keep the memory alarm raised, closes the connections that hold the
-  // most bytes of them, because neither can be paged out. Call after each memory measurement. `has_alarm`: this node's
-  // memory alarm is raised.
-  void close_alarm_holders(bool has_alarm);
+  // Asks the driver whether the clients of long-paused sessions are still there, if other clients may be waiting for
+  // their unacked messages. A socket that is not read would not show the end of its client. Call at deadline().
+  void check_paused_clients();
+  // Ends a memory alarm that neither consumers nor paging can end; see LastResort. Call after each memory measurement.
+  void relieve_memory(const LastResort::Measurement& memory);
   // The time by which the shard must run a step, even without input.
-  Instant deadline() const { return std::min({incomplete_.deadline(), next_report_at_, repeat_flushes_at_}); }
+  Instant deadline() const {
+    return std::min({incomplete_.deadline(), next_report_at_, repeat_flushes_at_, check_paused_at_});
+  }
 
   std::size_t size() const { return sessions_.size(); }
   broker::session::ConnectionCounts& connections() { return connections_; }
@@ -175,8 +181,6 @@ class SessionHost {
   void collect_effects(ShardEffects& effects);
 
  private:
-  static constexpr std::size_t kBacklogBytes = 16 << 20;
-
   // A session, and what the driver knows of it.
   struct SessionEntry {
     explicit SessionEntry(Session&& hosted) : session(std::move(hosted)) {}
@@ -188,6 +192,7 @@ class SessionHost {
     bool reading = true;               // as last reported to the driver
     bool dirty = false;                // has had input since its last end_step()
     bool closing = false;              // CloseSocket was emitted
+    std::uint8_t paused_checks = 0;    // by check_paused_clients() in the present pause; wraps
     bool aborting = false;             // CloseSocket was emitted with at_once
     // Full destinations that the session has published to; reading stops until they have room.
     std::vector<Destination> full_destinations;
@@ -214,6 +219,7 @@ class SessionHost {
   void set_sender(SessionId id);
   void continue_commits();
   void limit_incomplete_messages();
+  void close_memory_holder(const LastResort::Victim& victim);
   void collect_effects(SessionId id, SessionEntry& entry, ShardEffects& effects);
   void send_flushes(QueueId partitioned);
   void recycle_output(broker::session::Output output);
@@ -235,10 +241,12 @@ class SessionHost {
   std::vector<broker::session::Output> spare_outputs_;
   std::vector<MoveSession> moves_;  // of this step
   IncompleteMessages incomplete_;
-  std::set<QueueId> handing_over_;      // partitioned queues that had a hand-over at their last send_flushes()
-  Instant repeat_flushes_at_ = kNever;  // kNever: no hand-over is in progress
-  Instant check_holders_at_ = kNever;   // next check in close_alarm_holders(); kNever without a memory alarm
-  Instant next_report_at_ = kNever;     // lower bound for the report_at of all sessions
+  std::set<QueueId> handing_over_;        // partitioned queues that had a hand-over at their last send_flushes()
+  Instant repeat_flushes_at_ = kNever;    // kNever: no hand-over is in progress
+  Instant check_paused_at_ = kNever;      // kNever: no session is paused
+  std::vector<SessionId> socket_checks_;  // of this step
+  LastResort last_resort_;
+  Instant next_report_at_ = kNever;  // lower bound for the report_at of all sessions
   Turns turns_{settings_.step_units};
   SessionId sender_;  // the session that sent the commands_ from index sender_commands_from_ on
   std::size_t sender_commands_from_ = 0;

@@ -11,21 +11,13 @@ namespace warren::shard {
 
 struct StorageSettings {
   bool enabled = false;                    // false: nothing is stored or paged out
-  std::size_t ready_bytes = 32 << 20;      // limit for ready messages in memory; above it, queue tails are paged out
-  std::size_t unacked_bytes = 128 << 20;   // limit for unacked messages in memory; see ShardSettings::divide_memory()
   std::size_t chunk_bytes = 64 << 10;      // approximate size of a chunk
   std::size_t job_bytes = 4 << 20;         // approximate message bytes written by one store job
   std::size_t read_ahead_bytes = 1 << 20;  // how far a queue reads ahead in its paged-out messages
-  // Limit for WAL bytes that await fsync; above it, the shard stops reading from publishers.
-  std::size_t unsynced_bytes_max = 64 << 20;
   // Once this many bytes are not yet durable, a backlog bypasses the WAL and goes directly to the store.
   std::size_t direct_bytes = 256 << 10;
   // A message with a body of at least this size bypasses the WAL, in any queue.
   std::size_t direct_body_bytes = 1 << 20;
-  // Limit for the bytes that all mirror catch-ups together have read and the mirrors have not acked yet.
-  std::size_t catch_up_bytes = 64 << 20;
-  // Limit for the catch-up data that all mirrors together buffer in order to apply it as a whole.
-  std::size_t deferred_bytes = 64 << 20;
   // Catch-up rate limit per mirror; 0: limited only while clients use the queue (see mirror::Replicator).
   std::uint64_t catch_up_max_bytes_per_s = 0;
   std::uint64_t segment_bytes = 0;            // size of a WAL segment file, as written by the driver; 0: unknown

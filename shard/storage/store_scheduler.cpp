@@ -25,6 +25,18 @@ constexpr Instant kProgressWait_ms = 1000;
 constexpr Instant kRetry_ms = 250;
 constexpr Instant kReadRetry_ms = 100;
 
+// Removes from the job what `erases` would erase right after it. Consumed messages then need no space on the disk.
+void drop_erased_writes(StoreJob& erases, StoreJob& job) {
+  std::ranges::sort(erases.erased_chunks);
+  std::ranges::sort(erases.erased_bodies);
+  const auto is_erased = [&](const auto& chunk) { return std::ranges::binary_search(erases.erased_chunks, chunk.key); };
+  std::erase_if(job.writes, is_erased);
+  std::erase_if(job.rewrites, is_erased);
+  std::erase_if(job.chunk_metas, is_erased);
+  std::erase_if(job.bodies,
+                [&](const BodyWrite& write) { return std::ranges::binary_search(erases.erased_bodies, write.body); });
+}
+
 }  // namespace
 
 std::optional<StoreJob> StoreScheduler::next(const Now& now) {
@@ -32,7 +44,7 @@ std::optional<StoreJob> StoreScheduler::next(const Now& now) {
   if (failed_job_) {
     if (now.instant_ms < retry_ms_) return std::nullopt;
     job_running_ = true;
-    return std::exchange(failed_job_, std::nullopt);
+    return retry_failed_job();
   }
   if (!progress_) progress_ = WalProgress{shard_, wal_tracker_.synced_lsn()};
   StoreJob job;
@@ -73,6 +85,30 @@ std::optional<StoreJob> StoreScheduler::next(const Now& now) {
   return job;
 }
 
+// The disk may be full, and only erases can make room. So they neither wait behind the failed job nor share its
+// transaction, in which the store would need the space for the writes before it frees any.
+StoreJob StoreScheduler::retry_failed_job() {
+  StoreJob& failed = *failed_job_;
+  StoreJob erases;
+  erases.erased_chunks = std::exchange(erased_chunks_, {});
+  host_.paging().bodies().release(erases);
+  drop_erased_writes(erases, failed);
+  // The failed job keeps all erases until they have succeeded, because its checkpoint may depend on them.
+  failed.erased_chunks.insert(failed.erased_chunks.end(), erases.erased_chunks.begin(), erases.erased_chunks.end());
+  failed.erased_bodies.insert(failed.erased_bodies.end(), erases.erased_bodies.begin(), erases.erased_bodies.end());
+  if (failed.erased_chunks.empty() && failed.erased_bodies.empty()) return *std::exchange(failed_job_, std::nullopt);
+  erases.erased_chunks = failed.erased_chunks;
+  erases.erased_bodies = failed.erased_bodies;
+  return erases;
+}
+
+void StoreScheduler::on_erases_done(bool is_committed, const Now& now) {
+  retry_ms_ = now.instant_ms + (is_committed ? 0 : kRetry_ms);
+  if (!is_committed) return;
+  failed_job_->erased_chunks.clear();
+  failed_job_->erased_bodies.clear();
+}
+
 bool StoreScheduler::has_new_progress() const {
   return progress_ && (progress_->synced_lsn != wal_tracker_.synced_lsn() || progress_->is_final != is_stopping_);
 }
@@ -81,16 +117,16 @@ bool StoreScheduler::has_new_progress() const {
 void StoreScheduler::page_out(const Now& now, StoreJob& job) {
   const StorageSettings& settings = wal_tracker_.settings();
   QueuePaging& paging = host_.paging();
-  const auto ready_excess = [&] { return paging.ready_bytes() - std::min(paging.ready_bytes(), settings.ready_bytes); };
   const std::size_t before = paging.memory_bytes();
-  if (const std::size_t excess = ready_excess(); excess != 0)
+  if (const std::size_t excess = paging.ready_excess_bytes(); excess != 0)
     paging.page_out(std::min(settings.job_bytes, excess + settings.chunk_bytes), now, job);
   if (const std::size_t excess = paging.unacked_excess_bytes(); excess != 0)
     paging.page_out_unacked(std::min(settings.job_bytes, excess + settings.chunk_bytes), now, job);
   // Only small messages reach this limit before that of the bytes, so an empty one is the measure.
   if (const std::size_t excess = paging.replicated_excess() * sizeof(broker::Message); excess != 0)
     paging.page_out_replicated(std::min(settings.job_bytes, excess + settings.chunk_bytes), now, job);
-  const bool is_left = ready_excess() != 0 || paging.unacked_excess_bytes() != 0 || paging.replicated_excess() != 0;
+  const bool is_left =
+      paging.ready_excess_bytes() != 0 || paging.unacked_excess_bytes() != 0 || paging.replicated_excess() != 0;
   page_out_ms_ = is_left && job.writes.empty() && paging.memory_bytes() < before ? now.instant_ms : kNever;
 }
 
@@ -119,6 +155,10 @@ void StoreScheduler::flush_oldest_segment(const Now& now, StoreJob& job) {
 
 std::uint64_t StoreScheduler::on_job_done(StoreJobDone done, const Now& now) {
   job_running_ = false;
+  if (failed_job_) {
+    on_erases_done(!done.error, now);
+    return 0;
+  }
   failing_ = done.error.has_value();
   if (failing_) {
     failed_job_ = std::move(done.job);

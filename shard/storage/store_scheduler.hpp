@@ -28,7 +28,8 @@ class StoreScheduler {
   std::optional<StoreJob> next(const Now& now);
   // Handles the result of a job. Returns the first WAL segment that recovery still needs, or 0 if unchanged. Segments
   // are released one commit late: if the store's last commit is corrupt, the previous one and the WAL still hold
-  // everything. A failed job is kept, and returned again by next() after a delay.
+  // everything. A failed job is kept, and returned again by next() after a delay. Its erases, and those that
+  // have become due since, run first as a job of their own.
   std::uint64_t on_job_done(StoreJobDone done, const Now& now);
   // The chunk reads that the shard passes to the driver at the end of this step.
   std::vector<broker::ChunkRequest>& chunk_requests() { return chunk_requests_; }
@@ -50,6 +51,9 @@ class StoreScheduler {
   bool is_up_to_date() const { return !job_running_ && !has_new_progress(); }
 
  private:
+  // Returns the erases that precede failed_job_, or that job itself if there are none. Requires: a job has failed.
+  StoreJob retry_failed_job();
+  void on_erases_done(bool is_committed, const Now& now);
   bool has_new_progress() const;
   void flush_oldest_segment(const Now& now, StoreJob& job);
   void page_out(const Now& now, StoreJob& job);
@@ -64,8 +68,8 @@ class StoreScheduler {
   bool job_running_ = false;
   bool failing_ = false;
   bool paging_ = false;
-  std::uint64_t free_before_ = 0;  // the WAL segments below this one are released after the next commit
-  std::optional<StoreJob> failed_job_;
+  std::uint64_t free_before_ = 0;       // the WAL segments below this one are released after the next commit
+  std::optional<StoreJob> failed_job_;  // waits for its retry; if a job is running meanwhile, that job has its erases
   Instant retry_ms_ = kNever;
   bool flushing_segment_ = false;  // the oldest segment is being flushed; unflushed_ranges_ has what is left
   std::vector<std::pair<QueueId, SegmentRange>> unflushed_ranges_;

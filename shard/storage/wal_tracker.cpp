@@ -20,7 +20,8 @@ void widen(SegmentRange& span, Position first, Position last) {
 }  // namespace
 
 // A spliced body takes a write of its own. For less than a chunk, that costs more than the copy.
-WalTracker::WalTracker(const StorageSettings& settings) : settings_(settings) {
+WalTracker::WalTracker(const StorageSettings& settings, const Thresholds& thresholds)
+    : settings_(settings), thresholds_(thresholds) {
   records_.splice_bodies_from(settings.chunk_bytes);
 }
 
@@ -127,7 +128,7 @@ void WalTracker::release_confirms(std::vector<broker::AddressedEvent>& events) {
 void WalTracker::free_spare_buffers() {
   std::size_t kept = 0;
   for (std::size_t bytes = 0; kept < std::min(buffers_.size(), kBuffersKept); ++kept)
-    if (bytes += buffers_[kept].capacity(); bytes > settings_.unsynced_bytes_max) break;
+    if (bytes += buffers_[kept].capacity(); bytes > thresholds_.unsynced_bytes) break;
   buffers_.resize(kept);
 }
 

@@ -16,6 +16,7 @@
 #include "broker/queue/confirms.hpp"
 #include "broker/queue/effects.hpp"
 #include "mirror/stored_in_sync.hpp"
+#include "shard/flow/thresholds.hpp"
 #include "shard/storage/storage_settings.hpp"
 #include "shard/storage/store_jobs.hpp"
 
@@ -62,14 +63,12 @@ struct RecoveredWal {
 // scheduler copies what is left of the oldest one to the store, and moves the checkpoint past it.
 class WalTracker {
  public:
-  explicit WalTracker(const StorageSettings& settings);
+  // Requires: `thresholds` outlives this.
+  explicit WalTracker(const StorageSettings& settings, const Thresholds& thresholds = kDefaultThresholds);
 
   const StorageSettings& settings() const { return settings_; }
-  // Requires: the new settings differ only in their memory limits.
-  void change_settings(const StorageSettings& settings) {
-    settings_ = settings;
-    free_spare_buffers();
-  }
+  // Frees the spare write buffers that exceed the threshold for unsynced writes. Call when that threshold has changed.
+  void free_spare_buffers();
   void restore(RecoveredWal recovered);
   // These four functions return the RecoveredWal fields that restore() received, which describe the disk at startup.
   Epoch highest_epoch() const { return highest_epoch_; }
@@ -113,7 +112,7 @@ class WalTracker {
   // Whether a WAL write in which a mirror replaces a stale chunk with individual messages still awaits its fsync.
   bool is_replacing_chunk() const { return synced_write_ < last_chunk_replacement_; }
   // Whether the bytes that are written but not yet durable exceed their limit, so that publishers must wait.
-  bool is_full() const { return unsynced_bytes_ > settings_.unsynced_bytes_max; }
+  bool is_full() const { return unsynced_bytes_ > thresholds_.unsynced_bytes; }
   std::size_t unsynced_bytes() const { return unsynced_bytes_; }
   // synced_lsn() and stored_lsn() return the values for the store's WalProgress. stored_lsn() already counts the runs
   // from take_direct_runs() as stored, so it belongs in the job that writes them.
@@ -197,9 +196,9 @@ class WalTracker {
   };
 
   void release_confirms(std::vector<broker::AddressedEvent>& events);
-  void free_spare_buffers();
 
-  StorageSettings settings_;
+  const StorageSettings settings_;
+  const Thresholds& thresholds_;
   broker::WalRecordWriter records_;
   std::vector<ByteBuffer> buffers_;
   WriteNumber last_write_ = 0;

@@ -29,11 +29,11 @@
 
 namespace warren::shard::testing {
 
+inline constexpr Thresholds kSmallMemory{.ready_bytes = 20'000, .unacked_bytes = 20'000};
+
 inline StorageSettings small_storage() {
   StorageSettings settings;
   settings.enabled = true;
-  settings.ready_bytes = 20'000;
-  settings.unacked_bytes = 20'000;
   settings.chunk_bytes = 2'000;
   settings.job_bytes = 10'000;
   settings.segments_kept = 1;
@@ -42,7 +42,9 @@ inline StorageSettings small_storage() {
 
 class DiskNode {
  public:
-  explicit DiskNode(ShardIndex shards = 1, const StorageSettings& storage = small_storage()) : storage_(storage) {
+  explicit DiskNode(ShardIndex shards = 1, const StorageSettings& storage = small_storage(),
+                    const Thresholds& thresholds = kSmallMemory)
+      : storage_(storage), thresholds_(thresholds) {
     start(shards);
   }
 
@@ -176,6 +178,7 @@ class DiskNode {
       if (index == kControllerShard) settings.raft_state = recovered->raft_state;
       settings.initial_commands = broker::default_definitions(hash_password("guest", 1));
       settings.storage = storage_;
+      settings.thresholds = thresholds_;
       settings.queues = std::move(part.queues);
       settings.bodies = std::move(part.bodies);
       settings.wal = std::move(part.wal);
@@ -280,6 +283,7 @@ class DiskNode {
   }
 
   StorageSettings storage_;
+  Thresholds thresholds_;
   Now now_{1000, 1'700'000'000};
   std::vector<HostedShard> shards_;
   std::deque<SendToShard> batches_;

@@ -14,6 +14,8 @@ shard_tests = files(
   'events/timeline_test.cpp',
   'flow/flow_control_test.cpp',
   'flow/incomplete_messages_test.cpp',
+  'flow/last_resort_test.cpp',
+  'flow/thresholds_test.cpp',
   'messages/message_inspector_test.cpp',
   'messages/message_job_test.cpp',
   'pending_messages_test.cpp',

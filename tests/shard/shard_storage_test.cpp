@@ -276,7 +276,7 @@ TEST_CASE("unacked messages leave memory, and come back in order and marked as r
     CHECK(host.paging().unacked_excess_bytes() == 0);
     node.step(0, ClientDisconnected{holder});
     page_out(node);
-    CHECK(host.paging().ready_bytes() <= small_storage().ready_bytes);
+    CHECK(host.paging().ready_bytes() <= kSmallMemory.ready_bytes);
     CHECK(node.get_all(node.connect(0), "q") == expected);
     CHECK(node.log.empty());
   }
@@ -300,7 +300,7 @@ TEST_CASE("paged-out messages that are rejected become dead letters in order, wi
   page_out(node);
   node.send(holder, "basic.nack delivery-tag=0 multiple=1");
   page_out(node);
-  CHECK(node.shard(0).queues().paging().ready_bytes() <= 2 * small_storage().ready_bytes);
+  CHECK(node.shard(0).queues().paging().ready_bytes() <= 2 * kSmallMemory.ready_bytes);
   CHECK(node.shard(0).queues().paging().unacked_excess_bytes() == 0);
   CHECK(node.get_all(client, "dead") == expected);
   CHECK(node.get_all(client, "q") == "");
@@ -485,10 +485,10 @@ TEST_CASE("publishers wait while a slow job without messages keeps the store fro
   const std::string body(1000, 'x');
   std::size_t published_bytes = 0;
   for (; node.is_read(client); published_bytes += body.size()) {
-    REQUIRE(published_bytes <= 2 * small_storage().ready_bytes + body.size());
+    REQUIRE(published_bytes <= 2 * kSmallMemory.ready_bytes + body.size());
     node.publish(client, "q", body);
   }
-  CHECK(published_bytes > small_storage().ready_bytes);
+  CHECK(published_bytes > kSmallMemory.ready_bytes);
   node.hold_store(false);
   CHECK(node.is_read(client));
 }

@@ -7,9 +7,17 @@ namespace warren::broker {
 namespace {
 
 // A length limit must hold even while the target queues accept nothing. Beyond these numbers of waiting messages and
-// bytes, the queue publishes surplus messages without waiting for confirms.
+// bytes, the queue publishes surplus messages without waiting for confirms. So it does while DeadMessages::is_full().
 constexpr std::size_t kDeadOverLimitMax = 10'000;
 constexpr std::uint64_t kDeadOverLimitBytesMax = 64 << 20;
+
+void deliver_dead(const FifoMessages& messages, const DeadMessage& dead, ConsumerId consumer, bool is_repeated,
+                  QueueEffects& effects) {
+  const ChannelRef reason{0, static_cast<ChannelNumber>(dead.reason)};
+  effects.events.emplace_back(
+      SessionRef{kDeadLetterSession, {}, 0},
+      Delivery{dead.queued.message, messages.ref(), dead.queued.position, reason, consumer, is_repeated});
+}
 
 }  // namespace
 
@@ -42,12 +50,21 @@ bool DeadLettering::must_keep(const FifoMessages& messages, const QueuedMessage&
   if (!needs_confirm && !would_overtake) return false;
   // A backlog from before the limit cannot grow, so all of it is kept.
   return reason != DeathReason::maxlen || dead == nullptr || messages.precedes_limits(queued.position) ||
-         (dead->waiting() < kDeadOverLimitMax && dead->waiting_bytes() < kDeadOverLimitBytesMax);
+         (dead->backlog() < kDeadOverLimitMax && dead->backlog_bytes() < kDeadOverLimitBytesMax && !dead->is_full());
 }
 
 void DeadLettering::send(FifoMessages& messages, Instant now, QueueEffects& effects) const {
   DeadMessages* all = messages.dead();
   if (all == nullptr) return;
+  all->set_shard_full(effects.dead_backlog_full);
+  // The dead-letter session limits its recalls itself, and needs them to free its own memory.
+  while (const DeadMessage* dead = all->next_recalled()) deliver_dead(messages, *dead, kRecalledDead, true, effects);
+  send_waiting(messages, now, effects);
+  if (messages.dead() != nullptr) effects.dead_backlog_bytes = messages.dead()->record_bytes();
+}
+
+void DeadLettering::send_waiting(FifoMessages& messages, Instant now, QueueEffects& effects) {
+  DeadMessages* all = messages.dead();
   effects.has_blocked_dead_letters = effects.dead_letters_full && all->waiting() != 0;
   if (effects.dead_letters_full) return all->postpone_retry(now);
   // The end of the shard's line makes the queue continue.
@@ -67,13 +84,7 @@ void DeadLettering::send(FifoMessages& messages, Instant now, QueueEffects& effe
     }
     const bool repeated = messages.may_be_repeated(queued);
     messages.record_delivered(queued);
-    effects.events.emplace_back(SessionRef{kDeadLetterSession, {}, 0},
-                                Delivery{queued.message,
-                                         messages.ref(),
-                                         queued.position,
-                                         ChannelRef{0, static_cast<ChannelNumber>(dead->reason)},
-                                         {},
-                                         repeated});
+    deliver_dead(messages, *dead, {}, repeated, effects);
   }
   // No confirm will come for them, so the queue must ask for its next turn.
   effects.has_blocked_dead_letters = !released.empty() && all->waiting() != 0;
@@ -93,7 +104,7 @@ bool DeadLettering::is_behind(const FifoMessages& messages) const {
   const DeadMessages* dead = messages.dead();
   const bool lacks_route = dead != nullptr && dead->retry_at() != kNever;
   if (lacks_route) return false;
-  if (messages.has_rejected() || (dead != nullptr && dead->waiting() != 0)) return true;
+  if (messages.has_rejected() || (dead != nullptr && dead->backlog() != 0)) return true;
   for (std::size_t number = 0; number < messages.ready().level_count(); ++number)
     if (const PriorityLevel& level = messages.ready().level(static_cast<Level>(number));
         level.hides_deadline() && !level.is_evicted())

@@ -37,6 +37,8 @@ class DeadLettering {
   void release(FifoMessages& messages, QueueEffects& effects) const;
 
  private:
+  // Sends the waiting and the unroutable messages, as far as the shard has room. Requires: there are dead messages.
+  static void send_waiting(FifoMessages& messages, Instant now, QueueEffects& effects);
   // Returns whether a dead message must stay in the queue for now: until its dead letter is confirmed if
   // `needs_confirm`, and otherwise until the dead letter is sent.
   bool must_keep(const FifoMessages& messages, const QueuedMessage& queued, DeathReason reason, bool needs_confirm,

@@ -5,14 +5,14 @@ namespace warren::broker {
 void DeadMessages::add(DeadMessage dead) {
   if (!dead.needs_confirm) ++held_;
   dead.footprint_bytes = static_cast<std::uint32_t>(dead.queued.message->footprint_bytes());
-  waiting_bytes_ += dead.footprint_bytes;
+  backlog_bytes_ += dead.footprint_bytes;
   hot_bytes_ += dead.footprint_bytes;
   waiting_.push_back(std::move(dead));
 }
 
 DeadMessage DeadMessages::pop() {
   DeadMessage dead = waiting_.pop_front();
-  waiting_bytes_ -= dead.footprint_bytes;
+  backlog_bytes_ -= dead.footprint_bytes;
   if (dead.queued.message) hot_bytes_ -= dead.footprint_bytes;
   if (paged_out_ != 0) --paged_out_;
   if (!dead.needs_confirm) --held_;
@@ -26,6 +26,42 @@ const DeadMessage* DeadMessages::send() {
   sent_bytes_ += dead.footprint_bytes;
   const Position position = dead.queued.position;
   return sent_.insert(position, std::move(dead)).first;
+}
+
+void DeadMessages::page_out(DeadMessage& dead) {
+  dead.queued.message = MessageRef();
+  dead.state = DeadMessage::State::paged_out;
+  hot_bytes_ -= dead.footprint_bytes;
+}
+
+bool DeadMessages::set_aside(Position position) {
+  if (!sent_.contains(position)) return false;
+  const DeadMessage& dead = aside_.emplace(position, sent_.take(position)).first->second;
+  hot_aside_.insert(position);
+  sent_bytes_ -= dead.footprint_bytes;
+  backlog_bytes_ += dead.footprint_bytes;
+  hot_bytes_ += dead.footprint_bytes;
+  return true;
+}
+
+DeadMessage DeadMessages::take_aside(Position position) {
+  DeadMessage dead = std::move(aside_.extract(position).mapped());
+  backlog_bytes_ -= dead.footprint_bytes;
+  if (hot_aside_.erase(position) != 0) hot_bytes_ -= dead.footprint_bytes;
+  boundaries_.erase(position);
+  return dead;
+}
+
+bool DeadMessages::recall(Position position) {
+  if (!aside_.contains(position)) return false;
+  recalled_.push_back(position);
+  return true;
+}
+
+const DeadMessage* DeadMessages::next_recalled() {
+  while (!recalled_.empty() && !aside_.contains(recalled_.front())) recalled_.pop_front();
+  if (recalled_.empty() || !hot_aside_.contains(recalled_.front())) return nullptr;
+  return &aside_.at(recalled_.pop_front());
 }
 
 void DeadMessages::on_unroutable(Position first, Position last, Instant now) {

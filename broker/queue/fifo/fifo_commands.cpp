@@ -40,7 +40,7 @@ void FifoQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   messages_.ready().push(std::move(queued));
   enforce_length_limit(effects);
   // A message with a time to live of 0 expires here, unless older messages precede it.
-  discard_expired(now.instant_ms, effects);
+  discard_expired_if_room(now.instant_ms, effects);
   // A message of a higher priority can be delivered while the chunk of the head is being read.
   if (head_is_cold) deliver_ready(now, effects);
 }
@@ -53,7 +53,7 @@ void FifoQueue::nack(const Enqueue& enqueue) {
 FifoQueue::Admission FifoQueue::check_limits(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   for (DeliveryRule* rule : rules())
     if (rule->prepare_limits(*limits_, *enqueue.message)) blocked_by_ = Blocker::requeue_in_batch;
-  discard_expired(now.instant_ms, effects);
+  discard_expired_if_room(now.instant_ms, effects);
   if (!limits_->admit(*enqueue.message, enqueue.is_migrated, messages_.ready().size(),
                       messages_.ready().body_bytes())) {
     nack(enqueue);
@@ -78,7 +78,7 @@ QueueLimits::Length FifoQueue::limited_length() const {
   // Dead messages that wait for a target count too, or they would have no bound.
   if (const DeadMessages* dead = dead_lettering_.is_mandatory() ? messages_.dead() : nullptr) {
     length.count += dead->size();
-    length.body_bytes += dead->waiting_bytes() + dead->sent_bytes();
+    length.body_bytes += dead->backlog_bytes() + dead->sent_bytes();
   }
   return length;
 }
@@ -252,7 +252,7 @@ void FifoQueue::on(const Pause& pause, const Now& now, QueueEffects& effects) {
 void FifoQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effects) {
   if (inspect.declared) touch(now.instant_ms);
   if (inspect.declared && auto_delete_) use_->on_declared();
-  discard_expired(now.instant_ms, effects);
+  discard_expired_if_room(now.instant_ms, effects);
   const std::size_t counted =
       inspect.counts_demand && consumers_ != nullptr ? consumers_->count_waiting() : consumers();
   // A client that finds this queue would rely on it, but it stays only for its dead letters. A link waits for

@@ -106,7 +106,12 @@ void FifoMessages::add_dead(QueuedMessage queued, DeathReason reason, bool needs
 
 void FifoMessages::confirm_dead(Position first, Position last) {
   if (dead_ == nullptr) return;
-  dead_->confirm(first, last, [&](const DeadMessage& dead) { remove(dead.queued); });
+  dead_->confirm(first, last, [&](const DeadMessage& dead) {
+    if (dead.queued.message)
+      remove(dead.queued);
+    else
+      remove_paged(dead.level, dead.queued.position);
+  });
   if (dead_->empty()) dead_.reset();
 }
 

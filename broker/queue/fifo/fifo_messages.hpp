@@ -36,6 +36,8 @@ class FifoMessages final : public QueueMessages {
   const UnackedMessages& unacked() const { return unacked_; }
   // The dead messages whose dead letters are not confirmed yet, or null if there are none.
   DeadMessages* dead() const { return dead_.get(); }
+  // Whether the queue should avoid making more dead messages; see DeadMessages::is_full().
+  bool has_too_many_dead() const { return dead_ != nullptr && dead_->is_full(); }
   Level level_of(const QueuedMessage& queued) const { return ready_.level_of(*queued.message); }
   Level level_of(const UnackedMessage& one) const { return one.queued.message ? level_of(one.queued) : one.level; }
   // The position of the next new message.

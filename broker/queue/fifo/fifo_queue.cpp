@@ -64,12 +64,12 @@ void FifoQueue::end_batch(const Now& now, QueueEffects& effects) {
     blocked_by_ = Blocker::none;
     // Messages that expired while they were unacked must not be delivered again (docs/reference/conformance.md, line
     // 243).
-    discard_expired(now.instant_ms, effects);
+    discard_expired_if_room(now.instant_ms, effects);
     deliver_ready(now, effects);
   }
   // After a restart, messages that were unacked are ready and may exceed the limits.
   enforce_length_limit(effects);
-  discard_expired(now.instant_ms, effects);
+  discard_expired_if_room(now.instant_ms, effects);
   // These gets wait for a chunk. If messages were requeued or the queue is empty by now, they may need none.
   if (!pending_gets_.empty()) reply_to_pending_gets(now, effects);
   dead_lettering_.send(messages_, now.instant_ms, effects);
@@ -83,7 +83,7 @@ void FifoQueue::end_batch(const Now& now, QueueEffects& effects) {
 }
 
 void FifoQueue::tick(const Now& now, QueueEffects& effects) {
-  discard_expired(now.instant_ms, effects);
+  discard_expired_if_room(now.instant_ms, effects);
   if (use_ != nullptr && use_->check_awaited(effects.away_nodes, now.instant_ms)) touch(now.instant_ms);
 }
 
@@ -97,12 +97,12 @@ void FifoQueue::apply_settings(const QueueSettings& settings, const Now& now, Qu
   messages_.end_evictions();
   messages_.mark_new_limits();
   on_head_changed(effects);
-  discard_expired(now.instant_ms, effects);
+  discard_expired_if_room(now.instant_ms, effects);
   enforce_length_limit(effects);
 }
 
 Instant FifoQueue::next_deadline() const {
-  Instant next = messages_.ready().next_deadline();
+  Instant next = messages_.has_too_many_dead() ? kNever : messages_.ready().next_deadline();
   if (use_ != nullptr) next = std::min({next, use_->next_check(), deletion_due()});
   if (messages_.dead() != nullptr) next = std::min(next, messages_.dead()->retry_at());
   for (const DeliveryRule* rule : rules()) next = std::min(next, rule->deadline());
@@ -151,6 +151,18 @@ void FifoQueue::enforce_length_limit(QueueEffects& effects) {
 void FifoQueue::discard_expired(Instant now, QueueEffects& effects) {
   if (messages_.ready().next_deadline() > now || is_at_rest(effects.phase)) return;
   while (std::optional<QueuedMessage> dead = messages_.ready().pop_expired(now)) {
+    discard(std::move(*dead), DeathReason::expired, effects);
+    on_head_changed(effects);
+  }
+}
+
+// A dead message keeps a record in memory until it is sent, but a ready one can be paged out completely. So while the
+// dead messages are too many, expired ones stay ready. No client receives them.
+void FifoQueue::discard_expired_if_room(Instant now, QueueEffects& effects) {
+  if (messages_.ready().next_deadline() > now || is_at_rest(effects.phase)) return;
+  while (!messages_.has_too_many_dead()) {
+    std::optional<QueuedMessage> dead = messages_.ready().pop_expired(now);
+    if (!dead) return;
     discard(std::move(*dead), DeathReason::expired, effects);
     on_head_changed(effects);
   }
@@ -257,7 +269,7 @@ std::uint32_t FifoQueue::on_chunk_loaded(Level level, Position chunk, const std:
   });
   on_head_changed(effects);
   enforce_length_limit(effects);
-  discard_expired(now.instant_ms, effects);
+  discard_expired_if_room(now.instant_ms, effects);
   reply_to_pending_gets(now, effects);
   deliver_ready(now, effects);
   return lost;

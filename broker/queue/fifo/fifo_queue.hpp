@@ -45,6 +45,12 @@ class FifoQueue final : public Queue {
   bool on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) override;
   bool on_node_ended(NodeId node, const Now& now) override;
   void await_consumers(std::span<const NodeId> nodes, const Now& now) override;
+  bool set_dead_aside(Position position) override {
+    return messages_.dead() != nullptr && messages_.dead()->set_aside(position);
+  }
+  bool recall_dead(Position position) override {
+    return messages_.dead() != nullptr && messages_.dead()->recall(position);
+  }
 
   FifoMessages& messages() override { return messages_; }
   const FifoMessages& messages() const override { return messages_; }
@@ -137,6 +143,8 @@ class FifoQueue final : public Queue {
   FifoMessages::Demand demand() const;
   void enforce_length_limit(QueueEffects& effects);
   void discard_expired(Instant now, QueueEffects& effects);
+  // Like discard_expired(), but stops while the queue has too many dead messages (DeadMessages::is_full()).
+  void discard_expired_if_room(Instant now, QueueEffects& effects);
   void discard(QueuedMessage queued, DeathReason reason, QueueEffects& effects) {
     dead_lettering_.discard(messages_, std::move(queued), reason, effects);
   }

@@ -128,7 +128,7 @@ void FifoMessages::on_chunk_written(Level level, Position chunk) {
 
 bool FifoMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkRequest>& loads) {
   if (storage_ == nullptr) return false;
-  bool left_out = !ahead.for_dead && (rejected_ != nullptr || (dead_ != nullptr && dead_->waiting() != 0));
+  bool left_out = !ahead.for_dead && (rejected_ != nullptr || (dead_ != nullptr && dead_->may_need_chunks()));
   if (ahead.for_dead) request_rejected(loads);
   if (ahead.for_dead) request_dead(ahead.bytes, loads);
   for (std::size_t number = ready_.level_count(); number-- > 0;) {

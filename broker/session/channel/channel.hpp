@@ -197,6 +197,7 @@ struct Channel {
   std::size_t consumer_bytes = 0;                  // the sum of their consumer_footprint_bytes()
   std::map<std::string, ConsumerId, std::less<>> consumer_tags;
   UnackedDeliveries unacked;
+  std::size_t stream_unacked_bytes = 0;     // as last reported by count_stream_deliveries()
   std::vector<ConsumerId> due_consumers;    // consumers with enough bytes for a window update
   std::vector<std::string> cancelled_tags;  // of consumers cancelled in this step
   std::uint64_t delivery_tag = 0;           // the last one used

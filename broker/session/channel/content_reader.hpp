@@ -35,6 +35,14 @@ class ContentReader {
 
   // The publish, once it is complete. The owner may take it.
   std::unique_ptr<IncomingPublish>& publish() { return publish_; }
+  // The memory that is kept for the next publish.
+  std::size_t heap_bytes() const {
+    return publish_ ? sizeof *publish_ + publish_->cached_route.targets.queues.capacity() * sizeof(QueueRef) : 0;
+  }
+  // Frees that memory, unless a publish is arriving.
+  void drop_cache() {
+    if (order_.idle()) publish_.reset();
+  }
 
  private:
   amqp::ContentAssembler order_;

@@ -2,8 +2,11 @@
 
 #include <fmt/core.h>
 
+#include <utility>
+
 #include "broker/queue/stream/reader_arguments.hpp"
 #include "broker/session/channel/consumers.hpp"
+#include "broker/session/checks/client_limits.hpp"
 #include "broker/session/methods/names.hpp"
 
 namespace warren::broker::session {
@@ -66,6 +69,19 @@ bool accept_stream_delivery(MethodContext& ctx, ChannelConsumer& consumer, const
   ctx.send(consumer.queue, Cancel{ctx.session.self, ctx.channel.ref, consumer.id, consumer.handle});
   resubscribe(ctx, consumer, *queue);
   return false;
+}
+
+void count_stream_deliveries(MethodContext& ctx) {
+  constexpr std::size_t kUncountedMax = 1024;
+  const UnackedDeliveries& unacked = ctx.channel.unacked;
+  const std::size_t bytes = unacked.size() > kUncountedMax ? 2 * unacked.size() * sizeof(UnackedDelivery) : 0;
+  ctx.session.consumer_bytes -= std::exchange(ctx.channel.stream_unacked_bytes, bytes);
+  ctx.session.consumer_bytes += bytes;
+}
+
+bool must_stream_reader_wait(MethodContext& ctx) {
+  count_stream_deliveries(ctx);
+  return ctx.channel.stream_unacked_bytes != 0 && exceeds_channel_memory(ctx.session, 0, ctx.step);
 }
 
 }  // namespace warren::broker::session

@@ -30,6 +30,9 @@ class UnackedDeliveries {
  public:
   std::size_t size() const { return unacked_; }
   bool empty() const { return unacked_ == 0; }
+  std::size_t heap_bytes() const { return entries_.heap_bytes(); }
+  // Frees the memory that is kept for later deliveries.
+  void shrink() { entries_.shrink(); }
 
   void add(const UnackedDelivery& delivery) {
     entries_.push_back(delivery);

@@ -62,6 +62,12 @@ class UnconfirmedPublishes {
 
   // Publishes that still wait for a queue.
   std::size_t open() const { return open_; }
+  std::size_t heap_bytes() const { return entries_.heap_bytes() + ranges_.heap_bytes(); }
+  // Frees the memory that is kept for later publishes.
+  void shrink() {
+    entries_.shrink();
+    ranges_.shrink();
+  }
   bool has_changed() const { return changed_; }
   bool has_rejected() const { return any_rejected_; }
 

@@ -119,7 +119,8 @@ void detach_commit(MethodContext& ctx);
 // transaction.
 void discard_transaction(MethodContext& ctx);
 
-// Sends the window updates that are due, unless the client is slow to read. Returns false if they must wait.
+// Sends the window updates that are due, unless the client is slow to read. Returns false if it must be called again
+// at the end of the next step.
 bool send_window_updates(MethodContext& ctx);
 
 // The request for a basic.get from this queue or partition. A replicated queue is always asked for a message that

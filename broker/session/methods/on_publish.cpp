@@ -107,7 +107,8 @@ void store_in_history(MethodContext& ctx, const MessageRef& message, std::span<c
 void count_publish(MethodContext& ctx, const Message& message, std::size_t queues, MessageCounter unroutable,
                    Tracked<MessageCounts>& exchange) {
   ctx.count(&MessageCounts::publish);
-  exchange.enter(ctx.step.counts.interval(), ctx.step.counts.retention());
+  if (exchange.interval() != ctx.step.counts.interval()) [[unlikely]]
+    exchange.enter(ctx.step.counts.interval(), ctx.step.counts.exchange_retention());
   ++exchange.now.publish;
   ctx.step.counts.sizes.add(message.body_bytes());
   if (ctx.channel.mode == ChannelMode::confirming) ctx.count(&MessageCounts::publish_confirming);
@@ -181,7 +182,9 @@ void publish_to(MethodContext& ctx, IncomingPublish& publish, const MessageRef& 
   const bool traced = is_traced(ctx);
   const bool must_wait = must_await_queue_end(ctx, targets);
   const bool cacheable = ctx.step.router.last_is_cacheable() && !publish.extras && !traced && !must_wait;
-  if (cacheable)
+  // An idle channel keeps its cached route. A long one saves little, compared with the work of its queues.
+  constexpr std::size_t kCachedQueuesMax = 256;
+  if (cacheable && queues.size() <= kCachedQueuesMax)
     cache_route(publish, targets, counts);
   else
     publish.cached_route.exchange_counts = nullptr;

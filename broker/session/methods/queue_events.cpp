@@ -8,6 +8,7 @@
 #include "amqp/frame_writer.hpp"
 #include "amqp/properties.hpp"
 #include "broker/session/channel/partitioned_consumers.hpp"
+#include "broker/session/channel/stream_consumers.hpp"
 #include "broker/session/client_events.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
@@ -122,17 +123,22 @@ void write_confirms(MethodContext& ctx) {
 
 bool send_window_updates(MethodContext& ctx) {
   Channel& channel = ctx.channel;
-  if (channel.due_consumers.empty()) return true;
+  if (channel.stream_unacked_bytes != 0) [[unlikely]]
+    count_stream_deliveries(ctx);
+  if (channel.due_consumers.empty()) return channel.stream_unacked_bytes == 0;
   if (ctx.session.pending_output_bytes() >= limits::kOutputHighWaterBytes) return false;
-  for (const ConsumerId id : channel.due_consumers)
-    if (ChannelConsumer* consumer = channel.consumers.find(id)) {
-      consumer->window_update_due = false;
-      // The consumer has resubscribed since, with a full window.
-      if (consumer->unreported_bytes == 0) continue;
+  std::erase_if(channel.due_consumers, [&](ConsumerId id) {
+    ChannelConsumer* consumer = channel.consumers.find(id);
+    if (consumer == nullptr) return true;
+    if (consumer->stream && must_stream_reader_wait(ctx)) return false;
+    consumer->window_update_due = false;
+    // With no bytes, the consumer has resubscribed since, and has a full window.
+    if (consumer->unreported_bytes != 0)
       ctx.send(consumer->queue, WindowUpdate{consumer->handle, std::exchange(consumer->unreported_bytes, 0)});
-    }
-  channel.due_consumers.clear();
-  return true;
+    return true;
+  });
+  // A channel whose stream deliveries are counted stays unflushed, so that its acks lower the count.
+  return channel.due_consumers.empty() && channel.stream_unacked_bytes == 0;
 }
 
 ClientError consumer_timeout_error(ChannelNumber channel, std::int64_t timeout_ms) {
@@ -159,7 +165,8 @@ void abandon_channel(MethodContext& ctx) {
   constexpr std::uint64_t kCancelUnits = 1000;
   ctx.step.work.spend(kCancelUnits * channel.consumers.size());
   constexpr std::size_t kFreedAtOnceMax = 1000;
-  ctx.session.consumer_bytes -= std::exchange(channel.consumer_bytes, 0);
+  ctx.session.consumer_bytes -=
+      std::exchange(channel.consumer_bytes, 0) + std::exchange(channel.stream_unacked_bytes, 0);
   EndedConsumers ended{std::exchange(channel.consumers, {}), std::exchange(channel.consumer_tags, {})};
   if (ended.tags.size() > kFreedAtOnceMax) ctx.step.ended_consumers.push_back(std::move(ended));
   channel.shared_prefetch.waiting_consumers.clear();

@@ -14,7 +14,8 @@ using namespace warren::shard::testing;
 
 // The direct exchange 'x' with the queue 'q'. A client publishes with confirms.
 struct DelayFixture {
-  explicit DelayFixture(const StorageSettings& storage = small_storage()) : node(1, storage) {
+  explicit DelayFixture(const StorageSettings& storage = small_storage(), const Thresholds& thresholds = kSmallMemory)
+      : node(1, storage, thresholds) {
     send(amqp::ExchangeDeclare{
         .exchange = "x", .type = "x-delayed-message", .durable = true, .arguments = {{{"x-delayed-type", "direct"}}}});
     add_queue("q");
@@ -140,7 +141,7 @@ TEST_CASE_FIXTURE(DelayFixture, "a delayed message is not early after restarts a
 TEST_CASE("a full queue gets its delayed messages later, and the other queue gets each once meanwhile") {
   StorageSettings storage;
   storage.enabled = true;
-  DelayFixture at(storage);
+  DelayFixture at(storage, kDefaultThresholds);
   at.add_queue("full", {{{"x-max-length", 30}, {"x-overflow", "reject-publish"}}});
   constexpr std::size_t kPadding = 100'000;
   constexpr std::size_t kCount = 40 + broker::kDueWeightMax / kPadding;

@@ -47,6 +47,34 @@ struct DeadLetterFixture : broker::session::testing::SessionFixture {
     now.instant_ms += ms;
     publisher.publish_due(now.instant_ms, queue_commands);
   }
+  // Answers the requests to the source queue, and returns them: "aside 1 recall 2". Recalled messages do not arrive
+  // yet.
+  std::string ask_source(bool accepts = true) {
+    std::string text;
+    publisher.ask_sources([&](const DeadLetterPublisher::SourceRequest& request) {
+      const bool is_recall = request.kind == DeadLetterPublisher::SourceRequest::Kind::recall;
+      text +=
+          std::string(text.empty() ? "" : " ") + (is_recall ? "recall " : "aside ") + std::to_string(request.position);
+      return accepts;
+    });
+    return text;
+  }
+  void recalled(Position position) {
+    const DeadLetterSource to{VhostId(1), "source", {"", "target"}};
+    publisher.publish_at_least_once({message("m"), source, position, {}, broker::kRecalledDead}, &to, now, rng,
+                                    effects());
+  }
+  // Leaves the letters 1 and 2 set aside, and the first one recalled.
+  void get_stuck() {
+    dead_letter(1);
+    dead_letter(2);
+    sent();
+    advance(1000);
+    REQUIRE(ask_source() == "aside 1 aside 2");
+    reject(101, 102);
+    advance(50);
+    REQUIRE(ask_source() == "recall 1");
+  }
   // Returns what was sent to queues since the last call: "101 102*" are publishes with their sequence numbers, with a
   // star for redelivered ones; "ack 1-3" are acked positions, and "keep 1-3" stay in their queue.
   std::string sent() {
@@ -74,7 +102,8 @@ struct DeadLetterFixture : broker::session::testing::SessionFixture {
   broker::ResumableRoute route;
   WorkBudget route_work;
   broker::RemovalRecorder removals{catalog};
-  DeadLetterPublisher publisher{catalog, router, removals};
+  Thresholds thresholds;
+  DeadLetterPublisher publisher{catalog, router, removals, thresholds};
 };
 
 }  // namespace
@@ -150,13 +179,85 @@ TEST_CASE("a target queue that rejects dead letters gets one at a time, at growi
   CHECK(world.sent() == "118");
 }
 
+TEST_CASE("the letters of a target that does not answer for a second no longer count against the limit") {
+  DeadLetterFixture world;
+  world.thresholds.dead_unconfirmed_bytes = 1;
+  world.dead_letter(1);
+  CHECK(world.sent() == "101");
+  CHECK(world.publisher.deadline() == world.now.instant_ms + 1000);
+  world.advance(1000);
+  CHECK(world.publisher.is_full(VhostId(1)));
+  CHECK(world.ask_source() == "aside 1");
+  CHECK_FALSE(world.publisher.is_full(VhostId(1)));
+  // Later letters are set aside at once, and follow when the target confirms. The first one is not repeated.
+  world.dead_letter(2);
+  CHECK(world.ask_source() == "aside 2");
+  world.confirm(101, 101);
+  CHECK(world.sent() == "ack 1-1");
+  CHECK(world.ask_source() == "recall 2");
+  world.recalled(2);
+  CHECK(world.sent() == "102");
+  world.confirm(102, 102);
+  CHECK(world.sent() == "ack 2-2");
+  world.dead_letter(3);
+  CHECK(world.sent() == "103");
+}
+
+TEST_CASE("a letter that is still in memory does not overtake a recalled one") {
+  DeadLetterFixture world;
+  world.dead_letter(1);
+  world.advance(1000);
+  CHECK(world.ask_source() == "aside 1");
+  world.sent();
+  world.reject(101, 101);
+  world.dead_letter(2);
+  CHECK(world.ask_source(false) == "aside 2");
+  world.advance(50);
+  world.publisher.ask_sources([](const auto& request) { return request.position == 1; });
+  world.advance(2000);
+  CHECK(world.sent() == "");
+  world.recalled(1);
+  world.confirm(102, 102);
+  CHECK(world.sent() == "102 ack 1-1 103");
+}
+
+TEST_CASE("no more letters are set aside than their records have memory for") {
+  DeadLetterFixture world;
+  world.thresholds.dead_aside_bytes = 1;
+  for (const Position position : {1, 2}) world.dead_letter(position);
+  world.advance(1000);
+  CHECK(world.ask_source() == "aside 1");
+}
+
+TEST_CASE("the letters that are set aside end with their source or their target") {
+  DeadLetterFixture world;
+  world.get_stuck();
+  std::string acks;
+  SUBCASE("the source leaves") { world.publisher.on_source_left(world.source.id); }
+  SUBCASE("the source has lost the messages") {
+    world.publisher.repeat_recalls(world.source.id);
+    CHECK(world.ask_source(false) == "recall 1");
+    world.advance(2000);
+    CHECK(world.ask_source(false) == "recall 2");
+  }
+  SUBCASE("the target is deleted") {
+    world.apply(broker::DeleteQueue{world.target.id});
+    world.advance(2000);
+    acks = "ack 1-2";
+  }
+  world.recalled(1);
+  CHECK(world.sent() == acks);
+  CHECK(world.publisher.unconfirmed() == 0);
+}
+
 TEST_CASE("a dead letter is published again and marked when its confirm may be lost") {
   DeadLetterFixture world;
   world.dead_letter(1);
   world.dead_letter(2);
   CHECK(world.sent() == "101 102");
   world.publisher.on_peer_reset(NodeId(3), world.now.instant_ms);
-  CHECK(world.publisher.deadline() == kNever);
+  world.advance(100);
+  CHECK(world.sent() == "");
   world.publisher.on_peer_reset(kOther, world.now.instant_ms);
   world.advance(0);
   CHECK(world.sent() == "103*");
@@ -174,7 +275,8 @@ TEST_CASE("a dead letter for a queue that moves is confirmed by its former or it
   for (const Position position : {1, 2, 3}) world.dead_letter(position);
   world.sent();
   world.publisher.on_owner_changes(there, false, world.now.instant_ms);
-  CHECK(world.publisher.deadline() == kNever);
+  world.advance(100);
+  CHECK(world.sent() == "");
   world.confirm(101, 101);
   CHECK(world.sent() == "ack 1-1");
   // The former owner may have forwarded the dead letter that it rejects.

@@ -21,7 +21,8 @@ inline bool step_one(QueueHost& host, QueueRef to, broker::QueueCommand command,
 }
 
 struct QueueHostFixture : broker::session::testing::SessionFixture {
-  explicit QueueHostFixture(const StorageSettings& storage_settings = {}) : storage(storage_settings) {}
+  explicit QueueHostFixture(const StorageSettings& storage_settings = {}, const Thresholds& limits = {})
+      : storage(storage_settings), thresholds(limits) {}
 
   // Declares a queue of this node, which is durable if the host has storage, and creates it.
   QueueRef create_queue(std::string_view name, const amqp::Table& arguments = {}, bool auto_delete = false) {
@@ -52,7 +53,8 @@ struct QueueHostFixture : broker::session::testing::SessionFixture {
 
   Timers timers;
   StorageSettings storage;
-  QueueHost host{catalog, router, timers, storage, 0, broker::session::testing::kNode};
+  Thresholds thresholds;
+  QueueHost host{catalog, router, timers, storage, thresholds, 0, broker::session::testing::kNode};
   broker::WalRecordWriter wal;
   std::vector<broker::AddressedEvent> events_when_durable;
   std::vector<broker::ChunkKey> erased_chunks;

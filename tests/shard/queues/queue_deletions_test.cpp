@@ -163,7 +163,7 @@ TEST_CASE("a queue refuses publishes and deletions while it is unknown whether i
 TEST_CASE("a queue that is deleting holds a bounded amount of publishes") {
   DeletionFixture test;
   test.send(broker::Delete{kConsumerSession, kChannel});
-  test.send(test.publish(QueueGate::kHeldBytesMax));
+  test.send(test.publish(Thresholds().gate_bytes()));
   CHECK(test.take_events() == "");
   test.send(test.publish());
   CHECK(test.take_events() == "nack;");

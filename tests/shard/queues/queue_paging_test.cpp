@@ -26,7 +26,8 @@ struct PagingFixture {
   }
 
   StorageSettings storage;
-  QueuePaging paging{storage, 0};
+  Thresholds thresholds;
+  QueuePaging paging{storage, thresholds, 0};
   QueueFixture large;
   QueueFixture small;
   broker::PagedMessages large_messages{large.queue.messages()};
@@ -66,7 +67,7 @@ TEST_CASE("ready messages count for no more large bodies than the process has, a
 
 TEST_CASE("unacked messages count by themselves, and are paged out by themselves") {
   PagingFixture f;
-  f.storage.unacked_bytes = 1'000;
+  f.thresholds.unacked_bytes = 1'000;
   CHECK(f.paging.unacked_excess_bytes() == 0);
   for (int i = 0; i < 4; ++i) f.large.get(false);
   f.paging.lists().update(f.large_messages);

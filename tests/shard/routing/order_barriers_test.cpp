@@ -141,7 +141,7 @@ TEST_CASE_FIXTURE(BarriersFixture, "a barrier without publishes before it ends e
 
 TEST_CASE_FIXTURE(BarriersFixture, "full barriers hold up only the publishers of their queues") {
   barriers.start(kOldEpoch, kOwner, kRoute, true, 0);
-  broker::AddressedCommand large{kOldEpoch, broker::Enqueue{message("k", OrderBarriers::kHeldBytesMax), {}, {}, 1}};
+  broker::AddressedCommand large{kOldEpoch, broker::Enqueue{message("k", Thresholds().barrier_bytes()), {}, {}, 1}};
   REQUIRE(barriers.hold(large));
   CHECK(barriers.is_full(kOldEpoch.id));
   CHECK_FALSE(barriers.is_full(QueueId(8)));

@@ -66,7 +66,7 @@ TEST_CASE("a node that is unreachable for the timeout is stalled, though nothing
 
 TEST_CASE("a node that makes progress is not stalled, however much is in flight") {
   PublishWindows windows(kSelf, 1, kTimeout_ms);
-  windows.charge(kRemoteShard, 8 * kFloodedWindowBytes);
+  windows.charge(kRemoteShard, 8 * Thresholds().flooded_bytes());
   for (Instant now = 0; now < 5 * kTimeout_ms; now += kTimeout_ms / 100) {
     windows.on_processed(kRemoteShard, 1);
     CHECK(windows.update(now).stalled.empty());
@@ -75,7 +75,7 @@ TEST_CASE("a node that makes progress is not stalled, however much is in flight"
 
 TEST_CASE("an overloaded node holds up multiplying work until it is stalled") {
   PublishWindows windows(kSelf, 1, kTimeout_ms);
-  windows.charge(kRemoteShard, kOverloadedWindowBytes);
+  windows.charge(kRemoteShard, Thresholds().overloaded_bytes());
   CHECK_FALSE(windows.is_any_node_overwhelmed());
   windows.charge(kRemoteShard, 1);
   CHECK(windows.is_any_node_overwhelmed());
@@ -87,7 +87,7 @@ TEST_CASE("an overloaded node holds up multiplying work until it is stalled") {
 
 TEST_CASE("the bytes that pile up during a pause do not stall a node") {
   PublishWindows windows(kSelf, 1, kTimeout_ms);
-  windows.charge(kRemoteShard, 2 * kFloodedWindowBytes);
+  windows.charge(kRemoteShard, 2 * Thresholds().flooded_bytes());
   CHECK(windows.update(0).stalled.empty());
   CHECK(windows.is_flooded(kOther));
   for (const Instant now : {kTimeout_ms - 1, kTimeout_ms}) {
@@ -128,14 +128,27 @@ TEST_CASE("a publish to a queue with members waits for stalled ones only if the 
 
 TEST_CASE("a node is overloaded from far above its window until it has room again") {
   PublishWindows windows(kSelf, 1, kTimeout_ms);
-  windows.charge(kRemoteShard, kOverloadedWindowBytes + 1);
+  windows.charge(kRemoteShard, Thresholds().overloaded_bytes() + 1);
   windows.update(1);
   CHECK(windows.overloaded() == Nodes{kOther});
-  windows.on_processed(kRemoteShard, kOverloadedWindowBytes + 1 - kOverWindowBytes);
+  windows.on_processed(kRemoteShard, Thresholds().overloaded_bytes() + 1 - kOverWindowBytes);
   CHECK(windows.update(2).relieved.empty());
   windows.on_processed(kRemoteShard, 1);
   CHECK(windows.update(3).relieved == Nodes{kOther});
   CHECK(windows.overloaded().empty());
+}
+
+TEST_CASE("a changed threshold applies to the bytes that are already in flight") {
+  Thresholds thresholds;
+  PublishWindows windows(kSelf, 1, kTimeout_ms, thresholds);
+  windows.charge(kRemoteShard, 2000);
+  thresholds.window_bytes = 1000;
+  windows.on_thresholds_changed();
+  CHECK(windows.full(kRemoteShard));
+  thresholds.window_bytes = 2000;
+  windows.on_thresholds_changed();
+  CHECK_FALSE(windows.any_full());
+  CHECK(windows.take_freed());
 }
 
 }  // namespace warren::publish_windows_test

@@ -133,7 +133,7 @@ TEST_CASE("when the credit is used up, only the publishers of queues with open p
   ResenderFixture test;
   test.publish(0);
   CHECK_FALSE(test.resender.is_full(test.id));
-  test.publish(0, Resender::kKeptBytesMax);
+  test.publish(0, Thresholds().resender_bytes());
   CHECK(test.resender.is_full(test.id));
   CHECK_FALSE(test.resender.is_full(test.world.host_queue("other")));
   test.resender.on_reply(broker::PublishConfirmed{kProducer, 1, 2}, 0);

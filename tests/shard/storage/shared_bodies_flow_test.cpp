@@ -151,7 +151,7 @@ TEST_CASE("recovery counts references, and erases bodies without any") {
   RecoveredShard& shard = recovered.shards[0];
   CHECK(shard.bodies.last_id == 78);
   CHECK(shard.bodies.pinned.empty());
-  QueueHost host(world.catalog, world.router, world.timers, world.storage);
+  QueueHost host(world.catalog, world.router, world.timers, world.storage, world.thresholds);
   host.paging().bodies().restore(shard.bodies);
   for (broker::RecoveredQueue& queue : shard.queues) {
     host.create(*world.catalog.queue(queue.meta.queue), world.now);

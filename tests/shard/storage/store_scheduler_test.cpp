@@ -24,7 +24,6 @@ namespace {
 StorageSettings small_settings() {
   StorageSettings settings;
   settings.enabled = true;
-  settings.ready_bytes = 20'000;
   settings.chunk_bytes = 2'000;
   settings.job_bytes = 10'000;
   settings.segments_kept = 0;
@@ -35,7 +34,7 @@ persist::IoError disk_full_error() { return {persist::IoErrorKind::no_space, "no
 
 // A shard's queues, WAL tracker and store scheduler, without the shard.
 struct SchedulerFixture : shard::testing::QueueHostFixture {
-  SchedulerFixture() : QueueHostFixture(small_settings()) {}
+  SchedulerFixture() : QueueHostFixture(small_settings(), {.ready_bytes = 20'000}) {}
 
   HostEffects tracked_effects() {
     return {queue_commands,
@@ -102,14 +101,13 @@ TEST_CASE("above the limit the last messages of the largest queue are paged out,
     world.finish_job(*std::move(job));
   }
   CHECK(jobs >= 2);
-  CHECK(world.host.paging().ready_bytes() <= world.storage.ready_bytes);
+  CHECK(world.host.paging().ready_bytes() <= world.thresholds.ready_bytes);
 }
 
 TEST_CASE("above their limit in messages, only replicated backlogs are paged out") {
   SchedulerFixture world;
-  world.storage.ready_bytes = 1 << 30;
+  world.thresholds.ready_bytes = 1 << 30;
   world.storage.replicated_messages = 3'000;
-  world.wal_tracker.change_settings(world.storage);
   const QueueRef plain = world.create_queue("plain");
   world.publish(plain, 3'001, false);
   CHECK_FALSE(world.scheduler.next(world.now));
@@ -159,12 +157,61 @@ TEST_CASE("a failed job is retried after a delay, and no other job runs meanwhil
   CHECK(world.host.paging().ready_bytes() < hot_bytes);
 }
 
+TEST_CASE("erases do not wait behind a failed job") {
+  SchedulerFixture world;
+  const QueueRef stored = world.create_queue("stored");
+  world.publish(stored, 40);
+  while (std::optional<StoreJob> job = world.scheduler.next(world.now)) world.finish_job(*std::move(job));
+  const QueueRef other = world.create_queue("other");
+  world.publish(other, 60);
+  StoreJob failed = world.scheduler.next(world.now).value();
+  const std::set<Position> positions = SchedulerFixture::positions(failed, other);
+  REQUIRE_FALSE(positions.empty());
+  world.scheduler.on_job_done({std::move(failed), disk_full_error()}, world.now);
+  world.purge(stored);
+
+  world.now.instant_ms = world.scheduler.deadline(world.now.instant_ms);
+  StoreJob erases = world.scheduler.next(world.now).value();
+  const std::size_t erased = erases.erased_chunks.size();
+  CHECK(erased != 0);
+  CHECK(erases.writes.empty());
+  SUBCASE("they succeed") {}
+  SUBCASE("they fail once") {
+    world.scheduler.on_job_done({std::move(erases), disk_full_error()}, world.now);
+    CHECK_FALSE(world.scheduler.next(world.now));
+    world.now.instant_ms = world.scheduler.deadline(world.now.instant_ms);
+    erases = world.scheduler.next(world.now).value();
+    CHECK(erases.erased_chunks.size() == erased);
+  }
+  world.finish_job(std::move(erases));
+  CHECK(world.scheduler.is_failing());
+  StoreJob again = world.scheduler.next(world.now).value();
+  CHECK(SchedulerFixture::positions(again, other) == positions);
+  world.finish_job(std::move(again));
+  CHECK_FALSE(world.scheduler.is_failing());
+}
+
+TEST_CASE("a failed job no longer writes the messages that were removed since") {
+  SchedulerFixture world;
+  const QueueRef queue = world.create_queue("q");
+  world.publish(queue, 40);
+  world.scheduler.on_job_done({world.scheduler.next(world.now).value(), disk_full_error()}, world.now);
+  world.purge(queue);
+  world.now.instant_ms = world.scheduler.deadline(world.now.instant_ms);
+  while (world.scheduler.is_failing()) {
+    StoreJob job = world.scheduler.next(world.now).value();
+    CHECK(job.writes.empty());
+    CHECK(job.chunk_metas.empty());
+    world.finish_job(std::move(job));
+  }
+}
+
 TEST_CASE("a full segment is flushed in several jobs, and the last of them has the checkpoint") {
   SchedulerFixture world;
   const QueueRef one = world.create_queue("one");
   const QueueRef two = world.create_queue("two");
   const QueueRef idle = world.create_queue("idle");
-  world.storage.ready_bytes = 1 << 20;
+  world.thresholds.ready_bytes = 1 << 20;
   world.publish(one, 8);
   world.publish(two, 8);
   world.publish(idle, 1);

@@ -34,7 +34,9 @@ AddressedEvent confirm(std::uint64_t sequence) {
 }
 
 struct TestTracker : WalTracker {
-  explicit TestTracker(const StorageSettings& settings = enabled_settings()) : WalTracker(settings) {}
+  explicit TestTracker(const StorageSettings& settings = enabled_settings(),
+                       const Thresholds& thresholds = kDefaultThresholds)
+      : WalTracker(settings, thresholds) {}
 
   // Writes one message, and returns the size of the write.
   std::size_t write(QueueId queue, Position position, std::size_t body_bytes = 0) {
@@ -113,9 +115,8 @@ TEST_CASE("events wait for their own write and for earlier ones") {
 }
 
 TEST_CASE("publishers wait while too much is written and not durable") {
-  StorageSettings settings = enabled_settings();
-  settings.unsynced_bytes_max = 2000;
-  TestTracker tracker(settings);
+  const Thresholds thresholds{.unsynced_bytes = 2000};
+  TestTracker tracker(enabled_settings(), thresholds);
   tracker.write(kOne, 1, 1500);
   CHECK_FALSE(tracker.is_full());
   tracker.write(kOne, 2, 1500);

@@ -4,6 +4,7 @@
 #include "base/password.hpp"
 #include "base/table_hash.hpp"
 #include "tests/sim/cluster/world.hpp"
+#include "tests/sim/world/shrink.hpp"
 
 namespace warren::sim::multi_node {
 namespace {
@@ -74,6 +75,10 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
   storage_plan_.disk.latency_max = 1 + random(30 * kMilli);
   shards_max_ = thread_rng_.one_in(4) ? 1 : kNodeShardsMax;
   post_delay_max_ = thread_rng_.one_in(4) ? 10 * kMilli : kMilli / 5;
+  if (Rng dice(broker::hash_number(seed ^ 0x51e)); dice.one_in(3) && nodes == 0) {
+    shrink(storage_plan_.ceilings, dice);
+    ++checks_.counts["seeds with small thresholds"];
+  }
   plan_triggered_faults();
   if (mix_ == Mix::mirrors) plan_mirror_faults();
   if (mix == Mix::failovers) scenario_ = Scenario::failovers;
@@ -95,16 +100,18 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
   const bool is_for_counting = nodes != 0;
   const bool needs_three = mix == Mix::failovers || mix == Mix::partitions;
   if (disks_) nodes = 3 + rng_.below(2) * rng_.below(3);
-  if (!is_for_counting && !disks_)
+  if (mix == Mix::overload) nodes = 3;
+  if (nodes == 0)
     nodes = two           ? 2
             : needs_three ? 3 + rng_.below(4)
                           : 2 + rng_.below(quorum_ || links_ || swarm_ || mix == Mix::pauses ? 4 : 6);
   if (elastic_ && !two) ++nodes;
   create_members(nodes);
-  if (mix != Mix::membership && !is_elastic && !is_for_counting) plan_upgrade();
+  if (mix != Mix::membership && mix != Mix::overload && !is_elastic && !is_for_counting) plan_upgrade();
   if (elastic_) elastic_->choose_zones();
   if (mix == Mix::pauses) pauses_.emplace(*this, rng_.next());
-  if (is_for_counting || pauses_) return;
+  if (mix == Mix::overload) overload_.emplace(*this, rng_.next());
+  if (is_for_counting || pauses_ || overload_) return;
   if (mix == Mix::partitions) {
     plan_partitions();
     return;
@@ -164,7 +171,7 @@ void World::form_by_operator() {
   start(founder);
   run_until(sim_.now + 300 * kMilli);
   for (const auto& member : members_) {
-    const bool is_needed = scenario_ == Scenario::split || scenario_ == Scenario::failovers || pauses_ ||
+    const bool is_needed = scenario_ == Scenario::split || scenario_ == Scenario::failovers || pauses_ || overload_ ||
                            ((mix_ == Mix::partitions || swarm_ || disks_) && member->index < 3);
     if (member->member || (!is_needed && rng_.one_in(5))) continue;
     propose(founder, broker::AddNode{member->identity.name, member->identity.kind, "h", 1, 0, kFeatureLevel},
@@ -208,6 +215,7 @@ void World::start(Member& member) {
   // In every fourth process a few messages fill a batch for another node.
   if (processes_ % 4 == 1) settings.peer_batch_bytes = 400;
   settings.initial_commands = definitions();
+  settings.ceilings = storage_plan_.ceilings;
   settings.storage = storage_plan_.node;
   settings.storage.enabled = true;
   settings.catalog_image = recovered->catalog_image;

@@ -19,7 +19,7 @@ const std::map<std::string_view, Mix> kMixes{
     {"mirrors", Mix::mirrors},       {"membership", Mix::membership}, {"failovers", Mix::failovers},
     {"partitions", Mix::partitions}, {"registry", Mix::registry},     {"quorum", Mix::quorum},
     {"shovels", Mix::shovels},       {"swarm", Mix::swarm},           {"disks", Mix::disks},
-    {"elastic", Mix::elastic},       {"pauses", Mix::pauses},
+    {"elastic", Mix::elastic},       {"pauses", Mix::pauses},         {"overload", Mix::overload},
 };
 
 struct Options {
@@ -64,8 +64,8 @@ int main(int count, char** arguments) {
   if (!options) {
     fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix MIX] [--story]\n");
     fmt::print(
-        "MIX: mirrors, failovers, membership, partitions, registry, quorum, disks, shovels, swarm, elastic or "
-        "pauses\n");
+        "MIX: mirrors, failovers, membership, partitions, registry, quorum, disks, shovels, swarm, elastic, "
+        "pauses or overload\n");
     fmt::print("--count-messages NODES: counts the messages between that many nodes, at least three\n");
     return 64;
   }

@@ -25,7 +25,8 @@ enum class Mix : std::uint8_t {
   shovels,
   swarm,
   elastic,
-  pauses
+  pauses,
+  overload
 };
 
 struct Outcome {

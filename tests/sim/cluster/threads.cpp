@@ -28,6 +28,7 @@ void World::start_shards(Member& member, const shard::ShardSettings& common, sha
     shard::ShardSettings settings = common;
     settings.shard = index;
     settings.shards = member.shards;
+    settings.follow_memory(0, 0);
     settings.has_shard_affinity = has_affinity;
     settings.seed += index;
     settings.secrets_key = {settings.seed, 0};
@@ -86,6 +87,7 @@ void World::open_session(Member& server, std::size_t client, broker::session::Li
   const auto index = static_cast<ShardIndex>(thread_rng_.below(server.shards));
   const SessionId session(std::uint64_t{index} << kSessionShift | ++server.sessions_given);
   server.session_shards[session] = index;
+  connections_[client]->is_read = true;
   connections_[client]->connect(server.index, session);
   feed(server, index,
        shard::ClientConnected{session,

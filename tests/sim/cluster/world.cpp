@@ -26,7 +26,12 @@ void World::run_random_faults() {
 }
 
 Outcome World::run() {
-  pauses_ ? pauses_->run() : run_random_faults();
+  if (overload_)
+    overload_->run();
+  else if (pauses_)
+    pauses_->run();
+  else
+    run_random_faults();
   Outcome outcome;
   outcome.violations = sim_.violations();
   outcome.story = sim_.story();
@@ -176,6 +181,7 @@ void World::apply_effects(Member& member, ShardIndex index, shard::ShardEffects&
   for (cluster::RpcReply& reply : effects.rpc_replies)
     respond_to_rpc(member, reply.rpc_id, true, std::move(reply.response));
   deliver_to_clients(member, index, effects);
+  if (overload_) overload_->on_query_results(effects.query_results);
   if (registry_ && index == shard::kControllerShard) registry_->on_effects(member, effects);
   for (const cluster::AdminReply& reply : effects.admin_replies) on_reply(member, reply);
   arm(member, index, effects.wake_at_ms);
@@ -190,6 +196,11 @@ void World::deliver_to_clients(Member& member, ShardIndex index, shard::ShardEff
     if (Connection* client = client_of(member, write.session))
       client->on_bytes(bytes, member, thread.shard->catalog(), disc_seen_at_);
   }
+  for (const shard::SetReading& reading : effects.readings)
+    if (Connection* client = client_of(member, reading.session)) client->is_read = reading.on;
+  for (const SessionId session : effects.socket_checks)
+    if (const Connection* client = client_of(member, session); client != nullptr && client->has_hung_up)
+      thread.inputs.push_back(shard::ClientHungUp{session});
   for (const shard::CloseSocket& close : effects.closes) {
     if (Connection* client = client_of(member, close.session)) client->on_disconnect();
     thread.inputs.push_back(shard::ClientDisconnected{close.session});

@@ -28,6 +28,7 @@
 #include "tests/sim/cluster/mirrors/scenario.hpp"
 #include "tests/sim/cluster/network.hpp"
 #include "tests/sim/cluster/outcome.hpp"
+#include "tests/sim/cluster/overload/overload_work.hpp"
 #include "tests/sim/cluster/partitions/key_client.hpp"
 #include "tests/sim/cluster/pauses/pause_work.hpp"
 #include "tests/sim/cluster/quorum/quorum_work.hpp"
@@ -53,6 +54,7 @@ class World {
   friend class DiskWork;
   friend class ElasticWork;
   friend class LinkWork;
+  friend class OverloadWork;
   friend class PauseWork;
   friend class QuorumWork;
   friend class StampChecks;
@@ -362,6 +364,7 @@ class World {
   std::optional<QuorumWork> quorum_;
   std::optional<DiskWork> disks_;
   std::optional<ElasticWork> elastic_;
+  std::optional<OverloadWork> overload_;
   std::optional<PauseWork> pauses_;
   std::optional<StreamWork> streams_;
   std::optional<SwarmWork> swarm_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "tests/sim/world/shrink.hpp"
+
 namespace warren::sim {
 namespace {
 
@@ -43,13 +45,14 @@ NetworkSettings Simulation::plan_network(const Mix& mix, Rng& rng) {
 StoragePlan Simulation::plan_storage(const Mix& mix, Rng& rng) {
   StoragePlan plan;
   plan.enabled = mix.durable;
+  if (rng.one_in(3)) shrink(plan.ceilings, rng);
   if (!plan.enabled) return plan;
-  plan.node.ready_bytes = 1000 + rng.below(8000);
-  plan.node.unacked_bytes = rng.below(8000);
+  plan.ceilings.ready_bytes = 1000 + rng.below(8000);
+  plan.ceilings.unacked_bytes = rng.below(8000);
   plan.node.chunk_bytes = 200 + rng.below(2000);
   plan.node.job_bytes = 500 + rng.below(8000);
   plan.node.read_ahead_bytes = 200 + rng.below(4000);
-  plan.node.unsynced_bytes_max = 2000 + rng.below(20000);
+  plan.ceilings.unsynced_bytes = 2000 + rng.below(20000);
   plan.node.direct_bytes = rng.below(2) * rng.below(4000);
   if (plan.node.direct_bytes > 2000) plan.node.direct_body_bytes = plan.node.direct_bytes;
   plan.node.segments_kept = static_cast<std::uint32_t>(1 + rng.below(3));

@@ -12,6 +12,7 @@
 #include "base/rng.hpp"
 #include "cluster/controller/status/disk_status.hpp"
 #include "persist/wal/writer.hpp"
+#include "shard/flow/thresholds.hpp"
 #include "shard/shard_io.hpp"
 #include "shard/storage/recovery.hpp"
 #include "tests/sim/sim_context.hpp"
@@ -23,6 +24,7 @@ namespace warren::sim {
 struct StoragePlan {
   bool enabled = false;
   shard::StorageSettings node;
+  shard::Thresholds ceilings;
   std::uint64_t segment_bytes = 8192;
   DiskSettings disk;
   std::uint64_t interrupt_each = 0;  // one recovery in N is interrupted; 0: none

@@ -85,6 +85,8 @@ void World::start_node() {
     if (seed_ % 3 == 0) settings.step_units = 20 + static_cast<std::int64_t>(seed_ % 1000);
     settings.initial_commands = definitions();
     settings.identity.incarnation = starts_ + 1;
+    settings.ceilings = storage_plan_.ceilings;
+    settings.follow_memory(0, 0);
     settings.storage = storage_plan_.node;
     settings.storage.enabled = storage_plan_.enabled;
     if (recovered) {

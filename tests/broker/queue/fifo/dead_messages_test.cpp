@@ -78,7 +78,7 @@ TEST_CASE("waiting messages are dropped from memory when chunks have them, and a
   CHECK(next == "12");
   CHECK(messages.drop_stored(stored_to(2)) == 2 * one_message);
   CHECK(messages.hot_bytes() == 2 * one_message);
-  CHECK(messages.waiting_bytes() == 4 * one_message);
+  CHECK(messages.backlog_bytes() == 4 * one_message);
   CHECK(messages.drop_stored(stored_to(2)) == 0);
   CHECK(send_all(messages).empty());
   const auto read_ahead = [&](std::size_t bytes) {
@@ -99,7 +99,7 @@ TEST_CASE("waiting messages are dropped from memory when chunks have them, and a
   CHECK(lost == "2");
   CHECK(send_all(messages) == "1 3 4");
   CHECK(messages.hot_bytes() == 0);
-  CHECK(messages.waiting_bytes() == 0);
+  CHECK(messages.backlog_bytes() == 0);
 }
 
 }  // namespace warren::dead_messages_test

@@ -20,6 +20,8 @@ void World::plan_failovers() {
   timeouts_.publish_ms = kDefaultPublishTimeout_ms;
   checks_.set_timeouts(timeouts_);
   network_.set_delays(1 + random(kFailoverDelayMax), 0);
+  // A mirror that must apply its catch-up in parts forgets which publishes it has, so a second failover nacks them.
+  storage_plan_.ceilings.deferred_bytes = shard::Thresholds().deferred_bytes;
   mirrors_.expect_unnoticed_failovers();
 }
 

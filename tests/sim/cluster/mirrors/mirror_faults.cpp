@@ -40,11 +40,11 @@ void World::plan_mirror_faults() {
 // In half of the seeds, owners and mirrors page out early.
 void World::plan_paging() {
   if (mirror_rng_.one_in(2)) return;
-  storage_plan_.node.ready_bytes = 256 + mirror_rng_.below(2048);
-  storage_plan_.node.unacked_bytes = mirror_rng_.below(2048);
+  storage_plan_.ceilings.ready_bytes = 256 + mirror_rng_.below(2048);
+  storage_plan_.ceilings.unacked_bytes = mirror_rng_.below(2048);
   storage_plan_.node.chunk_bytes = 256 + mirror_rng_.below(1024);
   storage_plan_.node.read_ahead_bytes = 512;
-  storage_plan_.node.catch_up_bytes = storage_plan_.node.ready_bytes;
+  storage_plan_.ceilings.catch_up_bytes = storage_plan_.ceilings.ready_bytes;
   storage_plan_.node.segments_kept = 1;
   storage_plan_.node.direct_bytes = mirror_rng_.below(2) * mirror_rng_.below(1024);
   if (storage_plan_.node.direct_bytes > 512) storage_plan_.node.direct_body_bytes = broker::Message::kLargeBytes;

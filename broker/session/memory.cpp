@@ -1,0 +1,42 @@
+// The memory that a session holds, and what it can give up during a memory alarm.
+#include "broker/session/session.hpp"
+
+namespace warren::broker::session {
+namespace {
+
+// The record of an unacked delivery in its queue, which stays in memory when the message is paged out.
+constexpr std::size_t kQueueUnackedBytes = 64;
+
+std::uint64_t held_bytes_of(const Channel& channel) {
+  return sizeof(Channel) + channel.method_payload.capacity() + channel.consumer_bytes + channel.content.heap_bytes() +
+         channel.unacked.heap_bytes() + channel.unacked.size() * kQueueUnackedBytes + channel.unconfirmed.heap_bytes() +
+         channel.deferred.heap_bytes();
+}
+
+}  // namespace
+
+std::uint64_t Session::held_bytes() const {
+  std::uint64_t bytes = session_.pending_output_bytes() + unprocessed_.capacity() + session_.deferred_bytes +
+                        incomplete_bytes() + transaction_bytes();
+  for_each_channel([&](const Channel& channel) { bytes += held_bytes_of(channel); });
+  return bytes;
+}
+
+void Session::release_idle_buffers() {
+  channels_.for_each([](Channel& channel) {
+    channel.unacked.shrink();
+    channel.unconfirmed.shrink();
+    channel.deferred.shrink();
+  });
+}
+
+void Session::drop_caches() {
+  release_idle_buffers();
+  session_.sockets.drop_history();
+  channels_.for_each([](Channel& channel) {
+    if (channel.counts != nullptr) channel.counts->drop_history();
+    channel.content.drop_cache();
+  });
+}
+
+}  // namespace warren::broker::session

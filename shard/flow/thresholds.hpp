@@ -1,0 +1,87 @@
+// The thresholds at which a shard makes work wait, pages messages out or drops them (decision 57).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/ids.hpp"
+#include "base/limits.hpp"
+#include "base/work_budget.hpp"
+
+namespace warren::shard {
+
+// The default values are the ceilings, which apply on a node with plenty of memory. divide_memory() lowers them to fit
+// the memory watermark. shard/README.md lists who waits at each threshold, and what ends the wait.
+struct Thresholds {
+  static constexpr std::size_t kUnlimitedBytes = std::size_t{1} << 56;
+
+  // ---- messages in queues ----
+
+  std::size_t ready_bytes = 32 << 20;           // ready messages in memory; above it, queue tails are paged out
+  std::size_t unacked_bytes = kUnlimitedBytes;  // unacked messages in memory; above it, they are paged out
+
+  // ---- publishes on their way to a queue or the disk ----
+
+  std::size_t incomplete_bytes = kUnlimitedBytes;  // bodies that are still arriving; see IncompleteMessages
+  std::size_t unsynced_bytes = 64 << 20;           // WAL writes that await fsync; above it, all publishers wait
+  // What a shard publishes to a stalled disk before it blocks the publishers, so that light traffic only waits longer.
+  std::size_t stalled_disk_bytes = 1 << 20;
+  // Unprocessed publishes to one other shard or node; see PublishWindows. The functions below return its multiples.
+  std::int64_t window_bytes = limits::kPublishWindowBytes;
+  // What each connection may publish to full destinations per wait limit; see SessionHost::use_own_credit().
+  std::int64_t own_credit_bytes = limits::kReadBytesMax;
+
+  // A node with more unprocessed bytes is overloaded. At full rate, a frozen node gets there in about half a second.
+  std::int64_t overloaded_bytes() const { return 4 * window_bytes; }
+  // Above this, the publishes that credit cannot slow down are refused.
+  std::int64_t flooded_bytes() const { return 16 * window_bytes; }
+  // Publishes that the Resender keeps until they are confirmed; above it, their publishers wait.
+  std::int64_t resender_bytes() const { return 2 * window_bytes; }
+  // Publishes without a Resender number that the QueueGate holds; above it, further ones are refused.
+  std::int64_t gate_bytes() const { return 2 * window_bytes; }
+  // Publishes that wait behind OrderBarriers; above it, their publishers wait.
+  std::int64_t barrier_bytes() const { return window_bytes / 2; }
+
+  // ---- replication ----
+
+  std::size_t catch_up_bytes = 64 << 20;  // read by all catch-ups, and not yet acked by the mirrors
+  std::size_t deferred_bytes = 64 << 20;  // catch-up data that all mirrors buffer in order to apply it as a whole
+
+  // ---- dead letters ----
+
+  std::size_t dead_lines_bytes = 64 << 20;        // all messages in DeadLetterLines; see its is_full()
+  std::size_t dead_light_line_bytes = 64 << 10;   // a line up to this size advances even while the shard is congested
+  std::size_t dead_held_line_bytes = 8 << 20;     // one line that waits for a busy queue; see its has_room()
+  std::size_t dead_unconfirmed_bytes = 64 << 20;  // published dead letters that the DeadLetterPublisher keeps in memory
+  std::size_t dead_aside_bytes = 64 << 20;        // the records of dead messages that are set aside, without bodies
+  std::size_t dead_backlog_bytes = 64 << 20;      // the records of dead messages that their queues have not sent yet
+  std::int64_t route_units = WorkBudget::kStepUnits;  // work for one attempt to route a dead letter
+
+  // ---- clients ----
+
+  std::size_t session_backlog_bytes = 16 << 20;  // unsent output above which a session gets no more deliveries
+  // The channels and consumers of one vhost. No alarm frees these, so they are not part of message_bytes().
+  std::size_t vhost_channel_bytes = kUnlimitedBytes;
+  // The histories of all x-recent-history exchanges. Every shard has the same messages, so this is for the whole node.
+  std::size_t history_bytes = kUnlimitedBytes;
+
+  // The memory that the shard's messages take if every place where they can wait is at its threshold.
+  std::size_t message_bytes() const;
+};
+
+inline constexpr Thresholds kDefaultThresholds;
+
+// The memory of a node, as last measured.
+struct NodeMemory {
+  std::uint64_t watermark_bytes = 0;  // zero: an operator blocks all publishers, and the node does not lack memory
+  std::uint64_t other_bytes = 0;      // used for other things than messages
+  std::uint64_t free_bytes = 0;       // unused below the watermark
+  ShardIndex shards = 1;
+};
+
+// Returns the thresholds of one shard, so that it pages messages out and slows publishers down before the memory alarm
+// must block them. No threshold exceeds its value in `ceilings`. If the shard's share of the watermark is at least 320
+// MiB and no memory is free, message_bytes() fits into that share. In a smaller share, lower limits keep it usable.
+Thresholds divide_memory(const Thresholds& ceilings, const NodeMemory& memory);
+
+}  // namespace warren::shard

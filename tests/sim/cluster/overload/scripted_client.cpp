@@ -1,0 +1,91 @@
+#include "tests/sim/cluster/overload/scripted_client.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <variant>
+
+#include "amqp/properties.hpp"
+
+namespace warren::sim::multi_node {
+namespace {
+
+constexpr const char* kOnlySlows = "overload only slows clients down";
+
+}  // namespace
+
+void ScriptedClient::connect(MemberIndex at, SessionId session) {
+  session_ = session;
+  at_ = at;
+  wire_.emplace(static_cast<WireListener&>(*this)).send_header();
+  sim_.log("{} connects to n{}", name_, at + 1);
+}
+
+void ScriptedClient::on_disconnect() {
+  session_ = {};
+  if (!has_hung_up) sim_.fail(kOnlySlows, "{} is disconnected", name_);
+}
+
+void ScriptedClient::on_bytes(std::string_view bytes, const Member&, const broker::Catalog&, Micros) {
+  if (!has_hung_up) wire_->feed(bytes);
+}
+
+std::string ScriptedClient::take_output() {
+  unsent_ += std::exchange(wire_->out(), {}).view();
+  std::string taken = unsent_.substr(0, write_bytes_max_);
+  unsent_.erase(0, taken.size());
+  return taken;
+}
+
+void ScriptedClient::publish(const Publishes& publishes) {
+  amqp::Properties properties;
+  if (publishes.is_persistent) properties.delivery_mode = amqp::kPersistent;
+  ByteBuffer encoded;
+  amqp::encode_properties(properties, encoded);
+  sim_.log("{} publishes {} messages to {}", name_, publishes.count, publishes.routing_key);
+  for (std::size_t left = publishes.count; left > 0; --left) {
+    std::string body = std::to_string(published_++);
+    body.resize(std::max(body.size(), publishes.body_bytes), ' ');
+    wire_->publish(kChannel, {.exchange = publishes.exchange, .routing_key = publishes.routing_key}, encoded.view(),
+                   body);
+    unconfirmed_.insert(published_);
+  }
+}
+
+void ScriptedClient::consume(std::string_view queue, bool acks) {
+  acks_ = acks;
+  wire_->send(kChannel, amqp::BasicConsume{.queue = queue});
+}
+
+void ScriptedClient::on_method(ChannelNumber, const amqp::Method& method) {
+  using namespace amqp;
+  if (const auto* close = std::get_if<ConnectionClose>(&method)) {
+    sim_.fail(kOnlySlows, "the connection of {} is closed: {}", name_, close->reply_text);
+  } else if (!is_open_) {
+    is_open_ = wire_->continue_opening(method, kChannel);
+    if (is_open_) wire_->send(kChannel, ConfirmSelect{.nowait = true});
+  } else if (const auto* error = std::get_if<ChannelClose>(&method)) {
+    sim_.fail(kOnlySlows, "the channel of {} is closed: {}", name_, error->reply_text);
+  } else if (const auto* nack = std::get_if<BasicNack>(&method)) {
+    sim_.fail(kOnlySlows, "{} gets a nack for its publish {}", name_, nack->delivery_tag);
+  } else if (const auto* ack = std::get_if<BasicAck>(&method)) {
+    unconfirmed_.erase(unconfirmed_.lower_bound(ack->multiple ? 0 : ack->delivery_tag),
+                       unconfirmed_.upper_bound(ack->delivery_tag));
+  }
+}
+
+void ScriptedClient::on_content(ChannelNumber channel, const amqp::Method& method, std::string_view,
+                                std::string_view body) {
+  const auto& delivery = std::get<amqp::BasicDeliver>(method);
+  std::size_t number = 0;
+  std::from_chars(body.data(), body.data() + body.size(), number);
+  sim_.log("{} gets message {}{}", name_, number, delivery.redelivered ? " again" : "");
+  if (received_.insert(number).second) has_kept_order_ &= number == *received_.rbegin();
+  if (!delivery.redelivered) has_unflagged_repeat_ |= !unflagged_.insert(number).second;
+  if (acks_) wire_->send(channel, amqp::BasicAck{.delivery_tag = delivery.delivery_tag});
+}
+
+void ScriptedClient::on_protocol_error(std::string_view what) {
+  sim_.fail("the server follows the protocol", "{} received {}", name_, what);
+}
+
+}  // namespace warren::sim::multi_node

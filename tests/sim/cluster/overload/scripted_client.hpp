@@ -1,0 +1,78 @@
+// A client that does only what a scenario tells it, on one channel in confirm mode, and records what it receives.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "tests/sim/client/wire.hpp"
+#include "tests/sim/cluster/connection.hpp"
+
+namespace warren::sim::multi_node {
+
+// Every nack and every close is a violation.
+class ScriptedClient final : public Connection, WireListener {
+ public:
+  // `write_bytes_max`: the most that one call of take_output() returns.
+  ScriptedClient(SimContext& sim, std::string name, std::size_t write_bytes_max)
+      : sim_(sim), name_(std::move(name)), write_bytes_max_(write_bytes_max) {}
+
+  void connect(MemberIndex at, SessionId session) override;
+  void on_disconnect() override;
+  void on_bytes(std::string_view bytes, const Member&, const broker::Catalog&, Micros) override;
+  std::string take_output() override;
+  void act(const Member&) override {}
+
+  bool is_open() const { return is_open_; }
+  // Whether the last call of take_output() has left bytes to send.
+  bool has_output() const { return !unsent_.empty(); }
+
+  struct Publishes {
+    std::string_view routing_key;
+    std::size_t count = 1;
+    std::size_t body_bytes = 0;  // at least those of the message's number
+    std::string_view exchange = {};
+    bool is_persistent = true;
+  };
+  // The messages of a client are numbered from 0, in the order of publishing. Requires: is_open().
+  void publish(const Publishes& publishes);
+  std::size_t published() const { return published_; }
+  bool is_confirmed() const { return unconfirmed_.empty(); }
+
+  // Requires: is_open().
+  void consume(std::string_view queue, bool acks = true);
+  // The number of different messages that it has received.
+  std::size_t received() const { return received_.size(); }
+  // Whether a message has arrived twice without the redelivered flag.
+  bool has_unflagged_repeat() const { return has_unflagged_repeat_; }
+  // Whether the first deliveries of all messages had ascending numbers.
+  bool has_kept_order() const { return has_kept_order_; }
+
+ private:
+  static constexpr ChannelNumber kChannel = 1;
+
+  void on_method(ChannelNumber channel, const amqp::Method& method) override;
+  void on_content(ChannelNumber channel, const amqp::Method& method, std::string_view properties,
+                  std::string_view body) override;
+  void on_protocol_error(std::string_view what) override;
+
+  SimContext& sim_;
+  const std::string name_;
+  const std::size_t write_bytes_max_;
+  std::optional<Wire> wire_;
+  std::string unsent_;  // taken from wire_, and not yet from this client
+  std::size_t published_ = 0;
+  std::set<std::uint64_t> unconfirmed_;  // sequence numbers
+  std::set<std::size_t> received_;
+  std::set<std::size_t> unflagged_;  // the messages that have arrived without the redelivered flag
+  bool is_open_ = false;
+  bool acks_ = true;
+  bool has_unflagged_repeat_ = false;
+  bool has_kept_order_ = true;
+};
+
+}  // namespace warren::sim::multi_node
