@@ -28,3 +28,12 @@ def test_full_disk_blocks_publishers_and_loses_nothing(disk):
 
     disk.pass_through()
     disk.check_losses()
+
+
+def test_consumers_end_the_block_of_a_disk_that_a_large_message_has_filled(request):
+    settings = SETTINGS | {"queue_hot_memory.absolute": "1MB"}  # puts the backlog into the store
+    with mounted("tmpfs", DISK_MB) as point, running_broker(request, "overfull", settings, data=point / "data") as broker:
+        disk = Disk(point, broker, DISK_MB * MIB)
+        disk.overfill()
+        disk.empty()
+        disk.publisher.resume(500)

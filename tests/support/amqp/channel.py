@@ -69,9 +69,8 @@ class Channel:
             immediate=immediate,
         ) + header_bytes(self.number, len(body), properties)
         size = self.connection.frame_max - 8
-        for start in range(0, len(body), size):
-            data += frame_bytes(BODY, self.number, body[start : start + size])
-        self.connection.send(data)
+        frames = [frame_bytes(BODY, self.number, body[start : start + size]) for start in range(0, len(body), size)]
+        self.connection.send(b"".join([data, *frames]))
 
     def publish_confirmed(self, *arguments, **options):
         """Publishes on a channel in confirm mode and waits for the ack."""

@@ -4,6 +4,7 @@ import contextlib
 import errno
 import os
 import pathlib
+import shutil
 import subprocess
 import tempfile
 import time
@@ -14,6 +15,7 @@ from tests.support.crash import bodies
 from tests.support.crash.history import History, View
 from tests.support.requirements import require_permission, require_programs
 from tests.support.speed import check_speed
+from tests.support.waiting import wait_for
 
 QUEUE, SIZE, WINDOW = "full", 4096, 50
 SETTINGS = {"disk_free_limit.absolute": "1MB"}
@@ -149,6 +151,17 @@ class Disk:
             assert self.publisher.confirms > 0
         assert self.publisher.reason in (None, "low on disk", "a disk is failing or unresponsive")
         fill(self.point / "filler")
+
+    def overfill(self):
+        """A backlog takes half of the disk. Then a message arrives that is larger than the free space."""
+        self.publisher = Publisher(self.broker, self.history, 1)
+        self.publisher.resume(self.capacity // 2 // SIZE)
+        client = Client(self.broker)
+        channel = client.channel(1)
+        channel.call("queue.declare", queue="large", durable=True)
+        client.send(client.content(1, "", "large", bytes(shutil.disk_usage(self.point).free + MIB), PERSISTENT))
+        wait_for(lambda: "No space left" in self.broker.log(), what="a write fails")
+        client.send_method(1, "queue.purge", queue="large")
 
     def consume_some(self):
         """Messages are delivered and acked while the disk is full."""

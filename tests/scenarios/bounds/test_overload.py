@@ -1,0 +1,71 @@
+"""No client waits behind work for another resource, and no memory alarm lasts for ever."""
+
+import pytest
+
+from tests.support.tenant.products import MB, PATIENCE_S, call, confirming, count_of, publish
+from tests.support.waiting import wait_for
+
+STUCK_LETTERS = 1500  # more than a queue may have unconfirmed
+
+
+@pytest.mark.parametrize("fault", ["full", "stopped"])
+def test_a_stuck_dead_letter_target_holds_up_no_other_target(cluster, fault):
+    a, b, _ = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
+    b.declare(queue="stuck", durable=True)
+    if fault == "full":
+        a.ctl("set_policy", "full", "^stuck$", '{"max-length": 1, "overflow": "reject-publish"}')
+    channel = confirming(a, {})
+    call(channel, "queue.declare", queue="healthy", durable=True)
+    call(channel, "queue.declare", queue="retries", durable=True, arguments={"x-message-ttl": 0, "x-dead-letter-exchange": ""})
+    call(channel, "queue.bind", queue="retries", exchange="amq.fanout")
+    if fault == "stopped":
+        b.stop()
+    for key in ["stuck"] * STUCK_LETTERS + ["healthy"]:
+        channel.publish(key, b"m", "amq.fanout", delivery_mode=2)
+    assert all(channel.outcomes(STUCK_LETTERS + 1, PATIENCE_S))
+    wait_for(lambda: count_of(channel, "healthy") == 1, what="the letter for the healthy queue arrives")
+
+    if fault == "full":
+        a.ctl("clear_policy", "full")
+    else:
+        b.start()
+    observer = confirming(b, {})
+    wait_for(lambda: count_of(observer, "stuck") >= STUCK_LETTERS, PATIENCE_S, "the other letters arrive")
+
+
+def test_the_messages_of_a_worker_that_dies_while_it_is_blocked_are_requeued(cluster):
+    node = cluster.node("a").start()
+    node.declare(queue="work", durable=True)
+    worker = node.channel()
+    worker.publish("work", b"job")
+    worker.consume("work")
+    worker.expect_bodies(b"job")
+    node.ctl("set_vm_memory_high_watermark", "0")
+    wait_for(lambda: node.ctl_code("check_alarms") != 0, what="the alarm is raised")
+    worker.publish("results", b"result")
+    worker.connection.expect("connection.blocked")
+    worker.connection.close_socket()
+
+    heir = node.channel()
+    heir.consume("work")
+    heir.expect_bodies(b"job")
+
+
+def test_the_connection_that_holds_the_memory_alarm_is_closed(cluster):
+    """A client that never reads keeps its deliveries in memory, where neither paging nor other consumers free them."""
+    node = cluster.node("a", "--shards", "1").start()
+    channel = confirming(node, {})
+    call(channel, "queue.declare", queue="backlog", durable=True)
+    for _ in range(20):
+        publish(channel, bytes(MB), "backlog")
+    publish(channel, bytes(60 * MB), "backlog")
+    hoarder = node.channel()
+    for _ in range(20):
+        hoarder.get("backlog", no_ack=False)
+    hoarder.send("basic.get", queue="backlog")
+    wait_for(lambda: count_of(channel, "backlog") == 0, what="the last message is on its way")
+
+    node.ctl("set_vm_memory_high_watermark", "absolute", "60MB")
+    wait_for(lambda: "keep the memory alarm in effect" in node.log(), PATIENCE_S, "the node closes a connection")
+    wait_for(lambda: node.ctl_code("check_alarms") == 0, PATIENCE_S, "the alarm ends")
+    assert count_of(channel, "backlog") == 21, "the unacked messages are requeued, and the other client is connected"
