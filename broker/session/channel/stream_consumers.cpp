@@ -6,7 +6,6 @@
 
 #include "broker/queue/stream/reader_arguments.hpp"
 #include "broker/session/channel/consumers.hpp"
-#include "broker/session/checks/client_limits.hpp"
 #include "broker/session/methods/names.hpp"
 
 namespace warren::broker::session {
@@ -75,13 +74,18 @@ void count_stream_deliveries(MethodContext& ctx) {
   constexpr std::size_t kUncountedMax = 1024;
   const UnackedDeliveries& unacked = ctx.channel.unacked;
   const std::size_t bytes = unacked.size() > kUncountedMax ? 2 * unacked.size() * sizeof(UnackedDelivery) : 0;
-  ctx.session.consumer_bytes -= std::exchange(ctx.channel.stream_unacked_bytes, bytes);
-  ctx.session.consumer_bytes += bytes;
+  ctx.session.stream_unacked_bytes -= std::exchange(ctx.channel.stream_unacked_bytes, bytes);
+  ctx.session.stream_unacked_bytes += bytes;
 }
 
 bool must_stream_reader_wait(MethodContext& ctx) {
   count_stream_deliveries(ctx);
-  return ctx.channel.stream_unacked_bytes != 0 && exceeds_channel_memory(ctx.session, 0, ctx.step);
+  // The limit is per connection, so that a reader that never acks stalls nobody else. During a memory alarm it shrinks
+  // to what one consumer with the largest prefetch count needs, and the last resort bounds the sum.
+  constexpr std::size_t kInAlarmBytesMax = 2 * 65'535 * sizeof(UnackedDelivery);
+  const bool is_memory_short = (ctx.step.alarms & kMemoryAlarm) != 0;
+  const std::size_t bytes_max = is_memory_short ? kInAlarmBytesMax : ctx.step.settings.vhost_channel_bytes_max / 2;
+  return ctx.channel.stream_unacked_bytes != 0 && ctx.session.stream_unacked_bytes > bytes_max;
 }
 
 }  // namespace warren::broker::session

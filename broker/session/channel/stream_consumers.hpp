@@ -27,7 +27,7 @@ bool accept_stream_start(StreamCursor& cursor, const ConsumeOk& accepted);
 // Returns whether the client gets the delivery.
 bool accept_stream_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery);
 
-// Counts the channel's unacked deliveries against the memory limit for the channels of its vhost, if they are many. Any
+// Counts the channel's unacked deliveries against the limit of its connection, if they are many. Any
 // number of consumers can read the same stream messages, so neither the stream's length nor an alarm bounds them.
 void count_stream_deliveries(MethodContext& ctx);
 // Counts as above, and returns whether the channel's stream consumers must get no further messages until it acks some.

@@ -56,16 +56,12 @@ std::optional<std::string> check_channels(const SessionState& session, const Ses
                      session.user(), *user->limits.channels);
 }
 
-bool exceeds_channel_memory(const SessionState& session, std::size_t more_bytes, const SessionContext& context) {
-  const std::size_t own = channel_bytes(session, session.counted_channels) + more_bytes;
-  if (own <= limits::kOwnChannelBytes || !is_counted(session, context)) return false;
-  const std::size_t others = context.connections->local_channel_bytes(session.vhost) - session.counted_channel_bytes;
-  return own + others > context.settings.vhost_channel_bytes_max;
-}
-
 std::optional<std::string> check_channel_memory(const SessionState& session, std::size_t more_bytes,
                                                 const SessionContext& context) {
-  if (!exceeds_channel_memory(session, more_bytes, context)) return std::nullopt;
+  const std::size_t own = channel_bytes(session, session.counted_channels) + more_bytes;
+  if (own <= limits::kOwnChannelBytes || !is_counted(session, context)) return std::nullopt;
+  const std::size_t others = context.connections->local_channel_bytes(session.vhost) - session.counted_channel_bytes;
+  if (own + others <= context.settings.vhost_channel_bytes_max) return std::nullopt;
   return fmt::format(
       "the channels and consumers of vhost '{}' would exceed their share of the memory watermark ({} bytes)",
       session.vhost_name, context.settings.vhost_channel_bytes_max);

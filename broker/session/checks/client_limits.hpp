@@ -22,8 +22,6 @@ std::optional<std::string> check_channels(const SessionState& session, const Ses
 // free it, so it is limited in advance (decision 57).
 std::optional<std::string> check_channel_memory(const SessionState& session, std::size_t more_bytes,
                                                 const SessionContext& context);
-// Returns whether check_channel_memory() would give a reason.
-bool exceeds_channel_memory(const SessionState& session, std::size_t more_bytes, const SessionContext& context);
 // An estimate of the memory of a consumer, or of its subscription to a partition, in its channel and in its queue.
 std::size_t consumer_footprint_bytes(std::string_view tag, const amqp::Table& arguments);
 

@@ -165,8 +165,8 @@ void abandon_channel(MethodContext& ctx) {
   constexpr std::uint64_t kCancelUnits = 1000;
   ctx.step.work.spend(kCancelUnits * channel.consumers.size());
   constexpr std::size_t kFreedAtOnceMax = 1000;
-  ctx.session.consumer_bytes -=
-      std::exchange(channel.consumer_bytes, 0) + std::exchange(channel.stream_unacked_bytes, 0);
+  ctx.session.consumer_bytes -= std::exchange(channel.consumer_bytes, 0);
+  ctx.session.stream_unacked_bytes -= std::exchange(channel.stream_unacked_bytes, 0);
   EndedConsumers ended{std::exchange(channel.consumers, {}), std::exchange(channel.consumer_tags, {})};
   if (ended.tags.size() > kFreedAtOnceMax) ctx.step.ended_consumers.push_back(std::move(ended));
   channel.shared_prefetch.waiting_consumers.clear();
