@@ -36,9 +36,15 @@ bool Session::outlast_socket(SessionContext& context) {
   return is_finishing_methods();
 }
 
+bool Session::has_unacked_deliveries() const {
+  bool has_any = false;
+  for_each_channel([&](const Channel& channel) { has_any |= !channel.unacked.empty(); });
+  return has_any;
+}
+
 bool Session::holds_resources() const {
-  bool holds = session_.owns_exclusive_queues;
-  for_each_channel([&](const Channel& channel) { holds |= !channel.unacked.empty() || channel.consumer_count() != 0; });
+  bool holds = session_.owns_exclusive_queues || has_unacked_deliveries();
+  for_each_channel([&](const Channel& channel) { holds |= channel.consumer_count() != 0; });
   return holds;
 }
 
@@ -52,6 +58,8 @@ void Session::on_hang_up(SessionContext& context) {
     throttle_.on_hang_up();
     return update_reading(context);
   }
+  // Dropping the publishes is the lesser harm only if other consumers wait for this client's messages.
+  if (!has_unacked_deliveries()) return;
   log_problem(session_, "client closed the TCP connection while it was blocked; its unread publishes are dropped",
               context);
   abort();

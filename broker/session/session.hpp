@@ -43,10 +43,11 @@ class Session {
   // afterwards.
   void on_disconnect(SessionContext& context);
   // The client has closed its socket, which is not being read. The session processes the remaining input without
-  // waiting for credit, and then gets on_disconnect(). If an alarm blocks that input, the session drops it and aborts.
+  // waiting for credit, and then gets on_disconnect(). If an alarm blocks that input and the session has unacked
+  // deliveries, it drops the input and aborts.
   void on_hang_up(SessionContext& context);
   // Sends a heartbeat, unless there is other output. If the client's process has ended, its host answers with a reset;
-  // its end of stream may be stuck behind input that the socket cannot take.
+  // its end of stream may be stuck behind input that the socket cannot take. The reset destroys that input.
   void probe_client();
   // Frees the buffers, cached routes and statistics histories that the session can work without.
   void drop_caches();
@@ -121,6 +122,7 @@ class Session {
   // Whether other clients may be waiting for this one: it has unacked deliveries, consumers or exclusive queues. Visits
   // all channels.
   bool holds_resources() const;
+  bool has_unacked_deliveries() const;
   // An alarm blocks the publishes of this connection.
   bool blocked() const { return throttle_.is_blocked(); }
   // Null: there is none with this number.

@@ -21,6 +21,7 @@ constexpr std::size_t kSpareOutputsMax = 64;
 constexpr std::size_t kSpareOutputBytesMax = 512 << 10;
 // Between two calls of check_paused_clients(). A client is probed only if it is paused for a whole interval.
 constexpr Instant kCheckPausedEach_ms = 500;
+constexpr std::uint8_t kChecksBeforeProbe = 10;
 // A shorter wait for credit is ordinary flow control, of which a client is not notified.
 constexpr Instant kReportWaitAfter_ms = 1000;
 
@@ -138,7 +139,10 @@ void SessionHost::on(ClientBytesSent& input) {
 }
 
 void SessionHost::on(const PartlySent& input) {
-  if (SessionEntry* at = find(input.session)) at->session.on_partial_send(context_);
+  SessionEntry* at = find(input.session);
+  if (at == nullptr) return;
+  at->has_drained_socket = true;
+  at->session.on_partial_send(context_);
 }
 
 void SessionHost::on(const ClientDisconnected& input) {
@@ -400,9 +404,11 @@ void SessionHost::check_paused_clients() {
   for (const SessionId id : std::set<SessionId>(paused_.begin(), paused_.end())) {
     SessionEntry* at = find(id);
     if (at == nullptr || !at->session.holds_resources()) continue;
-    // After the reset that a probe causes, the next write would fail and drop the unread input. So checks and probes
-    // alternate.
-    if (at->paused_checks++ % 2 == 0) {
+    // A client that has closed its socket may still have unsent publishes, which a probe destroys. So only a long pause
+    // with unacked deliveries is worth one. The write after a probe would fail and drop even the input that has
+    // arrived, so checks and probes alternate.
+    const std::uint8_t checks = at->paused_checks++;
+    if (checks % 2 == 0 || checks < kChecksBeforeProbe || !at->session.has_unacked_deliveries()) {
       socket_checks_.push_back(id);
       continue;
     }
@@ -422,10 +428,14 @@ void SessionHost::relieve_memory(const LastResort::Measurement& memory) {
     sessions_.for_each([](SessionId, std::unique_ptr<SessionEntry>& entry) { entry->session.drop_caches(); });
   }
   std::vector<LastResort::Holder> holders;
-  inspect([&](const Session& session) {
+  sessions_.for_each([&](SessionId id, std::unique_ptr<SessionEntry>& entry) {
+    const Session& session = entry->session;
     const SessionState& state = session.session_state();
     if (!session.running() || state.client.internal) return;
-    holders.push_back({state.self.id, session.transaction_bytes() + state.unread_reply_bytes(), session.held_bytes()});
+    // A client that keeps reading frees its output by itself, and a redelivery would only need that memory again.
+    const bool is_reading = std::exchange(entry->has_drained_socket, false);
+    holders.push_back({id, session.transaction_bytes() + state.unread_reply_bytes(),
+                       session.held_bytes() - (is_reading ? state.pending_output_bytes() : 0)});
   });
   const LastResort::Limits limits{settings_.thresholds.incomplete_bytes, settings_.shards};
   for (const LastResort::Victim& victim : last_resort_.choose(std::move(holders), limits)) close_memory_holder(victim);
