@@ -94,7 +94,7 @@ struct QueueEffects {
   // True if too many dead letters wait in the shard's memory, and this queue's are bound for a node that is far behind.
   // The queue must then keep even its at-most-once dead letters, because the queue can page them out.
   bool dead_letters_held = false;
-  // Only for end_batch(): the dead messages that wait in the queues of this vhost use too much memory.
+  // Only for end_batch(): the shard's waiting dead messages use too much memory, and this queue has many of them.
   bool dead_backlog_full = false;
   Majority majority = Majority::not_needed;
   QueuePhase phase = QueuePhase::serving;

@@ -20,8 +20,14 @@ class DeadBacklogs {
     queues_.emplace(queue, Counted{vhost, bytes});
     shares_.add(vhost, bytes);
   }
-  // Whether the backlogs exceed `bytes_max`, and this vhost has at least an average share of them.
-  bool is_full(VhostId vhost, std::size_t bytes_max) const { return shares_.must_give_way(vhost, bytes_max); }
+  // Whether the backlogs exceed `bytes_max`, this vhost has at least an average share of them, and this queue has more
+  // than an equal part of the limit. So a queue with a huge backlog does not make one with a modest backlog drop
+  // messages.
+  bool is_full(QueueId queue, std::size_t bytes_max) const {
+    const auto found = queues_.find(queue);
+    return found != queues_.end() && shares_.must_give_way(found->second.vhost, bytes_max) &&
+           found->second.bytes * queues_.size() > bytes_max;
+  }
 
  private:
   struct Counted {

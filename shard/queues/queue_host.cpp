@@ -382,7 +382,7 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     if (hosted->has_members) out.running_nodes = running_nodes();
     // A queue may still have dead messages when a policy has taken its dead-letter exchange away.
     const VhostId dead_vhost = hosted->dead_letters == nullptr ? VhostId() : hosted->dead_letters->vhost;
-    out.dead_backlog_full = dead_backlogs_.is_full(dead_vhost, thresholds_.dead_backlog_bytes);
+    out.dead_backlog_full = dead_backlogs_.is_full(id, thresholds_.dead_backlog_bytes);
     hosted->queue->end_batch(now, out);
     if (!deletion_requests_.empty()) start_deletions(effects);
     update_gate(*hosted, now, effects);

@@ -20,6 +20,7 @@ shard_tests = files(
   'messages/message_job_test.cpp',
   'pending_messages_test.cpp',
   'queues/confirmed_publisher_test.cpp',
+  'queues/dead_backlogs_test.cpp',
   'queues/dead_letter_publisher_test.cpp',
   'queues/ownership_test.cpp',
   'queues/queue_deletions_test.cpp',
