@@ -126,12 +126,12 @@ DeadLetterAttempt DeadLetterPublisher::publish_at_most_once(const broker::DeadLe
 }
 
 DeadLetterAttempt DeadLetterPublisher::publish_at_least_once(const broker::Delivery& dead,
-                                                             const DeadLetterSource* source, const Now& now, Rng& rng,
-                                                             DeadLetterEffects effects) {
+                                                             const std::shared_ptr<const DeadLetterSource>& source,
+                                                             const Now& now, Rng& rng, DeadLetterEffects effects) {
   const QueueDefinition* queue = catalog_.queue(dead.queue.id);
   if (queue != nullptr && queue->is_delayed()) return publish_delayed(dead, *queue, now.instant_ms, rng, effects);
   if (dead.consumer == broker::kRecalledDead) {
-    publish_recalled(dead, source, now.instant_ms, effects.queue_commands);
+    publish_recalled(dead, now.instant_ms, effects.queue_commands);
     return {};
   }
   const auto reason = static_cast<broker::DeathReason>(dead.channel.number);
@@ -150,15 +150,16 @@ DeadLetterAttempt DeadLetterPublisher::publish_at_least_once(const broker::Deliv
   if (attempt.outcome != Outcome::done) return attempt;
   for (const QueueDefinition* to : found->queues)
     if (is_busy(to->ref.id)) backlog_of(to->ref.id, now.instant_ms);
-  publish_routed(dead, *source, *found, now, effects);
+  publish_routed(dead, source, *found, now, effects);
   return attempt;
 }
 
-void DeadLetterPublisher::publish_routed(const broker::Delivery& dead, const DeadLetterSource& from, const Route& found,
+void DeadLetterPublisher::publish_routed(const broker::Delivery& dead,
+                                         const std::shared_ptr<const DeadLetterSource>& from, const Route& found,
                                          const Now& now, DeadLetterEffects effects) {
   const QueueId source = dead.queue.id;
   Letter letter{dead.queue, dead.position, dead.channel};
-  if (found.queues.empty() && must_keep(source, from.target)) {
+  if (found.queues.empty() && must_keep(source, from->target)) {
     removals_.record_kept(found.cycles != 0 ? RemovalReason::dead_letter_cycle : RemovalReason::dead_letter_unroutable,
                           source);
     return ack(letter, effects.queue_commands, broker::AckOutcome::undelivered);
@@ -174,7 +175,8 @@ void DeadLetterPublisher::publish_routed(const broker::Delivery& dead, const Dea
                                    effects.queue_commands);
   if (durable.empty()) return ack(letter, effects.queue_commands);
   letter.unconfirmed = static_cast<std::uint32_t>(durable.size());
-  letter.vhost = from.vhost;
+  letter.origin = from;
+  letter.vhost = from->vhost;
   letter.footprint_bytes = static_cast<std::uint32_t>(letter.message->footprint_bytes());
   letter.died_at_s = now.wall_s;
   bytes_.add(letter.vhost, letter.footprint_bytes);
@@ -232,11 +234,12 @@ void DeadLetterPublisher::finish(LetterId id, bool complete, std::vector<Address
   const std::optional<Due>& due = letter->second.due;
   if (due && !due->refused.empty()) return schedule_retry(id);
   if (due && due->is_kept) kept_weight_ -= broker::due_weight(*letter->second.message);
+  if (letter->second.is_aside) aside_bytes_.remove(letter->second.vhost, kAsideRecordBytes);
   if (!letter->second.message) {
-    aside_bytes_.remove(letter->second.vhost, kAsideRecordBytes);
     if (!letter->second.source_moved) aside_.erase({letter->second.source.id, letter->second.position});
   } else if (!due) {
     bytes_.remove(letter->second.vhost, letter->second.footprint_bytes);
+    if (letter->second.is_aside) kept_aside_bytes_ -= letter->second.footprint_bytes;
   }
   if (!letter->second.incomplete) ack(letter->second, queue_commands);
   letters_.erase(letter);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -61,7 +62,8 @@ struct DeadLetterAttempt {
 //
 // A target that has not confirmed for a second is *stuck*. Its letters would use up the limits for unconfirmed letters,
 // and stop those for healthy targets. So their messages are set aside in the source queue, which can page them out.
-// This class then keeps only a record of each letter, and recalls the message when the target's turn comes.
+// This class keeps such letters while it has memory for them, so that they survive the deletion of their source. Of the
+// others it keeps only a record, and recalls the message when the target's turn comes.
 //
 // A due message of a delayed queue is handled the same way, but all its target queues must confirm. Only a limited
 // amount of rejected due messages waits here. The rest return to their delayed queue as retries, so that the delayed
@@ -86,7 +88,8 @@ class DeadLetterPublisher {
                                          const Now& now, Rng& rng, DeadLetterEffects effects);
   // Publishes the dead letter of a message that stays in its queue until this publisher acks it. `source` is null if
   // the queue no longer has a dead-letter exchange, or is a delayed queue.
-  DeadLetterAttempt publish_at_least_once(const broker::Delivery& dead, const DeadLetterSource* source, const Now& now,
+  DeadLetterAttempt publish_at_least_once(const broker::Delivery& dead,
+                                          const std::shared_ptr<const DeadLetterSource>& source, const Now& now,
                                           Rng& rng, DeadLetterEffects effects);
 
   // A target queue has confirmed or rejected dead letters.
@@ -112,7 +115,7 @@ class DeadLetterPublisher {
   // Calls ask(request) for each pending request. `ask` returns whether the source queue has accepted it, and must not
   // call this object.
   void ask_sources(const std::function<bool(const SourceRequest&)>& ask);
-  // The queue has left this shard, or was deleted. Gives up the letters whose messages were set aside in it.
+  // The queue has left this shard, or was deleted. Gives up the letters that need a recall from it.
   void on_source_left(QueueId source);
   // The queue has lost messages to corruption, so some recalls may never be answered. Requests its recalls again.
   void repeat_recalls(QueueId source);
@@ -141,13 +144,15 @@ class DeadLetterPublisher {
     QueueRef source;
     Position position = 0;
     broker::ChannelRef channel;
-    broker::MessageRef message = {};         // null: the dead message is set aside
-    std::uint32_t footprint_bytes = 0;       // of the message; not set for a due message
-    WallSeconds died_at_s = 0;               // for x-death, when the letter is built again
-    std::vector<QueueId> recalled_for = {};  // the target queues that wait for a recall of the message
-    VhostId vhost = {};                      // not set for a due message
-    std::uint32_t unconfirmed = 0;           // number of target queues that have not confirmed yet
-    bool source_moved = false;               // the source queue resends the message itself, if it still has it
+    broker::MessageRef message = {};                      // null: it must be recalled; implies is_aside
+    std::shared_ptr<const DeadLetterSource> origin = {};  // as of the message's death; not set for a due message
+    bool is_aside = false;                                // the source queue has set the dead message aside
+    std::uint32_t footprint_bytes = 0;                    // of the message; not set for a due message
+    WallSeconds died_at_s = 0;                            // for x-death, when the letter is built again
+    std::vector<QueueId> recalled_for = {};               // the target queues that wait for a recall of the message
+    VhostId vhost = {};                                   // not set for a due message
+    std::uint32_t unconfirmed = 0;                        // number of target queues that have not confirmed yet
+    bool source_moved = false;    // the source queue resends the message itself, if it still has it
     bool incomplete = false;      // publishing to some target was abandoned, so the message must not be acked
     std::optional<Due> due = {};  // set for a due message, empty for a dead letter
   };
@@ -180,8 +185,8 @@ class DeadLetterPublisher {
                              DeadLetterEffects effects);
   // Decides whether the routed letter can be published now, and if so, adds it to the exchange histories.
   static DeadLetterAttempt begin_publish(const std::optional<Route>& found, const DeadLetterEffects& effects);
-  void publish_routed(const broker::Delivery& dead, const DeadLetterSource& from, const Route& found, const Now& now,
-                      DeadLetterEffects effects);
+  void publish_routed(const broker::Delivery& dead, const std::shared_ptr<const DeadLetterSource>& from,
+                      const Route& found, const Now& now, DeadLetterEffects effects);
   // Whether the source queue must keep a message whose dead letter reaches no queue.
   bool must_keep(QueueId source, const broker::DeadLetterTarget& target) const;
   // Records a removal if the dead letter is unroutable, or for each of its copies that is dropped to break a cycle.
@@ -211,8 +216,8 @@ class DeadLetterPublisher {
   static bool may_leave(const Letter& letter, const Backlog& backlog);
   static std::size_t resend_weight(const Letter& letter);
   void recall(LetterId id, QueueId target, bool repeated);
-  // Publishes the letter of a recalled message to the targets that wait for it. `source`: see publish_at_least_once().
-  void publish_recalled(const broker::Delivery& dead, const DeadLetterSource* source, Instant now,
+  // Publishes the letter of a recalled message to the targets that wait for it.
+  void publish_recalled(const broker::Delivery& dead, Instant now,
                         std::vector<broker::AddressedCommand>& queue_commands);
   // A publish of the letter to this target has been answered or lost.
   void end_resend(QueueId target, LetterId id);
@@ -244,9 +249,10 @@ class DeadLetterPublisher {
   std::map<LetterId, Letter> letters_;
   std::map<QueueId, Backlog> backlogs_;
   VhostShares bytes_;  // footprints of the messages in letters_; delayed queues have their own windows
-  // The letters whose messages are set aside, by source queue and position. None has `source_moved`.
+  // The letters without a message, by source queue and position. None has `source_moved`.
   std::map<std::pair<QueueId, Position>, LetterId> aside_;
-  VhostShares aside_bytes_;             // kAsideRecordBytes for each letter without a message
+  VhostShares aside_bytes_;             // kAsideRecordBytes for each letter with is_aside
+  std::size_t kept_aside_bytes_ = 0;    // the part of bytes_ that belongs to letters with is_aside
   std::vector<LetterId> to_set_aside_;  // for ask_sources(); some may have finished since
   std::vector<LetterId> to_recall_;     // likewise
   std::size_t kept_weight_ = 0;         // total due_weight() of the kept due messages; at most kRefusedWeightMax

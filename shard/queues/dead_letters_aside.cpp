@@ -30,7 +30,7 @@ void DeadLetterPublisher::check_stuck(Backlog& backlog, Instant now) {
   const bool was_stuck = std::exchange(backlog.is_stuck, true);
   for (const LetterId id : backlog.deferred | std::views::keys | std::views::reverse) {
     // A later call only repeats the newest requests, which may have failed for lack of memory.
-    if (was_stuck && !letters_.at(id).message) return;
+    if (was_stuck && letters_.at(id).is_aside) return;
     to_set_aside_.push_back(id);
   }
 }
@@ -54,12 +54,18 @@ void DeadLetterPublisher::set_aside(LetterId id, const std::function<bool(const 
   const auto found = letters_.find(id);
   if (found == letters_.end()) return;
   Letter& letter = found->second;
-  if (!letter.message || letter.due || letter.source_moved) return;
+  if (letter.is_aside || letter.due || letter.source_moved) return;
   if (aside_bytes_.must_give_way(letter.vhost, thresholds_.dead_aside_bytes)) return;
   if (!ask({SourceRequest::Kind::set_aside, letter.source, letter.position})) return;
+  letter.is_aside = true;
+  aside_bytes_.add(letter.vhost, kAsideRecordBytes);
+  // The other half of the limit stays free for the letters of healthy targets.
+  if (kept_aside_bytes_ + letter.footprint_bytes <= thresholds_.dead_unconfirmed_bytes / 2) {
+    kept_aside_bytes_ += letter.footprint_bytes;
+    return;
+  }
   letter.message = {};
   bytes_.remove(letter.vhost, letter.footprint_bytes);
-  aside_bytes_.add(letter.vhost, kAsideRecordBytes);
   aside_[{letter.source.id, letter.position}] = id;
 }
 
@@ -88,7 +94,7 @@ void DeadLetterPublisher::repeat_recalls(QueueId source) {
     if (!letters_.at(at->second).recalled_for.empty()) to_recall_.push_back(at->second);
 }
 
-void DeadLetterPublisher::publish_recalled(const broker::Delivery& dead, const DeadLetterSource* source, Instant now,
+void DeadLetterPublisher::publish_recalled(const broker::Delivery& dead, Instant now,
                                            std::vector<broker::AddressedCommand>& queue_commands) {
   const auto found = aside_.find({dead.queue.id, dead.position});
   if (found == aside_.end()) return;
@@ -96,17 +102,15 @@ void DeadLetterPublisher::publish_recalled(const broker::Delivery& dead, const D
   Letter& letter = letters_.at(id);
   const std::size_t weight = resend_weight(letter);
   const auto reason = static_cast<broker::DeathReason>(dead.channel.number);
-  const broker::MessageRef message =
-      source == nullptr
-          ? broker::MessageRef()
-          : broker::make_dead_letter(*dead.message, source->queue_name, reason, source->target, letter.died_at_s);
+  const broker::MessageRef message = broker::make_dead_letter(*dead.message, letter.origin->queue_name, reason,
+                                                              letter.origin->target, letter.died_at_s);
   // The letter may finish in this loop.
   for (const QueueId target : std::exchange(letter.recalled_for, {})) {
     const auto backlog = backlogs_.find(target);
     if (backlog == backlogs_.end()) continue;
     const auto recalled = backlog->second.recalled.extract(id);
     if (recalled.empty()) continue;
-    const broker::QueueDefinition* queue = message ? catalog_.queue(target) : nullptr;
+    const broker::QueueDefinition* queue = catalog_.queue(target);
     const broker::QueueDefinition* current =
         queue == nullptr ? nullptr : &broker::current_partition(catalog_, *queue, *message);
     if (queue != nullptr && current == queue) {
@@ -118,9 +122,7 @@ void DeadLetterPublisher::publish_recalled(const broker::Delivery& dead, const D
     if (current != nullptr) {
       defer(current->ref.id, id, recalled.mapped(), now);
     } else {
-      // The target queue was deleted, or a policy has taken the dead-letter exchange away from the source.
-      removals_.record(message ? broker::RemovalReason::queue_gone : removal_reason(reason),
-                       message ? target : dead.queue.id);
+      removals_.record(broker::RemovalReason::queue_gone, target);
       finish(id, true, queue_commands);
     }
     // No confirm will let the next letter go.
@@ -139,8 +141,12 @@ void DeadLetterPublisher::end_resend(QueueId target, LetterId id) {
 void DeadLetterPublisher::on_source_left(QueueId source) {
   auto at = aside_.lower_bound({source, 0});
   if (at == aside_.end() || at->first.first != source) return;
-  for (; at != aside_.end() && at->first.first == source; at = aside_.erase(at))
+  std::size_t count = 0;
+  for (; at != aside_.end() && at->first.first == source; at = aside_.erase(at), ++count)
     letters_.at(at->second).source_moved = true;
+  // A queue that has moved sends these messages again.
+  if (catalog_.queue(source) == nullptr)
+    removals_.record(broker::RemovalReason::dead_letter_unconfirmed, source, count);
   drop_abandoned();
 }
 

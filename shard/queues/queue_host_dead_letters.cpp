@@ -125,9 +125,9 @@ DeadLetterAttempt QueueHost::try_publish(const DeadLetterLines::Dead& dead, brok
     // A queue that has a new owner or a new epoch sends the message again. A deleted one cannot.
     const auto& kept = std::get<broker::Delivery>(dead.event);
     if (const LocalQueue* hosted = find(kept.queue.id); hosted != nullptr && hosted->ref == kept.queue)
-      attempt = dead_letter_publisher_.publish_at_least_once(kept, hosted->dead_letters.get(), now, rng, out);
+      attempt = dead_letter_publisher_.publish_at_least_once(kept, hosted->dead_letters, now, rng, out);
     else if (dead.source != nullptr && catalog_.queue(kept.queue.id) == nullptr)
-      attempt = dead_letter_publisher_.publish_at_least_once(kept, dead.source.get(), now, rng, out);
+      attempt = dead_letter_publisher_.publish_at_least_once(kept, dead.source, now, rng, out);
   }
   dead_letter_lines_.pay(dead.message(), thresholds_.route_units - work.units_left(),
                          effects.queue_commands.size() - before);

@@ -33,6 +33,26 @@ def test_a_stuck_dead_letter_target_holds_up_no_other_target(cluster, fault):
     wait_for(lambda: count_of(observer, "stuck") >= STUCK_LETTERS, PATIENCE_S, "the other letters arrive")
 
 
+@pytest.mark.parametrize("command", [("delete_queue", "source"), ("clear_policy", "dead")], ids=lambda command: command[0])
+def test_letters_for_a_stuck_target_outlive_their_source_and_its_policy(cluster, command):
+    node = cluster.node("a", "--shards", "1").start()
+    channel = confirming(node, {})
+    for queue in ("stuck", "healthy"):
+        call(channel, "queue.declare", queue=queue, durable=True)
+    node.ctl("set_policy", "full", "^stuck$", '{"max-length": 1, "overflow": "reject-publish"}')
+    node.ctl("set_policy", "dead", "^source$", '{"dead-letter-exchange": ""}')
+    call(channel, "queue.declare", queue="source", durable=True, arguments={"x-message-ttl": 0})
+    call(channel, "queue.bind", queue="source", exchange="amq.fanout")
+    for key in ["stuck"] * STUCK_LETTERS + ["healthy"]:
+        channel.publish(key, b"m", "amq.fanout", delivery_mode=2)
+    assert all(channel.outcomes(STUCK_LETTERS + 1, PATIENCE_S))
+    wait_for(lambda: count_of(channel, "healthy") == 1, what="the letters for the stuck queue are set aside")
+
+    node.ctl(*command)
+    node.ctl("clear_policy", "full")
+    wait_for(lambda: count_of(channel, "stuck") == STUCK_LETTERS, what="all letters arrive")
+
+
 def test_the_messages_of_a_worker_that_dies_while_it_is_blocked_are_requeued(cluster):
     node = cluster.node("a").start()
     node.declare(queue="work", durable=True)

@@ -32,9 +32,10 @@ struct DeadLetterFixture : broker::session::testing::SessionFixture {
 
   DeadLetterEffects effects() { return {queue_commands, history, route, route_work}; }
   void dead_letter(Position position, const std::string& routing_key = "target", bool repeated = false) {
-    const DeadLetterSource to{VhostId(1), "source", {"", routing_key, is_mandatory}};
+    const auto to = std::make_shared<const DeadLetterSource>(
+        DeadLetterSource{VhostId(1), "source", {"", routing_key, is_mandatory}});
     const broker::ChannelRef reason{0, static_cast<ChannelNumber>(broker::DeathReason::expired)};
-    publisher.publish_at_least_once({message(std::to_string(position)), source, position, reason, {}, repeated}, &to,
+    publisher.publish_at_least_once({message(std::to_string(position)), source, position, reason, {}, repeated}, to,
                                     now, rng, effects());
   }
   void confirm(std::uint64_t first, std::uint64_t last) {
@@ -60,12 +61,12 @@ struct DeadLetterFixture : broker::session::testing::SessionFixture {
     return text;
   }
   void recalled(Position position) {
-    const DeadLetterSource to{VhostId(1), "source", {"", "target"}};
-    publisher.publish_at_least_once({message("m"), source, position, {}, broker::kRecalledDead}, &to, now, rng,
+    publisher.publish_at_least_once({message("m"), source, position, {}, broker::kRecalledDead}, nullptr, now, rng,
                                     effects());
   }
   // Leaves the letters 1 and 2 set aside, and the first one recalled.
   void get_stuck() {
+    thresholds.dead_unconfirmed_bytes = 1;
     dead_letter(1);
     dead_letter(2);
     sent();
@@ -135,8 +136,8 @@ TEST_CASE("a dead message is acked when all of several target queues have confir
   const QueueRef second = world.declare_queue("second", kLocalNode, true);
   for (const char* queue : {"target", "second"})
     world.apply(broker::Bind{VhostId(1), "amq.fanout", broker::DestinationKind::queue, queue, "", {}});
-  const DeadLetterSource to{VhostId(1), "source", {"amq.fanout", {}}};
-  world.publisher.publish_at_least_once({message("m"), world.source, 7, {}, {}, false}, &to, world.now, world.rng,
+  const auto to = std::make_shared<const DeadLetterSource>(DeadLetterSource{VhostId(1), "source", {"amq.fanout", {}}});
+  world.publisher.publish_at_least_once({message("m"), world.source, 7, {}, {}, false}, to, world.now, world.rng,
                                         world.effects());
   CHECK(world.sent() == "101 102");
   world.reject(101, 101);
@@ -205,6 +206,7 @@ TEST_CASE("the letters of a target that does not answer for a second no longer c
 
 TEST_CASE("a letter that is still in memory does not overtake a recalled one") {
   DeadLetterFixture world;
+  world.thresholds.dead_unconfirmed_bytes = 1;
   world.dead_letter(1);
   world.advance(1000);
   CHECK(world.ask_source() == "aside 1");
@@ -219,6 +221,19 @@ TEST_CASE("a letter that is still in memory does not overtake a recalled one") {
   world.recalled(1);
   world.confirm(102, 102);
   CHECK(world.sent() == "102 ack 1-1 103");
+}
+
+TEST_CASE("a letter that is set aside survives the deletion of its source while there is memory for it") {
+  DeadLetterFixture world;
+  world.dead_letter(1);
+  world.sent();
+  world.advance(1000);
+  CHECK(world.ask_source() == "aside 1");
+  world.reject(101, 101);
+  world.apply(broker::DeleteQueue{world.source.id});
+  world.publisher.on_source_left(world.source.id);
+  world.advance(50);
+  CHECK(world.sent() == "102");
 }
 
 TEST_CASE("no more letters are set aside than their records have memory for") {
@@ -367,8 +382,9 @@ TEST_CASE("a node that is cut off keeps dead letters whose key the other side ma
   DeadLetterFixture world;
   world.apply(broker::Bind{VhostId(1), "amq.direct", broker::DestinationKind::queue, "source", "bound", {}});
   const auto dead_letter = [&world] {
-    const DeadLetterSource to{VhostId(1), "source", {"amq.direct", "other"}};
-    world.publisher.publish_at_least_once({message("m"), world.source, 1, {}, {}, false}, &to, world.now, world.rng,
+    const auto to =
+        std::make_shared<const DeadLetterSource>(DeadLetterSource{VhostId(1), "source", {"amq.direct", "other"}});
+    world.publisher.publish_at_least_once({message("m"), world.source, 1, {}, {}, false}, to, world.now, world.rng,
                                           world.effects());
     return world.sent();
   };
@@ -382,11 +398,12 @@ TEST_CASE("a node that is cut off keeps dead letters whose key the other side ma
 TEST_CASE("a route that is longer than its budget continues in the next attempts, and is published once") {
   DeadLetterFixture world;
   world.apply(broker::Bind{VhostId(1), "amq.topic", broker::DestinationKind::queue, "target", "#.d", {}});
-  const DeadLetterSource to{VhostId(1), "source", {"amq.topic", "a.b.c.d"}};
+  const auto to =
+      std::make_shared<const DeadLetterSource>(DeadLetterSource{VhostId(1), "source", {"amq.topic", "a.b.c.d"}});
   const broker::Delivery dead{message("m"), world.source, 1, {}, {}, false};
   world.route_work.refill(0);
   const auto attempt = [&] {
-    return world.publisher.publish_at_least_once(dead, &to, world.now, world.rng, world.effects()).outcome;
+    return world.publisher.publish_at_least_once(dead, to, world.now, world.rng, world.effects()).outcome;
   };
   for (int word = 1; word < 4; ++word) CHECK(attempt() == DeadLetterAttempt::Outcome::searching);
   CHECK(world.sent() == "");
