@@ -25,8 +25,9 @@ void check_record(std::string_view bytes) {
 bool continue_handshake(manage::PeerHandshake& acceptor, const FrameView& frame) {
   const manage::PeerHandshake::Step step = acceptor.on_frame(frame.kind, frame.payload);
   WARREN_CHECK(!step.done, "no input contains a valid proof");
-  WARREN_CHECK(printable(step.error) == step.error, "an error text is printable");
-  return step.error.empty();
+  if (!step.error) return true;
+  WARREN_CHECK(printable(step.error->text) == step.error->text, "an error text is printable");
+  return false;
 }
 
 }  // namespace
