@@ -22,6 +22,10 @@ from tests.support.mirrored import (
 )
 from tests.support.waiting import wait_for
 
+# A change of owner handles all messages in memory in one step, which takes up to 0.14 s of CPU time for a backlog. Beside other
+# tests, that step can outlast the default of 600 ms, and the queue would then rightly fail over.
+PATIENT_FAILURE_DETECTOR = "cluster_down_after = 5000"
+
 
 @pytest.mark.checklist("mirroring", 2)
 def test_only_in_sync_node_is_critical(cluster):
@@ -95,7 +99,7 @@ def test_transfer_under_load_nacks_nothing(cluster):
 
 def test_transfer_queue_keeps_the_order(cluster):
     """While transfer_queue moves a queue, the messages of one publisher at a third node keep their order."""
-    a, b, c = mirrored(cluster)
+    a, b, c = mirrored(cluster, options=cluster.configured(PATIENT_FAILURE_DETECTOR))
     history = History()
     publisher = Publisher(history, [c], "m", 0, window=2000, rate=20_000.0)
     publisher.start()
@@ -116,8 +120,7 @@ def test_transfer_queue_keeps_the_order(cluster):
 
 def test_backlog_of_small_messages_is_paged_out_before_it_moves(cluster):
     """A change of the owner handles all messages in memory in one step. These need a fifth of queue_hot_memory."""
-    # That step needs about 50 ms of CPU. Beside other tests it can outlast the default of 600 ms, and the queue would rightly fail over.
-    a, b, c = mirrored(cluster, options=cluster.configured("cluster_down_after = 5000"))
+    a, b, c = mirrored(cluster, options=cluster.configured(PATIENT_FAILURE_DETECTOR))
     count, limit = 130_000, 100_000
     client = Client(c)
     client.channel(1)
