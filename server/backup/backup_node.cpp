@@ -1,25 +1,11 @@
 #include "server/backup/backup_node.hpp"
 
-#include <algorithm>
-
-#include "persist/wal/format.hpp"
-
 namespace warren::server {
 namespace {
 
 constexpr std::chrono::seconds kLastCommitTimeout{60};
 
 }  // namespace
-
-persist::FileEnds written_files(const persist::WalWriter& wal) {
-  persist::FileEnds ends;
-  const std::vector<persist::SegmentFile>& files = wal.live_files();
-  for (std::size_t i = 0; i < files.size(); ++i) {
-    const std::uint64_t end = i + 1 < files.size() ? files[i + 1].first_lsn : wal.next_lsn();
-    ends[files[i].name] = persist::offset_in_segment(files[i].first_lsn, std::max(end, files[i].first_lsn));
-  }
-  return ends;
-}
 
 Result<std::unique_ptr<StoreHold>, std::string> StoreHold::take(BackupNode& node) {
   if (node.is_store_held.exchange(true)) return std::string("another backup is in progress");

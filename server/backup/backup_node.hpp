@@ -58,9 +58,6 @@ auto run_on(Context& context, Work work) {
   return future;
 }
 
-// The files of a WAL, and how much of each is written. Requires: on the thread of its shard.
-persist::FileEnds written_files(const persist::WalWriter& wal);
-
 // Keeps the store of the node as it is. At first the store commits nothing, so no WAL segment is recycled either. After
 // resume() only the bodies that it had stay, until the destruction.
 class StoreHold {

@@ -25,7 +25,7 @@ ShardState state_of_shard(const ShardThread& thread, ShardIndex index, ShardInde
   if (thread.wal().error()) return {.error = thread.wal().error()->message};
   if (index == shard::kControllerShard && !thread.shard().serving()) return {.error = "its broker is not running"};
   return {.survey = shard::survey_shard(thread.shard(), index, count),
-          .wal_files = written_files(thread.wal()),
+          .wal_files = shard::written_files(thread.wal()),
           .wal_end = thread.wal().next_lsn()};
 }
 

@@ -8,6 +8,7 @@
 #include <mutex>
 
 #include "server/shard_thread.hpp"
+#include "shard/backup/cut.hpp"
 #include "shard/backup/obstacles.hpp"
 
 namespace warren::server {
@@ -27,7 +28,7 @@ class WalCut {
   void arrive(const persist::WalWriter& wal) {
     std::unique_lock lock(mutex_);
     has_failed_ |= wal.error().has_value();
-    files_.merge(written_files(wal));
+    files_.merge(shard::written_files(wal));
     --missing_;
     changed_.notify_all();
     changed_.wait(lock, [this] { return missing_ == 0 || has_failed_; });

@@ -128,6 +128,16 @@ CutQueues CutReader::take() {
 
 }  // namespace
 
+persist::FileEnds written_files(const persist::WalWriter& wal) {
+  persist::FileEnds ends;
+  const std::vector<persist::SegmentFile>& files = wal.live_files();
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    const std::uint64_t end = i + 1 < files.size() ? files[i + 1].first_lsn : wal.next_lsn();
+    ends[files[i].name] = persist::offset_in_segment(files[i].first_lsn, std::max(end, files[i].first_lsn));
+  }
+  return ends;
+}
+
 Result<CutQueues, persist::IoError> read_cut(persist::Folder& wals, persist::Store& store,
                                              std::span<const WalWindow> windows, std::span<const WantedQueue> wanted) {
   CutReader reader(wanted);

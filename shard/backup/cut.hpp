@@ -10,8 +10,10 @@
 #include <vector>
 
 #include "broker/queue/storage/types.hpp"
+#include "persist/cut_folder.hpp"
 #include "persist/file.hpp"
 #include "persist/store.hpp"
+#include "persist/wal/writer.hpp"
 #include "shard/backup/messages.hpp"
 
 namespace warren::shard {
@@ -31,6 +33,9 @@ struct CutQueues {
   std::vector<CutQueue> queues;  // omits queues that have no record on disk
   std::vector<MissingQueue> missing;
 };
+
+// Returns the files of a WAL, and the number of bytes written to each. Requires: called on the thread of its shard.
+persist::FileEnds written_files(const persist::WalWriter& wal);
 
 // Rebuilds the wanted queues from the store and the WALs, without reading the contents of chunks. `windows` is indexed
 // by shard.
