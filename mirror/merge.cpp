@@ -12,9 +12,6 @@
 namespace warren::mirror {
 namespace {
 
-// With this much in memory, the missing messages that a batch has not found yet are left to the next one.
-constexpr std::size_t kMergeBatchBytes = 8 << 20;
-
 // A node identifies a repair by its sender and id. Those of damaged chunks have low ids, and the queue keeps the
 // merges of two shards apart.
 std::uint64_t merge_repair_id(QueueId queue, ReplicationId number) {
@@ -61,7 +58,8 @@ void Merge::on(NodeId from, const RepairResponse& response, const Now& now) {
   }
   // An answer has a limited size, so a node is asked until it has nothing more.
   if (found_.size() == found_before) unasked_.pop_back();
-  if (found_bytes_ < kMergeBatchBytes) return;
+  if (found_bytes_ < turns_.batch_bytes_max()) return;
+  // The missing messages that this batch has not found yet are left to the next batch.
   const broker::PositionSet rest = batch_.without(positions_of(found_));
   std::ranges::reverse_copy(rest.ranges(), std::back_inserter(missing_));
   batch_ = batch_.without(rest);

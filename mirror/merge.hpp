@@ -44,6 +44,12 @@ class MergeTurns {
 
   static constexpr std::size_t kTurnsMax = 4;
 
+  // `bytes_max` is the memory limit for all turns together. It must be at least kTurnsMax, must outlive this object,
+  // and may change at any time.
+  explicit MergeTurns(const std::size_t& bytes_max) : bytes_max_(bytes_max) {}
+
+  // A merge stops adding messages to its batch at this size. One more response may exceed it.
+  std::size_t batch_bytes_max() const { return bytes_max_ / kTurnsMax; }
   // Acquires a turn. Returns null if all kTurnsMax turns are taken.
   Turn take() {
     if (taken_ == kTurnsMax) return nullptr;
@@ -52,6 +58,7 @@ class MergeTurns {
   }
 
  private:
+  const std::size_t& bytes_max_;
   std::size_t taken_ = 0;
 };
 

@@ -115,7 +115,7 @@ Shard::Shard(ShardSettings settings)
 void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   now_ = now;
   router_.begin_step();
-  publishers_.publisher().begin_step();
+  publishers_.publisher().begin_step(settings_.thresholds.internal_publish_units());
   const bool shares_bodies = catalog().feature_level() >= kSharedBodies.level;
   shard_sender_.begin_step(now.instant_ms, shares_bodies);
   queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()), now);

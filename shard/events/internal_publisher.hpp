@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <limits>
 #include <map>
 #include <vector>
@@ -27,8 +28,8 @@ class InternalPublisher {
   // Sets the memory limit for waiting messages. Above it, new messages are dropped for vhosts that hold at least an
   // average share.
   void set_limit(std::size_t bytes_max) { bytes_max_ = bytes_max; }
-  // Refills the work budget for a new step. Before the first call, work is unlimited.
-  void begin_step() { work_.refill(kUnitsPerStep); }
+  // Refills the work budget for a new step with `units` (see WorkBudget). Before the first call, work is unlimited.
+  void begin_step(std::int64_t units) { work_.refill(units); }
 
   // Routes the message like a client's publish, using the keys by which it was last routed, but also accepts internal
   // exchanges. Requires: `exchange` is in the catalog.
@@ -38,8 +39,6 @@ class InternalPublisher {
   void publish_waiting();
 
  private:
-  static constexpr std::int64_t kUnitsPerStep = 4 * WorkBudget::kStepUnits;
-
   struct Publish {
     ExchangeId exchange;
     broker::MessageRef message;

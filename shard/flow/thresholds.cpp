@@ -31,6 +31,7 @@ Thresholds divide_memory(const Thresholds& ceilings, const NodeMemory& memory) {
   fit(result.unsynced_bytes, share / 8, kMiB);
   fit(result.catch_up_bytes, share / 16, kMiB);
   fit(result.deferred_bytes, share / 32, kMiB);
+  fit(result.merge_bytes, share / 8, 4 * kMiB);
   if (watermark == 0) return result;
 
   // Publishers gather on the shard of their queue, so one shard may borrow the node's whole part while memory is free.

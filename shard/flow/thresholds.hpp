@@ -46,6 +46,8 @@ struct Thresholds {
 
   std::size_t catch_up_bytes = 64 << 20;  // read by all catch-ups, and not yet acked by the mirrors
   std::size_t deferred_bytes = 64 << 20;  // catch-up data that all mirrors buffer in order to apply it as a whole
+  // Fetched by all merges, and not yet stored. Only recovery from a failure merges, so message_bytes() omits it.
+  std::size_t merge_bytes = 32 << 20;
 
   // ---- dead letters ----
 
@@ -56,6 +58,8 @@ struct Thresholds {
   std::size_t dead_aside_bytes = 64 << 20;        // the records of dead messages that are set aside, without bodies
   std::size_t dead_backlog_bytes = 64 << 20;      // the records of dead messages that their queues have not sent yet
   std::int64_t route_units = WorkBudget::kStepUnits;  // work for one attempt to route a dead letter
+  // Work per step for routing events and replayed histories; see InternalPublisher.
+  std::int64_t internal_publish_units() const { return 4 * route_units; }
 
   // ---- clients ----
 

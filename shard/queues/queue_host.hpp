@@ -115,6 +115,7 @@ class QueueHost {
         deletions_(catalog, self, shard),
         window_reserve_(self),
         catch_up_budget_(thresholds.catch_up_bytes),
+        merge_turns_(thresholds.merge_bytes),
         streams_{{broker::session_id(broker::Service::stream_commits), self, shard}},
         deferred_consumers_(deferred_consumers),
         removals_(catalog),

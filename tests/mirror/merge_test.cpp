@@ -74,7 +74,8 @@ struct Merging : mirror::testing::MirrorFixture {
   std::vector<broker::ChunkMeta> stored;
   broker::PositionSet reserved;
   ReplicationId last_id = 0;
-  MergeTurns turns;
+  const std::size_t merge_bytes = 32 << 20;
+  MergeTurns turns{merge_bytes};
   std::size_t body_bytes = 3;
   int batches = 0;
 };

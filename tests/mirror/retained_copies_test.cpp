@@ -76,7 +76,8 @@ struct Winner : broker::session::testing::SessionFixture {
   Mirror messages{kQueue, 1, true};
   broker::PositionSet reserved;
   ReplicationId last_id = 0;
-  MergeTurns turns;
+  const std::size_t merge_bytes = 32 << 20;
+  MergeTurns turns{merge_bytes};
   CopyRelease release{{}, last_id, turns};
   std::uint64_t last_write = 0;
   std::uint64_t durable_write = 0;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/limits.hpp"
+#include "shard/flow/thresholds.hpp"
 #include "tests/broker/catalog/world.hpp"
 
 namespace warren::shard {
@@ -74,13 +75,13 @@ TEST_CASE("a long history for many queues is replayed in steps, and in its order
     fixture.apply(fixture.catalog.queue_binding("fanout", std::to_string(i)));
   }
   for (int i = 1; i <= 2000; ++i) fixture.store("h", message(std::to_string(i)));
-  fixture.publisher().begin_step();
+  fixture.publisher().begin_step(shard::kDefaultThresholds.internal_publish_units());
   fixture.apply(fixture.catalog.exchange_binding("h", "fanout"));
   Names sent = fixture.sent();
   std::size_t total = sent.size();
   while (fixture.publisher().has_waiting()) {
     CHECK(sent.size() < 30'000);
-    fixture.publisher().begin_step();
+    fixture.publisher().begin_step(shard::kDefaultThresholds.internal_publish_units());
     fixture.publisher().publish_waiting();
     sent = fixture.sent();
     total += sent.size();
