@@ -96,14 +96,16 @@ JsonMap usage_cells(const manage::SampleRanges& samples, const broker::Tracked<N
           {"sockets_used", counter_cell(values, [](const NodeUsage& one) { return one.connections; })}};
 }
 
-manage::Row vhost_count_row(const manage::SampleRanges& samples, const broker::VhostDefinition& vhost,
-                            const QueueHost& queues, const SessionHost& sessions) {
+manage::Row vhost_count_row(const manage::SampleRanges& samples, const broker::Catalog& catalog,
+                            const broker::VhostDefinition& vhost, const QueueHost& queues,
+                            const SessionHost& sessions) {
   const broker::VhostTraffic* traffic = sessions.counts().find(vhost.id);
   const broker::Tracked<broker::MessageCounts>* messages = traffic == nullptr ? nullptr : &traffic->messages;
   const broker::Tracked<broker::SocketCounts>* sockets = traffic == nullptr ? nullptr : &traffic->sockets;
   JsonMap cells{{"name", vhost.name}, {"message_stats", manage::client_counts(values_at(messages, samples.msg_rates))}};
   add_bytes(cells, values_at(sockets, samples.data_rates));
   manage::add_depth(cells, values_at(queues.statistics().depth(vhost.id), samples.lengths));
+  cells["memory_charged"] = catalog.topology_bytes(vhost.id) + sessions.connections().local_channel_bytes(vhost.id);
   return {vhost.name, std::move(cells)};
 }
 

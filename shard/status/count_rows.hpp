@@ -26,8 +26,10 @@ manage::Row user_totals_row(const manage::ShardQuery& query, const broker::Catal
                             const SessionHost& sessions);
 // Returns the node's resource usage as the fields "mem_used", "disk_free" and "sockets_used".
 JsonMap usage_cells(const manage::SampleRanges& samples, const broker::Tracked<NodeUsage>& usage);
-manage::Row vhost_count_row(const manage::SampleRanges& samples, const broker::VhostDefinition& vhost,
-                            const QueueHost& queues, const SessionHost& sessions);
+// Returns a row with a vhost's counters, and the memory that this shard charges to the vhost's limits on definitions
+// and on channels.
+manage::Row vhost_count_row(const manage::SampleRanges& samples, const broker::Catalog& catalog,
+                            const broker::VhostDefinition& vhost, const QueueHost& queues, const SessionHost& sessions);
 // Returns a row with an exchange's counters, without the columns that name it. If `counts` is null, all counters are 0.
 manage::Row exchange_count_row(const manage::SampleRanges& samples,
                                const broker::Tracked<broker::MessageCounts>* counts);

@@ -204,7 +204,7 @@ bool ShardQueries::visit_next(Listing& listing, const broker::Catalog& catalog, 
   } else if (!listing.vhosts.empty()) {
     WorkBudget::spend_from_all(kCountRowUnits);
     if (const broker::VhostDefinition* vhost = catalog.vhost(listing.vhosts.back()))
-      listing.rows.push_back(vhost_count_row(query.samples, *vhost, queues, sessions));
+      listing.rows.push_back(vhost_count_row(query.samples, catalog, *vhost, queues, sessions));
     listing.vhosts.pop_back();
   } else if (!listing.exchanges.empty()) {
     add_exchange_counts(query, catalog, listing.exchanges.back(), queues, sessions, listing.rows);
