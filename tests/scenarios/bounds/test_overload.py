@@ -1,5 +1,8 @@
 """No client waits behind work for another resource, and no memory alarm lasts for ever."""
 
+import socket
+import time
+
 import pytest
 
 from tests.support.tenant.products import MB, PATIENCE_S, call, confirming, count_of, publish
@@ -69,6 +72,47 @@ def test_the_messages_of_a_worker_that_dies_while_it_is_blocked_are_requeued(clu
     heir = node.channel()
     heir.consume("work")
     heir.expect_bodies(b"job")
+
+
+def test_a_paused_publisher_that_has_closed_its_socket_loses_nothing(cluster):
+    """A write to the closed socket, to find out whether the client is alive, would make its kernel discard the unsent publishes."""
+    count, pause_s = 1000, 4
+    node = cluster.node("a", "--shards", "1").start()
+    node.declare(queue="results", durable=True)
+    node.declare(queue="work", durable=True)
+    publisher = node.connect(capabilities={}).channel()
+    publisher.connection.socket.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, MB)
+    publisher.consume("work")
+    node.ctl("set_vm_memory_high_watermark", "0")
+    wait_for(lambda: node.ctl_code("check_alarms") != 0, what="the alarm is raised")
+    for _ in range(count):
+        publisher.publish("results", bytes(200))
+    publisher.connection.close_socket()
+
+    time.sleep(pause_s)  # the length of the fault; the node checks on paused clients every second
+    node.ctl("set_vm_memory_high_watermark", "0.4")
+    observer = node.channel()
+    wait_for(lambda: count_of(observer, "results") == count, what="all publishes arrive")
+
+
+def test_a_slow_consumer_is_not_closed_while_it_reads(cluster):
+    """The delivery holds the memory alarm, but closing the connection would only start the same delivery again."""
+    body_bytes, reading_s = 60 * MB, 14  # the last resort acts after ten seconds
+    node = cluster.node("a", "--shards", "1").start()
+    channel = confirming(node, {})
+    call(channel, "queue.declare", queue="large", durable=True)
+    publish(channel, bytes(body_bytes), "large")
+    consumer = node.connect(capabilities={}).channel()
+    consumer.send("basic.get", queue="large")
+    node.ctl("set_vm_memory_high_watermark", "absolute", "40MB")
+
+    began, received = time.monotonic(), 0
+    while received < body_bytes:
+        data = consumer.connection.socket.recv(256 << 10)
+        assert data, "the node has closed the connection"
+        received += len(data)
+        time.sleep(max(0, began + reading_s * received / body_bytes - time.monotonic()))
+    assert "keep the memory alarm in effect" not in node.log()
 
 
 def test_the_connection_that_holds_the_memory_alarm_is_closed(cluster):
