@@ -100,7 +100,7 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
   const bool is_for_counting = nodes != 0;
   const bool needs_three = mix == Mix::failovers || mix == Mix::partitions;
   if (disks_) nodes = 3 + rng_.below(2) * rng_.below(3);
-  if (mix == Mix::overload) nodes = 3;
+  if (mix == Mix::overload) nodes = rng_.one_in(3) ? 2 : 3;
   if (nodes == 0)
     nodes = two           ? 2
             : needs_three ? 3 + rng_.below(4)

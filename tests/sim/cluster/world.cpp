@@ -8,7 +8,8 @@ namespace {
 
 constexpr WallSeconds kWallStart = 1'700'000'000;
 // Ticks of one node in a row while no time passes.
-constexpr std::uint64_t kTicksAtOnceMax = 1000;
+// A shard with few step units runs one command per tick, and one queue can send it 1,024 dead letters at once.
+constexpr std::uint64_t kTicksAtOnceMax = 4000;
 // The longest delay before a busy node continues its work, in microseconds.
 constexpr std::uint64_t kBusyFor = 300;
 

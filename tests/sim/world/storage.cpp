@@ -49,7 +49,7 @@ void Storage::apply_effects(std::uint32_t number, shard::ShardEffects& effects, 
   for (shard::StoreJob& job : effects.jobs) {
     if (shard.job) sim_.fail("one job at a time", "shard {} asks for a job while another is under way", number);
     shard.job = std::move(job);
-    if (rng_.one_in(2)) shard.job_done = shard::run_store_job(*shard.job, *store_);
+    if (rng_.one_in(2) && !is_store_paused_) shard.job_done = shard::run_store_job(*shard.job, *store_);
     plan_sync(EventKind::job, number);
   }
   for (const broker::ChunkRequest& load : effects.loads) {
@@ -104,6 +104,7 @@ void Storage::on_event(EventKind kind, std::uint32_t number, Inputs& inputs) {
   // The hang may be ended early, so its end is not planned in advance.
   if ((kind == EventKind::sync || kind == EventKind::job) && sim_.now < disk_.settings().hangs_until)
     return plan(kind, number, std::min(kRetry, disk_.settings().hangs_until - sim_.now));
+  if (kind == EventKind::job && is_store_paused_) return plan(kind, number, kMilli);
   switch (kind) {
     case EventKind::sync: end_sync(number, inputs); break;
     case EventKind::wal_retry: retry(number); break;
@@ -173,6 +174,7 @@ void Storage::crash(CrashKind kind) {
   disk_.crash(kind);
   meter_ = {};
   failed_ = false;
+  is_store_paused_ = false;
 }
 
 // Returns the result of an uninterrupted recovery of a copy of the disk.

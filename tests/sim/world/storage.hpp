@@ -52,6 +52,13 @@ class Storage {
   // Handles a storage event.
   void on_event(EventKind kind, std::uint32_t shard, Inputs& inputs);
 
+  // Pauses store commits for a backup, as the server's StoreHold does. A crash ends the pause.
+  void pause_store(bool is_paused) { is_store_paused_ = is_paused; }
+  // The next three are for backups. Requires: the node is running.
+  persist::Folder& wal_folder() { return *folder_; }
+  persist::Store& store() { return *store_; }
+  const persist::WalWriter& wal(std::uint32_t shard) const { return *shards_[shard].writer; }
+
   Disk& disk() { return disk_; }
   const Disk& disk() const { return disk_; }
   std::uint64_t live_segments(std::uint32_t shard) const { return shards_[shard].writer->live_files().size(); }
@@ -107,6 +114,7 @@ class Storage {
   cluster::DiskMeter meter_;
   bool failed_ = false;
   bool has_damage_ = false;
+  bool is_store_paused_ = false;
 };
 
 // Returns the recovered state as text, to compare two recoveries.

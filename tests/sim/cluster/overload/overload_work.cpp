@@ -16,13 +16,13 @@ constexpr Micros kSetUpWithin = 30 * kSecond;
 }  // namespace
 
 OverloadWork::OverloadWork(World& world, std::uint64_t seed)
-    : world_(world), rng_(seed), kind_(static_cast<Kind>(rng_.below(5))) {
+    : world_(world), rng_(seed), kind_(static_cast<Kind>(rng_.below(kKinds))) {
   world.timeouts_.publish_ms = broker::timeouts::kDefaultWaitLimit_ms;
   world.checks_.set_timeouts(world.timeouts_);
   world.trigger_each_ = 0;
   world.network_.set_delays(1 + world.random(3 * kMilli), 0);
   for (const auto& member : world.members_) member->identity.kind = broker::NodeKind::disc;
-  if (rng_.one_in(3)) node(2).identity.kind = broker::NodeKind::ram;
+  if (rng_.one_in(is_pair() ? 2 : 3)) node(failing_node()).identity.kind = broker::NodeKind::ram;
 
   StoragePlan& plan = world.storage_plan_;
   plan.disk.latency_max = 1 + world.random(3 * kMilli);
@@ -32,6 +32,8 @@ OverloadWork::OverloadWork(World& world, std::uint64_t seed)
   // A job fails if its batch of up to 1 MiB floods the destination's node, which no real watermark allows.
   if (kind_ == Kind::message_job)
     plan.ceilings.window_bytes = std::max<std::int64_t>(plan.ceilings.window_bytes, 128 << 10);
+  if (kind_ == Kind::long_replay || (kind_ == Kind::stuck_target && rng_.one_in(2)))
+    plan.ceilings.route_units = 10 << rng_.below(4);
   if (kind_ == Kind::paused_node) {
     plan.ceilings.window_bytes = 2048 << rng_.below(3);
     plan.ceilings.own_credit_bytes = std::min<std::int64_t>(plan.ceilings.own_credit_bytes, 2048);
@@ -52,17 +54,35 @@ void OverloadWork::run() {
           "a node has not joined"))
     return;
   if (std::string why; !world_.converge(&why)) return world_.sim_.fail("the cluster converges", "{}", why);
+  query_repeatedly();
   switch (kind_) {
     case Kind::stuck_target: return run_stuck_target();
     case Kind::full_disk: return run_full_disk();
     case Kind::paused_node: return run_paused_node();
     case Kind::memory_alarm: return run_memory_alarm();
     case Kind::message_job: return run_message_job();
+    case Kind::backup: return run_backup();
+    case Kind::long_replay: return run_long_replay();
   }
+}
+
+// The first node is never frozen, so only overload could delay its answers.
+void OverloadWork::query_repeatedly() {
+  const Micros now = world_.sim_.now;
+  world_.schedule(1 + world_.random(400 * kMilli), 0, Deferred{0, [this] { query_repeatedly(); }});
+  if (!node(0).up()) return queries_.forget_open();
+  if (queries_.oldest_open() < now - kSetUpWithin)
+    return world_.sim_.fail("an overloaded node answers operators", "a query has no result");
+  Member& asked = node(rng_.one_in(2) ? 0 : any_node());
+  if (!asked.up() || asked.frozen(now)) return;
+  const std::uint64_t id = ++world_.requests_;
+  if (asked.index == 0) queries_.expect_results(id, asked.shards, now);
+  world_.feed_all_shards(asked, shard::RunQuery{id, random_query(asked.shard->catalog(), rng_)});
 }
 
 void OverloadWork::on_query_results(std::span<const shard::QueryResult> results) {
   for (const shard::QueryResult& result : results) {
+    queries_.on_result(result.query_id);
     const auto verified =
         result.query_id == verification_id_ ? manage::decode_verify_result(result.rows) : std::nullopt;
     if (!verified) continue;
@@ -74,6 +94,12 @@ void OverloadWork::on_query_results(std::span<const shard::QueryResult> results)
 }
 
 Member& OverloadWork::node(MemberIndex index) const { return *world_.members_[index]; }
+
+MemberIndex OverloadWork::any_node() { return rng_.below(world_.members_.size()); }
+
+MemberIndex OverloadWork::failing_node() const { return world_.members_.size() - 1; }
+
+MemberIndex OverloadWork::healthy_node() { return rng_.below(failing_node()); }
 
 void OverloadWork::propose(broker::Command command) {
   world_.feed(node(0), shard::AdminProposal{++world_.requests_, "operator", std::move(command)});
@@ -94,10 +120,10 @@ void OverloadWork::declare(std::string_view name, MemberIndex owner, amqp::Table
       kAnswered, kSetUpWithin, [&] { return static_cast<bool>(id_of(name)); }, "a queue is not declared");
 }
 
-void OverloadWork::bind(std::string_view exchange, std::string_view queue, std::string_view key) {
+void OverloadWork::bind(std::string_view exchange, std::string_view destination, std::string_view key,
+                        broker::DestinationKind kind) {
   const VhostId vhost = node(0).shard->catalog().find_vhost("/")->id;
-  propose(broker::Bind{
-      vhost, std::string(exchange), broker::DestinationKind::queue, std::string(queue), std::string(key), {}});
+  propose(broker::Bind{vhost, std::string(exchange), kind, std::string(destination), std::string(key), {}});
 }
 
 QueueId OverloadWork::id_of(std::string_view name) const {

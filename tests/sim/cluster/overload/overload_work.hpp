@@ -1,5 +1,5 @@
-// The mix `overload`: one resource of a three-node cluster is exhausted. Clients that do not need it must be served
-// while that lasts, and every alarm and pause must end with its cause.
+// The mix `overload`: one resource of a cluster of two or three nodes is exhausted. Clients that do not need it must be
+// served while that lasts, and every alarm and pause must end with its cause.
 #pragma once
 
 #include <deque>
@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/rng.hpp"
+#include "tests/sim/cluster/overload/operator_queries.hpp"
 #include "tests/sim/cluster/overload/scripted_client.hpp"
 
 namespace warren::sim::multi_node {
@@ -17,7 +18,8 @@ class World;
 
 class OverloadWork {
  public:
-  // Chooses the scenario and the settings of the nodes. Requires: the world has three members, and outlives this.
+  // Chooses the scenario and the settings of the nodes. Requires: the world has two or three members, and outlives
+  // this.
   OverloadWork(World& world, std::uint64_t seed);
 
   // The whole run, with its checks.
@@ -25,7 +27,16 @@ class OverloadWork {
   void on_query_results(std::span<const shard::QueryResult> results);
 
  private:
-  enum class Kind : std::uint8_t { stuck_target, full_disk, paused_node, memory_alarm, message_job };
+  enum class Kind : std::uint8_t {
+    stuck_target,
+    full_disk,
+    paused_node,
+    memory_alarm,
+    message_job,
+    backup,
+    long_replay
+  };
+  static constexpr std::uint64_t kKinds = 7;
 
   // scenarios.cpp
   void run_stuck_target();
@@ -33,6 +44,8 @@ class OverloadWork {
   void run_paused_node();
   void run_memory_alarm();
   void run_message_job();
+  void run_backup();
+  void run_long_replay();
   // Connects a worker that holds unacked messages of a queue on the first node.
   ScriptedClient& start_worker();
   // The worker's process ends. Its messages must reach the next consumer.
@@ -42,7 +55,8 @@ class OverloadWork {
   // Declares a durable queue.
   void declare(std::string_view name, MemberIndex owner, amqp::Table arguments = {},
                broker::QueueType type = broker::QueueType::classic);
-  void bind(std::string_view exchange, std::string_view queue, std::string_view key);
+  void bind(std::string_view exchange, std::string_view destination, std::string_view key,
+            broker::DestinationKind kind = broker::DestinationKind::queue);
   QueueId id_of(std::string_view queue) const;
   ScriptedClient& connect(std::string name, MemberIndex node);
   void send_output(ScriptedClient& client);
@@ -51,12 +65,22 @@ class OverloadWork {
   bool expect_confirms(const char* check, Micros time, const ScriptedClient& publisher);
   // Also checks that no message arrives twice without a flag.
   bool expect_messages(const char* check, Micros time, const ScriptedClient& consumer, std::size_t count);
+  // Asks a random node what an operator would ask during an incident, and repeats that until the run ends.
+  void query_repeatedly();
+
   Member& node(MemberIndex index) const;
+  MemberIndex any_node();
+  // The last node. Faults that affect one node affect this one.
+  MemberIndex failing_node() const;
+  // Any other node than failing_node().
+  MemberIndex healthy_node();
+  bool is_pair() const { return failing_node() == 1; }
 
   World& world_;
   Rng rng_;
   const Kind kind_;
   std::deque<ScriptedClient> clients_;
+  OperatorQueries queries_;
   std::uint64_t verification_id_ = 0;  // of the query whose result is awaited; 0: none is
 };
 

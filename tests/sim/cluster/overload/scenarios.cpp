@@ -1,7 +1,9 @@
-// The scenarios of the mix `overload`. Node 1 has the healthy queues, and node 3 is the one that fails.
+// The scenarios of the mix `overload`. Node 1 has the healthy queues, and the last node is the one that fails.
+#include <set>
 #include <utility>
 
 #include "tests/sim/cluster/overload/overload_work.hpp"
+#include "tests/sim/cluster/overload/queue_backup.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {
@@ -36,24 +38,27 @@ void OverloadWork::run_stuck_target() {
     limit.set("x-max-length", std::int64_t{200});
     limit.set("x-overflow", "reject-publish");
   }
-  declare("stuck", 2, std::move(limit));
-  declare("healthy", rng_.below(2));
-  declare("retries", 0, expiring_into("amq.topic", 20));
+  declare("stuck", failing_node(), std::move(limit));
+  declare("healthy", healthy_node());
+  // A route through two exchanges can take more than one step.
+  const bool has_long_route = rng_.one_in(2);
+  declare("retries", 0, expiring_into(has_long_route ? "amq.headers" : "amq.topic", 20));
+  if (has_long_route) bind("amq.headers", "amq.topic", "", broker::DestinationKind::exchange);
   bind("amq.fanout", "retries", "");
   bind("amq.topic", "stuck", "#.stuck");
   bind("amq.topic", "healthy", "healthy.#");
-  ScriptedClient& publisher = connect("publisher", 1);
-  ScriptedClient& healthy = connect("healthy consumer", 1);
+  ScriptedClient& publisher = connect("publisher", healthy_node());
+  ScriptedClient& healthy = connect("healthy consumer", healthy_node());
   if (sim.failed()) return;
   healthy.consume("healthy");
 
   const Micros fault_ends = sim.now + kLongFault;
-  if (fault == Fault::crash) world_.crash(node(2), CrashKind::process, kLongFault);
-  if (fault == Fault::freeze) world_.freeze(node(2), kLongFault);
+  if (fault == Fault::crash) world_.crash(node(failing_node()), CrashKind::process, kLongFault);
+  if (fault == Fault::freeze) world_.freeze(node(failing_node()), kLongFault);
   if (fault == Fault::hung_disk) {
     DiskSettings hung = world_.storage_plan_.disk;
     hung.hangs_until = fault_ends;
-    node(2).storage->disk().set(hung);
+    node(failing_node()).storage->disk().set(hung);
   }
   const bool goes_to_both = rng_.one_in(3);
   const std::size_t stuck_count = 1300 + rng_.below(300);
@@ -63,6 +68,7 @@ void OverloadWork::run_stuck_target() {
   if (!expect_confirms(kServedMeanwhile, kServedWithin, publisher)) return;
   if (!expect_messages(kServedMeanwhile, kServedWithin, healthy, healthy_count)) return;
 
+  publisher.has_hung_up = healthy.has_hung_up = true;
   const bool restarts_source = rng_.one_in(3);
   if (restarts_source) world_.crash(node(0), rng_.one_in(2) ? CrashKind::process : CrashKind::power, kSecond);
   world_.run_until(fault == Fault::full_queue ? sim.now + 3 * kSecond : fault_ends + 3 * kSecond);
@@ -123,7 +129,7 @@ void OverloadWork::end_worker(ScriptedClient& worker) {
   if (!expect(
           "the scenario pauses the worker", kServedWithin, [&] { return !worker.is_read; }, "it is still read"))
     return;
-  ScriptedClient& heir = connect("next worker", rng_.below(2));
+  ScriptedClient& heir = connect("next worker", healthy_node());
   if (world_.sim_.failed()) return;
   world_.sim_.log("the process of the worker ends");
   worker.has_hung_up = true;
@@ -135,9 +141,9 @@ void OverloadWork::end_worker(ScriptedClient& worker) {
 void OverloadWork::run_paused_node() {
   SimContext& sim = world_.sim_;
   ++world_.checks_.counts["nodes froze"];
-  declare("far", 2);
-  declare("far results", 2);
-  declare("far dead", 2);
+  declare("far", failing_node());
+  declare("far results", failing_node());
+  declare("far dead", failing_node());
   declare("near", 0);
   declare("quorum", 0, {}, broker::QueueType::quorum);
   declare("expiring", 0, expiring_into("amq.direct", 0));
@@ -148,13 +154,16 @@ void OverloadWork::run_paused_node() {
   if (sim.failed()) return;
 
   const Micros thaws_at = sim.now + kLongFault;
-  world_.freeze(node(2), kLongFault);
-  bystander.publish({"quorum", 100, 1000});
+  world_.freeze(node(failing_node()), kLongFault);
+  if (!is_pair()) bystander.publish({"quorum", 100, 1000});
   flood.publish({"far", 200, 1000});
   bystander.publish({.routing_key = "expiring", .count = 100, .body_bytes = 1000, .is_persistent = false});
   bystander.publish({"near", 100, 1000});
   if (!expect_confirms(kServedMeanwhile, kServedWithin, bystander)) return;
-  worker.publish({"far results", 50, 1000});
+  // The first half fills the window of the worker's shard, and the second half uses up the worker's own credit.
+  worker.publish({"far results", 25, 1000});
+  world_.run_until(sim.now + 100 * kMilli);
+  worker.publish({"far results", 25, 1000});
   end_worker(worker);
 
   world_.run_until(thaws_at);
@@ -174,15 +183,15 @@ void OverloadWork::run_memory_alarm() {
   constexpr std::uint64_t kUsedBytes = 50 << 20;
   SimContext& sim = world_.sim_;
   ++world_.checks_.counts["memory alarms"];
-  declare("backlog", rng_.below(3), {}, rng_.one_in(2) ? broker::QueueType::quorum : broker::QueueType::classic);
+  declare("backlog", any_node(), {}, rng_.one_in(2) ? broker::QueueType::quorum : broker::QueueType::classic);
   ScriptedClient& worker = start_worker();
-  ScriptedClient& publisher = connect("publisher", rng_.below(3));
-  ScriptedClient& consumer = connect("consumer", rng_.below(3));
+  ScriptedClient& publisher = connect("publisher", any_node());
+  ScriptedClient& consumer = connect("consumer", any_node());
   if (sim.failed()) return;
   publisher.publish({"backlog", 100, rng_.below(6000)});
   if (!expect_confirms(kLosesNothing, kRecoversWithin, publisher)) return;
 
-  Member& alarmed = node(rng_.below(3));
+  Member& alarmed = node(any_node());
   const auto measure = [&](std::uint64_t watermark_bytes) {
     world_.feed_all_shards(alarmed,
                            shard::ResourceUsage{kUsedBytes, 1ull << 40, shard::ResourceLimits{watermark_bytes, 0}});
@@ -210,7 +219,7 @@ void OverloadWork::run_message_job() {
   SimContext& sim = world_.sim_;
   ++world_.checks_.counts["message jobs"];
   declare("source", 0);
-  declare("destination", rng_.below(3), {}, broker::QueueType::quorum);
+  declare("destination", any_node(), {}, broker::QueueType::quorum);
   ScriptedClient& publisher = connect("publisher", 1);
   if (sim.failed()) return;
   publisher.publish({"source", kCount, rng_.below(2000)});
@@ -218,14 +227,24 @@ void OverloadWork::run_message_job() {
 
   manage::ShardQuery job{.kind = manage::QueryKind::job_start, .vhost = "/", .columns = {}, .queue = id_of("source")};
   job.messages.destination = id_of("destination");
+  const Epoch first_epoch = node(0).shard->catalog().queue(job.messages.destination)->ref.epoch;
   world_.feed_all_shards(node(0), shard::RunQuery{++world_.requests_, job});
   world_.run_until(sim.now + world_.random(30 * kMilli));
-  if (rng_.one_in(2)) world_.freeze(node(2), world_.random(3 * kSecond));
+  if (rng_.one_in(2)) world_.freeze(node(failing_node()), world_.random(3 * kSecond));
   const broker::QueueDefinition& source = *node(0).shard->catalog().queue(job.queue);
   const auto is_moved = [&] { return node(0).host_of(source).queue(job.queue).depth().ready == 0; };
-  if (!expect(kEndsWithCause, kRecoversWithin, is_moved, "the job does not finish")) return;
+  // A job fails if the destination changes its owner during a batch. The operator then starts the job again.
+  if (!world_.wait_for(kRecoversWithin, is_moved)) {
+    const broker::QueueDefinition& destination = *node(0).shard->catalog().queue(job.messages.destination);
+    if (destination.ref.epoch == first_epoch) return sim.fail(kEndsWithCause, "the job does not finish");
+    world_.feed_all_shards(node(0), shard::RunQuery{++world_.requests_, job});
+  }
+  if (!expect(kEndsWithCause, kRecoversWithin, is_moved, "the repeated job does not finish")) return;
 
-  const auto is_in_sync = [&] { return node(0).shard->catalog().queue(job.messages.destination)->in_sync.size() == 2; };
+  const auto is_in_sync = [&] {
+    const broker::QueueDefinition& destination = *node(0).shard->catalog().queue(job.messages.destination);
+    return destination.in_sync.size() == destination.mirrors.size();
+  };
   world_.run_until(sim.now + 5 * kSecond);
   if (!expect(kEndsWithCause, kRecoversWithin, is_in_sync, "a replica does not catch up")) return;
   verification_id_ = ++world_.requests_;
@@ -234,7 +253,7 @@ void OverloadWork::run_message_job() {
                                   .columns = {},
                                   .queue = job.messages.destination,
                                   .timeout_ms = 10'000};
-  for (MemberIndex index = 0; index < 3; ++index)
+  for (MemberIndex index = 0; index <= failing_node(); ++index)
     world_.feed_all_shards(node(index), shard::RunQuery{verification_id_, verify});
   if (!expect(
           kEndsWithCause, kRecoversWithin, [&] { return verification_id_ == 0; }, "verify_queue has no result"))
@@ -244,6 +263,76 @@ void OverloadWork::run_message_job() {
   if (sim.failed()) return;
   consumer.consume("destination");
   expect_messages(kLosesNothing, kRecoversWithin, consumer, kCount);
+}
+
+// A backup is cut while a publisher fills its queue and a consumer empties it. The store is paused meanwhile.
+void OverloadWork::run_backup() {
+  SimContext& sim = world_.sim_;
+  ++world_.checks_.counts["backups"];
+  amqp::Table arguments;
+  const bool is_quorum = rng_.one_in(2);
+  if (!is_quorum && rng_.one_in(2)) arguments.set("x-max-priority", std::int64_t{3});
+  declare("orders", 0, std::move(arguments), is_quorum ? broker::QueueType::quorum : broker::QueueType::classic);
+  declare("copies", 0);
+  for (const char* queue : {"orders", "copies"}) bind("amq.fanout", queue, "");
+  ScriptedClient& publisher = connect("publisher", any_node());
+  ScriptedClient& consumer = connect("consumer", any_node());
+  if (sim.failed()) return;
+  publisher.publish({"", 100, rng_.below(4000), "amq.fanout"});
+  if (!expect_confirms(kLosesNothing, kRecoversWithin, publisher)) return;
+  publisher.publish({"", 100, rng_.below(4000), "amq.fanout"});
+  if (rng_.one_in(2)) consumer.consume("orders");
+  world_.run_until(sim.now + world_.random(50 * kMilli));
+
+  QueueBackup backup(node(0), id_of("orders"));
+  std::set<std::size_t> delivered_at_mark;
+  for (std::size_t number = 0; number < publisher.published(); ++number)
+    if (consumer.has_received(number)) delivered_at_mark.insert(number);
+  if (delivered_at_mark.empty() && rng_.one_in(2)) consumer.consume("orders");
+  world_.run_until(sim.now + world_.random(rng_.one_in(2) ? 50 * kMilli : 2 * kSecond));
+
+  const Result<std::vector<std::string>, std::string> bodies = backup.cut(1 + rng_.below(5000));
+  if (!bodies) return sim.fail("a backup of a healthy node succeeds", "{}", bodies.error());
+  std::set<std::size_t> numbers;
+  for (const std::string& body : *bodies)
+    if (!numbers.insert(std::stoul(body)).second) return sim.fail("a backup has each message once", "{}", body);
+  for (std::size_t number = 0; number < publisher.published(); ++number)
+    if (publisher.is_confirmed(number) && !delivered_at_mark.contains(number) && !numbers.contains(number))
+      return sim.fail("a backup has every confirmed message that was not consumed at its mark", "{} is missing",
+                      number);
+
+  if (!expect_confirms(kEndsWithCause, kRecoversWithin, publisher)) return;
+  ScriptedClient& reader = connect("reader of the copies", any_node());
+  if (sim.failed()) return;
+  reader.consume("copies");
+  expect_messages(kLosesNothing, kRecoversWithin, reader, publisher.published());
+}
+
+// A new binding replays the history of an exchange, which takes more routing work than one step may do.
+void OverloadWork::run_long_replay() {
+  constexpr std::size_t kCount = 200;
+  SimContext& sim = world_.sim_;
+  ++world_.checks_.counts["replayed histories"];
+  broker::ExchangeDefinition history;
+  history.vhost = node(0).shard->catalog().find_vhost("/")->id;
+  history.name = "history";
+  history.type = "x-recent-history";
+  history.arguments.set("x-recent-history-length", std::int64_t{kCount});
+  propose(broker::DeclareExchange{history});
+  for (const char* queue : {"early", "late"}) declare(queue, any_node());
+  bind("history", "early", "");
+  bind("amq.topic", "late", "#.news.#");
+  ScriptedClient& publisher = connect("publisher", any_node());
+  ScriptedClient& consumer = connect("consumer", any_node());
+  if (sim.failed()) return;
+  publisher.publish({"local.news.today", kCount, 0, "history"});
+  if (!expect_confirms(kLosesNothing, kRecoversWithin, publisher)) return;
+  world_.run_until(sim.now + kSecond);
+
+  consumer.consume("late");
+  bind("history", "amq.topic", "", broker::DestinationKind::exchange);
+  if (expect_messages(kEndsWithCause, kRecoversWithin, consumer, kCount) && !consumer.has_kept_order())
+    sim.fail("a replay keeps the order", "a message has overtaken another");
 }
 
 }  // namespace warren::sim::multi_node

@@ -42,11 +42,13 @@ class ScriptedClient final : public Connection, WireListener {
   void publish(const Publishes& publishes);
   std::size_t published() const { return published_; }
   bool is_confirmed() const { return unconfirmed_.empty(); }
+  bool is_confirmed(std::size_t number) const { return number < published_ && !unconfirmed_.contains(number + 1); }
 
   // Requires: is_open().
   void consume(std::string_view queue, bool acks = true);
   // The number of different messages that it has received.
   std::size_t received() const { return received_.size(); }
+  bool has_received(std::size_t number) const { return received_.contains(number); }
   // Whether a message has arrived twice without the redelivered flag.
   bool has_unflagged_repeat() const { return has_unflagged_repeat_; }
   // Whether the first deliveries of all messages had ascending numbers.
