@@ -139,7 +139,9 @@ void dispatch(MethodContext& ctx, bool is_mandatory, MessageRef message, const R
     // Which of the queues are available is decided at the commit.
     std::vector<QueueRef> queues = targets.queues;
     queues.insert(queues.end(), targets.unavailable.begin(), targets.unavailable.end());
-    channel.transaction->publishes.push_back({std::move(message), std::move(queues), {}, returnable});
+    const std::vector<std::uint64_t>& generations = ctx.step.catalog.counters().generations.ids;
+    channel.transaction->publishes.push_back(
+        {std::move(message), std::move(queues), {}, returnable, generations.empty() ? 0 : generations.back()});
     return;
   }
   if (returnable && targets.queues.empty())

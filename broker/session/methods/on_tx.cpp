@@ -1,4 +1,6 @@
 // Methods of the class tx (docs/reference/conformance.md, 8.4).
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "broker/session/methods/handlers.hpp"
@@ -16,11 +18,21 @@ MethodError check_transactional(const MethodContext& ctx) {
   return method_error(ReplyCode::precondition_failed, "channel is not transactional");
 }
 
+// A queue that was declared on the losing side of a network partition disappears although nobody has deleted it. So
+// the commit fails, instead of succeeding as it would for a deleted queue.
+void reject_discarded_queues(const Catalog& catalog, const BufferedPublish& publish, RouteTargets& targets) {
+  if (publish.generation == 0 || catalog.counters().generations.contains(publish.generation)) return;
+  const auto is_missing = [&](const QueueRef& ref) { return catalog.queue(ref.id) == nullptr; };
+  std::ranges::copy_if(targets.queues, std::back_inserter(targets.unavailable), is_missing);
+  std::erase_if(targets.queues, is_missing);
+}
+
 void publish_buffered(MethodContext& ctx, BufferedPublish publish) {
   ctx.step.work.spend(publish.commit_units());
   // Nodes may be down by now.
   RouteTargets& targets = ctx.step.route_targets;
   resolve_buffered(ctx.step.catalog, ctx.session.self.node, *publish.message, publish.queues, targets);
+  reject_discarded_queues(ctx.step.catalog, publish, targets);
   if (publish.is_returnable && targets.queues.empty()) return_unroutable(ctx, publish.message);
   for (const ExchangeId exchange : publish.history_exchanges)
     ctx.step.history.push_back({exchange, publish.message, ctx.session.self});

@@ -10,6 +10,7 @@
 
 #include "amqp/codec.hpp"
 #include "amqp/frame_writer.hpp"
+#include "broker/catalog/codec/catalog_snapshot.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/message_text.hpp"
 #include "tests/broker/session/method_reader.hpp"
@@ -44,6 +45,18 @@ std::vector<std::string> Transcript::run_input(std::string_view input) {
   return std::exchange(lines_, {});
 }
 
+bool Transcript::on_split(std::string_view rest) {
+  Catalog& catalog = fixture_.catalog;
+  if (rest == "begins") {
+    if (!before_split_.read_snapshot(catalog_snapshot(catalog))) return false;
+    catalog.start_generation({.founder = kSelf.node, .id = 77});
+    return true;
+  }
+  if (rest != "lost") return false;
+  catalog.reset();
+  return before_split_.restore(catalog).warnings.empty();
+}
+
 bool Transcript::dispatch_input(std::string_view input) {
   const std::string_view input_kind = take_word(input);
   if (input_kind == "client") return on_client(input);
@@ -54,6 +67,7 @@ bool Transcript::dispatch_input(std::string_view input) {
   if (input_kind == "declared") return declare_queue(input), true;
   if (input_kind == "deleted") return delete_queue(input), true;
   if (input_kind == "node") return on_node(input);
+  if (input_kind == "split") return on_split(input);
   if (input_kind == "mirrored") return add_mirror_policy(input), true;
   if (input_kind == "moved") return on_owner_change(input);
   if (input_kind == "user") {

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/session/session.hpp"
 #include "tests/broker/session/surroundings.hpp"
 
@@ -34,6 +35,7 @@ class Transcript {
   bool on_permission(std::string_view rest);
   bool on_topic(std::string_view rest);
   bool on_node(std::string_view rest);
+  bool on_split(std::string_view rest);
   bool on_owner_change(std::string_view rest);
   void add_mirror_policy(std::string_view rest);
   void declare_queue(std::string_view rest);
@@ -56,6 +58,7 @@ class Transcript {
   std::map<ChannelNumber, ChannelRef> channels_;  // from the last commands to queues
   std::map<QueueId, std::string> queue_names_;    // of all queues so far
   std::vector<OwnerChanged> owner_changes_;       // which the session has not received
+  CatalogImage before_split_;
   std::vector<std::string> lines_;
   std::int64_t step_units_ = 0;  // budget of each input; 0: no limit
   bool closes_socket_ = false;
