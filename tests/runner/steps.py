@@ -83,6 +83,7 @@ def basic(has_units):
         conformance("conformance", "--shards 3"),
         live("pika", f"{PYTEST} tests/clients/test_pika.py"),
         seeds("seeds", "release", "build-simulators", options="--chosen"),
+        Step("reach", "tests/sim/reach.py build/release", "compute", ("build-simulators",)),
         Step("check", "tools/check", "compute", limit_s=1800),
         *(unit_steps if has_units else []),
     ]
@@ -138,6 +139,7 @@ def remaining():
     tsan = f"tools/build tsan warren warrenctl {' '.join(THREADED_PROGRAMS)}"
     return [
         Step("install-spin", "tools/install spin gcc", "install"),
+        Step("install-llvm", "source tools/lib.sh && ensure_clang && ensure_packages llvm${CLANG#clang++}", "install"),
         Step("install-rabbitmq", "tests/differential/install.sh && tests/differential/install.sh 4.2.5", "install"),
         # Debian has no Helm. It comes from conda-forge, like RabbitMQ, and --ci needs nothing from there.
         Step("install-helm", "tests/scenarios/helm/install.sh", "install"),
@@ -147,12 +149,14 @@ def remaining():
         Step("install-kubernetes", "tests/scenarios/kubernetes/install.sh", "install"),
         build("build-mutants", "mutants", f"{SIMULATORS} tests/broker-tests tests/cluster-tests tests/shard-tests"),
         Step("build-simulators-asan", f"tools/build asan warren warrenctl {SIMULATORS}", "build", ("build-asan",), 3600),
+        Step("build-coverage", f"tools/build coverage {SIMULATORS}", "build", ("install-clang",), 3600),
         Step("build-tsan", tsan, "build", ("install-clang",), 3600),
         Step("build-package", "tools/package", "build", limit_s=3600),
         Step("build-next-version", "tests/scenarios/upgrade/run.sh --build-only", "build", limit_s=3600),
         # Not in CI: a bug that a new seed finds is older than the commit, and must be no reason to keep that back.
         seeds("fresh-seeds", "release", "build-simulators", share=4, first=first_fresh_seed(), limit_s=CROWDED_S),
         Step("mutants", "tests/sim/seeds.py mutants build/mutants", "compute", ("build-mutants",), limit_s=3600),
+        Step("coverage", "tests/sim/coverage.py build/coverage", "compute", ("build-coverage", "install-llvm"), limit_s=CROWDED_S),
         Step("model", "tests/model/check.sh", "compute", ("install-spin",), limit_s=1800),
         seeds("seeds-asan", "asan", "build-simulators-asan", share=0.05, limit_s=CROWDED_S),
         units("long-units-asan", "asan", "build-asan", only="--test-suite=long", limit_s=CROWDED_S),
