@@ -46,7 +46,7 @@ struct Thresholds {
 
   std::size_t catch_up_bytes = 64 << 20;  // read by all catch-ups, and not yet acked by the mirrors
   std::size_t deferred_bytes = 64 << 20;  // catch-up data that all mirrors buffer in order to apply it as a whole
-  // Fetched by all merges, and not yet stored. Only recovery from a failure merges, so message_bytes() omits it.
+  // Messages that merges have fetched and not yet stored. Merges run only after a failure, so message_bytes() omits it.
   std::size_t merge_bytes = 32 << 20;
 
   // ---- dead letters ----

@@ -62,8 +62,8 @@ struct DeadLetterAttempt {
 //
 // A target that has not confirmed for a second is *stuck*. Its letters would use up the limits for unconfirmed letters,
 // and stop those for healthy targets. So their messages are set aside in the source queue, which can page them out.
-// This class keeps such letters while it has memory for them, so that they survive the deletion of their source. Of the
-// others it keeps only a record, and recalls the message when the target's turn comes.
+// These dead letters stay in memory up to a limit, so that they survive the deletion of their source queue. Beyond the
+// limit only a record is kept, and the source queue is asked to resend (recall) the message when the target is ready.
 //
 // A due message of a delayed queue is handled the same way, but all its target queues must confirm. Only a limited
 // amount of rejected due messages waits here. The rest return to their delayed queue as retries, so that the delayed
@@ -115,7 +115,7 @@ class DeadLetterPublisher {
   // Calls ask(request) for each pending request. `ask` returns whether the source queue has accepted it, and must not
   // call this object.
   void ask_sources(const std::function<bool(const SourceRequest&)>& ask);
-  // The queue has left this shard, or was deleted. Gives up the letters that need a recall from it.
+  // The queue has left this shard, or was deleted. Drops the dead letters that it would have had to resend.
   void on_source_left(QueueId source);
   // The queue has lost messages to corruption, so some recalls may never be answered. Requests its recalls again.
   void repeat_recalls(QueueId source);
@@ -216,7 +216,7 @@ class DeadLetterPublisher {
   static bool may_leave(const Letter& letter, const Backlog& backlog);
   static std::size_t resend_weight(const Letter& letter);
   void recall(LetterId id, QueueId target, bool repeated);
-  // Publishes the letter of a recalled message to the targets that wait for it.
+  // Rebuilds a dead letter from the message that its source queue has resent, and publishes it to the waiting targets.
   void publish_recalled(const broker::Delivery& dead, Instant now,
                         std::vector<broker::AddressedCommand>& queue_commands);
   // A publish of the letter to this target has been answered or lost.
