@@ -208,13 +208,14 @@ bool Replicator::read_next_chunk(MirrorProgress& progress, const broker::QueueMe
   if (chunks != nullptr && !progress.missing.empty()) progress.loading = chunks->find_from(from, has_missing);
   if (!progress.loading) return false;
   progress.next_chunk = {progress.loading->first, progress.loading->second + 1};
-  effects.loads.push_back({queue_, progress.loading->first, progress.loading->second, progress.node});
+  effects.loads.push_back(
+      {queue_, progress.loading->first, progress.loading->second, broker::ForCatchUp{progress.node}});
   return true;
 }
 
 bool Replicator::on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<StoredMessage>& messages,
                                  const broker::QueueMessages& queue) {
-  MirrorProgress* progress = find(load.for_mirror);
+  MirrorProgress* progress = find(std::get<broker::ForCatchUp>(load.purpose).mirror);
   if (progress == nullptr || progress->loading != std::pair(load.level, load.first)) return false;
   progress->loading.reset();
   if (progress->state != MirrorProgress::State::catching_up) return false;

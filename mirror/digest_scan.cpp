@@ -132,7 +132,7 @@ bool continue_digest(DigestScan& scan, const Mirror& mirror, std::vector<broker:
                      std::vector<ReplicationMessage>& replies) {
   const auto wanted = [&](Level level, Position first) { return !mirror.is_stale_chunk(level, first); };
   if (const auto chunk = scan.next_chunk(mirror.chunks(), wanted)) {
-    loads.push_back({mirror.ref(), chunk->first, chunk->second, {}, true});
+    loads.push_back({mirror.ref(), chunk->first, chunk->second, broker::ForDigest{}});
     return false;
   }
   replies.push_back({mirror.ref(), DigestResponse{scan.verification_id(), scan.first(), scan.take()}});

@@ -265,13 +265,15 @@ void Shard::on(StoreJobDone& input) {
 
 void Shard::on(ChunkReply& input) {
   queues_.on_read_ended(input.load.queue.id);
+  const broker::ChunkRequest& load = input.load;
   const bool damaged = input.error && input.error->kind == persist::IoErrorKind::corrupt;
-  if (input.error && !input.load.for_replay && repairs_.on_damaged(input)) return;
-  if (input.load.for_scrub) return scrubber_.on_chunk_loaded(input, now_.instant_ms);
-  if (input.error && !damaged) return store_scheduler_.on_read_failed(input.load);
-  if (input.load.for_repair != 0) return repairs_.on_chunk_loaded(input, now_, repair_effects());
-  if (input.load.for_scan != 0) return queries_.messages().on_chunk_loaded(input, queues_);
-  if (input.load.for_replay) return reconciler_.replay().on_chunk_loaded(input.load, input.messages);
+  if (input.error && !load.is<broker::ForReplay>() && repairs_.on_damaged(input)) return;
+  if (load.is<broker::ForScrub>()) return scrubber_.on_chunk_loaded(input, now_.instant_ms);
+  if (input.error && !damaged) return store_scheduler_.on_read_failed(load);
+  if (load.is<broker::ForReread>() || load.is<broker::ForSupply>())
+    return repairs_.on_chunk_loaded(input, now_, repair_effects());
+  if (load.is<broker::ForScan>()) return queries_.messages().on_chunk_loaded(input, queues_);
+  if (load.is<broker::ForReplay>()) return reconciler_.replay().on_chunk_loaded(load, input.messages);
   deliver_chunk(input);
 }
 

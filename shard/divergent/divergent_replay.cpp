@@ -205,7 +205,7 @@ std::optional<ConfirmedPublisher::Publish> DivergentReplay::take_next(QueueRepla
       loads.push_back({.queue = messages.ref(),
                        .level = replay.reading->level,
                        .first = replay.reading->first,
-                       .for_replay = true});
+                       .purpose = broker::ForReplay{}});
       break;
     }
     if (replay.unsent.front().first++ == replay.unsent.front().last) replay.unsent.pop_front();

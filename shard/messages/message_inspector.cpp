@@ -113,16 +113,16 @@ void MessageInspector::step(const JobContext& context) {
 
 void MessageInspector::on_chunk_loaded(const ChunkReply& read, const QueueHost& queues) {
   const broker::Queue* queue = queue_in_epoch(queues, read.load.queue);
+  const std::uint64_t scan_id = std::get<broker::ForScan>(read.load.purpose).id;
   for (Browsing& browsing : browsings_) {
-    if (browsing.scan_id != read.load.for_scan) continue;
+    if (browsing.scan_id != scan_id) continue;
     if (queue == nullptr)
       browsing.deadline_ms = 0;
     else
       browsing.scan.on_chunk_loaded(*queue, read.load, read.messages);
   }
   for (MessageJob& job : running_)
-    if (job.id() == read.load.for_scan && queue != nullptr)
-      job.scan().on_chunk_loaded(*queue, read.load, read.messages);
+    if (job.id() == scan_id && queue != nullptr) job.scan().on_chunk_loaded(*queue, read.load, read.messages);
 }
 
 void MessageInspector::on_reply(const broker::QueueEvent& event) {

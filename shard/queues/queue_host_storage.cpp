@@ -137,14 +137,14 @@ void QueueHost::request_dead_chunks(std::size_t bytes_ahead, std::vector<broker:
 std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects) {
   const OpenQueue hosted = open_with_policy(read.load.queue.id, now, effects);
   if (!hosted) {
-    if (read.load.for_digest) mirrors_.on_chunk_loaded(read.load, read.messages, effects.of_mirrors());
+    if (read.load.is<broker::ForDigest>()) mirrors_.on_chunk_loaded(read.load, read.messages, effects.of_mirrors());
     return 0;
   }
   std::uint32_t lost = 0;
-  if (read.load.for_digest) {
+  if (read.load.is<broker::ForDigest>()) {
     if (hosted->verification == nullptr) return 0;
     hosted->verification->on_chunk_loaded(read.load, read.messages, hosted->paged.messages);
-  } else if (read.load.for_mirror) {
+  } else if (read.load.is<broker::ForCatchUp>()) {
     if (hosted->replicator == nullptr ||
         !hosted->replicator->on_chunk_loaded(read.load, read.messages, hosted->paged.messages))
       return 0;

@@ -26,14 +26,11 @@ constexpr std::size_t kSupplyReadsMax = 4;
 // Whether messages would be given up if this read lacked them: it is for a delivery or for the catch-up of a mirror.
 // Only such a read waits for a repair.
 bool needs_all_messages(const broker::ChunkRequest& load) {
-  return !load.for_digest && !load.for_replay && load.for_scan == 0 && !load.for_scrub && load.for_repair == 0;
+  return load.is<broker::ForQueue>() || load.is<broker::ForCatchUp>();
 }
 
 // A read that the device has refused, as opposed to one that has returned wrong bytes. It may succeed later.
 bool is_unreadable(const persist::IoError& error) { return error.kind != persist::IoErrorKind::corrupt; }
-
-// The read of a supply names the node that has asked, even if that is this one, as in a merge.
-bool is_second_read(const broker::ChunkRequest& load) { return load.for_repair != 0 && !load.for_mirror; }
 
 broker::ChunkKey last_key_of(QueueId queue) {
   return {queue, std::numeric_limits<broker::Level>::max(), std::numeric_limits<Position>::max()};
@@ -58,7 +55,7 @@ void ChunkRepairs::Repair::add_read(const std::vector<broker::StoredMessage>& me
 }
 
 bool ChunkRepairs::on_damaged(ChunkReply& reply) {
-  if (is_second_read(reply.load)) return false;
+  if (reply.load.is<broker::ForReread>()) return false;
   const broker::ChunkKey key{reply.load.queue.id, reply.load.level, reply.load.first};
   // A chunk may have been erased while it was read.
   if (index_with(host_.messages_of(key.queue), key) == nullptr) return false;
@@ -128,7 +125,7 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
   // now. It may also have failed only once.
   if (silent.empty() && repair.phase == Phase::asking && !is_unreadable(repair.error)) {
     repair.phase = Phase::rereading;
-    effects.loads.push_back({.queue = queue->ref, .level = key.level, .first = key.first, .for_repair = repair.id});
+    effects.loads.push_back({queue->ref, key.level, key.first, broker::ForReread{repair.id}});
   }
   if (silent.empty() && repair.phase != Phase::rereading) {
     // A reader that loses messages reports that itself.
@@ -195,7 +192,8 @@ std::optional<broker::PositionSet> ChunkRepairs::missing_of(const broker::ChunkK
 
 void ChunkRepairs::on_second_read(const ChunkReply& reply) {
   const auto at = repairs_.find({reply.load.queue.id, reply.load.level, reply.load.first});
-  if (at == repairs_.end() || at->second.id != reply.load.for_repair || at->second.phase != Phase::rereading) return;
+  const std::uint64_t id = std::get<broker::ForReread>(reply.load.purpose).repair;
+  if (at == repairs_.end() || at->second.id != id || at->second.phase != Phase::rereading) return;
   at->second.add_read(reply.messages);
   at->second.phase = Phase::reread;
 }
@@ -307,8 +305,9 @@ void ChunkRepairs::on(NodeId from, QueueRef queue, const mirror::RepairRequest& 
 }
 
 void ChunkRepairs::on_chunk_loaded(const ChunkReply& reply, const Now& now, RepairEffects effects) {
-  if (is_second_read(reply.load)) return on_second_read(reply);
-  const auto at = supplies_.find({reply.load.for_mirror, reply.load.for_repair});
+  if (reply.load.is<broker::ForReread>()) return on_second_read(reply);
+  const auto& purpose = std::get<broker::ForSupply>(reply.load.purpose);
+  const auto at = supplies_.find({purpose.requester, purpose.repair});
   if (at == supplies_.end()) return;
   Supply& supply = at->second;
   if (const broker::QueueMessages* messages = host_.messages_of(supply.queue.id))
@@ -324,8 +323,7 @@ bool ChunkRepairs::read_more(const SupplyKey& key, Supply& supply, RepairEffects
   for (; !supply.is_full && !supply.unread.empty() && supply.reads < kSupplyReadsMax; ++supply.reads) {
     const auto [level, first] = supply.unread.back();
     supply.unread.pop_back();
-    effects.loads.push_back(
-        {.queue = supply.queue, .level = level, .first = first, .for_mirror = key.first, .for_repair = key.second});
+    effects.loads.push_back({supply.queue, level, first, broker::ForSupply{key.first, key.second}});
   }
   return supply.reads != 0;
 }

@@ -61,7 +61,7 @@ class ChunkRepairs {
   // Handles a RepairRequest or RepairResponse. Returns false for any other message, and for a response that matches no
   // open repair of this object.
   bool on_replication(NodeId from, const mirror::ReplicationMessage& message, const Now& now, RepairEffects effects);
-  // Handles the result of a chunk read that was requested with ChunkRequest::for_repair.
+  // Handles the result of a chunk read whose purpose is ForReread or ForSupply.
   void on_chunk_loaded(const ChunkReply& reply, const Now& now, RepairEffects effects);
 
   // Sends requests to other replicas, and ends the repairs that have a result. Must be called in every step unless

@@ -29,8 +29,7 @@ void Scrubber::step(Instant now, std::vector<broker::ChunkRequest>& loads) {
     if (const auto found = chunks == nullptr ? std::nullopt : chunks->find_from(next_chunk_, is_stored)) {
       next_chunk_ = {found->first, found->second + 1};
       due_at_ = kNever;
-      return loads.push_back(
-          {.queue = messages->ref(), .level = found->first, .first = found->second, .for_scrub = true});
+      return loads.push_back({messages->ref(), found->first, found->second, broker::ForScrub{}});
     }
     queues_.pop_back();
     next_chunk_ = {};

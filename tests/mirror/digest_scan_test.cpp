@@ -120,7 +120,7 @@ TEST_CASE("messages in a chunk are digested after it was read, without removed o
   CHECK_FALSE(continue_digest(scan, table.mirror, table.loads, table.replies));
   CHECK(scan.is_loading());
   REQUIRE(table.loads.size() == 1);
-  CHECK(table.loads.front().for_digest);
+  CHECK(table.loads.front().is<broker::ForDigest>());
   CHECK(table.loads.front().first == 1);
   ByteBuffer buffer;
   buffer.extend(16);

@@ -79,12 +79,12 @@ void MirroredQueue::read_chunks() {
     for (const broker::ChunkRequest& load : std::exchange(loads_, {})) {
       const auto found = store_.find({load.queue.id, load.level, load.first});
       const auto messages = found == store_.end() ? std::vector<broker::StoredMessage>() : found->second;
-      if (load.for_digest) {
+      if (load.is<broker::ForDigest>()) {
         verification->on_chunk_loaded(load, messages, queue.messages());
         end_batch();
         continue;
       }
-      REQUIRE(load.for_mirror == kMirror);
+      REQUIRE(std::get<broker::ForCatchUp>(load.purpose).mirror == kMirror);
       if (replicator.on_chunk_loaded(load, messages, queue.messages())) end_batch();
     }
 }
@@ -144,7 +144,7 @@ void MirroredQueue::on_verification_message(const ReplicationMessage& message,
   std::vector<broker::ChunkRequest> loads;
   while (!continue_digest(scan, *mirror, loads, answers)) {
     REQUIRE(loads.size() == 1);
-    REQUIRE(loads.front().for_digest);
+    REQUIRE(loads.front().is<broker::ForDigest>());
     const auto found = mirror_store_.find({QueueId(7), loads.front().level, loads.front().first});
     REQUIRE(found != mirror_store_.end());
     CHECK(scan.on_chunk_loaded(loads.front(), found->second, mirror->chunks()));

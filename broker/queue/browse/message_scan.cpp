@@ -62,7 +62,7 @@ void MessageScan::step(const Queue& queue, WorkBudget& work, std::vector<ChunkRe
       loads.push_back({.queue = queue.messages().ref(),
                        .level = part.level,
                        .first = part.chunk,
-                       .for_scan = id_,
+                       .purpose = ForScan{id_},
                        .filter = filter_});
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -68,20 +69,42 @@ struct ChunkMeta {
 
 struct MessageFilter;
 
-// A request to read a chunk. The result goes to Queue::on_chunk_loaded(), unless the request names another purpose.
+// The purposes for which a chunk is read. The purpose decides which component receives the result.
+struct ForQueue {};  // for delivery, expiry or dead-lettering; see Queue::on_chunk_loaded()
+struct ForCatchUp {
+  NodeId mirror;  // the node whose replica lacks the messages
+};
+struct ForDigest {};  // to compare the queue with its mirrors
+struct ForReplay {};  // to republish divergent messages
+struct ForScan {
+  std::uint64_t id = 0;  // of the MessageScan
+};
+struct ForScrub {};  // only to detect corruption
+// A second read of a corrupt chunk that no other replica could repair.
+struct ForReread {
+  std::uint64_t repair = 0;
+};
+// To supply messages to a repair or a merge.
+struct ForSupply {
+  NodeId requester;          // may be this node
+  std::uint64_t repair = 0;  // the id that the requester has chosen
+};
+using ChunkPurpose = std::variant<ForQueue, ForCatchUp, ForDigest, ForReplay, ForScan, ForScrub, ForReread, ForSupply>;
+
+// A request to read a chunk from the store.
 struct ChunkRequest {
   QueueRef queue;
   Level level = 0;
   Position first = 0;
-  NodeId for_mirror = {};                            // the node of the mirror that needs the messages
-  bool for_digest = false;                           // to compare the queue with its mirrors
-  bool for_replay = false;                           // to publish divergent messages again
-  std::uint64_t for_scan = 0;                        // ID of the MessageScan that needs the messages
+  ChunkPurpose purpose = ForQueue{};
   std::shared_ptr<const MessageFilter> filter = {};  // only matching messages are returned; null: all
   // Messages with a later deadline are returned without their content.
   WallMs due_until = kNever;
-  bool for_scrub = false;        // read only to detect corruption
-  std::uint64_t for_repair = 0;  // the id of a repair on the node `for_mirror`
+
+  template <class Purpose>
+  bool is() const {
+    return std::holds_alternative<Purpose>(purpose);
+  }
 };
 
 // The delivery count of the messages at first..last.

@@ -45,7 +45,7 @@ struct VerifyFixture : testing::MirroredHostFixture {
   // Reads the requested chunks.
   void read(const StoreJob& job) {
     for (const broker::ChunkRequest& load : std::exchange(loads, {})) {
-      CHECK(load.for_digest);
+      CHECK(load.is<broker::ForDigest>());
       const auto write = std::ranges::find_if(job.writes, [&](const broker::ChunkWrite& one) {
         return one.key == broker::ChunkKey{load.queue.id, load.level, load.first};
       });
@@ -133,7 +133,7 @@ TEST_CASE("a chunk for a comparison that is over is ignored") {
   const QueueId queue = world.host_queue("q");
   const QueueId mirrored = world.host_queue("c", testing::kPeerNode);
   for (const QueueId id : {queue, mirrored, QueueId(99)}) {
-    const broker::ChunkRequest load{{id, Epoch(1)}, 0, 1, {}, true};
+    const broker::ChunkRequest load{{id, Epoch(1)}, 0, 1, broker::ForDigest{}};
     CHECK(world.host.on_chunk_loaded({load, {}, {}}, world.now, world.effects) == 0);
   }
   CHECK_FALSE(world.host.has_work());

@@ -41,7 +41,7 @@ TEST_CASE_FIXTURE(ScrubbedHost, "a scrub reads each chunk of queues and mirrors 
   std::set<std::pair<QueueId, Position>> chunks;
   for (step_at_deadline(); !loads.empty(); step_at_deadline()) {
     REQUIRE(loads.size() == 1);
-    CHECK(loads.front().for_scrub);
+    CHECK(loads.front().is<broker::ForScrub>());
     REQUIRE(chunks.emplace(loads.front().queue.id, loads.front().first).second);
     CHECK(scrubber.deadline() == kNever);
     scrubber.on_chunk_loaded({std::exchange(loads, {}).front(), {}, {}}, now.instant_ms);
