@@ -33,7 +33,7 @@ namespace warren::broker {
 // the new message is stored. Without confirms, the risk is taken only for a queue with a backlog, and in a transaction
 // never.
 inline WalBypass wal_bypass_for(const Enqueue& publish) {
-  if (publish.is_transactional) return WalBypass::never;
+  if (publish.needs_wal) return WalBypass::never;
   return publish.wants_confirm() ? WalBypass::in_backlog_or_if_long : WalBypass::in_backlog;
 }
 

@@ -51,10 +51,12 @@ struct Enqueue {
   MessageRef message;
   SessionRef publisher;
   ChannelRef channel;
-  std::uint64_t sequence = 0;     // 0: no confirm is wanted
-  bool redelivered = false;       // a client may already have received the message from another queue
-  bool is_migrated = false;       // migrated from another broker; rejected rather than displace a newer message
-  bool is_transactional = false;  // part of a transaction, whose acks do not wait for this publish's confirm
+  std::uint64_t sequence = 0;  // 0: no confirm is wanted
+  bool redelivered = false;    // a client may already have received the message from another queue
+  bool is_migrated = false;    // migrated from another broker; rejected rather than displace a newer message
+  // The message must not bypass the WAL, because a removal that depends on it does not wait for its confirm: an ack in
+  // the same transaction, or the removal of a dead letter from its source queue.
+  bool needs_wal = false;
   // The remaining fields apply only to publishes that the resender has numbered (is_numbered()).
   bool starts = false;      // all earlier publishes of this producer have been answered
   bool is_awaited = false;  // a client waits for the confirm

@@ -25,7 +25,7 @@ void continue_commit(UnfinishedCommit& commit, SessionContext& context) {
       context.queue_commands.push_back({queue, Enqueue{.message = publish.message,
                                                        .publisher = commit.publisher,
                                                        .channel = commit.channel,
-                                                       .is_transactional = true}});
+                                                       .needs_wal = true}});
     for (const ExchangeId exchange : publish.history_exchanges)
       context.history.push_back({exchange, publish.message, commit.publisher});
   }

@@ -26,7 +26,7 @@ void ConfirmedPublisher::publish_once(SessionRef session, const broker::QueueDef
                                       Instant now, std::vector<broker::AddressedCommand>& commands) {
   publish_unkept(session, queue, std::move(publish), now, commands);
   // Its source has removed the message already, so the WAL must not have that removal without this copy.
-  std::get<broker::Enqueue>(commands.back().command).is_transactional = true;
+  std::get<broker::Enqueue>(commands.back().command).needs_wal = true;
 }
 
 ConfirmedPublisher::EndedPublish ConfirmedPublisher::end(SentPublish& sent, Outcome outcome) {

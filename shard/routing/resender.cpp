@@ -46,7 +46,7 @@ ShardAddress Resender::number(broker::Enqueue& publish, const broker::QueueDefin
                            .first_sent_in = queue.ref.epoch,
                            .redelivered = publish.redelivered,
                            .is_migrated = publish.is_migrated,
-                           .is_transactional = publish.is_transactional});
+                           .needs_wal = publish.needs_wal});
   publish = numbered(*id, producer, producer.kept.size() - 1);
   return producer.owner;
 }
@@ -58,7 +58,7 @@ broker::Enqueue Resender::numbered(ProducerId id, const Producer& producer, std:
           .sequence = producer.first + index,
           .redelivered = producer.kept[index].redelivered,
           .is_migrated = producer.kept[index].is_migrated,
-          .is_transactional = producer.kept[index].is_transactional,
+          .needs_wal = producer.kept[index].needs_wal,
           .starts = index == 0,
           .is_awaited = producer.kept[index].sequence != 0};
 }

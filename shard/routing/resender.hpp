@@ -91,7 +91,7 @@ class Resender {
     Epoch first_sent_in;
     bool redelivered = false;
     bool is_migrated = false;
-    bool is_transactional = false;
+    bool needs_wal = false;
     bool is_answered = false;
   };
   struct Producer {

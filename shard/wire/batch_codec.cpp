@@ -39,7 +39,7 @@ void write_content(BatchWriter& writer, const auto& content, const auto& write_r
 
 void write(BatchWriter& writer, const broker::AddressedCommand& addressed) {
   const auto* publish = std::get_if<broker::Enqueue>(&addressed.command);
-  if (publish != nullptr && publish->is_transactional && writer.shares_bodies()) [[unlikely]]
+  if (publish != nullptr && publish->needs_wal && writer.shares_bodies()) [[unlikely]]
     return write_transactional(writer, addressed.to, *publish);
   std::visit([&](const auto& command) { write_content(writer, command, [&] { writer.queue(addressed.to); }); },
              addressed.command);
@@ -129,7 +129,7 @@ bool read_item(BatchReader& reader, std::vector<broker::AddressedCommand>& items
     case WireTag::enqueue:
     case WireTag::enqueue_of_transaction:
       if (!read_as<broker::Enqueue>(reader, to, items)) return false;
-      std::get<broker::Enqueue>(items.back().command).is_transactional = tag == WireTag::enqueue_of_transaction;
+      std::get<broker::Enqueue>(items.back().command).needs_wal = tag == WireTag::enqueue_of_transaction;
       return true;
     case WireTag::consume: return read_as<broker::Consume>(reader, to, items);
     case WireTag::cancel: return read_as<broker::Cancel>(reader, to, items);

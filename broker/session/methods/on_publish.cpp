@@ -328,7 +328,7 @@ void enqueue(MethodContext& ctx, MessageRef message, std::span<const QueueRef> q
   // Growing step by step would move the commands several times.
   if (auto& commands = ctx.step.queue_commands; queues.size() > std::max(kFewQueues, commands.capacity())) [[unlikely]]
     commands.reserve(commands.size() + queues.size());
-  const bool is_transactional = ctx.channel.mode == ChannelMode::transactional;
+  const bool needs_wal = ctx.channel.mode == ChannelMode::transactional;
   for (std::size_t left = queues.size(); const QueueRef& queue : queues) {
     // The last queue takes the caller's reference: with one queue, the reference count does not change.
     MessageRef own = --left == 0 ? std::move(message) : message;
@@ -336,7 +336,7 @@ void enqueue(MethodContext& ctx, MessageRef message, std::span<const QueueRef> q
                                                         .publisher = ctx.session.self,
                                                         .channel = ctx.channel.ref,
                                                         .sequence = sequence,
-                                                        .is_transactional = is_transactional});
+                                                        .needs_wal = needs_wal});
   }
 }
 

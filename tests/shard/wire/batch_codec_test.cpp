@@ -45,11 +45,11 @@ broker::Enqueue enqueue(const broker::MessageRef& message) { return {message, kS
 TEST_CASE("a publish says that it belongs to a transaction only if all nodes can read that") {
   broker::Enqueue publish = enqueue(sample_message("hi"));
   const std::string plain = encoded(batch_with(publish));
-  publish.is_transactional = true;
+  publish.needs_wal = true;
   ShardBatch batch = batch_with(publish);
   CHECK(encoded(batch) == plain);
   batch.shares_bodies = true;
-  CHECK(std::get<broker::Enqueue>(encode_and_decode(batch).queue_commands[0].command).is_transactional);
+  CHECK(std::get<broker::Enqueue>(encode_and_decode(batch).queue_commands[0].command).needs_wal);
 }
 
 TEST_CASE("a batch has these bytes in every version") {
