@@ -143,7 +143,8 @@ Election::Outcome Election::step(const Candidacy& candidacy, Instant now, Electi
   if (conceded_at_ == kNever || has_come(conceded_at_ + Election::kLongWait_ms, now)) {
     conceded_at_ = now;
     deadline_ = std::min(deadline_, now + Election::kLongWait_ms);
-    effects.proposals.add(broker::TransferOwner{queue.ref.id, queue.ref.epoch, *winner_, true});
+    effects.proposals.add(*winner_ ? broker::TransferOwner::concession(queue.ref, *winner_)
+                                   : broker::TransferOwner::new_epoch(queue.ref));
   }
   return outcome;
 }

@@ -51,7 +51,7 @@ void OwnerTransfers::step(QueueRef queue, const Replicator* replicator, const No
   if (now.instant_ms >= transfer->deadline_ms || replicator == nullptr || !can) return end(queue.id);
   if (transfer->proposed || replicator->has_pending() || !replicator->is_durable_on(transfer->to)) return;
   transfer->proposed = true;
-  proposals.add(broker::TransferOwner{queue.id, queue.epoch, transfer->to});
+  proposals.add(broker::TransferOwner::to_mirror(queue, transfer->to));
 }
 
 }  // namespace warren::mirror

@@ -182,7 +182,7 @@ std::vector<broker::QueuedMessage> CopyRelease::step(const ServingOwner& owner, 
   if (!is_due) return {};
   // The next epoch would not know which copies are merged already, so their release comes first.
   if (needs_election_ && released == 0) {
-    proposals.add(broker::TransferOwner{queue.ref.id, queue.ref.epoch, NodeId(), true});
+    proposals.add(broker::TransferOwner::new_epoch(queue.ref));
     return {};
   }
   proposals.add(broker::SetRetained{queue.ref, queue.mirrors_version, std::move(rest)});

@@ -306,14 +306,19 @@ struct SetRetained {
 };
 
 // Makes an in-sync mirror the owner, and the owner of that epoch a mirror. Operators propose it too, so in another
-// epoch it fails with a reason.
+// epoch it fails with a reason. The fields are the stored form; use the named constructors.
 struct TransferOwner {
   QueueId queue;
   Epoch epoch;
   NodeId to;
-  // The owner has lost its election, because that mirror has a better copy. Then the mirror need not be in sync, and
-  // the former owner is not. If `to` is none, the owner only gets a new epoch.
   bool is_conceded = false;
+
+  // A planned move. Requires: `mirror` is in sync.
+  static TransferOwner to_mirror(QueueRef queue, NodeId mirror) { return {queue.id, queue.epoch, mirror, false}; }
+  // The owner has lost its election to `winner`, which need not be in sync. The former owner leaves the in-sync set.
+  static TransferOwner concession(QueueRef queue, NodeId winner) { return {queue.id, queue.epoch, winner, true}; }
+  // The owner stays, and begins a new epoch with another election.
+  static TransferOwner new_epoch(QueueRef queue) { return {queue.id, queue.epoch, NodeId(), true}; }
 
   QueueRef decided_in() const { return {queue, epoch}; }
 };

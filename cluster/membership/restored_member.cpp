@@ -30,7 +30,7 @@ void hand_over(const broker::Catalog& catalog, const broker::QueueDefinition& qu
   const auto next = std::ranges::find_if(candidates, [&](NodeId node) { return catalog.node_reachable(node); });
   if (next == candidates.end()) return;
   set_in_sync(*next, true);
-  handover.commands.push_back(broker::TransferOwner{queue.ref.id, queue.ref.epoch, *next});
+  handover.commands.push_back(broker::TransferOwner::to_mirror(queue.ref, *next));
 }
 
 }  // namespace

@@ -176,7 +176,7 @@ RequestStep on_transferred(const Rows& rows, const JsonMap& arguments, const Adm
     return AdminResult(failure(fmt::format("the transfer of {} timed out; node {} still owns it",
                                            phrase(queue, context.catalog), node_name(context.catalog, queue.owner)),
                                "not_moved", kTemporary));
-  return propose(broker::TransferOwner{queue.ref.id, queue.ref.epoch, node->id}, JsonValue(done));
+  return propose(broker::TransferOwner::to_mirror(queue.ref, node->id), JsonValue(done));
 }
 
 RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context) {
