@@ -32,7 +32,8 @@ broker::AddressedEvent to_uncertain(broker::AddressedEvent addressed) {
   if (auto* delivery = std::get_if<broker::Delivery>(&addressed.event)) delivery->redelivered = true;
   if (auto* reply = std::get_if<broker::GetReply>(&addressed.event); reply != nullptr && reply->message)
     reply->redelivered = true;
-  if (auto* purged = std::get_if<broker::PurgeReply>(&addressed.event)) purged->gone = true;
+  if (auto* purged = std::get_if<broker::PurgeReply>(&addressed.event))
+    purged->status = broker::RequestStatus::uncertain;
   return addressed;
 }
 

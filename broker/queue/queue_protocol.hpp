@@ -301,10 +301,18 @@ struct StreamCommitted {
   bool is_committed = true;  // false: the wait was abandoned, and the outcome is unknown
 };
 
+// Whether a queue has processed a request. Between nodes, every value but `processed` arrives as `undeliverable`.
+enum class RequestStatus : std::uint8_t {
+  processed,
+  undeliverable,  // the queue is deleted, cannot serve, or has no reachable owner; the catalog shows which
+  uncertain,      // the owner has processed it, but a replica that may have taken over has not
+  abandoned,      // the queue only waits for its dead letters before it is deleted
+};
+
 // The queue has processed every command before the Barrier.
 struct BarrierPassed {
   QueueRef queue;
-  bool gone = false;  // the Barrier did not reach the queue, which is deleted or whose owner is unreachable
+  RequestStatus status = RequestStatus::processed;
 };
 
 struct ConsumeOk {
@@ -319,14 +327,14 @@ struct ConsumeRefused {
   QueueRef queue;
   ChannelRef channel;
   ConsumerId consumer;
-  bool gone = false;  // the queue no longer exists; otherwise exclusive use forbids the consumer
+  RequestStatus status = RequestStatus::processed;  // if processed, exclusive use forbids the consumer
 };
 
 struct CancelOk {
   QueueRef queue;
   ChannelRef channel;
   ConsumerId consumer;
-  bool gone = false;  // the queue was deleted because this was its last consumer
+  bool has_deleted_queue = false;  // this was the last consumer of an auto-delete queue
 };
 
 struct GetReply {
@@ -337,7 +345,7 @@ struct GetReply {
   std::uint32_t remaining = 0;  // ready messages left
   bool redelivered = false;
   bool no_ack = false;
-  bool gone = false;  // the queue no longer exists
+  RequestStatus status = RequestStatus::processed;
   CounterKind counter_kind = CounterKind::none;
   std::uint64_t counter = 0;
 };
@@ -347,14 +355,14 @@ struct InspectReply {
   ChannelRef channel;
   std::uint32_t ready = 0;
   std::uint32_t consumers = 0;
-  bool gone = false;
+  RequestStatus status = RequestStatus::processed;
 };
 
 struct PurgeReply {
   QueueRef queue;
   ChannelRef channel;
   std::uint32_t messages = 0;
-  bool gone = false;  // the queue no longer exists, or cannot promise that the messages are removed
+  RequestStatus status = RequestStatus::processed;
 };
 
 struct DeleteReply {

@@ -35,7 +35,8 @@ struct UndeliverableCommandVisitor {
       out.push_back({enqueue.publisher, PublishConfirmed{enqueue.channel, enqueue.sequence, enqueue.sequence}});
   }
   void operator()(const Consume& consume) {
-    out.push_back({consume.session, ConsumeRefused{queue, consume.channel, consume.consumer, true}});
+    out.push_back(
+        {consume.session, ConsumeRefused{queue, consume.channel, consume.consumer, RequestStatus::undeliverable}});
   }
   void operator()(const Cancel& cancel) {
     // The queue may have moved. Only the queue itself knows that it is deleted with its last consumer.
@@ -45,17 +46,21 @@ struct UndeliverableCommandVisitor {
     GetReply reply;
     reply.queue = queue;
     reply.channel = get.channel;
-    reply.gone = true;
+    reply.status = RequestStatus::undeliverable;
     out.push_back({get.session, std::move(reply)});
   }
   void operator()(const Inspect& inspect) {
-    out.push_back({inspect.session, InspectReply{queue, inspect.channel, 0, 0, true}});
+    out.push_back({inspect.session, InspectReply{queue, inspect.channel, 0, 0, RequestStatus::undeliverable}});
   }
-  void operator()(const Purge& purge) { out.push_back({purge.session, PurgeReply{queue, purge.channel, 0, true}}); }
+  void operator()(const Purge& purge) {
+    out.push_back({purge.session, PurgeReply{queue, purge.channel, 0, RequestStatus::undeliverable}});
+  }
   void operator()(const Delete& request) {
     out.push_back({request.session, DeleteReply{queue, request.channel, DeleteReply::DeleteStatus::gone, 0}});
   }
-  void operator()(const Barrier& barrier) { out.push_back({barrier.session, BarrierPassed{queue, true}}); }
+  void operator()(const Barrier& barrier) {
+    out.push_back({barrier.session, BarrierPassed{queue, RequestStatus::undeliverable}});
+  }
   // These commands have no reply.
   void operator()(const Ack&) {}
   void operator()(const Reclaim&) {}

@@ -91,7 +91,7 @@ void QueueDeletions::on_result(const broker::DeletionResult& result, DeletionEff
   const bool is_gone = catalog_.queue(result.queue.id) == nullptr;
   for (broker::AddressedEvent& reply : std::exchange(deletion->replies, {})) {
     if (auto* cancelled = std::get_if<broker::CancelOk>(&reply.event))
-      cancelled->gone = is_gone;
+      cancelled->has_deleted_queue = is_gone;
     else if (result.error || !is_gone)
       set_deletion_failed(std::get<broker::DeleteReply>(reply.event),
                           result.error ? std::string_view(result.error->text)

@@ -70,9 +70,10 @@ bool OrderBarriers::hold(broker::AddressedCommand& addressed) {
 void OrderBarriers::on_reply(const broker::BarrierPassed& reply, bool exists) {
   // The reply to a Barrier of a former epoch is not the last one: that Barrier may have taken another route.
   const auto barrier = barriers_.find(reply.queue.id);
-  if (barrier == barriers_.end() || (!reply.gone && barrier->second.queue != reply.queue)) return;
+  const bool has_passed = reply.status == broker::RequestStatus::processed;
+  if (barrier == barriers_.end() || (has_passed && barrier->second.queue != reply.queue)) return;
   // The former owner has answered, because it cannot reach the new one. Its earlier publishes may still arrive.
-  if (reply.gone && exists) abandon(barrier->second);
+  if (!has_passed && exists) abandon(barrier->second);
   finish(barrier);
 }
 

@@ -57,6 +57,11 @@ class BatchReader {
     value = byte != 0;
     if (byte > 1) reader_.mark_invalid();
   }
+  void status(broker::RequestStatus& value) {
+    bool has_failed = false;
+    flag(has_failed);
+    value = has_failed ? broker::RequestStatus::undeliverable : broker::RequestStatus::processed;
+  }
   void number_or_none(std::optional<std::uint64_t>& value) {
     bool has_value = false;
     flag(has_value);

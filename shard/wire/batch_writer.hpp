@@ -76,6 +76,7 @@ class BatchWriter {
     at_ = broker::put_varint(at_, number < 0 ? ~shifted : shifted);
   }
   void flag(bool value) { *at_++ = value ? 1 : 0; }
+  void status(broker::RequestStatus value) { flag(value != broker::RequestStatus::processed); }
   void number_or_none(const std::optional<std::uint64_t>& value) {
     flag(value.has_value());
     if (value) number(*value);

@@ -228,7 +228,7 @@ void message_fields(Of<broker::ResendRequested> auto& item, auto& visit) { visit
 constexpr WireTag tag_of(const broker::BarrierPassed&) { return WireTag::barrier_passed; }
 void message_fields(Of<broker::BarrierPassed> auto& item, auto& visit) {
   visit.queue(item.queue);
-  visit.flag(item.gone);
+  visit.status(item.status);
 }
 
 constexpr WireTag tag_of(const broker::ConsumeOk&) { return WireTag::consume_ok; }
@@ -245,7 +245,7 @@ void message_fields(Of<broker::ConsumeRefused> auto& item, auto& visit) {
   visit.queue(item.queue);
   visit.channel(item.channel);
   visit.number(item.consumer.value);
-  visit.flag(item.gone);
+  visit.status(item.status);
 }
 
 constexpr WireTag tag_of(const broker::CancelOk&) { return WireTag::cancel_ok; }
@@ -253,7 +253,7 @@ void message_fields(Of<broker::CancelOk> auto& item, auto& visit) {
   visit.queue(item.queue);
   visit.channel(item.channel);
   visit.number(item.consumer.value);
-  visit.flag(item.gone);
+  visit.flag(item.has_deleted_queue);
 }
 
 constexpr WireTag tag_of(const broker::GetReply&) { return WireTag::get_reply; }
@@ -265,7 +265,7 @@ void message_fields(Of<broker::GetReply> auto& item, auto& visit) {
   visit.number(item.remaining);
   visit.flag_and_counter(item.redelivered, item.counter_kind, item.counter);
   visit.flag(item.no_ack);
-  visit.flag(item.gone);
+  visit.status(item.status);
 }
 
 constexpr WireTag tag_of(const broker::InspectReply&) { return WireTag::inspect_reply; }
@@ -274,7 +274,7 @@ void message_fields(Of<broker::InspectReply> auto& item, auto& visit) {
   visit.channel(item.channel);
   visit.number(item.ready);
   visit.number(item.consumers);
-  visit.flag(item.gone);
+  visit.status(item.status);
 }
 
 constexpr WireTag tag_of(const broker::PurgeReply&) { return WireTag::purge_reply; }
@@ -282,7 +282,7 @@ void message_fields(Of<broker::PurgeReply> auto& item, auto& visit) {
   visit.queue(item.queue);
   visit.channel(item.channel);
   visit.number(item.messages);
-  visit.flag(item.gone);
+  visit.status(item.status);
 }
 
 constexpr WireTag tag_of(const broker::DeleteReply&) { return WireTag::delete_reply; }

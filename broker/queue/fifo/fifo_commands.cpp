@@ -257,9 +257,10 @@ void FifoQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effects
       inspect.counts_demand && consumers_ != nullptr ? consumers_->count_waiting() : consumers();
   // A client that finds this queue would rely on it, but it stays only for its dead letters. A link waits for
   // consumers.
-  const bool is_gone = is_abandoned() && use_->is_put_off() && !inspect.counts_demand;
+  const bool is_leaving = is_abandoned() && use_->is_put_off() && !inspect.counts_demand;
+  const RequestStatus status = is_leaving ? RequestStatus::abandoned : RequestStatus::processed;
   effects.events.push_back({inspect.session, InspectReply{messages_.ref(), inspect.channel, as_count(ready_count()),
-                                                          as_count(counted), is_gone}});
+                                                          as_count(counted), status}});
 }
 
 void FifoQueue::on(const Purge& purge, const Now& now, QueueEffects& effects) {

@@ -117,7 +117,7 @@ void FifoQueue::on_deleted(QueueEffects& effects) {
     GetReply reply;
     reply.queue = messages_.ref();
     reply.channel = get.channel;
-    reply.gone = true;
+    reply.status = RequestStatus::undeliverable;
     effects.events.push_back({get.session, std::move(reply)});
   }
   if (consumers_ != nullptr) {

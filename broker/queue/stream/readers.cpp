@@ -125,7 +125,8 @@ void StreamReaders::cancel_all(QueueEffects& effects) const {
   for (const auto& [handle, reader] : readers_) {
     const QueueConsumer& one = reader.consumer;
     if (reader.line == starting)
-      effects.events.push_back({one.session, ConsumeRefused{log_.ref(), one.channel, one.id, true}});
+      effects.events.push_back(
+          {one.session, ConsumeRefused{log_.ref(), one.channel, one.id, RequestStatus::undeliverable}});
     else
       effects.events.push_back({one.session, ConsumerCancelled{log_.ref(), one.channel, one.id}});
   }

@@ -179,9 +179,10 @@ bool on_resubscribe_reply(MethodContext& ctx, const QueueEvent& event) {
   ChannelConsumer* consumer =
       refused == nullptr ? nullptr : find_waiting(ctx.channel, refused->consumer, refused->queue);
   if (consumer == nullptr) return false;
-  // `gone` need not mean that the queue was deleted: this node gives the same answer for an owner that it cannot reach.
+  // An undeliverable request need not mean that the queue was deleted: its owner may be unreachable.
   // In that case the consumer of a partition or of a queue with members waits for the next owner.
-  const QueueDefinition* queue = refused->gone ? ctx.step.catalog.queue(refused->queue.id) : nullptr;
+  const QueueDefinition* queue =
+      refused->status != RequestStatus::processed ? ctx.step.catalog.queue(refused->queue.id) : nullptr;
   const bool may_wait = queue != nullptr && (consumer->first || queue->has_members());
   if (!may_wait || is_available(ctx.step.catalog, queue->owner, ctx.session.self.node))
     cancel_consumer(ctx, refused->consumer);

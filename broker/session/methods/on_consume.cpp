@@ -167,7 +167,7 @@ MethodError on_consume_refused(MethodContext& ctx, const ConsumeRefused& refused
   amqp::decode(amqp::method_arguments(ctx.channel.method_payload), method);
   const std::string name = method.queue.empty() ? ctx.channel.last_queue : std::string(method.queue);
   remove_consumer(ctx, refused.consumer);
-  if (refused.gone) return queue_not_found(name, ctx.session.vhost_name);
+  if (refused.status != RequestStatus::processed) return queue_not_found(name, ctx.session.vhost_name);
   return method_error(ReplyCode::access_refused, describe_queue(name, ctx.session.vhost_name) + " in exclusive use");
 }
 
@@ -191,7 +191,7 @@ MethodError on_cancel_ok(MethodContext& ctx, const CancelOk& cancelled) {
   remove_consumer(ctx, cancelled.consumer);
   if (is_subscription) return retry_method(ctx);
   if (ctx.channel.method_id == amqp::ChannelClose::id) {
-    ctx.channel.pending_close->has_deleted_queue |= cancelled.gone;
+    ctx.channel.pending_close->has_deleted_queue |= cancelled.has_deleted_queue;
     return {};
   }
   amqp::BasicCancel method;
@@ -199,7 +199,7 @@ MethodError on_cancel_ok(MethodContext& ctx, const CancelOk& cancelled) {
   // The queue may have been deleted meanwhile. The client needs no basic.cancel for that.
   std::erase(ctx.channel.cancelled_tags, method.consumer_tag);
   // The next request, through any node, must not find an auto-delete queue any more.
-  if (cancelled.gone && ctx.awaits_other_shards()) return {};
+  if (cancelled.has_deleted_queue && ctx.awaits_other_shards()) return {};
   if (!method.nowait) ctx.reply(amqp::BasicCancelOk{.consumer_tag = method.consumer_tag});
   return {};
 }
@@ -235,14 +235,14 @@ MethodError on(MethodContext& ctx, const amqp::BasicGet& method) {
 
 MethodError on_get_reply(MethodContext& ctx, GetReply& answer) {
   Channel& channel = ctx.channel;
-  if (!answer.gone && !answer.message) {
+  if (answer.status == RequestStatus::processed && !answer.message) {
     ctx.count(&MessageCounts::get_empty);
     ctx.reply(amqp::BasicGetEmpty{});
     return {};
   }
   amqp::BasicGet method;
   amqp::decode(amqp::method_arguments(channel.method_payload), method);
-  if (answer.gone) return queue_not_found(method.queue, ctx.session.vhost_name);
+  if (answer.status != RequestStatus::processed) return queue_not_found(method.queue, ctx.session.vhost_name);
   if (method.no_ack && !answer.no_ack && !ack_for_client(ctx, answer)) return retry_method(ctx);
   ctx.count(method.no_ack ? &MessageCounts::get_no_ack : &MessageCounts::get);
   if (answer.redelivered) ctx.count(&MessageCounts::redeliver);

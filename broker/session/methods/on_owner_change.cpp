@@ -122,16 +122,18 @@ MethodError complete_as_deleted(MethodContext& ctx) {
   const PendingRequest& request = ctx.channel.pending_request;
   const amqp::MethodId method = ctx.channel.method_id;
   if (method == amqp::QueueDeclare::id && !request.queue.id) return on_reply_consumer_status(ctx, {channel, false});
-  if (method == amqp::QueueDeclare::id) return on_inspect_reply(ctx, {request.queue, channel, 0, 0, true});
-  if (method == amqp::QueuePurge::id) return on_purge_reply(ctx, {request.queue, channel, 0, true});
+  if (method == amqp::QueueDeclare::id)
+    return on_inspect_reply(ctx, {request.queue, channel, 0, 0, RequestStatus::undeliverable});
+  if (method == amqp::QueuePurge::id)
+    return on_purge_reply(ctx, {request.queue, channel, 0, RequestStatus::undeliverable});
   if (method == amqp::QueueDelete::id)
     return on_delete_reply(ctx, {request.queue, channel, DeleteReply::DeleteStatus::deleted, 0});
   if (method == amqp::BasicConsume::id)
-    return on_consume_refused(ctx, {request.queue, channel, request.consumer, true});
+    return on_consume_refused(ctx, {request.queue, channel, request.consumer, RequestStatus::undeliverable});
   if (method == amqp::BasicCancel::id || method == amqp::ChannelClose::id)
     return on_cancel_ok(ctx, {request.queue, channel, request.consumer});
   GetReply answer;
-  answer.gone = true;
+  answer.status = RequestStatus::undeliverable;
   return on_get_reply(ctx, answer);
 }
 

@@ -213,7 +213,7 @@ MethodError on_inspect_reply(MethodContext& ctx, const InspectReply& counted) {
   amqp::QueueDeclare method;
   amqp::decode(amqp::method_arguments(ctx.channel.method_payload), method);
   const std::string name = ctx.channel.generated_name.empty() ? clean_name(method.queue) : ctx.channel.generated_name;
-  if (counted.gone) {
+  if (counted.status != RequestStatus::processed) {
     if (method.passive) return queue_not_found(name, ctx.session.vhost_name);
     // The queue was deleted during the request, but the client wants it to exist.
     const QueueDefinition* current = ctx.step.catalog.find_queue(ctx.session.vhost, name);
@@ -315,11 +315,13 @@ MethodError on(MethodContext& ctx, const amqp::QueuePurge& method) {
 MethodError on_purge_reply(MethodContext& ctx, const PurgeReply& purged) {
   amqp::QueuePurge method;
   amqp::decode(amqp::method_arguments(ctx.channel.method_payload), method);
-  if (const QueueDefinition* queue = purged.gone ? ctx.step.catalog.queue(purged.queue.id) : nullptr)
+  if (purged.status != RequestStatus::processed) {
+    const QueueDefinition* queue = ctx.step.catalog.queue(purged.queue.id);
+    if (queue == nullptr) return queue_not_found(method.queue, ctx.session.vhost_name);
     return precondition_failed(
         "the purge of " + describe_queue(queue->name, ctx.session.vhost_name) +
         " is not confirmed: the queue's owner or a majority of its replicas is unavailable, or the queue is suspended");
-  if (purged.gone) return queue_not_found(method.queue, ctx.session.vhost_name);
+  }
   if (!method.nowait) ctx.reply(amqp::QueuePurgeOk{.message_count = purged.messages});
   return {};
 }

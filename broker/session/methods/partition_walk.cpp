@@ -113,7 +113,7 @@ bool add_to_walk(Channel& channel, QueueEvent& reply) {
     if (answer->status != DeleteReply::DeleteStatus::agreed) return false;
     walk.ready.push_back(answer->ready);
   } else if (const auto* purged = std::get_if<PurgeReply>(&reply)) {
-    if (purged->gone) return false;
+    if (purged->status != RequestStatus::processed) return false;
     walk.ready.push_back(purged->messages);
   } else if (auto* got = std::get_if<GetReply>(&reply)) {
     if (walk.asked < walk.ready.size()) walk.ready[walk.asked] = got->message ? got->remaining : 0;

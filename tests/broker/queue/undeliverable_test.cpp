@@ -79,7 +79,7 @@ TEST_CASE("a consumer of a closed channel is cancelled") {
 
 TEST_CASE("confirms and counts for a closed channel are dropped") {
   CHECK(undeliverable_event(PublishConfirmed{kChannel, 1, 2}).empty());
-  CHECK(undeliverable_event(InspectReply{kQueue, kChannel, 1, 2, false}).empty());
+  CHECK(undeliverable_event(InspectReply{kQueue, kChannel, 1, 2}).empty());
 }
 
 TEST_CASE("a publish to a deleted queue counts as confirmed") {
@@ -91,18 +91,18 @@ TEST_CASE("a publish to a deleted queue counts as confirmed") {
 }
 
 TEST_CASE("requests to a deleted queue are answered as gone") {
-  CHECK(reply<GetReply>(Get{kSession, kChannel, false}).gone);
-  CHECK(reply<InspectReply>(Inspect{kSession, kChannel, true}).gone);
-  CHECK(reply<PurgeReply>(Purge{kSession, kChannel}).gone);
+  CHECK(reply<GetReply>(Get{kSession, kChannel, false}).status == RequestStatus::undeliverable);
+  CHECK(reply<InspectReply>(Inspect{kSession, kChannel, true}).status == RequestStatus::undeliverable);
+  CHECK(reply<PurgeReply>(Purge{kSession, kChannel}).status == RequestStatus::undeliverable);
   CHECK(reply<DeleteReply>(Delete{kSession, kChannel, false, false}).status == DeleteReply::DeleteStatus::gone);
   const auto cancelled = reply<CancelOk>(Cancel{kSession, kChannel, ConsumerId(5), {}});
   CHECK(cancelled.consumer == ConsumerId(5));
-  CHECK_FALSE(cancelled.gone);  // the session would delete the queue
+  CHECK_FALSE(cancelled.has_deleted_queue);  // the session would delete the queue
   Consume consume;
   consume.session = kSession;
   consume.channel = kChannel;
   consume.consumer = ConsumerId(5);
-  CHECK(reply<ConsumeRefused>(consume).gone);
+  CHECK(reply<ConsumeRefused>(consume).status == RequestStatus::undeliverable);
 }
 
 TEST_CASE("commands that expect no reply get none") {
@@ -116,9 +116,9 @@ TEST_CASE("the queue of an event shows that it belongs to an older epoch") {
   const QueueRef queue = around.declare_queue("q");
   const QueueRef former{queue.id, Epoch(queue.epoch.value - 1)};
   const auto is_former = [&](QueueEvent event) { return session::is_stale(event, around.catalog); };
-  CHECK(is_former(InspectReply{former, kChannel, 1, 1, false}));
+  CHECK(is_former(InspectReply{former, kChannel, 1, 1}));
   CHECK(is_former(ConsumerCancelled{former, kChannel, ConsumerId(1)}));
-  CHECK_FALSE(is_former(InspectReply{queue, kChannel, 1, 1, false}));
+  CHECK_FALSE(is_former(InspectReply{queue, kChannel, 1, 1}));
   // Confirms have no epoch, and a deleted queue has no newer epoch.
   CHECK_FALSE(is_former(PublishConfirmed{kChannel, 1, 1}));
   CHECK_FALSE(is_former(ConsumerCancelled{{QueueId(99), Epoch(1)}, kChannel, ConsumerId(1)}));

@@ -123,19 +123,20 @@ std::optional<QueueEvent> parse_event(QueueRef queue, ChannelRef channel, std::s
   if (p.words == "confirmed to") return PublishConfirmed{channel, p.number(0), p.number(1)};
   if (p.words == "rejected to") return PublishRejected{channel, p.number(0), p.number(1)};
   if (p.words == "attached consumer") return ConsumeOk{queue, channel, p.consumer(1), ConsumerHandle(p.number(0))};
-  if (p.words == "refused consumer") return ConsumeRefused{queue, channel, p.consumer(0), false};
-  if (p.words == "gone for consumer") return ConsumeRefused{queue, channel, p.consumer(0), true};
+  if (p.words == "refused consumer") return ConsumeRefused{queue, channel, p.consumer(0)};
+  if (p.words == "gone for consumer")
+    return ConsumeRefused{queue, channel, p.consumer(0), RequestStatus::undeliverable};
   if (p.words == "detached consumer") return CancelOk{queue, channel, p.consumer(0)};
   if (p.words == "detached last consumer") return CancelOk{queue, channel, p.consumer(0), true};
   if (p.words == "paused consumer") return PauseOk{queue, channel, p.consumer(0)};
   if (p.words == "lost consumer") return ConsumerCancelled{queue, channel, p.consumer(0)};
-  if (p.words == "empty") return GetReply{{}, queue, 0, channel, 0, false, false, false};
+  if (p.words == "empty") return GetReply{{}, queue, 0, channel, 0, false, false};
   if (p.words == "got and left")
-    return GetReply{message(p.body), queue, p.number(0), channel, p.number32(1), false, false, false};
-  if (p.words == "has messages and consumers") return InspectReply{queue, channel, p.number32(0), p.number32(1), false};
-  if (p.words == "is no more") return InspectReply{queue, channel, 0, 0, true};
+    return GetReply{message(p.body), queue, p.number(0), channel, p.number32(1), false, false};
+  if (p.words == "has messages and consumers") return InspectReply{queue, channel, p.number32(0), p.number32(1)};
+  if (p.words == "is no more") return InspectReply{queue, channel, 0, 0, RequestStatus::undeliverable};
   if (p.words == "not deleted") return DeleteReply{queue, channel, DeleteStatus::failed, 0, p.body};
-  if (p.words == "purged") return PurgeReply{queue, channel, p.number32(0), false};
+  if (p.words == "purged") return PurgeReply{queue, channel, p.number32(0)};
   if (const auto verdict = delete_statuses().find(p.words); verdict != delete_statuses().end())
     return DeleteReply{queue, channel, verdict->second, p.number32(0)};
   return std::nullopt;

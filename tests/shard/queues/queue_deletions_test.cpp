@@ -60,7 +60,8 @@ struct DeletionFixture : shard::testing::MirroredHostFixture {
       if (std::holds_alternative<broker::PublishConfirmed>(one.event)) text += "ack;";
       if (std::holds_alternative<broker::PublishRejected>(one.event)) text += "nack;";
       if (std::holds_alternative<broker::ConsumeOk>(one.event)) text += "consume-ok;";
-      if (const auto* reply = std::get_if<broker::CancelOk>(&one.event)) text += reply->gone ? "last;" : "cancel-ok;";
+      if (const auto* reply = std::get_if<broker::CancelOk>(&one.event))
+        text += reply->has_deleted_queue ? "last;" : "cancel-ok;";
       if (const auto* reply = std::get_if<broker::DeleteReply>(&one.event))
         text += reply->status == broker::DeleteReply::DeleteStatus::deleted ? "deleted;" : "failed;";
     }

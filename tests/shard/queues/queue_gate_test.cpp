@@ -72,7 +72,7 @@ TEST_CASE_FIXTURE(GateFixture, "at the wait limit publishes are refused, and tho
 
 TEST_CASE_FIXTURE(GateFixture, "a queue without a majority refuses a purge, but takes acks and can be deleted") {
   CHECK_FALSE(send(no_majority, broker::Purge{kPublisherSession, kChannel}));
-  CHECK(std::get<broker::PurgeReply>(session_events.at(0).event).gone);
+  CHECK(std::get<broker::PurgeReply>(session_events.at(0).event).status == broker::RequestStatus::undeliverable);
   CHECK(send(no_majority, broker::Ack{}));
   CHECK(send(no_majority, broker::Delete{}));
 }

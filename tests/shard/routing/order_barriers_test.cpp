@@ -27,7 +27,9 @@ struct BarriersFixture {
     return barriers.hold(addressed);
   }
   void reply(const QueueRef& queue, bool gone = false, bool exists = true) {
-    barriers.on_reply(broker::BarrierPassed{queue, gone}, exists);
+    barriers.on_reply(
+        broker::BarrierPassed{queue, gone ? broker::RequestStatus::undeliverable : broker::RequestStatus::processed},
+        exists);
   }
   std::vector<std::string> take_released() {
     std::vector<std::string> keys;

@@ -29,6 +29,7 @@ class BatchPrinter {
   void number(std::uint64_t number) { text_ += fmt::format(" {}", number); }
   void signed_number(std::int64_t number) { text_ += fmt::format(" {}", number); }
   void flag(bool value) { text_ += value ? " yes" : " no"; }
+  void status(broker::RequestStatus value) { flag(value != broker::RequestStatus::processed); }
   void number_or_none(const std::optional<std::uint64_t>& value) {
     flag(value.has_value());
     if (value) number(*value);
@@ -150,23 +151,23 @@ inline ShardBatch sample_batch() {
   batch.credit_bytes = 64;
   for (const QueueCommand& command : sample_commands(consumer, handle))
     batch.queue_commands.push_back({kQueue, command});
-  const std::vector<QueueEvent> events = {
-      Delivery{sample_message("there"), kQueue, 12, kChannel, consumer, true},
-      PublishConfirmed{kChannel, 3, 9},
-      PublishRejected{kChannel, 10, 11},
-      ConsumeOk{kQueue, kChannel, consumer, handle},
-      ConsumeRefused{kQueue, kChannel, consumer, true},
-      CancelOk{kQueue, kChannel, consumer, true},
-      GetReply{sample_message("got"), kQueue, 13, kChannel, 99, true, true, true, CounterKind::delivery_count, 300},
-      GetReply{{}, kQueue, 0, kChannel, 0, false, false, false},
-      InspectReply{kQueue, kChannel, 5, 6, true},
-      PurgeReply{kQueue, kChannel, 7, true},
-      DeleteReply{kQueue, kChannel, DeleteReply::DeleteStatus::gone, 8, "why"},
-      PauseOk{kQueue, kChannel, consumer},
-      ConsumerCancelled{kQueue, kChannel, consumer},
-      ActiveConsumer{kQueue, kChannel, consumer, ~0ull, 3, NodeId(2)},
-      ResendRequested{77},
-      BarrierPassed{kQueue, true}};
+  const std::vector<QueueEvent> events = {Delivery{sample_message("there"), kQueue, 12, kChannel, consumer, true},
+                                          PublishConfirmed{kChannel, 3, 9},
+                                          PublishRejected{kChannel, 10, 11},
+                                          ConsumeOk{kQueue, kChannel, consumer, handle},
+                                          ConsumeRefused{kQueue, kChannel, consumer, RequestStatus::undeliverable},
+                                          CancelOk{kQueue, kChannel, consumer, true},
+                                          GetReply{sample_message("got"), kQueue, 13, kChannel, 99, true, true,
+                                                   RequestStatus::undeliverable, CounterKind::delivery_count, 300},
+                                          GetReply{{}, kQueue, 0, kChannel, 0, false, false},
+                                          InspectReply{kQueue, kChannel, 5, 6, RequestStatus::undeliverable},
+                                          PurgeReply{kQueue, kChannel, 7, RequestStatus::undeliverable},
+                                          DeleteReply{kQueue, kChannel, DeleteReply::DeleteStatus::gone, 8, "why"},
+                                          PauseOk{kQueue, kChannel, consumer},
+                                          ConsumerCancelled{kQueue, kChannel, consumer},
+                                          ActiveConsumer{kQueue, kChannel, consumer, ~0ull, 3, NodeId(2)},
+                                          ResendRequested{77},
+                                          BarrierPassed{kQueue, RequestStatus::undeliverable}};
   for (const QueueEvent& event : events) batch.session_events.push_back({kSession, event});
   batch.session_messages.push_back({kSession, DirectReply{kChannel, ~0ull, sample_message("reply")}});
   batch.session_messages.push_back({kSession, ReplyConsumerCheck{kChannel, 123, kSession, {1, 2}}});

@@ -77,7 +77,7 @@ TEST_CASE("8.5/205 an exclusive consumer is refused beside others, and others be
   QueueFixture f;
   const ConsumerHandle first = f.consume(1);
   CHECK_FALSE(f.consume(2, {.exclusive = true}));
-  CHECK_FALSE(f.take_events<ConsumeRefused>().at(0).gone);
+  CHECK(f.take_events<ConsumeRefused>().at(0).status == RequestStatus::processed);
   f.cancel(1, first);
   const ConsumerHandle alone = f.consume(2, {.exclusive = true});
   CHECK(alone);

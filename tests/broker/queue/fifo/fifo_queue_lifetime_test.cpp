@@ -35,7 +35,7 @@ TEST_CASE("8.3/140 a declaration returns the numbers of ready messages and consu
   const InspectReply counted = inspect(f, true);
   CHECK(counted.ready == 2);
   CHECK(counted.consumers == 1);
-  CHECK_FALSE(counted.gone);
+  CHECK(counted.status == RequestStatus::processed);
 }
 
 TEST_CASE("8.3/167 purge removes only ready messages; 8.6/255 it dead-letters none") {

@@ -361,7 +361,7 @@ TEST_CASE("a deleted queue erases its chunks and replies to waiting gets") {
   fixture.queue.on_deleted(fixture.effects);
   const std::vector<GetReply> answers = fixture.take_events<GetReply>();
   REQUIRE(answers.size() == 1);
-  CHECK(answers[0].gone);
+  CHECK(answers[0].status == RequestStatus::undeliverable);
   CHECK(fixture.erased_chunks.size() == 1);
 }
 

@@ -103,7 +103,8 @@ void QueueModel::on(const Consume& consume) {
   for (const auto& [id, consumer] : consumers_) exclusive |= consumer.consume.exclusive;
   const bool in_use = exclusive || (consume.exclusive && (!consumers_.empty() || settings_.single_active_consumer));
   if (in_use) {
-    if (take_event<ConsumeRefused>("refusal of a consumer").gone) set_error("other reason to refuse a consumer");
+    if (take_event<ConsumeRefused>("refusal of a consumer").status != RequestStatus::processed)
+      set_error("other reason to refuse a consumer");
     return;
   }
   const ConsumeOk& attached = take_event<ConsumeOk>("acceptance of a consumer");
@@ -141,7 +142,7 @@ void QueueModel::on(const Get& get) {
 
 void QueueModel::reply_to_get(const Get& get) {
   const GetReply& answer = take_event<GetReply>("reply to get");
-  if (answer.gone) set_error("get says that the queue is gone");
+  if (answer.status != RequestStatus::processed) set_error("get says that the queue is gone");
   if (answer.channel != get.channel) set_error("another get was answered");
   if (ready_.empty()) {
     if (answer.message) set_error("get found a message that is not there");
@@ -222,7 +223,8 @@ void QueueModel::on(const Inspect& inspect) {
   expire();
   const InspectReply& counted = take_event<InspectReply>("count");
   const bool is_gone = is_deletion_put_off_ && settings_.auto_delete && has_had_consumers_ && consumers_.empty();
-  if (counted.ready != ready_.size() || counted.consumers != consumers_.size() || counted.gone != is_gone)
+  if (counted.ready != ready_.size() || counted.consumers != consumers_.size() ||
+      (counted.status == RequestStatus::abandoned) != is_gone)
     set_error("inspect counted something else");
 }
 
