@@ -70,8 +70,8 @@ std::vector<NodeId> non_members_of(const broker::Catalog& catalog, const broker:
 std::vector<NodeId> mergeable_nodes(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
   std::vector<NodeId> nodes;
   if (queue.type == broker::QueueType::stream) return nodes;
-  for (const broker::UnmergedCopy& copy : queue.retained->unmerged)
-    if (copy.node != queue.owner && catalog.node_reachable(copy.node)) nodes.push_back(copy.node);
+  for (const NodeId node : queue.retained->protected_nodes())
+    if (node != queue.owner && catalog.node_reachable(node)) nodes.push_back(node);
   return nodes;
 }
 

@@ -96,7 +96,7 @@ void Replicator::set_mirrors(const QueueDefinition& definition, bool may_catch_u
     // will be; in the second case it is made again.
     if (changed) progress.join_proposed = progress.removal_proposed = false;
     progress.is_offline &= quorum_.has_members();
-    progress.is_unmerged = definition.retained->is_unmerged(progress.node);
+    progress.is_unmerged = definition.retained->is_protected(progress.node);
     if (progress.is_unmerged) progress.state = MirrorProgress::State::disconnected;
   }
 }

@@ -24,7 +24,9 @@ constexpr Instant kAskUnmergedEach_ms = 1000;
 // A release that waits for a disk looks again after this time.
 constexpr Instant kAwaitDisk_ms = 20;
 
-broker::Stamp stamp_of(const UnmergedCopy& copy) { return {copy.stamp_epoch, copy.stamp_batch}; }
+broker::Stamp stamp_of(const UnmergedCopy& copy) {
+  return copy.stamp ? broker::Stamp{copy.stamp->epoch, copy.stamp->batch} : broker::Stamp();
+}
 
 std::vector<PositionRange> gaps_of(const UnmergedCopy& copy) {
   std::vector<PositionRange> gaps;
@@ -57,9 +59,6 @@ std::vector<PositionRange> find_gaps(const broker::QueueMessages& messages, bool
   return gaps;
 }
 
-// The entry for a wait. It is apart from that for a missed election, whose stamp keeps acked messages from returning.
-bool is_awaited(const UnmergedCopy& copy) { return copy.gaps.empty(); }
-
 // Whether a chunk may be corrupt without an open repair, because a restart has ended that. With mirrors, the catch-up
 // of a successor would find it again.
 bool may_have_forgotten_repair(const ServingOwner& owner) {
@@ -82,7 +81,7 @@ bool wants_mirror(const broker::Catalog& catalog, const broker::QueueDefinition&
 
 // A node that is away stays listed: its release would free no disk, and it usually gets its place back.
 bool is_replaced(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId node) {
-  if (std::ranges::count(queue.retained->unmerged, UnmergedCopy{node}) != 0) return false;
+  if (contains(queue.retained->awaited, node)) return false;
   if (queue.mirrors.empty()) return !wants_mirror(catalog, queue);
   return queue.in_sync.size() == queue.mirrors.size() && catalog.node_reachable(node);
 }
@@ -98,19 +97,18 @@ broker::RetainedCopies with_unmerged(const broker::QueueDefinition& queue, std::
   const broker::Stamp stamp = has_damage ? broker::Stamp() : own.stamp;
   broker::RetainedCopies copies = *queue.retained;
   for (const NodeId node : nodes) {
-    auto copy =
-        std::ranges::find_if(copies.unmerged, [&](const auto& one) { return one.node == node && !is_awaited(one); });
-    // A release examines the first entry of a node, which must be this one.
+    auto copy = std::ranges::find(copies.unmerged, node, &UnmergedCopy::node);
     if (copy == copies.unmerged.end())
-      copy = copies.unmerged.insert(std::ranges::find_if(copies.unmerged, is_awaited), {node});
+      copy = copies.unmerged.insert(copy, {node});
     else if (!has_damage && stamp >= stamp_of(*copy))
       continue;  // The copy has got nothing since the earlier election, so the new gaps are removed messages.
     std::vector<PositionRange> gaps = gaps_of(*copy);
     std::ranges::copy(find_gaps(messages, has_damage, complete_below), std::back_inserter(gaps));
-    *copy = {node, stamp.epoch, stamp.batch, joined_gaps(PositionSet::from_ranges(std::move(gaps)).ranges())};
+    *copy = {node, {}, joined_gaps(PositionSet::from_ranges(std::move(gaps)).ranges())};
+    if (stamp.epoch) copy->stamp = {stamp.epoch, stamp.batch};
   }
-  // The record of a queue has room for one entry for each node. Those that do not fit are for waits.
-  copies.unmerged.resize(std::min<std::size_t>(copies.unmerged.size(), limits::kNodesMax));
+  // The record of a queue has room for one entry for each node.
+  copies.awaited.resize(std::min(copies.awaited.size(), limits::kNodesMax - copies.unmerged.size()));
   return copies;
 }
 
@@ -120,15 +118,14 @@ broker::RetainedCopies with_awaited(const broker::Catalog& catalog, const broker
   if (catalog.feature_level() < kRetainedCopies.level || !queue.survives_restart()) return copies;
   for (const NodeId node : nodes) {
     if (catalog.node_reachable(node) || !queue.is_stored_on(node)) continue;
-    const UnmergedCopy awaited{node};
-    if (std::ranges::count(copies.unmerged, awaited) == 0 && copies.unmerged.size() < limits::kNodesMax)
-      copies.unmerged.push_back(awaited);
+    const bool has_room = copies.unmerged.size() + copies.awaited.size() < limits::kNodesMax;
+    if (has_room && !contains(copies.awaited, node)) copies.awaited.push_back(node);
   }
   return copies;
 }
 
 std::optional<MergeSource> merge_source_of(const UnmergedCopy& copy, const broker::CopyState& state) {
-  if (is_awaited(copy) || (copy.stamp_epoch && state.stamp <= stamp_of(copy))) return std::nullopt;
+  if (copy.stamp && state.stamp <= stamp_of(copy)) return std::nullopt;
   return MergeSource{copy.node, PositionSet::from_ranges(gaps_of(copy))};
 }
 
@@ -142,7 +139,7 @@ bool ProposalTimer::is_due(const broker::QueueDefinition& queue, Instant now) {
 // ---- a serving owner ----
 
 bool CopyRelease::on(NodeId from, const ReplicationBody& reply, const Now& now) {
-  if (examination_ == nullptr || examination_->copy.node != from) return false;
+  if (examination_ == nullptr || examination_->node != from) return false;
   if (const auto* answer = std::get_if<StampResponse>(&reply)) examination_->state = answer->copy;
   if (!examination_->merge) return true;
   if (const auto* positions = std::get_if<MirrorPositions>(&reply)) examination_->merge->on(from, *positions);
@@ -151,7 +148,7 @@ bool CopyRelease::on(NodeId from, const ReplicationBody& reply, const Now& now) 
 }
 
 void CopyRelease::on_peer_changed(NodeId node) {
-  if (examination_ != nullptr && examination_->copy.node == node) examination_.reset();
+  if (examination_ != nullptr && examination_->node == node) examination_.reset();
 }
 
 std::vector<broker::QueuedMessage> CopyRelease::step(const ServingOwner& owner, Instant now,
@@ -159,7 +156,7 @@ std::vector<broker::QueuedMessage> CopyRelease::step(const ServingOwner& owner, 
                                                      broker::OwnerProposals proposals) {
   const broker::QueueDefinition& queue = owner.queue;
   deadline_ = kNever;
-  std::erase_if(merged_, [&](NodeId node) { return !queue.retained->is_unmerged(node); });
+  std::erase_if(merged_, [&](NodeId node) { return !queue.retained->is_protected(node); });
   if (!needs_election_) choose_copy(owner);
   if (examination_ != nullptr)
     if (std::vector<broker::QueuedMessage> batch = examine(owner, now, outbound); !batch.empty()) return batch;
@@ -173,9 +170,10 @@ std::vector<broker::QueuedMessage> CopyRelease::step(const ServingOwner& owner, 
     rest = with_awaited(owner.catalog, queue, *owner.repair_sources);
   else
     std::erase_if(rest.former_mirrors, is_spare);
-  const std::size_t released = std::erase_if(rest.unmerged, [&](const UnmergedCopy& copy) {
-    return releases_merged && contains(merged_, copy.node) && !(is_awaited(copy) && may_have_forgotten_repair(owner));
-  });
+  const auto is_released = [&](NodeId node) { return releases_merged && contains(merged_, node); };
+  std::size_t released = std::erase_if(rest.unmerged, [&](const UnmergedCopy& copy) { return is_released(copy.node); });
+  released +=
+      std::erase_if(rest.awaited, [&](NodeId node) { return is_released(node) && !may_have_forgotten_repair(owner); });
   if (!needs_election_ && rest == *queue.retained) return {};
   const bool is_due = proposal_.is_due(queue, now);
   deadline_ = std::min(deadline_, proposal_.repeats_at());
@@ -190,27 +188,32 @@ std::vector<broker::QueuedMessage> CopyRelease::step(const ServingOwner& owner, 
 }
 
 void CopyRelease::choose_copy(const ServingOwner& owner) {
-  const std::vector<UnmergedCopy>& copies = owner.queue.retained->unmerged;
-  if (examination_ != nullptr && std::ranges::count(copies, examination_->copy) != 0) return;
-  const auto next = std::ranges::find_if(copies, [&](const UnmergedCopy& copy) {
-    return !contains(merged_, copy.node) && owner.catalog.node_reachable(copy.node);
-  });
-  examination_ = next == copies.end() ? nullptr : std::make_unique<Examination>(Examination{*next});
+  const broker::RetainedCopies& retained = *owner.queue.retained;
+  if (examination_ != nullptr && (examination_->copy ? std::ranges::count(retained.unmerged, *examination_->copy) != 0
+                                                     : contains(retained.awaited, examination_->node)))
+    return;
+  examination_.reset();
+  for (const NodeId node : retained.protected_nodes()) {
+    if (contains(merged_, node) || !owner.catalog.node_reachable(node)) continue;
+    examination_ = std::make_unique<Examination>(Examination{node});
+    if (const UnmergedCopy* copy = retained.find_unmerged(node)) examination_->copy = *copy;
+    return;
+  }
 }
 
 std::vector<broker::QueuedMessage> CopyRelease::examine(const ServingOwner& owner, Instant now,
                                                         std::vector<OutboundReplication>& outbound) {
-  auto& [copy, asks_at, state, merge] = *examination_;
-  if (!state && copy.node != owner.queue.owner) {
+  auto& [node, copy, asks_at, state, merge] = *examination_;
+  if (!state && node != owner.queue.owner) {
     if (asks_at <= now) {
-      outbound.push_back({copy.node, {owner.queue.ref, StampRequest{}}});
+      outbound.push_back({node, {owner.queue.ref, StampRequest{}}});
       asks_at = now + kAskUnmergedEach_ms;
     }
     deadline_ = asks_at;
     return {};
   }
   if (!merge) {
-    std::optional<MergeSource> source = state ? merge_source_of(copy, *state) : std::nullopt;
+    std::optional<MergeSource> source = state && copy ? merge_source_of(*copy, *state) : std::nullopt;
     if (!source) {
       end_examination(now);
       return {};
@@ -242,7 +245,7 @@ std::vector<broker::QueuedMessage> CopyRelease::examine(const ServingOwner& owne
 }
 
 void CopyRelease::end_examination(Instant now) {
-  merged_.push_back(examination_->copy.node);
+  merged_.push_back(examination_->node);
   merged_end_.reset();
   examination_.reset();
   deadline_ = now;  // for the next copy

@@ -31,7 +31,7 @@ broker::RetainedCopies with_unmerged(const broker::QueueDefinition& queue, std::
                                      Position complete_below);
 
 // Returns the queue's retained replicas for the time in which an election or chunk repair waits for `nodes` because of
-// damage. The unreachable ones are added as unmerged replicas without gaps, so that no operator command discards their
+// damage. The unreachable ones are listed as awaited, so that no operator command discards their
 // data unnoticed.
 broker::RetainedCopies with_awaited(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                                     std::span<const NodeId> nodes);
@@ -101,10 +101,11 @@ class CopyRelease {
 
  private:
   struct Examination {
-    broker::UnmergedCopy copy;
-    Instant asks_at = 0;                          // when to send the next StampRequest
-    std::optional<broker::CopyState> state = {};  // the replica's answer to the StampRequest
-    std::optional<Merge> merge = {};              // started only once `state` is known
+    NodeId node;
+    std::optional<broker::UnmergedCopy> copy = {};  // none: the replica is only awaited
+    Instant asks_at = 0;                            // when to send the next StampRequest
+    std::optional<broker::CopyState> state = {};    // the replica's answer to the StampRequest
+    std::optional<Merge> merge = {};                // started only once `state` is known
   };
   // The WAL write and the replication batch that must be durable for all merged messages to be safe.
   struct MergedEnd {

@@ -238,21 +238,20 @@ struct QueueMove {
 struct UnmergedCopy {
   static constexpr std::size_t kGapsMax = 16;
 
+  // A replica's last batch, as in broker::Stamp.
+  struct WinnerStamp {
+    Epoch epoch;  // not zero
+    std::uint64_t batch = 0;
+    friend bool operator==(const WinnerStamp&, const WinnerStamp&) = default;
+  };
+
   NodeId node;
-  // The winner's stamp; zero if the winner was damaged. Only a copy with a higher stamp can have more.
-  Epoch stamp_epoch = {};
-  std::uint64_t stamp_batch = 0;
-  // The first and the last position of each range that the winner lacked, ascending. Empty: the copy is only awaited.
+  // Only a replica with a higher stamp can hold more than the winner. None: the winner was damaged or had no stamp, so
+  // any replica can.
+  std::optional<WinnerStamp> stamp = {};
+  // The first and the last position of each range that the winner lacked, ascending. Not empty.
   std::vector<Position> gaps = {};
   friend bool operator==(const UnmergedCopy&, const UnmergedCopy&) = default;
-
-  template <class Self, class Visitor>
-  static void fields(Self& self, Visitor& visit) {
-    visit.number(1, self.node.value);
-    visit.number(2, self.stamp_epoch.value);
-    visit.number(3, self.stamp_batch);
-    visit.numbers(4, self.gaps, 2 * kGapsMax);
-  }
 };
 
 // The copies of a durable queue that stay as they are, because each may be the last one with a confirmed message. Only
@@ -260,14 +259,30 @@ struct UnmergedCopy {
 struct RetainedCopies {
   // The nodes that have lost their place as a mirror or as the owner of a classic queue, and have not got one again.
   std::vector<NodeId> former_mirrors = {};
-  std::vector<UnmergedCopy> unmerged = {};  // of nodes in any role; each has at most one with gaps and one without
+  std::vector<UnmergedCopy> unmerged = {};  // of nodes in any role, each at most once
+  // Absent nodes for which an election or a chunk repair has waited because of damage. Together with `unmerged`, at
+  // most limits::kNodesMax.
+  std::vector<NodeId> awaited = {};
   friend bool operator==(const RetainedCopies&, const RetainedCopies&) = default;
 
-  bool empty() const { return former_mirrors.empty() && unmerged.empty(); }
-  bool is_unmerged(NodeId node) const {
-    return std::ranges::find(unmerged, node, &UnmergedCopy::node) != unmerged.end();
+  bool empty() const { return former_mirrors.empty() && !has_protected(); }
+  // Null if the node has no entry in `unmerged`.
+  const UnmergedCopy* find_unmerged(NodeId node) const {
+    const auto found = std::ranges::find(unmerged, node, &UnmergedCopy::node);
+    return found == unmerged.end() ? nullptr : &*found;
   }
-  bool has(NodeId node) const { return contains(former_mirrors, node) || is_unmerged(node); }
+  // A replica is *protected* while it is unmerged or awaited: no owner replicates to it.
+  bool is_protected(NodeId node) const { return find_unmerged(node) != nullptr || contains(awaited, node); }
+  bool has_protected() const { return !unmerged.empty() || !awaited.empty(); }
+  // Each node once, those of `unmerged` first.
+  std::vector<NodeId> protected_nodes() const {
+    std::vector<NodeId> nodes;
+    for (const UnmergedCopy& copy : unmerged) nodes.push_back(copy.node);
+    for (const NodeId node : awaited)
+      if (!contains(nodes, node)) nodes.push_back(node);
+    return nodes;
+  }
+  bool has(NodeId node) const { return contains(former_mirrors, node) || is_protected(node); }
 };
 
 struct QueueDefinition {

@@ -28,7 +28,7 @@ void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& 
                  std::map<NodeId, NodeQueues>& all) {
   for (const NodeId node : queue.mirrors) ++all[node].mirrors;
   for (const NodeId node : queue.in_sync) ++all[node].mirrors_in_sync;
-  if (!queue.retained->unmerged.empty())
+  if (queue.retained->has_protected())
     catalog.for_each_node([&](const broker::NodeDefinition& node) {
       all[node.id].last_copies += broker::may_have_lost_messages(queue, node.id);
     });

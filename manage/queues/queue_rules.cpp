@@ -244,18 +244,18 @@ namespace {
 
 // The owner merges a copy by itself as soon as it can reach its node.
 void find_unmerged_copies(const ExaminedQueue& examined, ProblemList& problems) {
-  std::vector<NodeId> reported;
-  for (const broker::UnmergedCopy& copy : examined.definition.retained->unmerged) {
-    if (examined.catalog.node_reachable(copy.node) || contains(reported, copy.node)) continue;
-    reported.push_back(copy.node);
-    const bool was_damaged = broker::may_have_lost_messages(examined.definition, copy.node);
+  const broker::RetainedCopies& retained = *examined.definition.retained;
+  for (const NodeId node : retained.protected_nodes()) {
+    if (examined.catalog.node_reachable(node)) continue;
+    const bool was_damaged = broker::may_have_lost_messages(examined.definition, node);
     problems.add("copy_not_merged", was_damaged ? Severity::warning : Severity::notice, [&] {
-      return about_queue(examined.catalog, examined.definition,
-                         {fmt::format("{} node {}, which may have messages that the other nodes have lost.",
-                                      copy.gaps.empty() ? "is waiting for" : "has continued without",
-                                      node_name(examined.catalog, copy.node)),
-                          {{"Start that node with its data directory intact, and do not remove it from the cluster. "
-                            "The queue will then recover those messages."}}});
+      return about_queue(
+          examined.catalog, examined.definition,
+          {fmt::format("{} node {}, which may have messages that the other nodes have lost.",
+                       retained.find_unmerged(node) == nullptr ? "is waiting for" : "has continued without",
+                       node_name(examined.catalog, node)),
+           {{"Start that node with its data directory intact, and do not remove it from the cluster. "
+             "The queue will then recover those messages."}}});
     });
   }
 }

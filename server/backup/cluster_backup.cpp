@@ -118,13 +118,13 @@ void BackupAttempt::cut() {
   }
 }
 
-// A copy without gaps is only kept for a repair. If its node runs, the export finds any damage that is left.
+// An awaited copy is only kept for a repair. If its node runs, the export finds any damage that is left.
 void check_last_copies(const shard::PlacedQueue& queue, const BackupMembers& members, shard::Obstacles& obstacles) {
-  for (const broker::UnmergedCopy& copy : queue.last_copies) {
+  for (const shard::PlacedQueue::LastCopy& copy : queue.last_copies) {
     const auto holder = members.members.find(copy.node);
     if (holder == members.members.end()) continue;
     const broker::NodeDefinition& node = holder->second.node;
-    if (node.running && copy.gaps.empty()) continue;
+    if (node.running && !copy.is_unmerged) continue;
     obstacles.add(fmt::format("messages were lost to data corruption, but node {} may still hold them", node.name),
                   queue);
     if (!node.running) obstacles.set_lasting();

@@ -87,8 +87,9 @@ bool DefinitionReducer::reduce_queue(QueueId id, broker::DefinitionWrite& record
                  .vhost = vhosts_[queue.vhost.value],
                  .name = printable_text(queue.name),
                  .type = queue.type};
-  for (const broker::UnmergedCopy& copy : queue.retained->unmerged)
-    if (broker::may_have_lost_messages(queue, copy.node)) queues_[id].last_copies.push_back(copy);
+  for (const NodeId node : queue.retained->protected_nodes())
+    if (broker::may_have_lost_messages(queue, node))
+      queues_[id].last_copies.push_back({node, queue.retained->find_unmerged(node) != nullptr});
   reduce_to_single_node(queue);
   record.value = broker::encode(queue);
   return true;

@@ -23,8 +23,12 @@ struct PlacedQueue {
   std::string vhost;  // `vhost` and `name` are converted to printable text
   std::string name;
   broker::QueueType type = broker::QueueType::classic;
-  // Replicas that may still hold messages that the owner has lost to disk damage.
-  std::vector<broker::UnmergedCopy> last_copies = {};
+  // A replica that may still hold messages that the owner has lost to disk damage.
+  struct LastCopy {
+    NodeId node;
+    bool is_unmerged = false;  // otherwise it is only awaited by a repair
+  };
+  std::vector<LastCopy> last_copies = {};
 
   // Names the queue for an operator, such as "queue 'orders' in vhost '/'".
   std::string text() const;

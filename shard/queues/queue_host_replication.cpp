@@ -58,7 +58,7 @@ void log_win(const broker::Catalog& catalog, const broker::QueueDefinition& queu
     add(
         fmt::format("continuing without a member that has not come back. If another member has lost its last writes "
                     "undetected, confirmed messages may be missing{}",
-                    queue.retained->unmerged.empty() ? "" : " until the absent member returns"));
+                    queue.retained->has_protected() ? " until the absent member returns" : ""));
   if (outcome == Outcome::won_with_damage) {
     add(
         fmt::format("continuing with a damaged replica, because no other replica is as recent; messages added from "

@@ -159,8 +159,8 @@ std::vector<NodeId> ChunkRepairs::silent_nodes(const broker::QueueDefinition& qu
   std::vector<NodeId> silent = queue.mirrors;
   silent.push_back(queue.owner);
   std::ranges::copy(queue.retained->former_mirrors, std::back_inserter(silent));
-  for (const broker::UnmergedCopy& copy : queue.retained->unmerged)
-    if (!contains(silent, copy.node)) silent.push_back(copy.node);
+  for (const NodeId node : queue.retained->protected_nodes())
+    if (!contains(silent, node)) silent.push_back(node);
   std::erase_if(silent, [&](NodeId node) { return node == self_ || contains(repair.answered, node); });
   std::erase_if(silent,
                 [&](NodeId node) { return !catalog_.node_reachable(node) && contains(queue.group->joining, node); });

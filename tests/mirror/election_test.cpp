@@ -235,7 +235,7 @@ TEST_CASE_FIXTURE(Candidate, "a damaged winner merges the intact copy, and a dam
 }
 
 TEST_CASE_FIXTURE(Candidate, "a winner waits briefly for a copy that has missed an earlier election, and merges it") {
-  queue.retained.edit().unmerged = {{kThird, Epoch(1), 4, {7, 9}}};
+  queue.retained.edit().unmerged = {{kThird, {{Epoch(1), 4}}, {7, 9}}};
   const auto sources = [&] { return election.merge_sources({catalog, queue, source.queue.messages(), own, absences}); };
   REQUIRE(answer(kSecond, copy_at(10)) == Outcome::open);
   SUBCASE("it is ahead of the winner of that election") {

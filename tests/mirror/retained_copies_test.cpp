@@ -153,12 +153,11 @@ TEST_CASE_FIXTURE(Winner, "a damaged winner has no gaps where an intact copy sho
   CHECK(win_without_third(state_at(5, Trust::damaged), 6) == std::vector<Position>{6, 6, 8, 8, 10, kLastOld});
 }
 
-TEST_CASE_FIXTURE(Winner, "an election keeps the entry of an awaited copy, and lists its own one first") {
-  queue.retained.edit().unmerged = {{kThird}};
-  CHECK_FALSE(merge_source_of(queue.retained->unmerged.front(), state_at(9)));
+TEST_CASE_FIXTURE(Winner, "an awaited copy stays awaited when an election lists it as unmerged") {
+  queue.retained.edit().awaited = {kThird};
   have({1, 2, 3});
   CHECK(win_without_third(state_at(5)) == std::vector<Position>{4, kLastOld});
-  CHECK(queue.retained->unmerged.back() == broker::UnmergedCopy{kThird});
+  CHECK(queue.retained->awaited == std::vector{kThird});
 }
 
 TEST_CASE_FIXTURE(Winner, "no former mirror is released while a chunk is under repair") {

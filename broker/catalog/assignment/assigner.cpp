@@ -221,6 +221,7 @@ void Catalog::Assigner::set_retained(QueueRecord& queue, RetainedCopies copies) 
   QueueDefinition& definition = queue.definition;
   std::erase_if(copies.former_mirrors, [this](NodeId node) { return catalog_.node(node) == nullptr; });
   std::erase_if(copies.unmerged, [this](const UnmergedCopy& copy) { return catalog_.node(copy.node) == nullptr; });
+  std::erase_if(copies.awaited, [this](NodeId node) { return catalog_.node(node) == nullptr; });
   definition.retained = {};
   if (!copies.empty()) definition.retained.edit() = std::move(copies);
   ++definition.mirrors_version;

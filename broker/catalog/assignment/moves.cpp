@@ -65,8 +65,8 @@ CheckError check_move(const Catalog& catalog, const QueueDefinition& queue, cons
 }
 
 bool may_have_lost_messages(const QueueDefinition& queue, NodeId node) {
-  return std::ranges::any_of(queue.retained->unmerged,
-                             [&](const UnmergedCopy& copy) { return copy.node == node && !copy.stamp_epoch; });
+  const UnmergedCopy* copy = queue.retained->find_unmerged(node);
+  return (copy != nullptr && !copy->stamp) || contains(queue.retained->awaited, node);
 }
 
 bool needs_node(const Catalog& catalog, const QueueDefinition& queue, NodeId node) {

@@ -9,6 +9,7 @@
 #include "base/record_tags.hpp"
 #include "base/regex.hpp"
 #include "broker/catalog/codec/bounded_fields.hpp"
+#include "broker/catalog/codec/retained_fields.hpp"
 
 namespace warren::broker {
 namespace {
@@ -235,8 +236,7 @@ void fields(IsCommand<SetRetained> auto& command, auto& visit) {
   visit.number(1, command.queue.id.value);
   visit.number(2, command.queue.epoch.value);
   visit.number(3, command.mirrors_version);
-  visit.numbers(4, command.copies.former_mirrors, limits::kNodesMax);
-  visit.records(5, command.copies.unmerged, limits::kNodesMax);
+  retained_fields(4, command.copies, visit);
 }
 
 void fields(IsCommand<SetNodeHealth> auto& command, auto& visit) {

@@ -6,6 +6,7 @@
 #include "base/bytes.hpp"
 #include "base/limits.hpp"
 #include "broker/catalog/codec/catalog_fields.hpp"
+#include "broker/catalog/codec/retained_fields.hpp"
 
 namespace warren::broker {
 namespace {
@@ -150,8 +151,7 @@ void fields(IsOne<MemberGroup> auto& group, Visitor& visit) {
 
 template <class Visitor>
 void fields(IsOne<RetainedCopies> auto& copies, Visitor& visit) {
-  visit.numbers(46, copies.former_mirrors, limits::kNodesMax);
-  visit.records(47, copies.unmerged, limits::kNodesMax);
+  retained_fields(46, copies, visit);
 }
 
 void sparse_fields(const auto& sparse, CatalogFieldWriter& visit) { fields(*sparse, visit); }

@@ -130,10 +130,8 @@ std::vector<NodeId> holders_of(const broker::QueueDefinition& queue) {
 // for which it has waited until its messages of earlier epochs are consumed (docs/internals/election.md).
 bool may_keep_unmerged(const Member* owner, const broker::QueueDefinition& queue) {
   if (owner == nullptr || !queue.mirrors.empty() || !owner->host_of(queue).has(queue.ref.id)) return false;
-  const auto is_awaited = [](const broker::UnmergedCopy& copy) { return copy.gaps.empty(); };
   const broker::PositionSet positions = owner->host_of(queue).queue(queue.ref.id).messages().positions();
-  return std::ranges::all_of(queue.retained->unmerged, is_awaited) &&
-         !positions.below(broker::first_position(queue.ref.epoch)).empty();
+  return queue.retained->unmerged.empty() && !positions.below(broker::first_position(queue.ref.epoch)).empty();
 }
 
 }  // namespace
@@ -142,7 +140,7 @@ std::string DiskWork::find_unrepaired() const {
   std::string why;
   if (world_.sim_.failed() || !world_.has_converged(&why)) return why;
   for (const broker::QueueDefinition* queue : queues_of(world_.leader()->shard->catalog())) {
-    if (!queue->retained->unmerged.empty() && !may_keep_unmerged(world_.running(queue->owner), *queue))
+    if (queue->retained->has_protected() && !may_keep_unmerged(world_.running(queue->owner), *queue))
       return fmt::format("{} has an unmerged copy", queue->name);
     const std::vector<NodeId> nodes = holders_of(*queue);
     for (const NodeId node : nodes) {

@@ -111,9 +111,9 @@ void LossJudge::on_catalog(const broker::Catalog& catalog) {
     if (queue.retained->empty()) return;
     std::string nodes;
     for (const NodeId node : queue.retained->former_mirrors) nodes += fmt::format(" {}", node.value);
-    for (const auto& copy : queue.retained->unmerged) nodes += fmt::format(" {} (unmerged)", copy.node.value);
+    for (const NodeId node : queue.retained->protected_nodes()) nodes += fmt::format(" {} (unmerged)", node.value);
     sim_.log("{} in version {} retains{}", queue.name, queue.mirrors_version, nodes);
-    if (!damaged_.empty() && !queue.retained->unmerged.empty()) decided_without_holder_.insert(queue.name);
+    if (!damaged_.empty() && queue.retained->has_protected()) decided_without_holder_.insert(queue.name);
   });
   find_queues_without_intact_member();
 }

@@ -355,7 +355,7 @@ bool MirrorChecks::equal(const broker::QueueDefinition& queue, const std::string
   // The owner was removed without knowing it, or has another node id now.
   if (owner == nullptr) return *why = fmt::format("{} has no owner", name), !queue.in_sync.empty() ? false : true;
   if (!owner->host_of(queue).has(id)) return *why = fmt::format("{} is not at its owner", name), false;
-  if (!queue.retained->unmerged.empty()) return *why = fmt::format("{} has an unmerged copy", name), false;
+  if (queue.retained->has_protected()) return *why = fmt::format("{} has an unmerged copy", name), false;
   const broker::PositionSet has = owner->host_of(queue).queue(id).messages().positions();
   for (const NodeId node : queue.mirrors) {
     const Member* mirror = running(node);

@@ -119,8 +119,8 @@ void QuorumWork::on_new_catalog(const broker::Catalog& catalog) {
     if (!has_changed) continue;
     // A new member cannot get a message that only an unmerged copy has. The judge of losses follows that copy.
     for (const std::size_t number : group.confirmed) {
-      const auto has_it = [&](const broker::UnmergedCopy& copy) { return synced_[number].contains(copy.node); };
-      if (std::ranges::none_of(queue->retained->unmerged, has_it)) check_majority(number);
+      const auto has_it = [&](NodeId node) { return synced_[number].contains(node); };
+      if (std::ranges::none_of(queue->retained->protected_nodes(), has_it)) check_majority(number);
     }
   }
 }
