@@ -3,6 +3,7 @@ mirror_sources = files(
   'catch_up_budget.cpp',
   'digest_scan.cpp',
   'election.cpp',
+  'election_rules.cpp',
   'invariants.cpp',
   'merge.cpp',
   'mirror.cpp',

@@ -181,7 +181,7 @@ std::optional<broker::CopyState> QueueHost::copy_state(QueueId id) const {
 void QueueHost::begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now,
                             HostEffects effects) {
   if (definition.mirrors_version == 0) return;
-  if (is_registered_ && !mirror::Election::is_needed(catalog_, definition, hosted.copy.trust))
+  if (is_registered_ && !mirror::needs_election(catalog_, definition, hosted.copy.trust))
     return hosted.take_stamp(0, effects.wal);
   hosted.candidate = std::make_unique<Candidate>(now.instant_ms);
   ++elections_;
@@ -216,7 +216,7 @@ void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects ef
                                                     catalog_.node(hosted.candidate->election.winner())->name)));
   }
   Candidate& candidate = *hosted.candidate;
-  if (auto sources = candidate.election.merge_sources(candidacy); !sources.empty() && sources != candidate.sources) {
+  if (auto sources = candidate.election.merge_sources(); !sources.empty() && sources != candidate.sources) {
     candidate.sources = sources;
     candidate.merge.emplace(hosted.ref, queue->owner, std::move(sources), last_replication_id_, merge_turns_);
     if (!step_merge(hosted, now, effects)) return;

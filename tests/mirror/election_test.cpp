@@ -78,14 +78,14 @@ struct ClassicCandidate : Candidate {
 }  // namespace
 
 TEST_CASE_FIXTURE(Candidate, "an election is needed after the first epoch, if another copy may be better") {
-  CHECK(Election::is_needed(catalog, queue, Trust::verified));
+  CHECK(needs_election(catalog, queue, Trust::verified));
   SUBCASE("the first epoch") { queue.ref.epoch = Epoch(1); }
   SUBCASE("the only member") { queue.mirrors.clear(); }
   SUBCASE("a classic queue, unless its copy comes from the disk") {
     queue.type = broker::QueueType::classic;
-    CHECK(Election::is_needed(catalog, queue, Trust::unverified));
+    CHECK(needs_election(catalog, queue, Trust::unverified));
   }
-  CHECK_FALSE(Election::is_needed(catalog, queue, Trust::verified));
+  CHECK_FALSE(needs_election(catalog, queue, Trust::verified));
 }
 
 TEST_CASE_FIXTURE(Candidate, "a candidate asks every member, and again each one that stays silent") {
@@ -159,14 +159,14 @@ TEST_CASE_FIXTURE(Candidate, "a member that stays away is awaited longer after a
   SUBCASE("an orderly stop") {
     own.has_stopped_in_order = true;
     election.on(kSecond, own);
-    CHECK(wait(Election::kShortWait_ms) == Outcome::won);
+    CHECK(wait(kShortElectionWait_ms) == Outcome::won);
   }
 }
 
 TEST_CASE_FIXTURE(Candidate, "a damaged copy never completes a majority") {
   catalog.set_unreachable({kThird});
   election.on(kSecond, copy_at(9, Trust::damaged));
-  now.instant_ms += 100 * Election::kLongWait_ms;
+  now.instant_ms += 100 * kLongElectionWait_ms;
   CHECK(step() == Outcome::open);
 }
 
@@ -230,13 +230,12 @@ TEST_CASE_FIXTURE(Candidate, "a damaged winner merges the intact copy, and a dam
   intact.known_end = 50;
   election.on(kSecond, copy_at(9, Trust::damaged));
   REQUIRE(answer(kThird, intact) == Outcome::won_with_damage);
-  CHECK(election.merge_sources({catalog, queue, source.queue.messages(), own, absences}) ==
-        std::vector<MergeSource>{{kSecond, broker::PositionSet::all_from(50)}, {kThird}});
+  CHECK(election.merge_sources() == std::vector<MergeSource>{{kSecond, broker::PositionSet::all_from(50)}, {kThird}});
 }
 
 TEST_CASE_FIXTURE(Candidate, "a winner waits briefly for a copy that has missed an earlier election, and merges it") {
   queue.retained.edit().unmerged = {{kThird, {{Epoch(1), 4}}, {7, 9}}};
-  const auto sources = [&] { return election.merge_sources({catalog, queue, source.queue.messages(), own, absences}); };
+  const auto sources = [&] { return election.merge_sources(); };
   REQUIRE(answer(kSecond, copy_at(10)) == Outcome::open);
   SUBCASE("it is ahead of the winner of that election") {
     CHECK(answer(kThird, copy_at(5, Trust::unverified, 1)) == Outcome::won);
@@ -246,7 +245,7 @@ TEST_CASE_FIXTURE(Candidate, "a winner waits briefly for a copy that has missed 
     CHECK(answer(kThird, copy_at(4, Trust::unverified, 1)) == Outcome::won);
     CHECK(sources().empty());
   }
-  SUBCASE("it stays silent") { CHECK(wait(Election::kShortWait_ms) == Outcome::won); }
+  SUBCASE("it stays silent") { CHECK(wait(kShortElectionWait_ms) == Outcome::won); }
 }
 
 TEST_CASE_FIXTURE(Candidate, "a candidate that has withdrawn asks for a new epoch, and wins no more") {

@@ -2,6 +2,7 @@ mirror_tests = files(
   'catch_up_budget_test.cpp',
   'catch_up_test.cpp',
   'digest_scan_test.cpp',
+  'election_rules_test.cpp',
   'election_test.cpp',
   'merge_test.cpp',
   'mirror_host_test.cpp',

@@ -13,7 +13,7 @@ namespace {
 constexpr Micros kVictimAwayMax = 1500 * kMilli;
 constexpr Micros kRepairMax = 90 * kSecond;
 constexpr Micros kQuietLogWithin = 5 * kSecond;
-constexpr Micros kBeyondEveryWait = mirror::Election::kLongWait_ms * kMilli + 4 * kSecond;
+constexpr Micros kBeyondEveryWait = mirror::kLongElectionWait_ms * kMilli + 4 * kSecond;
 
 std::vector<const broker::QueueDefinition*> queues_of(const broker::Catalog& catalog) {
   std::vector<const broker::QueueDefinition*> queues;

@@ -1,0 +1,327 @@
+#include "mirror/election_rules.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <span>
+#include <tuple>
+
+#include "base/features.hpp"
+#include "broker/catalog/assignment/epoch_numbers.hpp"
+#include "broker/catalog/assignment/members.hpp"
+#include "mirror/retained_copies.hpp"
+
+namespace warren::mirror {
+
+using broker::Trust;
+
+namespace {
+
+// A candidate that could still win with the answer of a running member waits this long before it concedes, which costs
+// another entry in the controller's log.
+constexpr Instant kAwaitVote_ms = 200;
+
+struct Copy {
+  NodeId node;
+  StampResponse state;
+};
+
+// Everything that a decision depends on.
+struct Tally {
+  const Candidacy& candidacy;
+  const StampAnswers& answers;
+  Instant began_at = 0;
+  Instant now = 0;
+  std::vector<Copy> copies = {};    // the candidate's own replica, followed by those of the voters that have answered
+  std::vector<NodeId> silent = {};  // the voters that have not answered
+};
+
+bool is_damaged(const StampResponse& state) { return state.copy.trust == Trust::damaged; }
+
+bool is_verified(const StampResponse& state) { return state.copy.trust == Trust::verified; }
+
+bool is_healthy(const broker::Catalog& catalog, NodeId id) {
+  const broker::NodeDefinition* node = catalog.node(id);
+  return node != nullptr && node->health == broker::NodeHealth::healthy && !node->draining;
+}
+
+bool may_have_copy(const broker::NodeDefinition& node, NodeId self) {
+  return node.id != self && node.kind != broker::NodeKind::witness && node.incarnation != 0;
+}
+
+// The nodes that may have had a mirror before they went away.
+std::vector<NodeId> absent_nodes(const broker::Catalog& catalog, NodeId self) {
+  std::vector<NodeId> nodes;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (may_have_copy(node, self) && !catalog.node_reachable(node.id)) nodes.push_back(node.id);
+  });
+  return nodes;
+}
+
+// The other nodes whose copies count. With members, these are the members: no confirm has relied on a joining node. For
+// a classic queue, any reachable node may have been a mirror.
+std::vector<NodeId> voters_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  std::vector<NodeId> nodes = queue.mirrors;
+  std::erase_if(nodes, [&](NodeId node) { return contains(queue.group->joining, node); });
+  if (queue.has_members()) return nodes;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (may_have_copy(node, queue.owner) && catalog.node_reachable(node.id) && !contains(nodes, node.id))
+      nodes.push_back(node.id);
+  });
+  return nodes;
+}
+
+// The nodes with a copy of a queue with members that have no vote. No confirm has relied on them as members, but they
+// may have been in sync before a conversion.
+std::vector<NodeId> non_members_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  std::vector<NodeId> nodes;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    const bool is_listed = contains(queue.group->joining, node.id) || contains(queue.retained->former_mirrors, node.id);
+    if (is_listed && may_have_copy(node, queue.owner)) nodes.push_back(node.id);
+  });
+  return nodes;
+}
+
+// The unmerged copies that the winner can merge now. A stream appends their messages later, while it serves.
+std::vector<NodeId> mergeable_nodes(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  std::vector<NodeId> nodes;
+  if (queue.type == broker::QueueType::stream) return nodes;
+  for (const NodeId node : queue.retained->protected_nodes())
+    if (node != queue.owner && catalog.node_reachable(node)) nodes.push_back(node);
+  return nodes;
+}
+
+// Rule 2. An undamaged copy normally beats every damaged one. But if a whole majority is damaged or gone, no intact
+// copy need have the last messages, and the most recent copy is the best guess.
+NodeId node_of_best_copy(const broker::QueueDefinition& queue, const std::vector<Copy>& copies) {
+  const auto damaged = std::ranges::count_if(copies, [](const Copy& one) { return is_damaged(one.state); });
+  const bool is_beyond_repair =
+      static_cast<std::size_t>(damaged) + queue.group->vacant_seats >= broker::majority_of(queue);
+  const auto rank = [&](const Copy& one) {
+    return std::tuple(is_beyond_repair || !is_damaged(one.state), one.state.copy.stamp, !is_damaged(one.state));
+  };
+  // The first of equal ones, so that the candidate wins a tie.
+  return std::ranges::max_element(copies, {}, rank)->node;
+}
+
+// When the timeouts for all `nodes` have expired; not before now. An unreachable node gets `wait_ms` from the start of
+// its absence. A reachable node that is slow to answer always gets the long wait from the start of the election.
+Instant end_of_wait(const Tally& tally, const std::vector<NodeId>& nodes, Instant wait_ms) {
+  const Candidacy& candidacy = tally.candidacy;
+  Instant until = tally.now;
+  for (const NodeId node : nodes)
+    until = std::max(until, candidacy.catalog.node_reachable(node) ? tally.began_at + kLongElectionWait_ms
+                                                                   : candidacy.absences.since(node) + wait_ms);
+  return until;
+}
+
+// An undamaged replica may have lost its last writes unnoticed, so a damaged one that is ahead is merged and not cut.
+void list_copies_ahead(const std::vector<Copy>& copies, ElectionWin& win) {
+  const StampResponse& own = copies.front().state;
+  for (const Copy& copy : copies)
+    if (!is_damaged(own) && copy.state.copy.stamp > own.copy.stamp) win.unmerged.push_back(copy.node);
+}
+
+ElectionDecision decide_among_members(const Tally& tally) {
+  const Candidacy& candidacy = tally.candidacy;
+  const broker::Catalog& catalog = candidacy.catalog;
+  const std::vector<Copy>& copies = tally.copies;
+  const std::vector<NodeId>& silent = tally.silent;
+  const auto is_majority = [&](const auto& wanted) {
+    return static_cast<std::size_t>(std::ranges::count_if(copies, wanted)) >= broker::majority_of(candidacy.queue);
+  };
+  // Rule 1. The majority that has confirmed a batch shares a member with this majority. That member is verified, so its
+  // stamp covers the batch, and the stamp of `copy` is at least as high.
+  const auto has_everything = [&](const Copy& copy) {
+    return !is_damaged(copy.state) && is_majority([&](const Copy& other) {
+      return is_verified(other.state) && other.state.copy.stamp <= copy.state.copy.stamp;
+    });
+  };
+  if (has_everything(copies.front())) return ElectionWin{};
+
+  // Rule 1, for another member. A healthy one is preferred: a sick one often has the highest stamp, because it was the
+  // last owner, and would have to give the queue away again.
+  const Copy* proven = nullptr;
+  for (const Copy& copy : copies)
+    if (has_everything(copy) && (proven == nullptr || !is_healthy(catalog, proven->node))) proven = &copy;
+  // With one more answer the candidate may still win itself. At 1.10, it is behind a member at 1.12, but a third member
+  // at 1.10 or lower proves that batches 11 and 12 were never confirmed.
+  const bool may_get_vote = std::ranges::any_of(silent, [&](NodeId node) { return catalog.node_reachable(node); });
+  if (proven != nullptr) {
+    const Instant concedes_at = tally.began_at + kAwaitVote_ms;
+    if (may_get_vote && tally.now < concedes_at) return ElectionWait{concedes_at, silent};
+    return Concession{proven->node};
+  }
+
+  ElectionWin win;
+  // Rule 1 does not apply, and rule 2 needs all answers. The candidate waits for the missing ones, and then lets a
+  // majority of undamaged copies decide. The wait is short if none of that majority can have lost its last writes in a
+  // crash.
+  if (!silent.empty()) {
+    const auto has_last_writes = [](const Copy& one) {
+      return is_verified(one.state) || (!is_damaged(one.state) && one.state.has_stopped_in_order);
+    };
+    if (!is_majority([](const Copy& one) { return !is_damaged(one.state); })) {
+      const bool needs_absent = !may_get_vote && std::ranges::any_of(copies, is_damaged, &Copy::state);
+      return ElectionWait{kNever, silent, needs_absent ? silent : std::vector<NodeId>()};
+    }
+    const bool is_short = is_majority(has_last_writes);
+    const Instant wait_ms =
+        is_short ? std::min(kShortElectionWait_ms, candidacy.member_wait_ms) : candidacy.member_wait_ms;
+    if (const Instant until = end_of_wait(tally, silent, wait_ms); tally.now < until)
+      return ElectionWait{until, silent};
+    win.lacks_member = !is_short;
+    win.unmerged = silent;
+  }
+  if (const NodeId best = node_of_best_copy(candidacy.queue, copies); best != candidacy.queue.owner)
+    return Concession{best};
+  // Damage can also take the offsets of a stream's messages. A merge has no place for those, so they are appended
+  // later.
+  if (candidacy.queue.type == broker::QueueType::stream && is_damaged(candidacy.own))
+    win.unmerged = voters_of(catalog, candidacy.queue);
+  if (!is_verified(candidacy.own))
+    std::ranges::copy(non_members_of(catalog, candidacy.queue), std::back_inserter(win.unmerged));
+  list_copies_ahead(copies, win);
+  return win;
+}
+
+ElectionDecision decide_among_mirrors(const Tally& tally) {
+  const Candidacy& candidacy = tally.candidacy;
+  const std::vector<Copy>& copies = tally.copies;
+  const Copy& own = copies.front();
+  if (is_verified(own.state)) return ElectionWin{};
+  const bool has_damage = is_damaged(own.state);
+  if (const Instant until = end_of_wait(tally, tally.silent, kLongElectionWait_ms); tally.now < until)
+    return ElectionWait{until, tally.silent};
+
+  const broker::PositionSet positions = has_damage ? candidacy.messages.positions() : broker::PositionSet();
+  const Position last = positions.empty() ? 0 : positions.ranges().back().last;
+  // Damage leaves holes in a copy whose stamp may still be the highest, so stamps cannot choose its replacement. A
+  // mirror that has followed beyond the last message here has had all that this copy has.
+  // A mirror that has restarted during a catch-up has later messages than its stamp covers, but not all before them.
+  const auto has_last_message = [&](const Copy& copy) {
+    return last < copy.state.known_end && (is_verified(copy.state) || copy.state.copy.stamp >= own.state.copy.stamp);
+  };
+  // An in-sync mirror lacks only unconfirmed messages. Any other mirror may lack recent confirmed ones that this copy
+  // still has, and those must not be given up to get older ones back. In doubt, the candidate wins and merges.
+  const StoredInSync* stored = candidacy.last_in_sync;
+  const auto was_in_sync = [&](const Copy& copy) {
+    return stored != nullptr && contains(stored->nodes, copy.node) &&
+           copy.state.copy.stamp.epoch >= own.state.copy.stamp.epoch;
+  };
+  const Copy* best = nullptr;
+  for (const Copy& copy : std::span(copies).subspan(1)) {
+    const broker::Stamp& stamp = copy.state.copy.stamp;
+    const bool is_better =
+        has_damage ? stamp.epoch && (has_last_message(copy) || was_in_sync(copy)) : stamp > own.state.copy.stamp;
+    if (is_better && !is_damaged(copy.state) && (best == nullptr || stamp > best->state.copy.stamp)) best = &copy;
+  }
+  // A node that is still away may have a later copy than all these. A damaged owner waits long for it, unless a copy
+  // here is known to be a full replacement.
+  const bool lacks_replacement = has_damage && best == nullptr;
+  const std::vector<NodeId> absent = absent_nodes(candidacy.catalog, own.node);
+  const std::vector<NodeId> awaited = lacks_replacement ? absent : std::vector<NodeId>();
+  const Instant until = end_of_wait(tally, absent, lacks_replacement ? kLongElectionWait_ms : kShortElectionWait_ms);
+  if (tally.now < until) return ElectionWait{until, tally.silent, awaited};
+  // Damage may have taken messages that only an absent node still has. If the catalog cannot protect that copy yet, the
+  // wait ends only with the return or the removal of the node.
+  const bool may_need_absent = has_damage && (best == nullptr || !was_in_sync(*best));
+  if (may_need_absent && !absent.empty() && candidacy.catalog.feature_level() < kRetainedCopies.level)
+    return ElectionWait{kNever, tally.silent, awaited};
+
+  ElectionWin win;
+  candidacy.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.id != own.node && candidacy.queue.is_stored_on(node.id) && !tally.answers.contains(node.id))
+      win.unmerged.push_back(node.id);
+  });
+  list_copies_ahead(copies, win);
+  // A verified successor would hold no election, and so would not list the absent copies.
+  if (best == nullptr || (may_need_absent && !win.unmerged.empty())) return win;
+  return Concession{best->node};
+}
+
+// The replicas of the other voters that have answered and may contain messages.
+std::vector<Copy> other_copies(const Tally& tally) {
+  std::vector<Copy> copies(tally.copies.begin() + 1, tally.copies.end());
+  std::erase_if(copies, [&](const Copy& copy) {
+    // Damage may have taken the stamp of a copy, and left its messages. A node without a copy reports no end.
+    const StampResponse& answer = tally.answers.at(copy.node);
+    const bool has_lost_stamp = answer.copy == broker::kDroppedCopy && answer.known_end != 0;
+    return copy.state.copy == broker::kDroppedCopy && !has_lost_stamp;
+  });
+  return copies;
+}
+
+// Returns the undamaged replica with the highest stamp, or null. Below its known_end, that replica lacks only messages
+// that were removed.
+const Copy* find_best_intact(const std::vector<Copy>& copies) {
+  const Copy* best = nullptr;
+  for (const Copy& copy : copies)
+    if (!is_damaged(copy.state) && (best == nullptr || copy.state.copy.stamp > best->state.copy.stamp)) best = &copy;
+  return best;
+}
+
+// Completes a win with the replicas to merge: those that an earlier election left unmerged, and for a damaged winner,
+// all that have answered.
+ElectionDecision plan_merge(const Tally& tally, ElectionWin win) {
+  const broker::QueueDefinition& queue = tally.candidacy.queue;
+  std::vector<NodeId> silent;
+  for (const NodeId node : mergeable_nodes(tally.candidacy.catalog, queue)) {
+    const auto answer = tally.answers.find(node);
+    const broker::UnmergedCopy* copy = queue.retained->find_unmerged(node);
+    if (answer == tally.answers.end())
+      silent.push_back(node);
+    else if (std::optional<MergeSource> source = copy ? merge_source_of(*copy, answer->second.copy) : std::nullopt)
+      win.merged.push_back(*std::move(source));
+  }
+  if (const Instant until = tally.began_at + kShortElectionWait_ms; !silent.empty() && tally.now < until)
+    return ElectionWait{until, silent};
+  if (!is_damaged(tally.candidacy.own)) return win;
+
+  const std::vector<Copy> copies = other_copies(tally);
+  const Copy* best = find_best_intact(copies);
+  for (const Copy& copy : copies) {
+    const bool is_covered = best != nullptr && copy.node != best->node;
+    win.merged.push_back({copy.node, broker::PositionSet::all_from(is_covered ? best->state.known_end : 1)});
+  }
+  // The merge cannot place the messages of a stream whose offsets are lost.
+  if (best != nullptr && queue.type != broker::QueueType::stream)
+    win.complete_below = std::max<Position>(best->state.known_end, 1);
+  return win;
+}
+
+}  // namespace
+
+bool needs_election(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Trust trust) {
+  // The first epoch has no predecessor whose confirms could be missing.
+  if (queue.ref.epoch == broker::kFirstEpoch) return false;
+  if (!mergeable_nodes(catalog, queue).empty()) return true;
+  if (queue.has_members())
+    return broker::seats_of(queue) > 1 || (trust != Trust::verified && !non_members_of(catalog, queue).empty());
+  // A verified copy of a classic queue has not been through a restart since it caught up, and so has lost nothing.
+  if (trust == Trust::verified || !queue.survives_restart()) return false;
+  return !queue.mirrors.empty() || !queue.retained->empty() ||
+         (catalog.node_count() > 1 && catalog.has_mirror_policy(queue.ref.id));
+}
+
+ElectionDecision decide_election(const Candidacy& candidacy, const StampAnswers& answers, Instant began_at,
+                                 Instant now) {
+  const broker::QueueDefinition& queue = candidacy.queue;
+  Tally tally{candidacy, answers, began_at, now, {{queue.owner, candidacy.own}}};
+  for (const NodeId node : voters_of(candidacy.catalog, queue)) {
+    if (const auto answer = answers.find(node); answer != answers.end())
+      tally.copies.push_back({node, answer->second});
+    else
+      tally.silent.push_back(node);
+  }
+  // No owner has served in this epoch or a later one yet. So such a stamp comes from a discarded generation, and says
+  // nothing about the messages of this one.
+  for (Copy& one : tally.copies)
+    if (one.state.copy.stamp.epoch >= queue.ref.epoch) one.state.copy = broker::kDroppedCopy;
+
+  ElectionDecision decision = queue.has_members() ? decide_among_members(tally) : decide_among_mirrors(tally);
+  if (auto* win = std::get_if<ElectionWin>(&decision)) return plan_merge(tally, std::move(*win));
+  return decision;
+}
+
+}  // namespace warren::mirror
