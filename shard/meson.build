@@ -19,7 +19,7 @@ shard_sources = files(
   'queues/queue_host.cpp',
   'queues/queue_host_replication.cpp',
   'queues/queue_host_storage.cpp',
-  'queues/queue_host_dead_letters.cpp',
+  'queues/dead_letter_service.cpp',
   'queues/dead_letter_lines.cpp',
   'queues/queue_size_tracker.cpp',
   'queues/queue_paging.cpp',

@@ -101,7 +101,7 @@ Shard::Shard(ShardSettings settings)
              .pending = pending_,
              .control = *control_}) {
   // Random, because numbers of a former process must not be used again. Half of the range is left.
-  queues_.dead_letter_publisher().start(address_of(broker::Service::dead_letters), rng_.next() >> 1);
+  queues_.dead_letters().publisher().start(address_of(broker::Service::dead_letters), rng_.next() >> 1);
   queues_.suspend(settings_.suspended_queues);
   publishers_.set_limit(settings_.thresholds.history_bytes);
   // Must come before the catalog: new writes follow what the WAL holds.
@@ -132,10 +132,10 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
     resender_.on_peer_lost(node, now_.instant_ms);
     flow_.check_paused_publishers();
   }
-  queues_.allow_dead_letters({.allowance_bytes = settings_.storage.job_bytes,
-                              .is_congested = !is_stopping_ && flow_.is_overwhelmed(),
-                              .shares_bodies = shares_bodies,
-                              .is_busy = is_stopping_ ? BusyTargets() : flow_.busy_targets()});
+  queues_.dead_letters().begin_step({.allowance_bytes = settings_.storage.job_bytes,
+                                     .is_congested = !is_stopping_ && flow_.is_overwhelmed(),
+                                     .shares_bodies = shares_bodies,
+                                     .is_busy = is_stopping_ ? BusyTargets() : flow_.busy_targets()});
   // A session that ends its step may send messages, and these may give other sessions more to do.
   do {
     while (publish_events() || route_all() || control_->run()) {}
@@ -186,7 +186,7 @@ void Shard::on(Tick&) {
   flow_.report_waits();
   sessions_.check_paused_clients();
   store_scheduler_.retry_requests();
-  queues_.dead_letter_publisher().publish_due(now_.instant_ms, pending_.queue_commands);
+  queues_.dead_letters().publisher().publish_due(now_.instant_ms, pending_.queue_commands);
   while (timers_.next_ms() <= now_.instant_ms) {
     const Timers::TimerEntry timer = timers_.take();
     if (timer.kind == Timers::Kind::queue)
@@ -264,7 +264,7 @@ void Shard::on(StoreJobDone& input) {
 }
 
 void Shard::on(ChunkReply& input) {
-  queues_.on_read_ended(input.load.queue.id);
+  queues_.dead_letters().on_read_ended(input.load.queue.id);
   const broker::ChunkRequest& load = input.load;
   const bool damaged = input.error && input.error->kind == persist::IoErrorKind::corrupt;
   if (input.error && !load.is<broker::ForReplay>() && repairs_.on_damaged(input)) return;
@@ -332,7 +332,7 @@ Instant Shard::deadline() const {
   const Instant store_deadline = must_store_wait() ? kNever : store_scheduler_.deadline(now);
   Instant next = std::min(
       {timers_.next_ms(), store_deadline, reconciler_.change_deadline(), reconciler_.clocks().deadline(),
-       order_barriers_.deadline(), queues_.dead_letter_publisher().deadline(), shard_sender_.windows().deadline(now),
+       order_barriers_.deadline(), queues_.dead_letters().publisher().deadline(), shard_sender_.windows().deadline(now),
        queries_.deadline(now), sessions_.deadline(), resender_.deadline(), queues_.removals().deadline(),
        repairs_.idle() && queues_.has_open_repairs() ? now_.instant_ms : repairs_.deadline(), scrubber_.deadline(),
        control_->deadline()});

@@ -71,7 +71,7 @@ void Shard::execute(const DropPeer& action) {
   order_barriers_.on_peer_reset(node);
   release_barriers();
   queues_.on_peer_reset(node, now_, host_effects(), action.lost.ended);
-  queues_.dead_letter_publisher().on_peer_reset(node, now_.instant_ms);
+  queues_.dead_letters().publisher().on_peer_reset(node, now_.instant_ms);
   resender_.on_peer_lost(node, now_.instant_ms);
   sessions_.notify(action.lost);
   // Publishers that waited for that node may continue.
@@ -86,13 +86,13 @@ void Shard::execute(const ResolvePeer& action) {
 
 void Shard::give_up_forwarded(NodeId owner) {
   sessions_.notify(broker::ForwardedPublishesLost{owner});
-  queues_.dead_letter_publisher().on_forwarded_lost(owner, now_.instant_ms);
+  queues_.dead_letters().publisher().on_forwarded_lost(owner, now_.instant_ms);
 }
 
 // From now on sessions use the new owners of their queues.
 void Shard::execute(const ChangeOwners& action) {
   const std::vector<broker::OwnerChanged>& moves = action.changes;
-  DeadLetterPublisher& dead_letters = queues_.dead_letter_publisher();
+  DeadLetterPublisher& dead_letters = queues_.dead_letters().publisher();
   if (action.missed) dead_letters.on_owner_changes(moves, true, now_.instant_ms);
   // Sessions know only to which node a publish went. So they learn of no move that cannot affect their publishes, or
   // they would reject those that wait for other queues of that node.

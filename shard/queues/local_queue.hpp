@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/flat_map.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/counts/queue_traffic.hpp"
 #include "broker/queue/queue.hpp"
@@ -51,6 +52,9 @@ struct LocalQueue {
   // Marks this replica as verified and authoritative as of `batch` in the current epoch. A durable queue also writes
   // the new stamp to the WAL.
   void take_stamp(std::uint64_t batch, broker::WalRecordWriter& wal);
+  // Whether the queue may read chunks. During an election a merge may replace a chunk, and the reply would then lack
+  // messages that the new one has.
+  bool may_read() const { return candidate == nullptr; }
 
   QueueRef ref;
   std::unique_ptr<broker::Queue> queue;
@@ -82,5 +86,7 @@ struct LocalQueue {
   bool is_exclusive;
   bool is_durable;  // the queue writes to the WAL
 };
+
+using LocalQueues = FlatMap<QueueId, std::unique_ptr<LocalQueue>>;
 
 }  // namespace warren::shard

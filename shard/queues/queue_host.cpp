@@ -186,9 +186,9 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   if (hosted->is_durable && hosted->copy.stamp.epoch) effects.wal.stamp(id, broker::kDroppedCopy);
   broker::QueueEffects out = hosted.last_effects();
   // The dead messages that the queue gives up now are part of that count.
-  const std::size_t dead_letters = at_most_once_dead_letters_.size();
+  const std::size_t dead_letters = dead_letters_.at_most_once().size();
   hosted->queue->on_deleted(out);
-  at_most_once_dead_letters_.resize(dead_letters);
+  dead_letters_.at_most_once().resize(dead_letters);
   if (hosted->replicator != nullptr) hosted->replicator->release_all(effects.session_events);
   erase(*hosted, effects);
 }
@@ -240,8 +240,7 @@ void QueueHost::erase(LocalQueue& hosted, const HostEffects& effects) {
   paging_.lists().remove(hosted.paged);
   statistics_.remove(hosted.traffic.get());
   sizes_.set(hosted.ref.id, hosted.counted_bytes, 0);
-  dead_backlogs_.set(hosted.ref.id, {}, 0);
-  dead_letter_publisher_.on_source_left(hosted.ref.id);
+  dead_letters_.on_source_left(hosted.ref.id);
   last_found_ = nullptr;
   queues_.erase(hosted.ref.id);
 }
@@ -276,15 +275,14 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffe
   const CommitPath commit = hosted.replicator == nullptr ? through_wal(effects) : through_mirrors(*hosted.replicator);
   const broker::Majority majority = majority_state(catalog_, hosted);
   return {.events = commit.events,
-          .dead_letters = at_most_once_dead_letters_,
+          .dead_letters = dead_letters_.at_most_once(),
           .deletions = deletion_requests_,
           .wal = effects.wal,
           .events_when_durable = commit.confirms,
           .erased_chunks = effects.erased_chunks,
           .replication = commit.mirror_records,
-          .dead_letters_full = hosted.dead_letters != nullptr && has_too_many_dead(hosted.dead_letters->vhost),
-          // An exclusive queue cannot put its end off until they have left, but a line outlives its queue.
-          .dead_letters_held = !hosted.is_exclusive && !dead_letter_lines_.has_room(hosted.ref.id),
+          .dead_letters_full = hosted.dead_letters != nullptr && dead_letters_.is_full(hosted.dead_letters->vhost),
+          .dead_letters_held = dead_letters_.is_held(hosted),
           .majority = hosted.candidate != nullptr ? broker::Majority::lost : majority,
           .phase = phase_of(hosted, majority),
           .wait_limit_ms = gate_.wait_limit_ms(),
@@ -380,15 +378,12 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     const broker::OwnerProposals proposals(effects.proposals);
     out.proposals = &proposals;
     if (hosted->has_members) out.running_nodes = running_nodes();
-    // A queue may still have dead messages when a policy has taken its dead-letter exchange away.
-    const VhostId dead_vhost = hosted->dead_letters == nullptr ? VhostId() : hosted->dead_letters->vhost;
-    out.dead_backlog_full = dead_backlogs_.is_full(id, thresholds_.dead_backlog_bytes);
+    out.dead_backlog_full = dead_letters_.is_backlog_full(id);
     hosted->queue->end_batch(now, out);
     if (!deletion_requests_.empty()) start_deletions(effects);
     update_gate(*hosted, now, effects);
     statistics_.end_call(hosted->traffic, *hosted->queue);
-    dead_backlogs_.set(id, dead_vhost, out.dead_backlog_bytes);
-    if (out.has_blocked_dead_letters) blocked_dead_letters_[dead_vhost].insert(id);
+    dead_letters_.on_batch_ended(*hosted, out);
     finish_replication(*hosted, out.majority, now, effects);
     if (transfers_.contains(id)) {
       transfers_.step(hosted->ref, hosted->replicator.get(), now, proposals);
@@ -404,7 +399,10 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
   for (const QueueId id : std::exchange(merging_, {})) apply_merge_batch(id, now, effects);
   mirrors_.send_acks(effects.of_mirrors());
   made_persistent_ = {};
-  publish_dead_letters(now, rng, effects);
+  for (const DeadLetterService::Resumed& resumed : dead_letters_.end_batch(now, rng, effects)) {
+    if (resumed.may_read) may_need_chunks_.push_back(resumed.queue);
+    if (LocalQueue* hosted = find(resumed.queue)) mark_dirty(*hosted);
+  }
 }
 
 void QueueHost::tick(QueueId id, const Now& now, HostEffects effects) {
@@ -479,7 +477,7 @@ void QueueHost::check_invariants() const {
   mirrors_.check_invariants();
   transfers_.check_invariants();
   gate_.check_invariants();
-  dead_letter_lines_.check_invariants();
+  dead_letters_.check_invariants();
   std::size_t in_transfer = 0;
   std::size_t elections = 0;
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {

@@ -28,10 +28,8 @@
 #include "mirror/verification.hpp"
 #include "shard/divergent/divergent_messages.hpp"
 #include "shard/flow/thresholds.hpp"
-#include "shard/queues/dead_backlogs.hpp"
-#include "shard/queues/dead_letter_lines.hpp"
-#include "shard/queues/dead_letter_publisher.hpp"
-#include "shard/queues/dead_reads.hpp"
+#include "shard/queues/dead_letter_service.hpp"
+#include "shard/queues/host_effects.hpp"
 #include "shard/queues/local_queue.hpp"
 #include "shard/queues/queue_deletions.hpp"
 #include "shard/queues/queue_gate.hpp"
@@ -44,52 +42,6 @@
 #include "shard/storage/store_jobs.hpp"
 
 namespace warren::shard {
-
-// The outputs of a shard's queues and mirrors. QueueHost only appends to the referenced objects. Requires: they outlive
-// the call.
-struct HostEffects {
-  std::vector<broker::AddressedCommand>& queue_commands;
-  std::vector<broker::AddressedCommand>& requeued_commands;  // were held back; older than queue_commands
-  std::vector<broker::AddressedEvent>& session_events;
-  std::vector<broker::CatalogProposal>& proposals;
-  std::vector<broker::HistoryMessage>& history;
-  broker::WalRecordWriter& wal;
-  std::vector<broker::AddressedEvent>& events_when_durable;
-  std::vector<broker::ChunkKey>& erased_chunks;
-  // Outgoing replication messages, from owners to mirrors and from mirrors to owners.
-  std::vector<mirror::OutboundReplication>& outbound_replication;
-  std::vector<broker::ChunkRequest>& loads;
-  std::uint64_t next_write = 1;               // number of the WAL write that will contain `wal`
-  std::uint64_t durable_write = 0;            // number of the last durable WAL write
-  std::span<const NodeId> stalled = {};       // nodes that do not process what they are sent
-  std::span<const NodeId> overloaded = {};    // see ReplicatorEffects
-  bool is_disk_behind = false;                // see MirrorEffects
-  std::size_t deferred_bytes_max = SIZE_MAX;  // see MirrorHostEffects
-
-  mirror::MirrorHostEffects of_mirrors() const {
-    return {.wal = wal,
-            .erased_chunks = erased_chunks,
-            .outbound_replication = outbound_replication,
-            .loads = loads,
-            .next_write = next_write,
-            .durable_write = durable_write,
-            .is_disk_behind = is_disk_behind,
-            .deferred_bytes_max = deferred_bytes_max};
-  }
-  mirror::ReplicatorEffects of_replicator(mirror::CatchUpBudget& catch_up_budget) const {
-    return {.outbound_replication = outbound_replication,
-            .proposals = proposals,
-            .events = session_events,
-            .loads = loads,
-            .catch_up_budget = catch_up_budget,
-            .stalled = stalled,
-            .overloaded = overloaded,
-            .sends_arrivals = wal.writes_arrivals()};
-  }
-  mirror::ElectionEffects of_election() const { return {outbound_replication, proposals}; }
-  DeletionEffects of_deletions() const { return {session_events, proposals}; }
-  GateEffects of_gate() const { return {requeued_commands, session_events}; }
-};
 
 // Computes the effective settings of a queue or mirror from its definition, its policy (null if there is none) and this
 // node's storage settings.
@@ -120,8 +72,7 @@ class QueueHost {
         deferred_consumers_(deferred_consumers),
         removals_(catalog),
         gate_(wait_limit_ms, removals_, thresholds),
-        dead_letter_publisher_(catalog, router, removals_, thresholds),
-        dead_letter_lines_(thresholds),
+        dead_letters_(catalog, router, queues_, deletions_, removals_, thresholds),
         statistics_(catalog) {}
 
   // Must be called at the start of a step of the shard. `interval`: 0 if no history is kept.
@@ -187,13 +138,9 @@ class QueueHost {
   // routes dead letters.
   void end_batch(const Now& now, Rng& rng, HostEffects effects);
   void tick(QueueId id, const Now& now, HostEffects effects);
-  // Renews the allowance for dead-lettering. Must be called once per step, before the queues receive commands.
-  void allow_dead_letters(const DeadLetterLines::Conditions& conditions) { dead_letter_lines_.begin_step(conditions); }
-  // Publishes an at-least-once dead letter, immediately or after waiting in DeadLetterLines. The source queue on this
-  // shard keeps the message until the dead letter is confirmed.
-  void publish_dead_letter(const broker::Delivery& dead, const Now& now, Rng& rng, HostEffects effects);
-  DeadLetterPublisher& dead_letter_publisher() { return dead_letter_publisher_; }
-  const DeadLetterPublisher& dead_letter_publisher() const { return dead_letter_publisher_; }
+  DeadLetterService& dead_letters() { return dead_letters_; }
+  const DeadLetterService& dead_letters() const { return dead_letters_; }
+
   // Requeues the unacked messages of that node's sessions, because the batch stream with the node was reset.
   // end_batch() must follow. Like policies, peer changes are applied over several steps, but reach each queue before
   // its next input.
@@ -262,13 +209,13 @@ class QueueHost {
 
   // Whether end_batch has work.
   bool has_work() const {
-    return !dirty_.empty() || mirrors_.has_work() || catch_up_budget_.has_turns() || dead_letter_lines_.has_work() ||
-           dead_letter_publisher_.has_source_requests() || streams_.can_continue();
+    return !dirty_.empty() || mirrors_.has_work() || catch_up_budget_.has_turns() || dead_letters_.has_work() ||
+           streams_.can_continue();
   }
 
   // Whether end_batch will have work in the next step, even without input.
   bool has_later_work() const {
-    return dead_letter_lines_.has_turns() || mirrors_.has_work() || !streams_.interrupted.empty();
+    return dead_letters_.has_later_work() || mirrors_.has_work() || !streams_.interrupted.empty();
   }
 
   // Whether messages of purged or deleted queues still have to be freed, or policies and changes of peers applied.
@@ -312,8 +259,6 @@ class QueueHost {
   // needed only for dead-lettering are not read while paging is behind or the queue's earlier dead messages are still
   // waiting, because they would fill the memory of the target queues.
   void request_chunks(std::vector<broker::ChunkRequest>& loads, bool paging_is_behind = false);
-  // The store has answered a request for a chunk of this queue, with or without success.
-  void on_read_ended(QueueId id) { dead_reads_.end_read(id); }
   // The messages of the queue or mirror here; null: neither is.
   const broker::QueueMessages* messages_of(QueueId id) const {
     const LocalQueue* hosted = find(id);
@@ -416,26 +361,6 @@ class QueueHost {
   void start_deletions(HostEffects effects);
   void make_persistent(std::span<broker::AddressedCommand> commands);
 
-  // ---- dead letters (queue_host_dead_letters.cpp) ----
-
-  // Whether the queues of this vhost must keep their dead messages for now.
-  bool has_too_many_dead(VhostId vhost) const;
-  void unblock_dead_letters();
-  void continue_after_line(QueueId source);
-  // Passes a request of the DeadLetterPublisher to its queue. Returns whether the queue has accepted it.
-  bool ask_source(const DeadLetterPublisher::SourceRequest& request);
-  void request_dead_chunks(std::size_t bytes_ahead, std::vector<broker::ChunkRequest>& loads);
-  // Publishes the dead letters of this batch and those waiting in DeadLetterLines, as far as the step's allowance
-  // permits.
-  void publish_dead_letters(const Now& now, Rng& rng, const HostEffects& effects);
-  // Publishes a message that has just died, or makes it wait.
-  void admit_dead(DeadLetterLines::Dead dead, const Now& now, Rng& rng, const HostEffects& effects);
-  void take_quick_turn(DeadLetterLines::Dead dead, const Now& now, Rng& rng, const HostEffects& effects);
-  void continue_slow_route(const Now& now, Rng& rng, const HostEffects& effects);
-  // Attempts to route and publish a dead message, spending at most one step's work budget on routing.
-  DeadLetterAttempt try_publish(const DeadLetterLines::Dead& dead, broker::ResumableRoute& route, const Now& now,
-                                Rng& rng, const HostEffects& effects);
-
   // The nodes that are cut off from this node at present, but whose consumers may resubscribe later.
   std::span<const NodeId> away_nodes();
   std::span<const NodeId> running_nodes();
@@ -486,26 +411,21 @@ class QueueHost {
   mirror::MergeTurns merge_turns_;                 // outlives the queues
   broker::StreamContext streams_;                  // outlives the queues
   broker::DeferredConsumers* deferred_consumers_;  // null: consumers are never deferred
-  FlatMap<QueueId, std::unique_ptr<LocalQueue>> queues_;
+  LocalQueues queues_;
   LocalQueue* last_found_ = nullptr;               // caches the last result of find()
   mirror::ReplicationId last_replication_id_ = 0;  // also numbers the verifications
   std::vector<QueueId> pending_;                   // queues with events that wait for mirrors or the WAL
   std::vector<QueueId> dirty_;
   std::vector<QueueId> merging_;          // candidates with a merge batch to apply; empty outside end_batch()
   std::vector<QueueId> may_need_chunks_;  // queues with input since the last request_chunks()
-  DeadReads dead_reads_;
   broker::RemovalRecorder removals_;
   QueueGate gate_;
-  DeadLetterPublisher dead_letter_publisher_;
-  std::vector<broker::DeadLetter> at_most_once_dead_letters_;  // produced since the last end_batch()
-  DeadLetterLines dead_letter_lines_;
-  DeadBacklogs dead_backlogs_;
+  DeadLetterService dead_letters_;
   // The last message of this batch that make_persistent() has replaced, and its replacement.
   std::pair<broker::MessageRef, broker::MessageRef> made_persistent_;
-  std::map<VhostId, std::set<QueueId>> blocked_dead_letters_;  // queues that wait because of has_too_many_dead()
-  std::vector<broker::DeletionRequest> deletion_requests_;     // produced by the last call into a queue
-  std::vector<NodeId> away_nodes_;                             // cached for catalog version nodes_version_
-  std::vector<NodeId> running_nodes_;                          // cached for catalog version nodes_version_
+  std::vector<broker::DeletionRequest> deletion_requests_;  // produced by the last call into a queue
+  std::vector<NodeId> away_nodes_;                          // cached for catalog version nodes_version_
+  std::vector<NodeId> running_nodes_;                       // cached for catalog version nodes_version_
   broker::CatalogVersion nodes_version_;
   mirror::Absences absences_;
   std::map<QueueId, mirror::StoredInSync> last_in_sync_;

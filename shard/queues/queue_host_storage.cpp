@@ -5,12 +5,6 @@
 #include "shard/queues/queue_host.hpp"
 
 namespace warren::shard {
-namespace {
-
-// During an election a merge may replace the chunk, and the reply would then lack messages that the new one has.
-bool may_read(const LocalQueue* hosted) { return hosted != nullptr && hosted->candidate == nullptr; }
-
-}  // namespace
 
 void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   const QueueId id = recovered.meta.queue;
@@ -112,26 +106,12 @@ void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool pa
                                 : storage_.read_ahead_bytes;
   for (const QueueId id : may_need_chunks_) {
     LocalQueue* hosted = find(id);
-    if (may_read(hosted) && hosted->queue->take_chunk_requests(ahead, loads, false)) dead_reads_.request_turn(id);
+    if (hosted == nullptr || !hosted->may_read()) continue;
+    if (hosted->queue->take_chunk_requests(ahead, loads, false)) dead_letters_.request_read(id);
   }
   may_need_chunks_.clear();
-  if (!paging_is_behind) request_dead_chunks(ahead, loads);
+  if (!paging_is_behind) dead_letters_.request_chunks(ahead, loads);
   streams_.cache.trim(thresholds_.ready_bytes / 2);
-}
-
-void QueueHost::request_dead_chunks(std::size_t bytes_ahead, std::vector<broker::ChunkRequest>& loads) {
-  while (const std::optional<QueueId> id = dead_reads_.take_turn()) {
-    LocalQueue* hosted = find(*id);
-    // The end of its election, or of its line, makes a queue ask again.
-    if (!may_read(hosted) || dead_letter_lines_.has_line(*id)) continue;
-    if (hosted->dead_letters != nullptr && dead_letter_lines_.is_full(hosted->dead_letters->vhost)) {
-      blocked_dead_letters_[hosted->dead_letters->vhost].insert(*id);
-      continue;
-    }
-    const std::size_t before = loads.size();
-    hosted->queue->take_chunk_requests(bytes_ahead, loads, true);
-    if (loads.size() != before) dead_reads_.begin_read(*id);
-  }
 }
 
 std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects) {
@@ -153,7 +133,7 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
     lost = hosted->queue->on_chunk_loaded(read.load.level, read.load.first, read.messages, now, out);
     if (lost != 0) {
       removals_.record(broker::RemovalReason::damaged, hosted->ref.id, lost);
-      dead_letter_publisher_.repeat_recalls(hosted->ref.id);
+      dead_letters_.publisher().repeat_recalls(hosted->ref.id);
     }
     statistics_.end_call(hosted->traffic, *hosted->queue);
   }
