@@ -15,6 +15,7 @@ shard_sources = files(
   'queues/dead_letter_publisher.cpp',
   'queues/dead_letters_aside.cpp',
   'queues/local_queue.cpp',
+  'queues/queue_elections.cpp',
   'queues/queue_gate.cpp',
   'queues/queue_host.cpp',
   'queues/queue_host_replication.cpp',

@@ -33,14 +33,15 @@ void LocalQueue::load(broker::QueueContents contents, Epoch contested) {
 }
 
 bool LocalQueue::on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, const Now& now) {
-  if (release != nullptr && release->on(from, reply, now)) return true;
+  if (release() != nullptr && release()->on(from, reply, now)) return true;
   if (const auto* answer = std::get_if<mirror::StampResponse>(&reply)) {
-    if (candidate != nullptr) candidate->election.on(from, *answer);
-    return candidate != nullptr;
+    if (candidate() != nullptr) candidate()->election.on(from, *answer);
+    return candidate() != nullptr;
   }
-  if (candidate != nullptr && candidate->merge) {
-    if (const auto* positions = std::get_if<mirror::MirrorPositions>(&reply)) candidate->merge->on(from, *positions);
-    if (const auto* messages = std::get_if<mirror::RepairResponse>(&reply)) candidate->merge->on(from, *messages, now);
+  if (candidate() != nullptr && candidate()->merge) {
+    if (const auto* positions = std::get_if<mirror::MirrorPositions>(&reply)) candidate()->merge->on(from, *positions);
+    if (const auto* messages = std::get_if<mirror::RepairResponse>(&reply))
+      candidate()->merge->on(from, *messages, now);
     return true;
   }
   if (replicator == nullptr) return false;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <variant>
 #include <vector>
 
 #include "base/flat_map.hpp"
@@ -52,9 +53,18 @@ struct LocalQueue {
   // Marks this replica as verified and authoritative as of `batch` in the current epoch. A durable queue also writes
   // the new stamp to the WAL.
   void take_stamp(std::uint64_t batch, broker::WalRecordWriter& wal);
+  // The alternatives of `stage`; null if it holds another one.
+  Candidate* candidate() const {
+    const auto* held = std::get_if<std::unique_ptr<Candidate>>(&stage);
+    return held == nullptr ? nullptr : held->get();
+  }
+  mirror::CopyRelease* release() const {
+    const auto* held = std::get_if<std::unique_ptr<mirror::CopyRelease>>(&stage);
+    return held == nullptr ? nullptr : held->get();
+  }
   // Whether the queue may read chunks. During an election a merge may replace a chunk, and the reply would then lack
   // messages that the new one has.
-  bool may_read() const { return candidate == nullptr; }
+  bool may_read() const { return candidate() == nullptr; }
 
   QueueRef ref;
   std::unique_ptr<broker::Queue> queue;
@@ -62,11 +72,12 @@ struct LocalQueue {
   broker::PolicyList::EffectivePolicyPtr policy;         // null: none
   std::shared_ptr<const DeadLetterSource> dead_letters;  // null: dead messages are dropped
   std::unique_ptr<mirror::Replicator> replicator;        // null: it has no mirrors
-  std::unique_ptr<Candidate> candidate;                  // null: the election is over, or none was needed
-  std::unique_ptr<mirror::CopyRelease> release;          // null during the election, or if no replica is retained
-  std::unique_ptr<mirror::Verification> verification;    // comparison with the mirrors; null if there is none
-  std::unique_ptr<broker::QueueTraffic> traffic;         // null: no message yet
-  Instant transfer_retry_ms = kNever;                    // when to retry the transfer to the preferred owner
+  // An epoch may begin with an election. Afterwards the owner releases the queue's retained replicas, if it has any.
+  // Neither pointer is null.
+  std::variant<std::monostate, std::unique_ptr<Candidate>, std::unique_ptr<mirror::CopyRelease>> stage;
+  std::unique_ptr<mirror::Verification> verification;  // comparison with the mirrors; null if there is none
+  std::unique_ptr<broker::QueueTraffic> traffic;       // null: no message yet
+  Instant transfer_retry_ms = kNever;                  // when to retry the transfer to the preferred owner
   // When the queue's timer fires; after end_batch(), none of the queue's deadlines is earlier.
   Instant scheduled_ms = kNever;
   // The stamp and trust level of this replica. During the election they date from before this epoch; afterwards the

@@ -168,7 +168,7 @@ void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects eff
 }
 
 void QueueHost::on_deleted(QueueId id, HostEffects effects) {
-  lacking_at_promotion_.erase(id);
+  elections_.forget_promotion(id);
   mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
   const OpenQueue hosted = open(id, effects);
   const broker::QueueStats stats = hosted ? hosted->queue->stats() : broker::QueueStats();
@@ -235,7 +235,7 @@ void QueueHost::list_nodes() {
 
 void QueueHost::erase(LocalQueue& hosted, const HostEffects& effects) {
   transfers_.end(hosted.ref.id);
-  end_election(hosted);
+  elections_.end_election(hosted);
   gate_.end(hosted.ref.id, effects.of_gate());
   paging_.lists().remove(hosted.paged);
   statistics_.remove(hosted.traffic.get());
@@ -258,7 +258,7 @@ broker::QueuePhase QueueHost::phase_of(const LocalQueue& hosted) const {
 
 broker::QueuePhase QueueHost::phase_of(const LocalQueue& hosted, broker::Majority majority) const {
   using enum broker::QueuePhase;
-  if (hosted.candidate != nullptr) return candidate;
+  if (hosted.candidate() != nullptr) return candidate;
   if (suspended_.contains(hosted.ref.id)) return suspended;
   if (deletions_.contains(hosted.ref.id)) return deleting;
   if (transfers_.has_begun(hosted.ref.id)) return transferring;
@@ -283,7 +283,7 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffe
           .replication = commit.mirror_records,
           .dead_letters_full = hosted.dead_letters != nullptr && dead_letters_.is_full(hosted.dead_letters->vhost),
           .dead_letters_held = dead_letters_.is_held(hosted),
-          .majority = hosted.candidate != nullptr ? broker::Majority::lost : majority,
+          .majority = hosted.candidate() != nullptr ? broker::Majority::lost : majority,
           .phase = phase_of(hosted, majority),
           .wait_limit_ms = gate_.wait_limit_ms(),
           .dropped = &dropped_,
@@ -372,8 +372,8 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     hosted->dirty = false;
     // apply_policy() will mark it again.
     if (hosted->lacks_settings) continue;
-    if (hosted->candidate != nullptr) step_election(*hosted, now, effects);
-    if (hosted->release != nullptr) step_release(hosted, now, effects);
+    if (hosted->candidate() != nullptr) elections_.step_election(*hosted, now, effects);
+    if (hosted->release() != nullptr) step_release(hosted, now, effects);
     broker::QueueEffects out = hosted.last_effects();
     const broker::OwnerProposals proposals(effects.proposals);
     out.proposals = &proposals;
@@ -396,7 +396,7 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     if (chunks != nullptr && !chunks->empty()) may_need_chunks_.push_back(id);
   }
   dirty_.clear();
-  for (const QueueId id : std::exchange(merging_, {})) apply_merge_batch(id, now, effects);
+  for (const QueueId id : elections_.take_merging()) apply_merge_batch(id, now, effects);
   mirrors_.send_acks(effects.of_mirrors());
   made_persistent_ = {};
   for (const DeadLetterService::Resumed& resumed : dead_letters_.end_batch(now, rng, effects)) {
@@ -421,13 +421,13 @@ void QueueHost::on_node_ended(NodeId node, const Now& now, HostEffects effects) 
 }
 
 void QueueHost::on_peer_absent(NodeId node, const Now& now, HostEffects effects) {
-  if (!catalog_.node_reachable(node)) absences_.on_lost(node, now.instant_ms);
+  if (!catalog_.node_reachable(node)) elections_.absences().on_lost(node, now.instant_ms);
   restart_replication(node);
   sweep_queues(SweepScope::changed, now, effects);
 }
 
 void QueueHost::on_peer_reset(NodeId node, const Now& now, HostEffects effects, bool ended) {
-  if (!catalog_.node_reachable(node)) absences_.on_lost(node, now.instant_ms);
+  if (!catalog_.node_reachable(node)) elections_.absences().on_lost(node, now.instant_ms);
   sweep_.add(PeerEvent{PeerEvent::Kind::reset, node, now, ended});
   sweep_queues(SweepScope::changed, now, effects);
 }
@@ -440,12 +440,12 @@ void QueueHost::apply_peer_changes(LocalQueue& hosted, HostEffects effects) {
       deletions_.on_peer_reset(hosted.ref.id, change.node);
       gate_.on_peer_reset(hosted.ref.id, change.node, change.has_ended);
     }
-    if (hosted.candidate != nullptr) {
-      hosted.candidate->election.on_peer_changed(change.node);
-      hosted.candidate->cancel_merge();
+    if (hosted.candidate() != nullptr) {
+      hosted.candidate()->election.on_peer_changed(change.node);
+      hosted.candidate()->cancel_merge();
     }
-    if (hosted.release != nullptr) hosted.release->on_peer_changed(change.node);
-    touched |= hosted.candidate != nullptr || hosted.release != nullptr;
+    if (hosted.release() != nullptr) hosted.release()->on_peer_changed(change.node);
+    touched |= hosted.candidate() != nullptr || hosted.release() != nullptr;
     touched |= apply_peer_change(change, *hosted.queue, hosted.replicator.get(), out);
   }
   if (!touched) return;
@@ -458,8 +458,8 @@ Instant QueueHost::deadline_of(const LocalQueue& hosted) const {
   if (deadline != kNever && is_at_rest(phase_of(hosted))) deadline = kNever;
   deadline = std::min(deadline, gate_.deadline(hosted.ref.id));
   if (hosted.replicator != nullptr) deadline = std::min(deadline, hosted.replicator->deadline());
-  if (hosted.candidate != nullptr) deadline = std::min(deadline, hosted.candidate->deadline());
-  if (hosted.release != nullptr) deadline = std::min(deadline, hosted.release->deadline());
+  if (hosted.candidate() != nullptr) deadline = std::min(deadline, hosted.candidate()->deadline());
+  if (hosted.release() != nullptr) deadline = std::min(deadline, hosted.release()->deadline());
   if (!transfers_.empty()) deadline = std::min(deadline, transfers_.deadline(hosted.ref.id));
   deadline = std::min(deadline, hosted.transfer_retry_ms);
   if (hosted.verification != nullptr) deadline = std::min(deadline, hosted.verification->deadline());
@@ -483,9 +483,9 @@ void QueueHost::check_invariants() const {
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
     check_invariants(*hosted);
     if (!transfers_.empty() && transfers_.contains(id)) ++in_transfer;
-    if (hosted->candidate != nullptr) ++elections;
+    if (hosted->candidate() != nullptr) ++elections;
   });
-  WARREN_CHECK(elections == elections_, "the elections are counted");
+  WARREN_CHECK(elections == elections_.running(), "the elections are counted");
   WARREN_CHECK(in_transfer == transfers_.size(), "a transfer ends when its queue leaves the shard");
 }
 
@@ -495,8 +495,7 @@ void QueueHost::check_invariants(const LocalQueue& hosted) const {
   hosted.queue->check_invariants();
   if (replicator != nullptr) replicator->check_invariants(catalog_.queue(id));
   WARREN_CHECK(mirrors_.find(id) == nullptr, "a shard has a queue or its mirror");
-  WARREN_CHECK(hosted.candidate == nullptr || !transfers_.contains(id), "a candidate does not transfer its queue");
-  WARREN_CHECK(hosted.candidate == nullptr || hosted.release == nullptr, "a candidate releases no copy");
+  WARREN_CHECK(hosted.candidate() == nullptr || !transfers_.contains(id), "a candidate does not transfer its queue");
   WARREN_CHECK(!hosted.dirty || std::ranges::count(dirty_, id) != 0, "a queue with an open batch is listed");
   WARREN_CHECK(!hosted.is_pending || std::ranges::count(pending_, id) != 0, "a queue that waits for the WAL is listed");
   // The rest is established by end_batch().

@@ -32,6 +32,7 @@
 #include "shard/queues/host_effects.hpp"
 #include "shard/queues/local_queue.hpp"
 #include "shard/queues/queue_deletions.hpp"
+#include "shard/queues/queue_elections.hpp"
 #include "shard/queues/queue_gate.hpp"
 #include "shard/queues/queue_paging.hpp"
 #include "shard/queues/queue_size_tracker.hpp"
@@ -67,7 +68,9 @@ class QueueHost {
         deletions_(catalog, self, shard),
         window_reserve_(self),
         catch_up_budget_(thresholds.catch_up_bytes),
-        merge_turns_(thresholds.merge_bytes),
+        elections_({catalog, storage, mirrors_, divergent_, gate_, deletions_, removals_, last_replication_id_,
+                    is_registered_},
+                   thresholds),
         streams_{{broker::session_id(broker::Service::stream_commits), self, shard}},
         deferred_consumers_(deferred_consumers),
         removals_(catalog),
@@ -87,10 +90,9 @@ class QueueHost {
   // Must be called before the recovered queues are created. `has_stopped_in_order`: the previous process of this node
   // shut down gracefully. `last_in_sync`: see RecoveredWal.
   void start(bool has_stopped_in_order, std::map<QueueId, mirror::StoredInSync> last_in_sync, const Now& now) {
-    last_in_sync_ = std::move(last_in_sync);
     mirrors_.set_stopped_in_order(has_stopped_in_order);
     mirrors_.follow_wall_clock(now);
-    absences_.start(now.instant_ms);
+    elections_.start(std::move(last_in_sync), now.instant_ms);
   }
   // Suspends these queues: they do not serve clients, and their mirrors on this shard accept no replication. Must be
   // called before start().
@@ -159,7 +161,7 @@ class QueueHost {
   void reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects);
   // Notes that this shard's out-of-sync mirror is being promoted to owner, so that its missing messages can be reported
   // as lost. Must precede the reconcile() that promotes the mirror.
-  void on_unsynced_promotion(QueueId id);
+  void on_unsynced_promotion(QueueId id) { elections_.on_unsynced_promotion(id); }
   // Transfers every queue to an in-sync mirror, if one can take it over. Returns whether a transfer is in progress.
   bool transfer_all(const Now& now, HostEffects effects);
   // Transfers one queue to its mirror on node `to`. A queue that has just arrived from another node first stays for two
@@ -172,8 +174,8 @@ class QueueHost {
   void restart_replication(NodeId node);
   // The node is back online. Queues that have a member on it resume replication, and may regain their majority.
   void on_peer_found(NodeId node) {
-    if (catalog_.node_reachable(node)) absences_.on_found(node);
-    if (catalog_.counters().has_had_members || elections_ != 0 || has_had_releases_)
+    if (catalog_.node_reachable(node)) elections_.absences().on_found(node);
+    if (catalog_.counters().has_had_members || elections_.may_await_node())
       sweep_.add(PeerEvent{PeerEvent::Kind::found, node});
   }
   // Handles a message between an owner and a mirror.
@@ -185,11 +187,11 @@ class QueueHost {
   const mirror::MirrorHost& mirrors() const { return mirrors_; }
   // Whether this shard owns the queue, but has not finished the election that checks whether its replica is the most
   // recent.
-  bool is_candidate(QueueId id) const { return find(id) != nullptr && find(id)->candidate != nullptr; }
+  bool is_candidate(QueueId id) const { return find(id) != nullptr && find(id)->candidate() != nullptr; }
   // Returns the stamp and trust level of this shard's replica of the queue, or nothing if the shard hosts no replica.
   std::optional<broker::CopyState> copy_state(QueueId id) const;
   // Returns the log lines about elections that were produced since the last call.
-  LogLines take_log() { return std::exchange(log_, {}); }
+  LogLines take_log() { return elections_.take_log(); }
   // Returns the queue's replicator. Null if this shard does not own the queue, or the queue has no mirrors.
   const mirror::Replicator* replicator(QueueId id) const;
 
@@ -272,7 +274,7 @@ class QueueHost {
   // Sets the queues with a chunk under repair. These queues do not release the retained replicas that the repair may
   // need.
   void set_open_repairs(mirror::OpenRepairs repairs);
-  bool has_open_repairs() const { return !open_repairs_.empty(); }
+  bool has_open_repairs() const { return elections_.has_open_repairs(); }
 
   bool has(QueueId id) const { return queues_.contains(id); }
   bool has_any(QueueId id) const { return has(id) || mirrors_.find(id) != nullptr; }
@@ -376,17 +378,7 @@ class QueueHost {
   void reconcile_as_owner(const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
   void reconcile_as_mirror(const broker::QueueDefinition& definition, NodeId self, bool was_owner, HostEffects effects);
   void update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition, HostEffects effects);
-  void begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
-  void step_election(LocalQueue& hosted, const Now& now, HostEffects effects);
-  // Continues a candidate's merge of missing messages from other replicas. Returns whether the merge is complete.
-  bool step_merge(LocalQueue& hosted, const Now& now, HostEffects effects);
   void apply_merge_batch(QueueId id, const Now& now, HostEffects effects);
-  void begin_serving(LocalQueue& hosted, const Now& now, HostEffects effects);
-  void end_election(LocalQueue& hosted);
-  void report_unsynced_promotion(QueueId id);
-  // Creates or removes the queue's CopyRelease, depending on whether it has retained replicas or open repairs. For
-  // `merged`, see CopyRelease.
-  void update_release(LocalQueue& hosted, const broker::QueueDefinition& definition, std::vector<NodeId> merged = {});
   void step_release(const OpenQueue& hosted, const Now& now, HostEffects effects);
   void finish_replication(LocalQueue& hosted, broker::Majority majority, const Now& now, HostEffects effects);
   void check_preferred_owner(LocalQueue& hosted, const Now& now);
@@ -408,7 +400,7 @@ class QueueHost {
   QueueDeletions deletions_;                       // no queue is both here and in transfers_
   broker::WindowReserve window_reserve_;           // outlives the queues
   mirror::CatchUpBudget catch_up_budget_;          // outlives the queues
-  mirror::MergeTurns merge_turns_;                 // outlives the queues
+  QueueElections elections_;                       // outlives the queues
   broker::StreamContext streams_;                  // outlives the queues
   broker::DeferredConsumers* deferred_consumers_;  // null: consumers are never deferred
   LocalQueues queues_;
@@ -416,7 +408,6 @@ class QueueHost {
   mirror::ReplicationId last_replication_id_ = 0;  // also numbers the verifications
   std::vector<QueueId> pending_;                   // queues with events that wait for mirrors or the WAL
   std::vector<QueueId> dirty_;
-  std::vector<QueueId> merging_;          // candidates with a merge batch to apply; empty outside end_batch()
   std::vector<QueueId> may_need_chunks_;  // queues with input since the last request_chunks()
   broker::RemovalRecorder removals_;
   QueueGate gate_;
@@ -427,14 +418,7 @@ class QueueHost {
   std::vector<NodeId> away_nodes_;                          // cached for catalog version nodes_version_
   std::vector<NodeId> running_nodes_;                       // cached for catalog version nodes_version_
   broker::CatalogVersion nodes_version_;
-  mirror::Absences absences_;
-  std::map<QueueId, mirror::StoredInSync> last_in_sync_;
-  std::map<QueueId, std::uint64_t> lacking_at_promotion_;  // missing message count of each promoted out-of-sync mirror
-  std::size_t elections_ = 0;                              // number of queues with an election in progress
-  mirror::OpenRepairs open_repairs_;
   bool is_registered_ = true;
-  bool has_had_releases_ = false;  // some queue has created a CopyRelease, which may be waiting for a node
-  LogLines log_;
   broker::DroppedMessages dropped_;
   QueueStatistics statistics_;
   QueueSizeTracker sizes_;

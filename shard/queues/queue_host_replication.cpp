@@ -1,8 +1,5 @@
 // Makes this shard the owner of a queue or hosts a mirror of it, and replicates the queues here.
-#include <fmt/core.h>
-
 #include <algorithm>
-#include <string_view>
 #include <utility>
 #include <variant>
 
@@ -15,9 +12,6 @@ namespace {
 
 // A queue that could not move to the owner that its policy wants tries again after this time.
 constexpr Instant kTransferRetry_ms = 15'000;
-
-// A merge that waits for the disk looks again after this time.
-constexpr Instant kMergePause_ms = 20;
 
 // Whether this node is marked as down, or about to be. Its contents are then no valid mirrors, but spare most of a
 // catch-up later.
@@ -45,31 +39,6 @@ broker::QueueContents first_contents(const broker::QueueDefinition& queue, NodeI
   return contents;
 }
 
-LogLine election_line(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view text) {
-  return {fmt::format("queue '{}' in vhost '{}': {}", queue.name, catalog.vhost(queue.vhost)->name, text),
-          LogLevel::warning, LogCategory::mirroring};
-}
-
-void log_win(const broker::Catalog& catalog, const broker::QueueDefinition& queue, mirror::Election::Outcome outcome,
-             std::uint64_t merged_count, LogLines& log) {
-  using Outcome = mirror::Election::Outcome;
-  const auto add = [&](std::string_view text) { log.push_back(election_line(catalog, queue, text)); };
-  if (outcome == Outcome::won_without_all)
-    add(
-        fmt::format("continuing without a member that has not come back. If another member has lost its last writes "
-                    "undetected, confirmed messages may be missing{}",
-                    queue.retained->has_protected() ? " until the absent member returns" : ""));
-  if (outcome == Outcome::won_with_damage) {
-    add(
-        fmt::format("continuing with a damaged replica, because no other replica is as recent; messages added from "
-                    "other replicas: {}",
-                    merged_count));
-    log.back().fault = LastingFault::data_damaged;
-  } else if (merged_count != 0) {
-    add(fmt::format("messages added from a node that had missed an election: {}", merged_count));
-  }
-}
-
 }  // namespace
 
 void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self, const Now& now, HostEffects effects) {
@@ -90,7 +59,7 @@ void QueueHost::reconcile_as_mirror(const broker::QueueDefinition& definition, N
                                     HostEffects effects) {
   const QueueId id = definition.ref.id;
   const bool is_mirror = contains(definition.mirrors, self);
-  lacking_at_promotion_.erase(id);
+  elections_.forget_promotion(id);
   mirror::Mirror* mirror = mirrors_.find(id);
   if (was_owner || (mirror == nullptr && (is_mirror || !is_registered_))) {
     broker::QueueContents contents =
@@ -123,10 +92,10 @@ void QueueHost::reconcile_as_owner(const broker::QueueDefinition& definition, co
   const OpenQueue hosted = open(id, effects);
   if (has_moved)
     hosted->movable_at_s = static_cast<std::uint32_t>(now.instant_ms / 1000 + broker::timeouts::kStayAfterMove_s);
-  if (is_new_epoch) begin_epoch(*hosted, definition, now, effects);
+  if (is_new_epoch) elections_.begin_epoch(*hosted, definition, now, effects);
   update_replicator(*hosted, definition, effects);
-  if (hosted->candidate == nullptr) report_unsynced_promotion(id);
-  update_release(*hosted, definition);
+  if (hosted->candidate() == nullptr) elections_.report_unsynced_promotion(id);
+  elections_.update_release(*hosted, definition);
   // A conversion changes its type, and a new slot map its role among the partitions.
   const bool may_have_changed =
       std::exchange(hosted->has_members, definition.has_members()) != definition.has_members() ||
@@ -135,16 +104,6 @@ void QueueHost::reconcile_as_owner(const broker::QueueDefinition& definition, co
   if (may_have_changed) apply_policy(*hosted, now, effects);
   check_preferred_owner(*hosted, now);
   mark_dirty(*hosted);
-}
-
-// Its election may still find a former mirror with the messages, so they count as lost only when the queue serves.
-void QueueHost::on_unsynced_promotion(QueueId id) {
-  if (const mirror::Mirror* mirror = mirrors_.find(id)) lacking_at_promotion_[id] = mirror->missing_count();
-}
-
-void QueueHost::report_unsynced_promotion(QueueId id) {
-  if (const auto lacking = lacking_at_promotion_.extract(id))
-    removals_.record(broker::RemovalReason::unsynced_promotion, id, lacking.mapped());
 }
 
 broker::QueueContents QueueHost::take_contents(QueueId id, HostEffects effects) {
@@ -177,89 +136,13 @@ std::optional<broker::CopyState> QueueHost::copy_state(QueueId id) const {
 
 // ---- elections ----
 
-// Requires: the queue has just been created. A recovered copy follows later, and is not verified either.
-void QueueHost::begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now,
-                            HostEffects effects) {
-  if (definition.mirrors_version == 0) return;
-  if (is_registered_ && !mirror::needs_election(catalog_, definition, hosted.copy.trust))
-    return hosted.take_stamp(0, effects.wal);
-  hosted.candidate = std::make_unique<Candidate>(now.instant_ms);
-  ++elections_;
-}
-
-void QueueHost::step_election(LocalQueue& hosted, const Now& now, HostEffects effects) {
-  using Outcome = mirror::Election::Outcome;
-  const broker::QueueDefinition* queue = catalog_.queue(hosted.ref.id);
-  // The queue is kept while the catalog changes to another generation.
-  if (queue == nullptr || queue->ref != hosted.ref || !is_registered_) {
-    hosted.candidate->cancel_merge();
-    return hosted.candidate->election.rest();
-  }
-  if (hosted.candidate->merge && !step_merge(hosted, now, effects)) return;
-  const mirror::StampResponse own{hosted.copy, mirrors_.has_stopped_in_order()};
-  const auto in_sync = last_in_sync_.find(hosted.ref.id);
-  const mirror::Candidacy candidacy{.catalog = catalog_,
-                                    .queue = *queue,
-                                    .messages = hosted.paged.messages,
-                                    .own = own,
-                                    .absences = absences_,
-                                    .last_in_sync = in_sync == last_in_sync_.end() ? nullptr : &in_sync->second,
-                                    .member_wait_ms = storage_.member_wait_ms};
-  const Outcome outcome = hosted.candidate->election.step(candidacy, now.instant_ms, effects.of_election());
-  if (outcome == Outcome::open) return;
-  if (outcome == Outcome::conceded) {
-    // Under load, the stamps of the members differ at most failovers.
-    if (own.copy.trust == broker::Trust::verified) return;
-    const char* reason = own.copy.trust == broker::Trust::damaged ? "damaged" : "not the most recent one";
-    return log_.push_back(election_line(catalog_, *queue,
-                                        fmt::format("the replica on this node is {}; node {} takes over", reason,
-                                                    catalog_.node(hosted.candidate->election.winner())->name)));
-  }
-  Candidate& candidate = *hosted.candidate;
-  if (auto sources = candidate.election.merge_sources(); !sources.empty() && sources != candidate.sources) {
-    candidate.sources = sources;
-    candidate.merge.emplace(hosted.ref, queue->owner, std::move(sources), last_replication_id_, merge_turns_);
-    if (!step_merge(hosted, now, effects)) return;
-  }
-  if (!candidate.election.list_unmerged(candidacy, now.instant_ms, effects.of_election())) return;
-  log_win(catalog_, *queue, outcome, candidate.merged_count, log_);
-  begin_serving(hosted, now, effects);
-}
-
-bool QueueHost::step_merge(LocalQueue& hosted, const Now& now, HostEffects effects) {
-  using Outcome = mirror::Merge::Outcome;
-  const QueueId id = hosted.ref.id;
-  Candidate& candidate = *hosted.candidate;
-  candidate.resumes_at = kNever;
-  switch (candidate.merge->step({hosted.paged.messages, divergent_.reserved(id)}, now.instant_ms,
-                                effects.outbound_replication)) {
-    case Outcome::open: return false;
-    case Outcome::timed_out: hosted.candidate = std::make_unique<Candidate>(now.instant_ms); return false;
-    case Outcome::has_batch: break;
-    case Outcome::complete:
-      candidate.merged_count += candidate.merge->merged_count();
-      candidate.merge.reset();
-      return true;
-  }
-  if (gate_.refuses(id)) {
-    // Since the end of their wait, consumers may have reached the Queue object that the batch would replace. Only a new
-    // epoch makes them subscribe again.
-    candidate.cancel_merge();
-    candidate.election.withdraw(now.instant_ms);
-  } else if (effects.is_disk_behind || mirrors_.is_paging_behind() || deletions_.contains(id)) {
-    candidate.resumes_at = now.instant_ms + kMergePause_ms;
-  } else {
-    merging_.push_back(id);
-  }
-  return false;
-}
-
 // A queue only appends messages, but a mirror takes them at any position. So the contents pass through one, into a new
 // Queue object. The commands at the gate come back to that one, and wait for as long as the merge makes progress.
 void QueueHost::apply_merge_batch(QueueId id, const Now& now, HostEffects effects) {
   LocalQueue& former = *find(id);
   const broker::QueueDefinition& definition = *catalog_.queue(id);
-  std::unique_ptr<Candidate> candidate = std::move(former.candidate);
+  // The election continues in the new object.
+  auto candidate = std::get<std::unique_ptr<Candidate>>(std::exchange(former.stage, {}));
   mirror::Mirror copy(former.ref, former.paged.messages.levels(), former.is_durable);
   copy.load(take_contents(id, effects));
   std::vector<mirror::ReplicationMessage> no_replies;
@@ -268,82 +151,28 @@ void QueueHost::apply_merge_batch(QueueId id, const Now& now, HostEffects effect
 
   create(definition, now, copy.take_contents());
   LocalQueue& merged = *find(id);
-  merged.candidate = std::move(candidate);
+  merged.stage = std::move(candidate);
   update_replicator(merged, definition, effects);
   mark_dirty(merged);
-}
-
-void QueueHost::begin_serving(LocalQueue& hosted, const Now& now, HostEffects effects) {
-  const broker::QueueDefinition& definition = *catalog_.queue(hosted.ref.id);
-  std::vector<NodeId> merged;
-  if (definition.type != broker::QueueType::stream)
-    for (const mirror::MergeSource& source : hosted.candidate->sources) merged.push_back(source.node);
-  end_election(hosted);
-  report_unsynced_promotion(hosted.ref.id);
-  update_release(hosted, definition, std::move(merged));
-  hosted.take_stamp(hosted.replicator == nullptr ? 0 : hosted.replicator->last_batch_index(), effects.wal);
-  if (hosted.replicator != nullptr) hosted.replicator->on_elected(hosted.is_durable ? effects.next_write : 0);
-  // Its timer starts a transfer that the catalog has asked for meanwhile.
-  if (catalog_.preferred_owner(hosted.ref.id)) hosted.transfer_retry_ms = now.instant_ms;
-}
-
-void QueueHost::end_election(LocalQueue& hosted) {
-  if (hosted.candidate == nullptr) return;
-  hosted.candidate.reset();
-  --elections_;
 }
 
 // ---- retained copies ----
 
 void QueueHost::set_open_repairs(mirror::OpenRepairs repairs) {
-  if (repairs == open_repairs_) return;
-  mirror::OpenRepairs affected = std::exchange(open_repairs_, repairs);
-  affected.merge(repairs);
-  for (const auto& [id, sources] : affected) {
+  for (const QueueId id : elections_.set_open_repairs(std::move(repairs))) {
     LocalQueue* hosted = find(id);
     const broker::QueueDefinition* definition = catalog_.queue(id);
     if (hosted == nullptr || definition == nullptr) continue;
-    update_release(*hosted, *definition);
-    if (hosted->release != nullptr) mark_dirty(*hosted);
+    elections_.update_release(*hosted, *definition);
+    if (hosted->release() != nullptr) mark_dirty(*hosted);
   }
-}
-
-void QueueHost::update_release(LocalQueue& hosted, const broker::QueueDefinition& definition,
-                               std::vector<NodeId> merged) {
-  const bool is_needed = !definition.retained->empty() || open_repairs_.contains(hosted.ref.id);
-  if (hosted.candidate != nullptr || !is_needed) return hosted.release.reset();
-  if (hosted.release == nullptr)
-    hosted.release = std::make_unique<mirror::CopyRelease>(std::move(merged), last_replication_id_, merge_turns_);
-  has_had_releases_ = true;
 }
 
 void QueueHost::step_release(const OpenQueue& hosted, const Now& now, HostEffects effects) {
-  const broker::QueueDefinition* queue = catalog_.queue(hosted->ref.id);
-  if (queue == nullptr || queue->ref != hosted->ref) return hosted->release.reset();
-  const broker::PositionSet reserved = divergent_.reserved(hosted->ref.id);
-  const auto repair = open_repairs_.find(hosted->ref.id);
-  const mirror::ServingOwner owner{.catalog = catalog_,
-                                   .queue = *queue,
-                                   .messages = hosted->paged.messages,
-                                   .reserved = reserved,
-                                   .replicator = hosted->replicator.get(),
-                                   .last_write = effects.wal.empty() ? effects.next_write - 1 : effects.next_write,
-                                   .durable_write = effects.durable_write,
-                                   .may_append = phase_of(*hosted) == broker::QueuePhase::serving &&
-                                                 !effects.is_disk_behind && !mirrors_.is_paging_behind(),
-                                   .repair_sources = repair == open_repairs_.end() ? nullptr : &repair->second};
-  std::vector<broker::AddressedCommand> publishes;
-  for (broker::QueuedMessage& queued :
-       hosted->release->step(owner, now.instant_ms, effects.outbound_replication, effects.proposals)) {
-    broker::Enqueue publish;
-    publish.message = std::move(queued.message);
-    publishes.push_back({hosted->ref, std::move(publish)});
-  }
+  std::vector<broker::AddressedCommand> publishes = elections_.step_release(*hosted, phase_of(*hosted), now, effects);
   if (publishes.empty()) return;
   broker::QueueEffects out = hosted.last_effects();
   hosted->queue->step(publishes, now, out);
-  log_.push_back(election_line(
-      catalog_, *queue, fmt::format("messages added from a node that had missed an election: {}", publishes.size())));
 }
 
 // ---- the owner's side of replication ----
@@ -357,17 +186,17 @@ void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinit
   std::unique_ptr<mirror::Replicator>& replicator = hosted.replicator;
   if (definition.mirrors.empty() && (replicator == nullptr || !replicator->has_pending())) {
     // No batches are counted from now on, so the stamp must be above all that a former mirror can have.
-    if (replicator != nullptr && hosted.candidate == nullptr)
+    if (replicator != nullptr && hosted.candidate() == nullptr)
       hosted.take_stamp(replicator->last_batch_index() + 1, effects.wal);
     hosted.queue->set_mirrored(false);
     return replicator.reset();
   }
   if (replicator == nullptr) {
     const std::uint64_t last_batch = hosted.copy.stamp.epoch == hosted.ref.epoch ? hosted.copy.stamp.batch : 0;
-    if (hosted.candidate == nullptr && hosted.copy.stamp.epoch != hosted.ref.epoch) hosted.take_stamp(0, effects.wal);
+    if (hosted.candidate() == nullptr && hosted.copy.stamp.epoch != hosted.ref.epoch) hosted.take_stamp(0, effects.wal);
     replicator = std::make_unique<mirror::Replicator>(
         definition.ref, last_replication_id_, storage_.catch_up_max_bytes_per_s, last_batch, gate_.wait_limit_ms());
-    if (hosted.candidate != nullptr) replicator->await_election();
+    if (hosted.candidate() != nullptr) replicator->await_election();
   }
   replicator->set_mirrors(definition, broker::syncs_automatically(hosted.policy.get()));
   hosted.queue->set_mirrored(true);
@@ -382,7 +211,7 @@ void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority
     hosted.replicator->set_given_up(majority == broker::Majority::lost && gate_.refuses(hosted.ref.id));
     hosted.replicator->end_batch(messages, write, effects.durable_write, now, effects.of_replicator(catch_up_budget_));
     if (const std::uint64_t batch = hosted.replicator->last_batch_index();
-        hosted.candidate == nullptr && batch != hosted.copy.stamp.batch) {
+        hosted.candidate() == nullptr && batch != hosted.copy.stamp.batch) {
       hosted.copy.stamp.batch = batch;
       // Transient messages alone cause no write.
       if (write != 0) hosted.take_stamp(batch, effects.wal);
@@ -447,7 +276,7 @@ bool QueueHost::transfer_all(const Now& now, HostEffects) {
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {
     const broker::QueueDefinition* definition = catalog_.queue(id);
     if (definition == nullptr || transfers_.contains(id) || deletions_.contains(id)) return;
-    if (hosted->candidate != nullptr || suspended_.contains(id)) return;
+    if (hosted->candidate() != nullptr || suspended_.contains(id)) return;
     const auto is_possible = [&](NodeId node) { return transfers_.is_possible(*definition, node); };
     auto at = std::ranges::find_if(definition->mirrors, [&](NodeId node) {
       return is_possible(node) && catalog_.node(node)->health == broker::NodeHealth::healthy;
@@ -464,7 +293,7 @@ bool QueueHost::transfer(QueueId id, NodeId to, const Now& now) {
   LocalQueue* hosted = find(id);
   const broker::QueueDefinition* definition = catalog_.queue(id);
   if (hosted == nullptr || definition == nullptr || !transfers_.is_possible(*definition, to)) return false;
-  if (deletions_.contains(id) || hosted->candidate != nullptr || suspended_.contains(id)) return false;
+  if (deletions_.contains(id) || hosted->candidate() != nullptr || suspended_.contains(id)) return false;
   if (transfers_.contains(id)) return transfers_.target(id) == to;
   transfers_.start(id, to, Instant{hosted->movable_at_s} * 1000, now);
   mark_dirty(*hosted);

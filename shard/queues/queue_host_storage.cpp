@@ -18,7 +18,7 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   broker::QueueContents contents = broker::load_contents(std::move(recovered), paged.messages.levels(), now);
   if (LocalQueue* hosted = find(id)) {
     // Without an election, the queue has taken the stamp of its epoch already.
-    if (hosted->candidate == nullptr) contents.copy = hosted->copy;
+    if (hosted->candidate() == nullptr) contents.copy = hosted->copy;
     hosted->load(std::move(contents), catalog_.queue(id)->history->contested);
     schedule(*hosted);
     mark_dirty(*hosted);
