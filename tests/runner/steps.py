@@ -173,7 +173,7 @@ def remaining():
         live("openapi-tools", f"{PYTEST} {OPENAPI_TOOLS}", "install-openapi-tools"),
         scenarios("helm", "install-helm"),
         live("differential", f"{PYTEST} tests/differential/test_differences.py", "install-rabbitmq"),
-        Step("everyday-events", f"{PYTEST} tests/differential/everyday/test_events.py", "nodes", ("build", "install-rabbitmq"), 3600),
+        Step("everyday-events", f"{PYTEST} tests/differential/everyday/test_events.py", "nodes", ("build", "install-rabbitmq"), 7200),
         live("shovels-reference", f"{PYTEST} -n 3 {SHOVELS_REFERENCE}", "install-rabbitmq"),
         live("package", "tests/package/debian_package.sh", "build-package"),
         Step("build-image", "tests/package/image.sh", "systems", limit_s=3600),

@@ -1,4 +1,4 @@
-"""Three nodes of either broker behind one interface. Each node has a network namespace, and default settings."""
+"""A cluster of either broker behind one interface. Each node has a network namespace, and default settings."""
 
 import json
 import os
@@ -8,8 +8,8 @@ import subprocess
 from tests.differential.everyday.table import QUEUE_TYPES
 from tests.differential.reference import Reference
 from tests.support.hosts import Hosts
-from tests.support.network import three_nodes
-from tests.support.rabbitmq import START_WITHIN
+from tests.support.network import namespaced_nodes
+from tests.support.rabbitmq import START_WITHIN, kill_with_children
 from tests.support.waiting import wait_for
 
 MIRRORED = "^mirrored"
@@ -20,12 +20,15 @@ COOKIE = "THECOOKIEOFEVERYDAYEVENTS"
 class WarrenCluster:
     queue_types = QUEUE_TYPES
 
-    def __init__(self, cluster):
-        self.nodes = three_nodes(cluster)
+    def __init__(self, cluster, shape):
+        self.shape = shape
+        self.nodes = namespaced_nodes(cluster, shape.nodes, ram=shape.ram_nodes)
         self.nodes[0].ctl("set_policy", "mirrored", MIRRORED, MIRRORING)
 
     def choose_affected(self):
-        """Puts the controller's leader first, because its silence disturbs the most."""
+        """Puts the controller's leader first, because its silence disturbs the most, unless only one node is a disc node."""
+        if self.shape.ram_nodes:
+            return
         leader = wait_for(lambda: self.nodes[0].status()["leader"], what="the controller has a leader")
         self.nodes.sort(key=lambda node: node.name != leader)
 
@@ -33,10 +36,12 @@ class WarrenCluster:
         return node.process.pid
 
     def is_complete(self):
-        return all(node.running() == "abc" for node in self.nodes)
+        return all(node.running() == self.shape.nodes for node in self.nodes)
 
     def may_stop(self, node):
-        checks = ("check_if_node_is_quorum_critical", "check_if_node_is_mirror_sync_critical")
+        # A quorum queue on two nodes always depends on both.
+        checks = ["check_if_node_is_mirror_sync_critical"]
+        checks += [] if self.shape.is_pair else ["check_if_node_is_quorum_critical"]
         return all(node.ctl_code(check) == 0 for check in checks)
 
 
@@ -46,11 +51,12 @@ class RabbitMQNode(Reference):
     port = 5672
     plugins = ()
 
-    def __init__(self, cluster, hosts, name):
+    def __init__(self, cluster, hosts, name, is_ram_node):
         self.hosts, self.name, self.space = hosts, name, hosts.space(name)
         self.host = self.address = hosts.address(name)
         peers = [f"cluster_formation.classic_config.nodes.{peer} = rabbit@{peer}\n" for peer in sorted({"a", name})]
-        super().__init__(cluster, name, "".join(["loopback_users = none\n", *peers]))
+        kind = f"cluster_formation.node_type = {'ram' if is_ram_node else 'disc'}\n"
+        super().__init__(cluster, name, "".join(["loopback_users = none\n", kind, *peers]))
 
     def choose_ports(self):
         """The node keeps the default ports, and needs only the cookie of its peers."""
@@ -89,6 +95,9 @@ class RabbitMQNode(Reference):
         self.processes[1].wait(START_WITHIN)
         self.processes.pop()
 
+    def kill(self):
+        kill_with_children(self.processes.pop())
+
     def start(self):
         self.processes.append(self.run("rabbitmq-server"))
         self.await_serving()
@@ -97,9 +106,12 @@ class RabbitMQNode(Reference):
 class RabbitMQCluster:
     queue_types = [kind for kind in QUEUE_TYPES if not kind.nearest]
 
-    def __init__(self, cluster):
-        hosts = Hosts(cluster, "abc")
-        self.nodes = [RabbitMQNode(cluster, hosts, name).await_serving() for name in "abc"]
+    def __init__(self, cluster, shape):
+        self.shape = shape
+        hosts = Hosts(cluster, shape.nodes)
+        self.nodes = [RabbitMQNode(cluster, hosts, name, name in shape.ram_nodes).await_serving() for name in shape.nodes]
+        disc_nodes = self.nodes[0].evaluate("length(rabbit_mnesia:cluster_nodes(disc))")
+        assert disc_nodes == str(len(shape.nodes) - len(shape.ram_nodes)), "the number of disc nodes"
         assert self.nodes[0].succeeds("rabbitmqctl", "set_policy", "mirrored", MIRRORED, MIRRORING)
 
     def choose_affected(self):
@@ -109,10 +121,12 @@ class RabbitMQCluster:
         return node.pid()
 
     def is_complete(self):
-        return all(node.evaluate("length(rabbit_nodes:list_running())") == "3" for node in self.nodes)
+        count = str(len(self.nodes))
+        return all(node.evaluate("length(rabbit_nodes:list_running())") == count for node in self.nodes)
 
     def may_stop(self, node):
-        checks = ("await_online_quorum_plus_one", "await_online_synchronised_mirrors")
+        checks = ["await_online_synchronised_mirrors"]
+        checks += [] if self.shape.is_pair else ["await_online_quorum_plus_one"]
         return all(node.evaluate(f"rabbit_upgrade_preparation:{check}(1000)") == "true" for check in checks)
 
 

@@ -1,5 +1,6 @@
 """The everyday events. Each function returns when its event is over."""
 
+import contextlib
 import dataclasses
 import os
 import signal
@@ -13,6 +14,8 @@ from tests.support.cpu_quota import limited_to
 
 LENGTHS_S = (1, 5, 20)
 AWAY_S = 2  # between the end of a node and its start
+OUTAGE_S = 8  # between a crash and the start
+DECLARING_CUT_S, DECLARE_AFTER_S = 6, 1.5
 STRAIN_S = 8  # of a CPU quota or a busy disk
 QUOTA_MS, QUOTA_PERIOD_MS = 2, 100  # the period is the default of Docker and Kubernetes
 FILE_MIB = 512
@@ -24,6 +27,8 @@ class Event:
     title: str
     description: str
     happen: Callable  # gets the Trial
+    declares_queues: bool = False  # the queues do not exist before the event
+    nodes_min: int = 2
 
 
 def pause(seconds, trial):
@@ -35,18 +40,55 @@ def pause(seconds, trial):
         os.kill(pid, signal.SIGCONT)
 
 
+def isolated(trial):
+    return network.cut(*((trial.affected, peer) for peer in trial.nodes[1:]))
+
+
 def cut(seconds, trial):
-    with network.cut(*((trial.affected, peer) for peer in trial.nodes[1:])):
+    with isolated(trial):
         time.sleep(seconds)
 
 
-def restart_node(trial, node):
+def declarations_during_cut(trial):
+    with isolated(trial):
+        time.sleep(DECLARE_AFTER_S)
+        trial.begin_flows()
+        time.sleep(DECLARING_CUT_S - DECLARE_AFTER_S)
+
+
+@contextlib.contextmanager
+def restarting(trial, node):
+    """Starts the node again after the block, which must end its process."""
     trial.stopping[node] = time.monotonic()
-    node.stop()
-    time.sleep(AWAY_S)
+    yield
     node.start()
     del trial.stopping[node]
     trial.restarted.add(node)
+
+
+def restart_node(trial, node):
+    with restarting(trial, node):
+        node.stop()
+        time.sleep(AWAY_S)
+
+
+def kill(trial):
+    with restarting(trial, trial.affected):
+        trial.affected.kill()
+        time.sleep(OUTAGE_S)
+
+
+def power_loss(trial):
+    with restarting(trial, trial.affected), isolated(trial):
+        trial.affected.kill()
+        time.sleep(OUTAGE_S)
+
+
+def two_absent(trial):
+    with restarting(trial, trial.nodes[-1]):
+        trial.nodes[-1].stop()
+        time.sleep(AWAY_S)
+        kill(trial)
 
 
 def restart(trial):
@@ -82,13 +124,31 @@ CUT = "No packet passes between one node and its peers. Its clients still reach 
 RESTART = f"One node gets `SIGTERM`, and is started {AWAY_S} s after it has ended."
 ROLLING = "Each node restarts in turn, as soon as all clients work and no replicated queue depends on it."
 QUOTA = f"For {STRAIN_S} s, one node gets {QUOTA_MS} ms of CPU time in every {QUOTA_PERIOD_MS} ms."
-DISK = f"For {STRAIN_S} s, another process writes and syncs files of {FILE_MIB} MiB on the disk of all three nodes."
+DISK = f"For {STRAIN_S} s, another process writes and syncs files of {FILE_MIB} MiB on the disk of all nodes."
+KILL = f"One node gets `SIGKILL`, and is started {OUTAGE_S} s later."
+POWER = (
+    f"One node is killed without its peers receiving another packet, and is started {OUTAGE_S} s later. "
+    "Its own clients are disconnected at once, and its files keep their unsynced writes."
+)
+ABSENT = f"One node gets `SIGTERM`. {AWAY_S} s later the affected node is killed, and {OUTAGE_S} s after that both are started."
+DECLARING = (
+    f"One node is cut off for {DECLARING_CUT_S} s. All queues are declared {DECLARE_AFTER_S} s into the cut, "
+    "and their clients begin as soon as the declaration is answered."
+)
 
 EVENTS = [
     *(Event(f"pause-{length}s", f"A pause of {length} s", PAUSE, partial(pause, length)) for length in LENGTHS_S),
     *(Event(f"cut-{length}s", f"A network cut of {length} s", CUT, partial(cut, length)) for length in LENGTHS_S),
+    Event("declarations", "Declarations during a cut", DECLARING, declarations_during_cut, declares_queues=True),
     Event("cpu-quota", "A CPU quota", QUOTA, cpu_quota),
     Event("busy-disk", "A busy disk", DISK, busy_disk),
     Event("one-restart", "A restart", RESTART, restart),
     Event("rolling-restart", "A rolling restart", ROLLING, rolling_restart),
+    Event("kill", "A kill", KILL, kill),
+    Event("power-loss", "A power loss", POWER, power_loss),
+    Event("two-absent", "Two absent nodes", ABSENT, two_absent, nodes_min=3),
 ]
+
+
+def events_of(shape):
+    return [event for event in EVENTS if len(shape.nodes) >= event.nodes_min]

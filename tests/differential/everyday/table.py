@@ -25,8 +25,35 @@ QUEUE_TYPES = [
     QueueType("delayed", {"x-queue-type": "quorum"}, nearest="quorum"),  # behind a delayed exchange
 ]
 
-# The node of the clients, and that of the queue's owner. Events affect node 0.
-PLACEMENTS = {"owner affected": (1, 0), "clients affected": (0, 1), "both affected": (0, 0), "neither affected": (1, 2)}
+
+@dataclasses.dataclass(frozen=True)
+class Shape:
+    """The nodes of a cluster, by their names. Node a is always a disc node."""
+
+    name: str
+    title: str
+    nodes: str
+    ram_nodes: str = ""
+
+    @property
+    def is_pair(self):
+        return len(self.nodes) == 2
+
+
+SHAPES = [
+    Shape("three-disc", "Three disc nodes", "abc"),
+    Shape("disc-ram-ram", "One disc node and two ram nodes", "abc", "bc"),
+    Shape("disc-disc", "Two disc nodes", "ab"),
+    Shape("disc-ram", "One disc node and one ram node", "ab", "b"),
+]
+
+# The node of the clients, and that of the queue's owner. Events affect node 0; node -1 is the last one.
+PLACEMENTS = {
+    "owner affected": (1, 0),
+    "clients affected": (0, 1),
+    "both affected": (0, 0),
+    "neither affected": (1, -1),
+}
 
 COLUMNS = {
     "lost": "confirmed messages that were not delivered",
@@ -100,15 +127,15 @@ def explain(outcomes, column):
     return f"{total(outcomes, column)} ({'; '.join(parts)})" if parts else "0"
 
 
-def load(folder, broker):
-    """Returns the recorded outcomes of a broker, by the name of the event."""
-    path = folder / f"{broker}.json"
+def load(folder, broker, shape):
+    """Returns the recorded outcomes of a broker on this shape, by the name of the event."""
+    path = folder / f"{broker}-{shape.name}.json"
     events = json.loads(path.read_text()) if path.exists() else {}
     return {event: [Outcome(**fields) for fields in outcomes] for event, outcomes in events.items()}
 
 
-def record(folder, broker, event, outcomes):
+def record(folder, broker, shape, event, outcomes):
     """Replaces the outcomes of this event, and keeps those of the other events."""
-    events = load(folder, broker) | {event: outcomes}
+    events = load(folder, broker, shape) | {event: outcomes}
     folder.mkdir(parents=True, exist_ok=True)
-    (folder / f"{broker}.json").write_text(json.dumps(events, default=dataclasses.asdict, indent=1))
+    (folder / f"{broker}-{shape.name}.json").write_text(json.dumps(events, default=dataclasses.asdict, indent=1))

@@ -1,13 +1,12 @@
 """Runs each everyday event on RabbitMQ 3.13 and on Warren, and compares what their clients see."""
 
 import contextlib
-import functools
 
 import pytest
 
 from tests.differential.everyday import table
 from tests.differential.everyday.brokers import BROKERS
-from tests.differential.everyday.events import EVENTS, cpu_quota
+from tests.differential.everyday.events import cpu_quota, events_of
 from tests.differential.everyday.trial import Trial
 from tests.support.cpu_quota import CPU_GROUPS
 from tests.support.fixtures import running_cluster
@@ -23,22 +22,34 @@ pytestmark = [
 
 @pytest.fixture(scope="module")
 def started(request):
-    """Returns the cluster of a broker by its name. All events share it, because RabbitMQ starts slowly."""
-    with contextlib.ExitStack() as clusters:
-        yield functools.cache(lambda broker: BROKERS[broker](clusters.enter_context(running_cluster(request))))
+    """Returns the cluster of a broker by its name and shape. The events share it, because RabbitMQ starts slowly."""
+    clusters = {}
+    with contextlib.ExitStack() as running:
+
+        def cluster_of(broker, shape):
+            if any(cluster.shape != shape for cluster in clusters.values()):
+                running.close()
+                clusters.clear()
+            if broker not in clusters:
+                clusters[broker] = BROKERS[broker](running.enter_context(running_cluster(request)), shape)
+            return clusters[broker]
+
+        yield cluster_of
 
 
-@pytest.mark.parametrize("event", EVENTS, ids=lambda event: event.name)
-def test_clients_are_no_worse_off_than_on_rabbitmq(request, started, event):
+@pytest.mark.parametrize(
+    "shape, event", [(shape, event) for shape in table.SHAPES for event in events_of(shape)], ids=lambda one: one.name
+)
+def test_clients_are_no_worse_off_than_on_rabbitmq(request, started, shape, event):
     # pytest knows these options only if its command line names this folder.
     chosen, folder = request.config.getoption("broker", None), request.config.getoption("results", table.RESULTS)
     if event.happen is cpu_quota:
         require_permission("create cgroups", "test", "-w", CPU_GROUPS)
     for broker in [chosen] if chosen else BROKERS:
-        trial = Trial(started(broker))
-        table.record(folder, broker, event.name, trial.run(event))
+        trial = Trial(started(broker, shape))
+        table.record(folder, broker, shape, event.name, trial.run(event))
         trial.delete_queues()
-    warren, rabbitmq = (table.load(folder, broker).get(event.name) for broker in ("warren", "rabbitmq"))
+    warren, rabbitmq = (table.load(folder, broker, shape).get(event.name) for broker in ("warren", "rabbitmq"))
     if not (warren and rabbitmq):
         pytest.skip(f"recorded, but {folder} has no result of the other broker")
     if wrong := list(table.wrong_cells(warren, rabbitmq)):

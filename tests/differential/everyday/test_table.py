@@ -1,6 +1,6 @@
 """The comparison finds the cells in which Warren is worse, and no other ones."""
 
-from tests.differential.everyday.table import Outcome, load, record, wrong_cells
+from tests.differential.everyday.table import SHAPES, Outcome, load, record, wrong_cells
 
 
 def outcome(queue_type="classic", was_away=False, **counts):
@@ -37,6 +37,6 @@ def test_a_type_that_rabbitmq_lacks_is_compared_with_the_nearest_one():
 
 
 def test_a_recorded_event_keeps_the_other_ones(tmp_path):
-    record(tmp_path, "warren", "pause", [outcome(nacks=1)])
-    record(tmp_path, "warren", "cut", [outcome()])
-    assert load(tmp_path, "warren") == {"pause": [outcome(nacks=1)], "cut": [outcome()]}
+    record(tmp_path, "warren", SHAPES[0], "pause", [outcome(nacks=1)])
+    record(tmp_path, "warren", SHAPES[0], "cut", [outcome()])
+    assert load(tmp_path, "warren", SHAPES[0]) == {"pause": [outcome(nacks=1)], "cut": [outcome()]}

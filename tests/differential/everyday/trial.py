@@ -1,6 +1,7 @@
 """Runs one event on one broker, with a queue of each type in each placement."""
 
 import collections
+import concurrent.futures
 import contextlib
 import time
 
@@ -42,6 +43,11 @@ class Flow:
             self.call_owner("exchange.declare", exchange=self.exchange, durable=True, **delayed)
             self.call_owner("queue.bind", queue=self.queue, exchange=self.exchange)
 
+    def begin(self):
+        self.declare()
+        for client in self.clients:
+            client.start()
+
     def delete(self):
         if self.exchange:
             self.call_owner("exchange.delete", exchange=self.exchange)
@@ -75,18 +81,22 @@ class Trial:
         self.affected = self.nodes[0]
         self.stopping = {}  # for a node that stops or is away: when it got the signal
         self.restarted = set()
+        self.beginnings = []  # the futures of begin_flows()
         self.flows = [Flow(self, kind, placement) for kind in broker.queue_types for placement in PLACEMENTS]
         self.requesters = [client for flow in self.flows for client in flow.requesters]
 
     def run(self, event):
         """Returns an outcome for each queue."""
-        for flow in self.flows:
-            flow.declare()
-        self.await_copies(self.affected)
-        with self.running_clients():
-            assert self.await_service(), "not all clients work before the event"
+        with self.ending_clients():
+            if not event.declares_queues:
+                for flow in self.flows:
+                    flow.begin()
+                self.await_copies(self.affected)
+                assert self.await_service(), "not all clients work before the event"
             event.happen(self)
             event_end = time.monotonic()
+            for beginning in self.beginnings:
+                beginning.result()
             self.await_cluster()
             self.await_service()
             # Later messages are not counted. They only show that an earlier one is missing, and not merely late.
@@ -98,18 +108,23 @@ class Trial:
         for flow in self.flows:
             flow.delete()
 
+    def begin_flows(self):
+        """Declares the queues and starts their clients in the background, because a declaration may have to wait."""
+        threads = concurrent.futures.ThreadPoolExecutor(len(self.flows))
+        self.beginnings = [threads.submit(flow.begin) for flow in self.flows]
+        threads.shutdown(wait=False)
+
     @contextlib.contextmanager
-    def running_clients(self):
+    def ending_clients(self):
         clients = [client for flow in self.flows for client in flow.clients]
-        for client in clients:
-            client.start()
         try:
             yield
         finally:
             for client in clients:
                 client.is_ending = True
             for client in clients:
-                client.join()
+                if client.is_alive():
+                    client.join()
 
     def await_cluster(self):
         wait_for(self.broker.is_complete, RECOVERY_S, "each node lists all nodes as running")
