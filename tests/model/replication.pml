@@ -32,6 +32,9 @@
 #ifndef CHANGES
 #define CHANGES 0 /* how often an owner begins to add or remove a member */
 #endif
+#ifndef TIMEOUTS
+#define TIMEOUTS 0 /* how often a candidate stops waiting for an absent member */
+#endif
 
 /* No protocol survives the loss of the only copy. */
 #define FEWEST_MEMBERS (FAULTS > 0 -> 2 : 1)
@@ -81,6 +84,7 @@ typedef Epoch {
 
   byte verified_supporters;     /* have answered that they are verified and have no higher stamp */
   byte supporters;              /* have answered that they are damaged or have no higher stamp */
+  byte damaged_supporters;
 
   byte messages;                /* all that the owner has, on disk or not */
   byte published;               /* the messages that have a batch in this epoch */
@@ -100,12 +104,14 @@ Epoch epochs[EPOCHS + 1]; /* counted from 1 */
 /* The controller. It stands for the catalog, which Raft replicates. */
 byte latest_epoch;
 byte members;
+byte unmerged; /* the copies that have missed an election, and keep their messages until they are released */
 
 /* The protocol does not see these. They keep the search within its bounds and assumptions. */
 byte faulty;        /* the copy that is silently old or damaged, if any */
 byte used_messages; /* how many different messages were published */
 byte used_restarts;
 byte used_changes;
+byte used_timeouts;
 
 hidden byte i; /* for loops within one step */
 
@@ -118,7 +124,8 @@ hidden byte i; /* for loops within one step */
 /* ---- the safety property ---- */
 
 /* Every elected owner has every message that is confirmed in an earlier epoch. An old owner may confirm after the
- * election, so both events are recorded, and whichever comes second makes the comparison. */
+ * election, so both events are recorded, and whichever comes second makes the comparison. While there are unmerged
+ * copies, the owner may lack such a message. It is then checked when the last of these copies is released. */
 #define NEVER 255
 byte first_confirmed_in[MESSAGES] = NEVER;
 byte last_missing_in[MESSAGES];
@@ -132,10 +139,11 @@ inline record_confirm(number) {
   assert(last_missing_in[number] <= first_confirmed_in[number])
 }
 
-inline record_election() {
+inline record_owner() {
   for (i : 0 .. MESSAGES - 1) {
     if
-    :: !has(own.messages, i) && known_epoch[self] > last_missing_in[i] -> last_missing_in[i] = known_epoch[self]
+    :: !unmerged && !has(current.messages, i) && known_epoch[self] > last_missing_in[i] ->
+       last_missing_in[i] = known_epoch[self]
     :: else
     fi;
     assert(last_missing_in[i] <= first_confirmed_in[i])
@@ -160,6 +168,7 @@ inline give_up_epoch() {
   current.seats = 0;
   current.verified_supporters = 0;
   current.supporters = 0;
+  current.damaged_supporters = 0;
   current.messages = 0;
   current.published = 0;
   current.last_batch = 0;
@@ -234,6 +243,7 @@ inline support() {
   election.supporters = election.supporters | only(self);
   if
   :: is_trusted(own) -> election.verified_supporters = election.verified_supporters | only(self)
+  :: TIMEOUTS > 0 && own.trust == DAMAGED -> election.damaged_supporters = election.damaged_supporters | only(self)
   :: else
   fi
 }
@@ -255,17 +265,36 @@ inline win() {
   current.role = OWNER;
   current.verified_supporters = 0;
   current.supporters = 0;
+  current.damaged_supporters = 0;
   current.messages = own.messages;
   current.stored_by[0] = only(self);
   own.stamp = stamp_of(known_epoch[self], 0);
   printf("node %d wins epoch %d with the set of messages %d\n", self, known_epoch[self], own.messages);
-  record_election();
+  record_owner();
   become_verified();
   /* No election follows the last epoch, so nothing that its owner does could be found wrong. This saves most states. */
   if
-  :: known_epoch[self] == EPOCHS -> give_up_epoch()
+  :: known_epoch[self] == EPOCHS && !unmerged -> give_up_epoch()
   :: else
   fi
+}
+
+/* After a timeout, a majority of undamaged copies decides. One of them may be silently old, and the absent member may
+ * have the only other copy of a confirmed message. The model has no clock, so the timeout can come at any moment. */
+#define undamaged_supporters without(current.supporters | only(self), current.damaged_supporters)
+#define has_undamaged_majority (own.trust != DAMAGED && is_majority(undamaged_supporters, current.seats))
+#define can_time_out (used_timeouts < TIMEOUTS && is_holder_as(CANDIDATE) && !can_win && has_undamaged_majority)
+
+/* The catalog accepts the list only from the candidate of the latest epoch. */
+#define can_win_after_timeout (can_time_out && known_epoch[self] == latest_epoch)
+
+inline win_after_timeout() {
+  used_timeouts++;
+#ifndef FORGET_ABSENT_COPY
+  unmerged = unmerged | without(current.seats, current.supporters | only(self));
+#endif
+  printf("node %d stops waiting, and the set of unmerged copies is %d\n", self, unmerged);
+  win()
 }
 
 /* ---- publishing ---- */
@@ -353,6 +382,26 @@ inline complete_catch_up() {
   printf("node %d has caught up with batch %d of epoch %d\n", self, current.last_batch, known_epoch[self])
 }
 
+/* ---- unmerged copies ---- */
+
+/* The node has learnt of the latest epoch, so its copy no longer changes. */
+#define is_merging (has(unmerged, self) && known_epoch[self] == latest_epoch && current.role == OWNER)
+
+/* Until a majority has the merged messages, the next election could still lose them. */
+#ifdef RELEASE_BEFORE_REPLICATION
+#define are_merged_messages_safe true
+#else
+#define are_merged_messages_safe is_majority(current.stored_by[current.last_batch], current.seats)
+#endif
+
+#define can_release (is_merging && !surplus && are_merged_messages_safe)
+
+inline release() {
+  unmerged = without(unmerged, only(self));
+  record_owner();
+  printf("node %d is released\n", self)
+}
+
 /* ---- changes of members ---- */
 
 #define addable without(first(NODES), current.seats)
@@ -399,7 +448,7 @@ inline learn_of_change() {
   printf("node %d learns of the change\n", self)
 }
 
-#define is_needed has(members | current.seats | current.new_seats, self)
+#define is_needed has(members | current.seats | current.new_seats | unmerged, self)
 #define can_delete_copy (known_epoch[self] == latest_epoch && !is_needed && own.stamp != 0)
 
 /* An empty copy counts as verified. That is the worst case, because it then supports every candidate. */
@@ -431,6 +480,7 @@ end:
   :: d_step { used_restarts < RESTARTS -> used_restarts++; restart() }
   :: d_step { can_support -> support() }
   :: d_step { can_win -> win() }
+  :: d_step { can_win_after_timeout -> win_after_timeout() }
 
   :: atomic { is_holder_as(OWNER) && publishable -> choose(choice, publishable); publish(choice); choice = 0 }
   :: d_step { can_store_batch -> store_batch() }
@@ -439,9 +489,12 @@ end:
 #ifdef STAMP_BEFORE_CATCH_UP
   :: d_step { can_catch_up && own.stamp != owners_stamp -> own.stamp = owners_stamp }
 #endif
-  :: atomic { can_catch_up && surplus -> choose(choice, surplus); remove_surplus(choice); choice = 0 }
+  :: atomic { can_catch_up && surplus && !has(unmerged, self) -> choose(choice, surplus); remove_surplus(choice); choice = 0 }
   :: atomic { can_catch_up && !surplus && missing -> choose(choice, missing); copy_missing(choice); choice = 0 }
   :: d_step { can_catch_up && !surplus && !missing -> complete_catch_up() }
+
+  :: atomic { is_merging && surplus -> choose(choice, surplus); publish(choice); choice = 0 }
+  :: d_step { can_release -> release() }
 
   :: atomic { can_begin_change && addable -> choose(choice, addable); begin_change(choice); choice = 0 }
   :: atomic { can_begin_change && removable -> choose(choice, removable); begin_change(choice); choice = 0 }
@@ -451,7 +504,8 @@ end:
   od
 }
 
-#define is_no_other_faulty (without(faulty, only(self)) == 0)
+/* A fault lasts until every copy that could repair it is merged. */
+#define is_no_other_faulty (without(faulty, only(self)) == 0 && !unmerged)
 
 /* One fault of one node. A backup from any moment also covers the loss of the last writes. */
 proctype Fault() {
@@ -480,7 +534,7 @@ end:
        self = 0
      }
   :: atomic {
-       choose(self, (faulty == 0 -> first(NODES) : faulty));
+       choose(self, (unmerged -> 0 : (faulty == 0 -> first(NODES) : faulty)));
        d_step {
          restart();
          own.messages = 0;
