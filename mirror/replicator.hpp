@@ -95,6 +95,11 @@ class Replicator {
   // Set when the queue has waited too long for its majority or its election. While it is set, publishes are nacked at
   // once instead of waiting for mirrors, and events that need no majority are released.
   void set_given_up(bool on) { has_given_up_ = on; }
+  // Whether a mirror has caught up in this epoch. A new mirror may then be its successor, and needs no request by an
+  // operator to catch up.
+  bool has_had_complete_mirror() const { return !ever_caught_up_.empty() || expects_successor_; }
+  // Call if an earlier replicator of this epoch has had a complete mirror.
+  void expect_successor() { expects_successor_ = true; }
   // The node is online again. Returns whether end_batch() should be called soon.
   bool on_peer_found(NodeId node);
 
@@ -212,6 +217,7 @@ class Replicator {
   bool may_catch_up_ = true;             // see is_catch_up_wanted()
   std::vector<MirrorProgress> mirrors_;  // one entry per mirror in the definition at mirrors_version_
   std::vector<NodeId> ever_caught_up_;   // nodes whose mirror had caught up in this epoch, each once
+  bool expects_successor_ = false;       // see expect_successor()
   // The output of the queue in the open batch. end_batch() empties all three.
   broker::WalRecordWriter records_{broker::WalRecordWriter::LargeMessages::referred};
   std::vector<broker::AddressedEvent> confirms_;

@@ -88,10 +88,11 @@ struct LocalQueue {
   std::uint32_t movable_at_s = 0;   // the earliest time of its next transfer
   std::uint32_t seen_changes = 0;   // see QueueSweep::changes_after()
   broker::StatsInterval last_used = 0;
-  bool dirty = false;           // has had input in this batch, and is in QueueHost::dirty_
-  bool lacks_settings = false;  // the queue must stay idle until its definition and policy are applied
-  bool is_pending = false;      // is in QueueHost::pending_; set by end_batch if its replicator holds confirms
-  bool is_resized = false;      // is in QueueHost::resized_
+  bool dirty = false;            // has had input in this batch, and is in QueueHost::dirty_
+  bool lacks_settings = false;   // the queue must stay idle until its definition and policy are applied
+  bool is_pending = false;       // is in QueueHost::pending_; set by end_batch if its replicator holds confirms
+  bool is_resized = false;       // is in QueueHost::resized_
+  bool has_lost_mirror = false;  // its last mirror was complete, and the policy still wants one
   bool has_members;
   // Copied from the definition, because the catalog no longer contains it when the queue's deletion is processed.
   bool is_exclusive;

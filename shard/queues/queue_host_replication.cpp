@@ -188,6 +188,8 @@ void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinit
     // No batches are counted from now on, so the stamp must be above all that a former mirror can have.
     if (replicator != nullptr && hosted.candidate() == nullptr)
       hosted.take_stamp(replicator->last_batch_index() + 1, effects.wal);
+    if (replicator != nullptr) hosted.has_lost_mirror = replicator->has_had_complete_mirror();
+    hosted.has_lost_mirror &= catalog_.has_mirror_policy(hosted.ref.id);
     hosted.queue->set_mirrored(false);
     return replicator.reset();
   }
@@ -197,6 +199,7 @@ void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinit
     replicator = std::make_unique<mirror::Replicator>(
         definition.ref, last_replication_id_, storage_.catch_up_max_bytes_per_s, last_batch, gate_.wait_limit_ms());
     if (hosted.candidate() != nullptr) replicator->await_election();
+    if (hosted.has_lost_mirror) replicator->expect_successor();
   }
   replicator->set_mirrors(definition, broker::syncs_automatically(hosted.policy.get()));
   hosted.queue->set_mirrored(true);

@@ -25,6 +25,17 @@ TEST_CASE("a new mirror gets old messages if the policy allows it or an operator
   CHECK(pair.last_proposal() != nullptr);
 }
 
+TEST_CASE("the successor of a complete mirror gets old messages without a request") {
+  MirroredQueue pair(false, false);
+  pair.replicator.expect_successor();
+  pair.publish("old", 1);
+  pair.drop_messages();
+  pair.deliver_all();
+  pair.end_batch();
+  pair.deliver_all();
+  CHECK(pair.has_same_messages());
+}
+
 TEST_CASE("a new mirror has caught up when consumers have removed all old messages") {
   MirroredQueue pair(false, false);
   pair.publish("old", 1);
