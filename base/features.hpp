@@ -54,6 +54,14 @@ inline constexpr Feature kLimitedPartitions = {
 inline constexpr Feature kReplyVhosts = {
     "reply_vhosts", 3, "direct replies between nodes carry their vhost, and are delivered only within that vhost"};
 
+// Without it, a ram node does not continue when the disc node of its two-node cluster fails.
+inline constexpr Feature kRamSurvivors = {
+    "ram_survivors", 3, "the ram node of a two-node cluster takes over mirrored queues when the disc node fails"};
+
+// Without it, a node that is cut off drops messages for queues and bindings that were declared meanwhile.
+inline constexpr Feature kCurrentDefinitions = {
+    "current_definitions", 3, "a node holds unroutable messages while its definitions may be out of date"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "all features of the first release of Warren"},
@@ -64,6 +72,8 @@ inline constexpr Feature kFeatures[] = {
     kPropertyWindows,
     kLimitedPartitions,
     kReplyVhosts,
+    kRamSurvivors,
+    kCurrentDefinitions,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

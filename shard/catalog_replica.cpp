@@ -297,10 +297,11 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
 
 CatalogActions CatalogReplica::set_absent(const cluster::AbsentPeers& absent) {
   CatalogActions actions;
-  const cluster::AbsentPeers before{catalog_.unreachable(), catalog_.given_up(), catalog_.ending()};
+  const cluster::AbsentPeers before{catalog_.unreachable(), catalog_.given_up(), catalog_.ending(), catalog_.overdue()};
   catalog_.set_unreachable(absent.unreachable);
   catalog_.set_given_up(absent.given_up);
   catalog_.set_ending(absent.ending);
+  catalog_.set_overdue(absent.overdue);
   for (const NodeId node : absent.unreachable)
     if (!contains(before.unreachable, node)) actions.push_back(AwaitPeer{node});
   for (const NodeId node : absent.given_up)
@@ -310,7 +311,20 @@ CatalogActions CatalogReplica::set_absent(const cluster::AbsentPeers& absent) {
   std::ranges::set_difference(before.given_up, absent.given_up, std::inserter(resolved, resolved.end()));
   std::ranges::set_difference(before.ending, absent.ending, std::inserter(resolved, resolved.end()));
   for (const NodeId node : resolved) actions.push_back(ResolvePeer{{node, has_ended(node)}});
+  if (absent.overdue != before.overdue) actions.push_back(EndWaits{});
   return actions;
+}
+
+// The definitions are proven current several times a second, so the sessions are visited only if one may be waiting.
+CatalogActions CatalogReplica::set_standing(const broker::Standing& standing, Instant now) {
+  const broker::Standing before = catalog_.standing();
+  catalog_.set_standing(standing);
+  const auto ends_wait = [&](broker::Activity activity) {
+    return before.must_await(activity, now) && !standing.must_await(activity, now);
+  };
+  const bool has_lost_majority = standing.is_majority_lost && !before.is_majority_lost;
+  if (ends_wait(broker::Activity::route) || ends_wait(broker::Activity::drop) || has_lost_majority) return {EndWaits{}};
+  return {};
 }
 
 // ---- snapshots ----

@@ -82,6 +82,10 @@ struct DropPeer {
 struct ResolvePeer {
   broker::NodeLoss found;
 };
+// Clients that wait for a replicated queue, for current definitions or for a majority may be able to continue, or must
+// be refused now.
+struct EndWaits {};
+
 struct RestartPeer {
   NodeId node;
 };
@@ -117,7 +121,7 @@ using CatalogAction =
     std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, KeepQueues, ApplyPolicies, TransferQueues,
                  CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, AwaitPeer, DropPeer, ResolvePeer,
                  RestartPeer, ChangeOwners, UpdatePartitions, CloseSessions, ReviewSessions, DeleteAbandonedQueues,
-                 WriteLog, ReportUnsyncedPromotion>;
+                 WriteLog, ReportUnsyncedPromotion, EndWaits>;
 // The shard must execute these actions in order, before it applies another change to the catalog.
 using CatalogActions = std::vector<CatalogAction>;
 
@@ -173,6 +177,7 @@ class CatalogReplica {
   // Records which peers are unreachable, given up or ending. An empty result means that the shard need not react.
   CatalogActions set_absent(const cluster::AbsentPeers& absent);
 
+  CatalogActions set_standing(const broker::Standing& standing, Instant now);
   // Returns a copy of the catalog for other shards.
   std::shared_ptr<const broker::CatalogImage> image() const;
 

@@ -159,6 +159,7 @@ class Shard final : private CatalogFollower {
   void follow(const CatalogActions& actions) override;
   void replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent) override;
   bool set_absent_peers(const cluster::AbsentPeers& absent) override;
+  void set_standing(const broker::Standing& standing) override;
   void release_held_batches() override { pending_.held_batches.release(catalog(), accept_batches()); }
 
   void execute(const StartQueues& action);
@@ -166,6 +167,7 @@ class Shard final : private CatalogFollower {
   void execute(const AwaitPeer& action);
   void execute(const DropPeer& action);
   void execute(const ResolvePeer& action);
+  void execute(const EndWaits& action);
   void execute(const RestartPeer& action) { give_up_forwarded(action.node); }
   void execute(const ChangeOwners& action);
   void execute(const CompareGenerations& action);

@@ -9,6 +9,7 @@
 
 #include "base/ids.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
+#include "broker/catalog/situation.hpp"
 #include "broker/definitions/commands.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/session/connection_counts.hpp"
@@ -53,6 +54,8 @@ struct ShardBatch {
   std::optional<std::vector<NodeId>> unreachable = {};
   // The peers that are unreachable, given up or ending. Set only if they have changed, and only within a node.
   std::optional<cluster::AbsentPeers> absent_peers = {};
+  // What the node may do. Set only if it has changed, and only within a node.
+  std::optional<broker::Standing> standing = {};
   // The nodes with failed or stalled disks. Set only if they have changed, and only within a node.
   std::optional<SickDisks> sick_disks = {};
   // Client counts for enforcing connection and channel limits. An ordinary shard sends its own counts; the controller
@@ -73,8 +76,8 @@ struct ShardBatch {
   bool empty() const {
     return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&
            session_events.empty() && history.empty() && session_messages.empty() && proposals.empty() &&
-           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !absent_peers && !sick_disks &&
-           !connections && !queue_sizes && replayed_keys.empty();
+           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !absent_peers && !standing &&
+           !sick_disks && !connections && !queue_sizes && replayed_keys.empty();
   }
 };
 

@@ -35,6 +35,8 @@ bool Shard::set_absent_peers(const cluster::AbsentPeers& absent) {
   return true;
 }
 
+void Shard::set_standing(const broker::Standing& standing) { follow(replica_.set_standing(standing, now_.instant_ms)); }
+
 // ---- actions ----
 
 void Shard::follow(const CatalogActions& actions) {
@@ -50,6 +52,7 @@ void Shard::execute(const StartQueues&) {
 
 void Shard::execute(const DropQueue& action) {
   resender_.on_deleted(action.queue);
+  flow_.check_paused_publishers();
   reconciler_.execute(action, now_, host_effects());
 }
 
@@ -81,7 +84,15 @@ void Shard::execute(const DropPeer& action) {
 void Shard::execute(const ResolvePeer& action) {
   if (action.found.ended) queues_.on_node_ended(action.found.node, now_, host_effects());
   queues_.on_peer_found(action.found.node);
+  resender_.review_held(now_.instant_ms);
   sessions_.notify(broker::NodeResolved{action.found});
+  flow_.check_paused_publishers();
+}
+
+void Shard::execute(const EndWaits&) {
+  resender_.review_held(now_.instant_ms);
+  sessions_.notify(broker::WaitsEnded{});
+  flow_.check_paused_publishers();
 }
 
 void Shard::give_up_forwarded(NodeId owner) {

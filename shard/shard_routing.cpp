@@ -125,12 +125,13 @@ void Shard::deliver_outgoing(std::span<broker::AddressedCommand> commands) {
     broker::Enqueue* publish = client_publish(command);
     if (publish != nullptr) {
       const SessionRef publisher = publish->publisher;
-      const ShardAddress owner = resender_.number(*publish, *queue);
+      const std::optional<ShardAddress> owner = resender_.number(*publish, *queue, now_.instant_ms);
       command.to = queue->ref;
       if (shard_sender_.full() || resender_.is_full(id))
         flow_.pause_if_full(publisher, id, broker::waiting_publish_bytes(*publish->message));
-      if (!shard_sender_.is_local(owner)) {
-        shard_sender_.send(owner, std::move(command));
+      if (!owner) continue;
+      if (!shard_sender_.is_local(*owner)) {
+        shard_sender_.send(*owner, std::move(command));
         continue;
       }
     }

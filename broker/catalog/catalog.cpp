@@ -103,14 +103,10 @@ std::optional<Command> Catalog::rest_of(const Command& command) const {
 
 void Catalog::reset() {
   const std::uint64_t instance = instance_ + 1;
-  std::vector<NodeId> unreachable = std::move(unreachable_);
-  std::vector<NodeId> given_up = std::move(given_up_);
-  std::vector<NodeId> ending = std::move(ending_);
+  LocalState local = std::move(local_);
   *this = Catalog();
   instance_ = instance;
-  unreachable_ = std::move(unreachable);
-  given_up_ = std::move(given_up);
-  ending_ = std::move(ending);
+  local_ = std::move(local);
 }
 
 const BindingsTo& Catalog::bindings_of(QueueId queue) const {
@@ -134,26 +130,45 @@ bool Catalog::node_running(NodeId id) const {
 }
 
 bool Catalog::node_reachable(NodeId id) const {
-  return node_running(id) && !std::ranges::binary_search(unreachable_, id) &&
-         !std::ranges::binary_search(given_up_, id);
+  return node_running(id) && !std::ranges::binary_search(local_.unreachable, id) &&
+         !std::ranges::binary_search(local_.given_up, id);
 }
 
 bool Catalog::node_available(NodeId id) const {
   const NodeDefinition* found = node_record(id);
-  return found != nullptr && (found->running || found->may_return) && !std::ranges::binary_search(given_up_, id);
+  return found != nullptr && (found->running || found->may_return) && !std::ranges::binary_search(local_.given_up, id);
 }
 
-bool Catalog::is_ending(const QueueDefinition& queue) const { return !queue.durable && contains(ending_, queue.owner); }
+bool Catalog::is_ending(const QueueDefinition& queue) const {
+  return !queue.durable && contains(local_.ending, queue.owner);
+}
+
+bool Catalog::is_awaited(const QueueDefinition& queue) const {
+  if (queue.mirrors_version == 0 || node_record(queue.owner) == nullptr) return false;
+  const bool is_replicated = queue.has_members() || !queue.mirrors.empty() || has_mirror_policy(queue.ref.id);
+  return is_replicated && !std::ranges::binary_search(local_.overdue, queue.owner);
+}
+
+void Catalog::set_standing(const Standing& standing) {
+  if (standing.current_until < local_.standing.current_until) ++instance_;
+  local_.standing = standing;
+}
+
+void Catalog::set_overdue(std::vector<NodeId> nodes) {
+  if (nodes == local_.overdue) return;
+  local_.overdue = std::move(nodes);
+  ++instance_;
+}
 
 void Catalog::set_given_up(std::vector<NodeId> nodes) {
-  if (nodes == given_up_) return;
-  given_up_ = std::move(nodes);
+  if (nodes == local_.given_up) return;
+  local_.given_up = std::move(nodes);
   ++instance_;
 }
 
 void Catalog::set_unreachable(std::vector<NodeId> nodes) {
-  if (nodes == unreachable_) return;
-  unreachable_ = std::move(nodes);
+  if (nodes == local_.unreachable) return;
+  local_.unreachable = std::move(nodes);
   ++instance_;
 }
 

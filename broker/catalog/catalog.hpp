@@ -14,6 +14,7 @@
 #include "base/result.hpp"
 #include "broker/catalog/assignment/assignment.hpp"
 #include "broker/catalog/records.hpp"
+#include "broker/catalog/situation.hpp"
 #include "broker/catalog/tenants.hpp"
 #include "broker/catalog/topology.hpp"
 #include "broker/client_error.hpp"
@@ -61,6 +62,7 @@ class Catalog {
     Epoch unreported_epoch = {};  // highest epoch that the founder has from another generation and has not reported yet
     std::vector<NodeId> excluded_nodes = {};  // nodes that are not part of the generation
     bool is_by_operator = false;              // queues with members do not wait for a majority of the nodes
+    bool makes_disc_node = true;              // a founder that is a ram node stores the definitions from now on
   };
   // Starts a new generation after a forced recovery: this node continues with a log of its own, and other nodes may do
   // the same. From now on this node assigns epochs and queue ids that no other generation assigns, because messages on
@@ -96,18 +98,28 @@ class Catalog {
   bool node_reachable(NodeId id) const;
   // Sets the nodes from which this node receives no messages, in order of identity. Invalidates cached routes.
   void set_unreachable(std::vector<NodeId> nodes);
-  const std::vector<NodeId>& unreachable() const { return unreachable_; }
+  const std::vector<NodeId>& unreachable() const { return local_.unreachable; }
   // Returns whether clients may use the node: it is reachable, or may be so again, and they wait for it. A batch for
   // such a node is late, but not lost (decision 33). This depends on local state, like node_reachable().
   bool node_available(NodeId id) const;
   // Sets the nodes for which this node waits no longer, in order of identity. Invalidates cached routes.
   void set_given_up(std::vector<NodeId> nodes);
-  const std::vector<NodeId>& given_up() const { return given_up_; }
+  const std::vector<NodeId>& given_up() const { return local_.given_up; }
   // Sets the nodes whose processes have just seemed to end. A node is on this list for a few seconds at most.
-  void set_ending(std::vector<NodeId> nodes) { ending_ = std::move(nodes); }
-  const std::vector<NodeId>& ending() const { return ending_; }
+  void set_ending(std::vector<NodeId> nodes) { local_.ending = std::move(nodes); }
+  const std::vector<NodeId>& ending() const { return local_.ending; }
   // Returns whether the queue is about to be deleted with the process of its owner, unless that turns out to run.
   bool is_ending(const QueueDefinition& queue) const;
+  // Sets the nodes that have been absent for the wait limit, in order of identity. Invalidates cached routes.
+  void set_overdue(std::vector<NodeId> nodes);
+  const std::vector<NodeId>& overdue() const { return local_.overdue; }
+  // Returns whether clients wait for this queue even if its owner is not available: the queue is replicated, so it will
+  // serve again when the owner or a majority returns, and the owner is not overdue.
+  bool is_awaited(const QueueDefinition& queue) const;
+  // What this node may do at present. Local state, like node_reachable(). Invalidates cached routes if the definitions
+  // stop being current earlier than announced.
+  void set_standing(const Standing& standing);
+  const Standing& standing() const { return local_.standing; }
   std::size_t node_count() const { return nodes_.size(); }
 
   const VhostDefinition* find_vhost(std::string_view name) const { return definition_of(tenants_.vhost(name)); }
@@ -267,9 +279,15 @@ class Catalog {
   std::string cluster_name_;
   RebalanceDefinition rebalance_;
   std::vector<std::unique_ptr<NodeDefinition>> nodes_;  // by identity
-  std::vector<NodeId> unreachable_;                     // local state of this node
-  std::vector<NodeId> given_up_;                        // likewise
-  std::vector<NodeId> ending_;                          // likewise
+  // What this node knows about itself and its peers. No command changes it, and reset() keeps it.
+  struct LocalState {
+    std::vector<NodeId> unreachable;
+    std::vector<NodeId> given_up;
+    std::vector<NodeId> ending;
+    std::vector<NodeId> overdue;
+    Standing standing;
+  };
+  LocalState local_;
   Tenants tenants_;
   Topology topology_;
 };

@@ -68,11 +68,11 @@ std::string describe_exchange(std::string_view name, std::string_view vhost) { r
 std::string describe_queue(std::string_view name, std::string_view vhost) { return phrase("queue", name, vhost); }
 
 ClientError exchange_not_found(std::string_view name, std::string_view vhost) {
-  return {ReplyCode::not_found, "no " + describe_exchange(name, vhost)};
+  return {ReplyCode::not_found, "no " + describe_exchange(name, vhost), ClientError::Cause::unknown_name};
 }
 
 ClientError queue_not_found(std::string_view name, std::string_view vhost) {
-  return {ReplyCode::not_found, "no " + describe_queue(name, vhost)};
+  return {ReplyCode::not_found, "no " + describe_queue(name, vhost), ClientError::Cause::unknown_name};
 }
 
 ClientError unknown_vhost(std::string_view name) {

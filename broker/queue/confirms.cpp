@@ -25,11 +25,12 @@ void BatchConfirms::add_to_older_or_new(const Enqueue& publish, Answer answer) {
   runs_.push_back(Run{publish.publisher, publish.channel, publish.sequence, publish.sequence, answer});
 }
 
-bool BatchConfirms::admit(const Enqueue& publish, SenderTable& senders, QueueRef queue, bool is_durable,
+bool BatchConfirms::admit(Enqueue& publish, SenderTable& senders, QueueRef queue, bool is_durable,
                           QueueEffects& effects) {
   using enum SenderTable::Verdict;
   switch (senders.admit(publish, queue.epoch)) {
     case is_new: return true;
+    case may_be_new: publish.redelivered = true; return true;
     case is_accepted:
       // A repeat of a publish that the queue has. The first copy may be neither synced nor replicated yet, so the
       // confirm waits like that of a new message. An empty record makes sure that there is a write to wait for.

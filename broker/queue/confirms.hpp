@@ -52,7 +52,7 @@ class BatchConfirms {
   void reject(const Enqueue& publish) { add(publish, Answer::reject); }
   // Deduplicates a publish that the resender has numbered, using the sender table. Returns true if the publish is new:
   // the caller enqueues it, and calls accept() or reject(). Otherwise it is answered here, and must not be enqueued.
-  bool admit(const Enqueue& publish, SenderTable& senders, QueueRef queue, bool is_durable, QueueEffects& effects);
+  bool admit(Enqueue& publish, SenderTable& senders, QueueRef queue, bool is_durable, QueueEffects& effects);
   // Drops the collected confirms and nacks for the sessions of `node`, because those sessions no longer exist.
   void drop_node(NodeId node);
   // Appends the collected PublishConfirmed and PublishRejected events.

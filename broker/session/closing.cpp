@@ -29,7 +29,7 @@ bool Session::outlast_socket(SessionContext& context) {
   if (wants_close_ || (state_ != State::running && state_ != State::finishing_methods) || channels_.idle())
     return false;
   bool has_waiting = session_.remote_access != nullptr;
-  for_each_channel([&](const Channel& channel) { has_waiting |= channel.awaiting == ChannelWait::queue_end; });
+  for_each_channel([&](const Channel& channel) { has_waiting |= channel.awaiting == ChannelWait::cluster; });
   if (!has_waiting) return false;
   session_.has_lost_socket = true;
   close_when_idle(context);
@@ -127,6 +127,15 @@ void Session::begin_close(SessionContext& context) {
   if (!session_.owns_exclusive_queues) return send_close_ok(context);
   session_.owns_exclusive_queues = false;
   context.proposals.push_back({session_.self, {}, DeleteExclusiveQueues{session_.self}});
+  close_unless_cleanup_is_near(context);
+}
+
+// The client gets its answer even if the queues can be deleted only when a majority is back.
+void Session::close_unless_cleanup_is_near(SessionContext& context) {
+  const Standing& standing = context.catalog.standing();
+  const Instant now = context.now.instant_ms;
+  if (!standing.allows(Activity::clean_up, now) && !standing.must_await(Activity::clean_up, now))
+    send_close_ok(context);
 }
 
 void Session::send_close_ok(SessionContext& context) {

@@ -79,6 +79,15 @@ bool must_retry_after(MethodContext& ctx, const PartitionsUpdated&) {
   return false;
 }
 
+bool must_retry_after(MethodContext&, const WaitsEnded&) { return false; }
+
+// Runs the method that has waited for ChannelWait::cluster again. A held publish is the first deferred method.
+MethodError retry_after_wait(MethodContext& ctx) {
+  if (ctx.channel.method_id != amqp::BasicPublish::id) return retry_method(ctx);
+  if (ctx.channel.routed_publish != nullptr) resume_routed_publish(ctx);
+  return {};
+}
+
 void count_bytes(SessionState& session, const SocketCounts& more, SessionContext& context) {
   // Heartbeats start no history, so that idle connections need no memory for one.
   constexpr std::uint64_t kHeartbeatBytes = 8;
@@ -253,6 +262,7 @@ void Session::end_step(SessionContext& context) {
 }
 
 void Session::on_peer_change(const PeerChange& change, SessionContext& context) {
+  if (state_ == State::deleting_queues) close_unless_cleanup_is_near(context);
   const auto* lost = std::get_if<NodeLoss>(&change);
   for (const ChannelNumber number : channels_.open()) {
     Channel* channel = channels_.find(number);
@@ -261,11 +271,9 @@ void Session::on_peer_change(const PeerChange& change, SessionContext& context) 
     if (std::visit([&ctx](const auto& any) { return must_retry_after(ctx, any); }, change)) {
       channel->awaiting = ChannelWait::none;
       resume_channel(*channel, retry_request(ctx, lost == nullptr ? NodeLoss{} : *lost), context);
-    } else if (channel->awaiting == ChannelWait::queue_end) {
+    } else if (channel->awaiting == ChannelWait::cluster) {
       channel->awaiting = ChannelWait::none;
-      const bool is_publish = channel->routed_publish != nullptr;
-      if (is_publish) resume_routed_publish(ctx);
-      resume_channel(*channel, is_publish ? MethodError() : retry_method(ctx), context);
+      resume_channel(*channel, retry_after_wait(ctx), context);
     }
   }
 }

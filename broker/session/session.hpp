@@ -181,6 +181,7 @@ class Session {
   void close_when_idle(SessionContext& context);
   void renew_close_deadline(const Now& now);
   void begin_close(SessionContext& context);
+  void close_unless_cleanup_is_near(SessionContext& context);
   void send_close_ok(SessionContext& context);
   void close_channel(Channel& channel, SessionContext& context);
   void fail_with(const amqp::ProtocolError& error, SessionContext& context);

@@ -103,8 +103,11 @@ struct OwnersMoved {
 };
 // Queues may have more partitions, or fewer in use.
 struct PartitionsUpdated {};
+// The wait for a replicated queue, for current definitions or for a majority may be over.
+struct WaitsEnded {};
+
 using PeerChange = std::variant<NodeLoss, NodeResolved, NodeStalled, ForwardedPublishesLost, RouteAbandoned,
-                                MovesMissed, OwnersMoved, PartitionsUpdated>;
+                                MovesMissed, OwnersMoved, PartitionsUpdated, WaitsEnded>;
 
 struct SessionMessage {
   SessionRef to;  // for a DeletionResult, only the node and the shard

@@ -1,4 +1,5 @@
 #include "cluster/controller/cluster_view.hpp"
+#include "base/features.hpp"
 #include "cluster/controller/disc_rule.hpp"
 
 #include <algorithm>
@@ -62,6 +63,32 @@ bool ClusterView::may_regain_quorum() const {
     has_disc_member |= member.kind == kDiscMember && awaits(member.id);
   }
   return has_disc_member && voters >= raft.configuration.majority();
+}
+
+const broker::NodeDefinition* ClusterView::partner() const {
+  const broker::NodeDefinition* found = nullptr;
+  std::size_t others = 0;
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (node.id == identity.self || (node.incarnation == 0 && raft.configuration.find(node.id) == nullptr)) return;
+    found = &node;
+    ++others;
+  });
+  return others == 1 ? found : nullptr;
+}
+
+bool ClusterView::lets_ram_node_survive() const {
+  return catalog.feature_level() >= kRamSurvivors.level && handling.mode != NetsplitMode::pause_minority;
+}
+
+broker::Situation ClusterView::situation() const {
+  if (!is_majority_reachable()) return broker::Situation::minority;
+  if (const broker::NodeDefinition* other = is_only_voter() ? partner() : nullptr; other != nullptr && !other->running)
+    return broker::Situation::pair_survivor;
+  return is_disc_alive ? broker::Situation::majority : broker::Situation::no_disc_node;
+}
+
+bool ClusterView::allows(broker::Activity activity) const {
+  return broker::Standing{situation(), is_disc_alive}.allows(activity, 0);
 }
 
 }  // namespace warren::cluster

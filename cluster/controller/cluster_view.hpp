@@ -16,6 +16,8 @@
 
 namespace warren::cluster {
 
+class Freshness;
+
 // A read-only view of the controller's state, given to each component. Valid during one step.
 struct ClusterView {
   const NodeIdentity& identity;
@@ -28,6 +30,7 @@ struct ClusterView {
   const FailureDetector& detector;
   const Outages& outages;
   const PeerStatuses& peer_statuses;
+  const Freshness& freshness;
   const LocalProposals& proposals;
   ProposalSeq announcement = 0;  // this node's latest NodeUp proposal
 
@@ -54,6 +57,7 @@ struct ClusterView {
   bool is_leader() const { return raft.role == raft::Role::leader; }
   bool is_voter() const { return raft.configuration.is_voter(identity.self, raft.member_id) && raft.promoted; }
   bool is_only_member() const { return raft.configuration.members().size() == 1; }
+  bool is_only_voter() const { return is_voter() && raft.configuration.voter_count() == 1; }
   // Whether the node is this one or reachable, so that it counts towards a majority.
   bool reaches(NodeId node) const;
   // Whether the node's last known process has begun a graceful shutdown.
@@ -71,6 +75,17 @@ struct ClusterView {
   bool awaits(NodeId node) const;
   // Whether a majority of the voters, including a disc node, is reachable or may still return (see awaits()).
   bool may_regain_quorum() const;
+
+  // The other node of a two-node cluster; null in any other cluster. A node that has never started does not count,
+  // because it holds nothing that could diverge.
+  const broker::NodeDefinition* partner() const;
+  // Whether a ram node continues alone when the disc node of its two-node cluster is gone.
+  bool lets_ram_node_survive() const;
+  // This node's situation as far as it follows from the nodes that it reaches; never `unsure`.
+  broker::Situation situation() const;
+  // Whether that situation allows the activity. Requires: the activity is fail_over, clean_up or change_definitions,
+  // whose permits do not depend on being unsure, because Raft decides.
+  bool allows(broker::Activity activity) const;
 };
 
 }  // namespace warren::cluster

@@ -5,9 +5,11 @@
 
 #include "cluster/controller/cluster_view.hpp"
 #include "cluster/controller/members/announcements.hpp"
+#include "cluster/controller/members/freshness.hpp"
 #include "cluster/controller/members/health.hpp"
 #include "cluster/controller/members/liveness.hpp"
 #include "cluster/controller/members/membership.hpp"
+#include "cluster/controller/members/start_check.hpp"
 #include "cluster/controller/proposals/proposals.hpp"
 #include "cluster/controller/raft_driver.hpp"
 #include "cluster/netsplit/forced_recovery.hpp"
@@ -30,7 +32,7 @@ struct Components {
   // Whether the cluster has other nodes.
   bool has_peers() const { return membership.has_peers(catalog, identity.self); }
 
-  NodeIdentity identity;  // constant, except that a forced recovery changes its kind to disc
+  NodeIdentity identity;  // constant, except that force_boot changes its kind to disc
   const NetsplitHandling handling;
   const DefinitionLimits definition_limits;
   const broker::Catalog& catalog;
@@ -39,6 +41,8 @@ struct Components {
   Membership membership;
   Announcements announcements;
   Liveness liveness;
+  Freshness freshness;
+  StartCheck start_check;
   HealthMonitor health;
   MoveScheduler placement;
   NetsplitHandler partitions;

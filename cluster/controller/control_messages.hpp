@@ -29,6 +29,35 @@ struct EncodedRaftMessage {
   }
 };
 
+// The time at which a process sent a heartbeat, on its own clock.
+struct HeartbeatTime {
+  std::uint64_t incarnation = 0;  // zero: none
+  std::uint64_t instant_ms = 0;
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.number(1, self.incarnation);
+    visit.number(2, self.instant_ms);
+  }
+};
+
+// The part of a heartbeat with which nodes prove that their definitions are current (members/freshness.hpp).
+struct FreshnessReport {
+  HeartbeatTime sent = {};
+  HeartbeatTime echo = {};  // `sent` of the receiver's last heartbeat; none if the sender holds no definitions
+  // The receiver must apply the log up to here to have every definition that the sender has stored.
+  raft::Index definitions_index = 0;
+  std::uint32_t lease_ms = 0;  // how long the sender relies on a proof
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.record(1, self.sent);
+    visit.record(2, self.echo);
+    visit.number(3, self.definitions_index);
+    visit.number(4, self.lease_ms);
+  }
+};
+
 // Sent periodically, with the nodes that the sender cannot reach and its status.
 struct Heartbeat {
   static constexpr ControlTag kTag = ControlTag::heartbeat;
@@ -36,6 +65,7 @@ struct Heartbeat {
   NodeStatus status = {};
   std::vector<NodeId> silent = {};  // see FailureDetector::silent_peers
   std::vector<NodeId> peers = {};   // the nodes that the sender monitors; empty: the same nodes as the receiver
+  FreshnessReport freshness = {};
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -43,6 +73,7 @@ struct Heartbeat {
     visit.record(2, self.status);
     visit.numbers(3, self.silent, limits::kMembersMax);
     visit.numbers(4, self.peers, limits::kMembersMax);
+    visit.record(5, self.freshness);
   }
 };
 

@@ -22,6 +22,24 @@ Instant Controller::deadline() const {
       {parts_.raft_driver.deadline(), has_peers ? parts_.liveness.deadline() : kNever, dispatcher_.next_update_at()});
 }
 
+broker::Standing Controller::standing(Instant now) const {
+  const ClusterView cluster = view();
+  const broker::Situation situation = cluster.situation();
+  return {.reported = situation,
+          .has_disc_node = cluster.is_disc_alive,
+          .is_stalled = may_be_replaced(now),
+          .current_until = parts_.freshness.current_until(),
+          .is_stale_for_long = parts_.freshness.is_stale_for_long(),
+          .is_majority_lost = situation == broker::Situation::minority && !cluster.may_regain_quorum() &&
+                              !cluster.outages.is_loss_recent(now)};
+}
+
+broker::Situation Controller::situation() const {
+  const broker::Situation situation = view().situation();
+  return parts_.freshness.is_stale() && situation != broker::Situation::minority ? broker::Situation::unsure
+                                                                                 : situation;
+}
+
 // ---- requests ----
 
 void Controller::propose(broker::CatalogProposal proposal, Instant now) {
@@ -57,6 +75,7 @@ void Controller::on_stall(Instant now) {
 void Controller::on_nodes_changed(Instant now) {
   dispatcher_.step(parts_.membership, NodesChanged{}, now);
   dispatcher_.step(parts_.liveness, NodesChanged{}, now);
+  dispatcher_.step(parts_.freshness, NodesChanged{}, now);
   dispatcher_.step(parts_.proposals, NodesChanged{}, now);
   dispatcher_.step(parts_.announcements, AnnounceAgain{}, now);
   for (broker::CatalogProposal& proposal : parts_.announcements.take_admitted(view()))

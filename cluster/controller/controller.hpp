@@ -63,6 +63,8 @@ class Controller {
 
   ControllerEffects take_effects() { return dispatcher_.take_effects(); }
   bool has_effects() const { return dispatcher_.has_effects(); }
+  // Whether the effects contain committed items, which the catalog therefore still lacks.
+  bool has_committed_items() const { return dispatcher_.has_committed_items(); }
   Instant deadline() const;
 
   // ---- committed items ----
@@ -118,6 +120,11 @@ class Controller {
   // All other nodes of the cluster that this node knows.
   std::vector<broker::NodeDefinition> peers() const { return parts_.membership.peers(view()); }
   bool is_majority_reachable() const { return view().is_majority_reachable(); }
+  // What this node may do at present. Requires: !has_committed_items(), or Standing::current_until is not used.
+  broker::Standing standing(Instant now) const;
+  // The situation at the last periodic update, for reports.
+  broker::Situation situation() const;
+  const StartCheck& start_check() const { return parts_.start_check; }
   const FailureDetector& detector() const { return parts_.liveness.detector(); }
   AbsentPeers absent_peers(Instant now) const { return parts_.liveness.absent_peers(parts_.catalog, now); }
   const NodeStatus* status_of(NodeId node) const { return parts_.liveness.status_of(node, parts_.catalog); }

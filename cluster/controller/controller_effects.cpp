@@ -15,7 +15,8 @@ void move_to(std::vector<T>& target, std::vector<T>& source) {
 
 bool ControllerEffects::empty() const {
   return raft_writes.empty() && committed.empty() && session_messages.empty() && admin_replies.empty() &&
-         control_messages.empty() && log_lines.empty() && node_events.empty() && !peers_changed && !new_generation;
+         control_messages.empty() && log_lines.empty() && node_events.empty() && !peers_changed && !new_generation &&
+         fatal_error.empty();
 }
 
 void ControllerEffects::append(ControllerEffects&& later) {
@@ -26,6 +27,7 @@ void ControllerEffects::append(ControllerEffects&& later) {
   move_to(control_messages, later.control_messages);
   move_to(log_lines, later.log_lines);
   move_to(node_events, later.node_events);
+  if (fatal_error.empty()) fatal_error = std::move(later.fatal_error);
   peers_changed |= later.peers_changed;
   if (later.new_generation) new_generation = std::move(later.new_generation);
 }

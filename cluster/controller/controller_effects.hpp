@@ -68,6 +68,7 @@ struct ControllerEffects {
   // Set when another Raft log replaces this node's log. The stored state of the old log must be erased before
   // `raft_writes` is written.
   std::optional<LogGeneration> new_generation;
+  std::string fatal_error;  // why the process must exit without carrying out any other effect; empty: it may continue
 
   bool empty() const;
   // Appends the effects of a later step to these.

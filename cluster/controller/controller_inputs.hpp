@@ -15,6 +15,9 @@ struct Received {
 // Lets a component re-evaluate its state. Sent periodically, and soon after any event that may affect it.
 struct Update {};
 
+// This process has just started.
+struct ProcessStarts {};
+
 // This process has begun a graceful shutdown.
 struct ProcessStops {};
 

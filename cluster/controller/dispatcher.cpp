@@ -19,6 +19,8 @@ Dispatcher::Dispatcher(Components& parts, Instant now) : parts_(parts) {
     effects_.raft_writes.push_back(*std::move(first));
   step(parts_.membership, NodesChanged{}, now);
   step(parts_.liveness, GroupChanged{}, now);
+  step(parts_.freshness, NodesChanged{}, now);
+  step(parts_.start_check, ProcessStarts{}, now);
   tick(now);
 }
 
@@ -45,6 +47,8 @@ void Dispatcher::carry_out(StepEffects& effects, Instant now) {
 void Dispatcher::step_raft(raft::Input input, Instant now) {
   StepEffects effects(parts_.proposals.pending().last_seq());
   const RaftReports reports = parts_.raft_driver.step(std::move(input), now, effects);
+  std::erase_if(effects.output.control_messages,
+                [this](const auto& sent) { return parts_.start_check.is_unchecked(sent.first); });
   carry_out(effects, now);
   for (const raft::ProposalResult& result : reports.results) {
     if (id_of(result) == Membership::kChangeId)
@@ -56,7 +60,9 @@ void Dispatcher::step_raft(raft::Input input, Instant now) {
     if (const auto* role = std::get_if<raft::RoleChanged>(&event)) on(*role, now);
     if (const auto* rejoin = std::get_if<raft::RejoinRequested>(&event)) step(parts_.membership, *rejoin, now);
   }
-  if (reports.configuration_changed) step(parts_.membership, GroupChanged{}, now);
+  if (!reports.configuration_changed) return;
+  step(parts_.membership, GroupChanged{}, now);
+  step(parts_.freshness, Update{}, now);
 }
 
 std::vector<CommittedItem> Dispatcher::take_committed(Instant now) {
@@ -66,6 +72,7 @@ std::vector<CommittedItem> Dispatcher::take_committed(Instant now) {
 
 void Dispatcher::on_batch_applied(raft::Index index, Instant now) {
   step(parts_.proposals, BatchApplied{index}, now);
+  if (parts_.has_peers()) step(parts_.freshness, Update{}, now);
   if (parts_.placement.has_moves()) next_update_at_ = std::min(next_update_at_, now + kNextMovesAfter_ms);
 }
 
@@ -104,6 +111,8 @@ void Dispatcher::receive(NodeId from, MembershipRequest& request, Instant now) {
 
 void Dispatcher::receive(NodeId from, Heartbeat& heartbeat, Instant now) {
   if (heartbeat.status.serves) parts_.proposals.on_serving(from);
+  step(parts_.start_check, StatusReceived{from, heartbeat.status}, now);
+  step(parts_.freshness, FreshnessReceived{from, heartbeat.status.generation, heartbeat.freshness}, now);
   step(parts_.liveness, Received<Heartbeat>{from, std::move(heartbeat)}, now);
 }
 
@@ -130,6 +139,8 @@ void Dispatcher::tick(Instant now) {
   // A node that must pause does so before it announces anything.
   step(parts_.partitions, CheckNetsplits{parts_.membership.peers(parts_.view())}, now);
   step(parts_.liveness, Update{}, now);
+  step(parts_.freshness, Update{}, now);
+  step(parts_.start_check, Update{}, now);
   step(parts_.health, CheckHealth{parts_.liveness.own_status().disk}, now);
   step(parts_.placement, PlaceCopies{parts_.liveness.own_status()}, now);
   step(parts_.announcements, Update{}, now);
@@ -142,7 +153,7 @@ void Dispatcher::tick(Instant now) {
 // ---- forced recovery ----
 
 void Dispatcher::start_generation(raft::SnapshotBytes snapshot, Instant now) {
-  parts_.identity.kind = broker::NodeKind::disc;
+  if (parts_.recovery.is_by_operator()) parts_.identity.kind = broker::NodeKind::disc;
   parts_.recovery.start_generation(parts_.identity, parts_.raft_driver.seed());
   raft::Persist first = parts_.raft_driver.start_log(parts_.recovery.generation().id, std::move(snapshot), now);
   on_log_replaced(LogReplaced{}, now);
@@ -166,6 +177,8 @@ void Dispatcher::on_log_replaced(const LogReplaced& input, Instant now) {
   step(parts_.membership, input, now);
   step(parts_.announcements, input, now);
   step(parts_.liveness, input, now);
+  step(parts_.freshness, input, now);
+  step(parts_.start_check, input, now);
 }
 
 }  // namespace warren::cluster

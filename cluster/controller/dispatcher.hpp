@@ -34,6 +34,7 @@ class Dispatcher {
   // Returns and clears the accumulated effects that the shard must carry out.
   ControllerEffects take_effects() { return std::exchange(effects_, {}); }
   bool has_effects() const { return !effects_.empty(); }
+  bool has_committed_items() const { return !effects_.committed.empty(); }
   // Returns and clears only the committed items. If none are queued, asks Raft for the next one.
   std::vector<CommittedItem> take_committed(Instant now);
   // Call it when the committed entries up to `index` are applied to the catalog.

@@ -102,9 +102,9 @@ RaftReports RaftDriver::step(raft::Input input, Instant now, StepEffects& effect
   time_commit(status, now);
   if (status.has_diverged && !status_.has_diverged)
     effects.output.log_lines.push_back(
-        {"raft: this node cannot follow the leader, whose log lacks entries that are committed here. Another node was "
-         "probably restored from an old disk snapshot. Stop this node, save its data directory for 'warrenctl "
-         "restore_queue', and then replace the node",
+        {"raft: this node cannot follow the leader, because their logs contain different committed entries. A node was "
+         "probably restored from an old disk snapshot. The leader's majority continues without this node. Stop this "
+         "node, save its data directory for 'warrenctl restore_queue', and then replace it",
          LogLevel::error, LogCategory::raft});
   status_ = std::move(status);
   deadline_ = step.wake_at;
@@ -164,9 +164,9 @@ void RaftDriver::commit_log(std::vector<CommittedItem>& committed) {
 
 raft::Persist RaftDriver::start_log(std::uint64_t generation, raft::SnapshotBytes snapshot, Instant now) {
   applied_configuration_ = only_member(identity_);
-  // A ram node has become a disc node.
-  if (std::exchange(settings_.storage, raft::LogStorage::disk) != raft::LogStorage::disk)
-    settings_.election_delay_ms = 0;
+  // A ram node may have become a disc node.
+  settings_.storage = log_storage(identity_.kind);
+  if (settings_.storage == raft::LogStorage::disk) settings_.election_delay_ms = 0;
   raft::InitialState start;
   start.state =
       raft::founding_state(applied_configuration_, identity_.self, identity_.boot_id, log_storage(identity_.kind));

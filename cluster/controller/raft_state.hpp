@@ -31,7 +31,7 @@ struct RejectedProposal {
     visit.number(1, self.seq);
     visit.number(2, self.code);
     visit.text(3, self.text);
-    visit.choice(4, self.cause, broker::ClientError::Cause::node_running);
+    visit.choice(4, self.cause, broker::ClientError::Cause::owner_awaited);
   }
 };
 
@@ -110,6 +110,7 @@ struct LogGeneration {
   std::vector<std::uint64_t> ancestors;   // oldest first; at most kAncestorsMax
   std::string recovered_by = {};          // name of the node that forced the recovery
   std::uint64_t operator_recoveries = 0;  // how many of this generation and its ancestors began with force_boot
+  bool is_from_ram_node = false;  // begun by the ram node of a pair, which may be the only one with its definitions
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -117,6 +118,7 @@ struct LogGeneration {
     visit.numbers(2, self.ancestors, kAncestorsMax);
     visit.text(3, self.recovered_by);
     visit.number(4, self.operator_recoveries);
+    visit.flag(5, self.is_from_ram_node);
   }
 };
 

@@ -154,6 +154,10 @@ std::string MembershipView::waits_for() const {
   if (const std::string missing = no_majority(); !missing.empty()) return "a majority of its cluster: " + missing;
   if (controller_.status().has_diverged)
     return "an operator to intervene: the cluster has lost committed changes that this node still holds";
+  if (controller_.start_check().is_outdated())
+    return "the other nodes, which have changes that it lacks; if they wait too, run force_boot on one of them";
+  if (controller_.start_check().holds_elections())
+    return "its peers to confirm that they have not continued without it";
   if (controller_.is_paused()) return "all nodes to reach each other again (cluster_partition_handling)";
   if (!controller_.view().has_live_disc_member()) return "a disc node of its cluster";
   if (controller_.status().leader) return "its cluster to admit it";

@@ -3,9 +3,11 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 #include <variant>
 
+#include "base/features.hpp"
 #include "base/rng.hpp"
 #include "broker/catalog/codec/command_codec.hpp"
 #include "cluster/controller/disc_rule.hpp"
@@ -42,13 +44,15 @@ bool are_other_voters_given_up(const ClusterView& view, Instant isolated_since, 
   });
 }
 
+// Elections take precedence over a recovery, because a ram node that has only restarted can still vote.
+constexpr Instant kElectionWithin_ms = 3000;
+
 bool descends_from(const LogGeneration& younger, const LogGeneration& older) {
   return std::ranges::find(younger.ancestors, older.id) != younger.ancestors.end();
 }
 
 // Counting voters is not enough: a third node has no vote for a while after it has joined, resigned or lost its memory,
-// and after an operator's forced recovery it is not even in the Raft group. A node that has never started has nothing
-// that could diverge.
+// and after an operator's forced recovery it is not even in the Raft group.
 bool is_cluster_of_two(const ClusterView& view) {
   const raft::Configuration& group = view.raft.configuration;
   bool has_third = false;
@@ -59,8 +63,8 @@ bool is_cluster_of_two(const ClusterView& view) {
 }
 
 // Whether this node may continue without its peer. In a cluster of two a commit needs both nodes, so each has every
-// committed entry, and neither starts from stale definitions. The node must be a disc node, and the catalog must list
-// its process: one that has just started may have missed entries while it was down.
+// committed entry, and neither starts from stale definitions. The catalog must list the node's process: one that has
+// just started may have missed entries while it was down.
 bool may_continue_alone(const ClusterView& view) {
   const raft::Configuration& configuration = view.raft.configuration;
   // The peer of a stopping node may be the only voter by now.
@@ -71,25 +75,49 @@ bool may_continue_alone(const ClusterView& view) {
   // The configuration must be applied. An uncommitted or outdated one may hide a third member (see
   // Peers::commit_index), with which the peer may have a majority.
   const bool certain = configuration == view.applied_configuration;
-  return certain && self != nullptr && self->voter && view.raft.promoted && view.has_registered() &&
-         view.identity.kind == broker::NodeKind::disc;
+  const bool may_survive = view.identity.kind == broker::NodeKind::disc ||
+                           (view.identity.kind == broker::NodeKind::ram && view.lets_ram_node_survive());
+  return certain && self != nullptr && self->voter && view.raft.promoted && view.has_registered() && may_survive;
 }
 
-// Whether an entry that is not applied here removes this node. The peer may have committed it without this node
-// learning that. Then the peer is silent because it is a cluster of one, and has committed further entries, which a
-// new generation would discard.
-bool has_unapplied_removal(const ClusterView& view) {
+// Whether the log contains a command that is not applied here, and for which `matches` returns true.
+template <class Matches>
+bool has_unapplied(const ClusterView& view, const Matches& matches) {
   const raft::Index applied = std::max(view.raft.applied, view.log.base().index);
   for (raft::Index index = applied + 1; index <= view.log.last_index(); ++index) {
     const raft::Entry& entry = view.log.at(index);
     LogCommand logged;
     broker::Command command;
     if (entry.type != kDefinitions && entry.type != kTopology) continue;
-    if (!decode(entry.command, logged) || !broker::decode(logged.command, command)) continue;
-    const auto* removal = std::get_if<broker::RemoveNode>(&command);
-    if (removal != nullptr && removal->node == view.identity.self) return true;
+    if (decode(entry.command, logged) && broker::decode(logged.command, command) && matches(command)) return true;
   }
   return false;
+}
+
+// Whether an entry that is not applied here removes this node. The peer may have committed it without this node
+// learning that. Then the peer is silent because it is a cluster of one, and has committed further entries, which a
+// new generation would discard.
+bool has_unapplied_removal(const ClusterView& view) {
+  return has_unapplied(view, [&](const broker::Command& command) {
+    const auto* removal = std::get_if<broker::RemoveNode>(&command);
+    return removal != nullptr && removal->node == view.identity.self;
+  });
+}
+
+// Returns the ram node if this is the disc node of a pair, and can elect no leader without it. Every change of the
+// definitions or nodes has needed this node, so its log contains them all, even if it has just started.
+const broker::NodeDefinition* find_needed_ram_partner(const ClusterView& view) {
+  const broker::NodeDefinition* partner = view.partner();
+  if (partner == nullptr || partner->kind != broker::NodeKind::ram || view.identity.kind != broker::NodeKind::disc)
+    return nullptr;
+  if (view.self() == nullptr || view.self()->decommissioning || view.catalog.feature_level() < kRamSurvivors.level)
+    return nullptr;
+  if (view.raft.leader || view.is_only_voter() || view.is_shutting_down || view.identity.may_have_left) return nullptr;
+  const bool may_have_other_nodes =
+      view.raft.configuration.members().size() > 2 || has_unapplied(view, [](const broker::Command& command) {
+        return std::holds_alternative<broker::AddNode>(command) || std::holds_alternative<broker::RemoveNode>(command);
+      });
+  return may_have_other_nodes ? nullptr : partner;
 }
 
 // Whether a committed entry is not on a majority of the voters any more, and this node has the longest log. That
@@ -120,7 +148,8 @@ bool takes_precedence(const LogGeneration& one, const LogGeneration& other) {
   if (one.id == other.id || descends_from(other, one)) return false;
   if (descends_from(one, other)) return true;
   if (one.operator_recoveries != other.operator_recoveries) return one.operator_recoveries > other.operator_recoveries;
-  return std::pair(one.recovered_by, one.id) < std::pair(other.recovered_by, other.id);
+  return std::tie(one.is_from_ram_node, one.recovered_by, one.id) <
+         std::tie(other.is_from_ram_node, other.recovered_by, other.id);
 }
 
 void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
@@ -133,6 +162,10 @@ void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, S
     effects.forces_recovery = true;
     return;
   }
+  if (is_ram_partner_lost(view, now)) {
+    effects.forces_recovery = true;
+    return;
+  }
   const bool must_wait = view.handling.mode == NetsplitMode::pause_minority || view.is_paused;
   if (must_wait || !may_continue_alone(view) || view.is_majority_reachable()) {
     isolated_since_ = kNever;
@@ -141,6 +174,24 @@ void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, S
   if (isolated_since_ == kNever) isolated_since_ = now;
   const bool is_due = are_other_voters_given_up(view, isolated_since_, now) || other_voters_ended(view);
   effects.forces_recovery = is_due && !has_unapplied_removal(view);
+}
+
+// A ram node loses its log with its process, so the disc node must not wait for that log. What the ram node has
+// confirmed meanwhile stays on its disk, and is republished when it follows the new generation.
+bool ForcedRecovery::is_ram_partner_lost(const ClusterView& view, Instant now) {
+  const broker::NodeDefinition* partner = find_needed_ram_partner(view);
+  leaderless_since_ = partner == nullptr ? kNever : std::min(leaderless_since_, now);
+  if (partner == nullptr || now < leaderless_since_ + kElectionWithin_ms) return false;
+  if (view.reaches(partner->id)) {
+    const NodeStatus* status = view.peer_statuses.find(partner->id);
+    return status != nullptr && status->last_log == raft::LogId{};
+  }
+  if (view.handling.mode == NetsplitMode::pause_minority || view.is_paused) return false;
+  // A partner that is only silent may be running, and gets the wait limit.
+  const Instant limit_ms = view.outages.wait_limit_ms();
+  const bool is_overdue =
+      now >= leaderless_since_ + limit_ms && view.detector.is_silent_since(partner->id, now - limit_ms);
+  return view.outages.is_stopped(partner->id) || is_overdue;
 }
 
 void ForcedRecovery::step(const BeginRecovery& input, const ClusterView& view, Instant, StepEffects& effects) {
@@ -157,10 +208,11 @@ void ForcedRecovery::step(const BeginRecovery& input, const ClusterView& view, I
 void ForcedRecovery::start_generation(const NodeIdentity& identity, std::uint64_t seed) {
   is_pending_ = false;
   applied_at_start_ = {};
-  isolated_since_ = kNever;
+  isolated_since_ = leaderless_since_ = kNever;
   // The id must differ from that of a peer which recovers at the same time, even with the same seed.
   Rng rng(Rng(seed).next() + 3 * Rng(identity.incarnation).next() + identity.self.value);
   LogGeneration next{rng.next() | 1, generation_.ancestors, identity.name, generation_.operator_recoveries};
+  next.is_from_ram_node = identity.kind != broker::NodeKind::disc;
   if (is_by_operator_) ++next.operator_recoveries;
   if (next.ancestors.size() >= kAncestorsMax) next.ancestors.erase(next.ancestors.begin());
   next.ancestors.push_back(generation_.id);
@@ -179,18 +231,20 @@ std::vector<NodeId> excluded_nodes(const std::vector<broker::NodeDefinition>& pe
 
 // The receiver may drop its own log because of this notice. If this node then crashed and returned without the
 // generation, the receiver would follow one that no longer exists. So it must be durable here first.
-void ForcedRecovery::send_generation(NodeId to, StepEffects& effects) const {
-  if (is_durable_) effects.send(to, GenerationNotice{generation_});
+// Nor may the disc node follow a ram node that has restarted, and has lost the definitions of its generation.
+void ForcedRecovery::send_generation(NodeId to, const ClusterView& view, StepEffects& effects) const {
+  if (is_durable_ && (view.has_definitions() || !generation_.is_from_ram_node))
+    effects.send(to, GenerationNotice{generation_});
 }
 
-void ForcedRecovery::step(const OtherGenerationSeen& input, const ClusterView&, Instant, StepEffects& effects) {
-  send_generation(input.from, effects);
+void ForcedRecovery::step(const OtherGenerationSeen& input, const ClusterView& view, Instant, StepEffects& effects) {
+  send_generation(input.from, view, effects);
 }
 
 void ForcedRecovery::step(const AnnounceGeneration& input, const ClusterView& view, Instant, StepEffects& effects) {
   if (!view.is_leader() || (view.self() == nullptr && !view.is_only_member())) return;
   for (const broker::NodeDefinition& peer : input.peers)
-    if (view.raft.configuration.find(peer.id) == nullptr) send_generation(peer.id, effects);
+    if (view.raft.configuration.find(peer.id) == nullptr) send_generation(peer.id, view, effects);
 }
 
 void ForcedRecovery::step(const Received<GenerationNotice>& notice, const ClusterView& view, Instant,
@@ -198,16 +252,19 @@ void ForcedRecovery::step(const Received<GenerationNotice>& notice, const Cluste
   const LogGeneration& other = notice.message.generation;
   if (other.id == generation_.id || is_pending_) return;
   // The sender is behind, and only has to learn of this generation.
-  if (descends_from(generation_, other)) return send_generation(notice.from, effects);
-  // Neither descends from the other: both sides have continued alone.
-  if (!descends_from(other, generation_)) {
+  if (descends_from(generation_, other)) return send_generation(notice.from, view, effects);
+  // Neither descends from the other: both sides have continued alone. That was no partition if this ram node has
+  // restarted since.
+  const bool has_lost_own =
+      generation_.is_from_ram_node && !view.has_definitions() && takes_precedence(other, generation_);
+  if (!descends_from(other, generation_) && !has_lost_own) {
     const bool yields = takes_precedence(other, generation_);
     const std::string name = view.name_of(notice.from);
     effects.output.log_lines.push_back(
         {fmt::format("partition: node {} also forced a recovery; {} discards its generation", name,
                      yields ? "this node" : "that node"),
          LogLevel::warning});
-    if (!yields) return send_generation(notice.from, effects);
+    if (!yields) return send_generation(notice.from, view, effects);
     // The netsplit is noticed only now that it is over, so both of its events are published at once.
     for (const bool began : {true, false}) effects.output.node_events.emplace_back(NetsplitChange{name, began});
   }
@@ -220,6 +277,7 @@ void ForcedRecovery::step(const FollowGeneration& input, const ClusterView&, Ins
        LogLevel::warning, LogCategory::raft});
   generation_ = input.generation;
   applied_at_start_ = {};
+  leaderless_since_ = kNever;
   is_durable_ = true;
 }
 

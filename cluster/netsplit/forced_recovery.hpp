@@ -18,7 +18,9 @@ namespace warren::cluster {
 //   1. A generation takes precedence over its ancestors.
 //   2. The generation with more operator-forced recoveries wins. Queues with members (such as quorum queues) are
 //      suspended in the other generation, so only the winner can have confirmed messages for them.
-//   3. The generation whose founder's name sorts first wins, and then the one with the lower id.
+//   3. A generation that a disc node has begun wins over one that a ram node has begun, which cannot have changed
+//      definitions.
+//   4. The generation whose founder's name sorts first wins, and then the one with the lower id.
 bool takes_precedence(const LogGeneration& one, const LogGeneration& other);
 
 // Starts a forced recovery, in which this node continues alone: an operator has run `force_boot`, the node has lost its
@@ -73,7 +75,8 @@ class ForcedRecovery {
   const LogGeneration& generation() const { return generation_; }
 
  private:
-  void send_generation(NodeId to, StepEffects& effects) const;
+  void send_generation(NodeId to, const ClusterView& view, StepEffects& effects) const;
+  bool is_ram_partner_lost(const ClusterView& view, Instant now);
 
   LogGeneration generation_;
   // The last entry applied before this process started; has_forgotten_entry() checks whether other nodes have lost it.
@@ -81,8 +84,9 @@ class ForcedRecovery {
   raft::LogId applied_at_start_;
   bool is_durable_ = true;  // the generation is on this disk; only then may peers follow it
   bool is_pending_ = false;
-  bool is_by_operator_ = false;      // an operator requested the last recovery
-  Instant isolated_since_ = kNever;  // in a two-node cluster: when the other node became unreachable
+  bool is_by_operator_ = false;        // an operator requested the last recovery
+  Instant isolated_since_ = kNever;    // in a two-node cluster: when the other node became unreachable
+  Instant leaderless_since_ = kNever;  // when this disc node began to wait for the ram node of its pair
 };
 
 // Returns the peers that the catalog lists as running. A forced recovery excludes them from this node's new generation

@@ -27,7 +27,7 @@ constexpr Instant kRemoveAfterDrain_ms = 1000;
 
 bool may_plan(const ClusterView& view) {
   // Without a disc node, definitions do not change. The places of queues are a part of them.
-  return view.is_leader() && view.is_disc_alive && view.has_definitions() && view.is_majority_reachable() &&
+  return view.is_leader() && view.has_definitions() && view.allows(broker::Activity::change_definitions) &&
          !view.is_recovering && !view.is_paused && !view.is_shutting_down &&
          !broker::are_members_suspended(view.catalog);
 }

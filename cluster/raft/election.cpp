@@ -1,5 +1,6 @@
 // Elections: paper, 5.2 and 5.4.1. Pre-votes: thesis, 9.6.
 #include <algorithm>
+#include <utility>
 
 #include "cluster/raft/raft.hpp"
 
@@ -31,6 +32,11 @@ void Raft::on(MemberEnded& input) {
   set_role(Role::follower, {});
   hurry_until_ = now_ + settings_.election_ms;
   hurry_election();
+}
+
+void Raft::on(HoldElections& input) {
+  const bool ends = std::exchange(holds_elections_, input.on) && !input.on;
+  if (ends && !leader_) election_at_ = now_;
 }
 
 // The voters take turns, so that they do not split the vote. A pre-vote fails until other voters know of the end.

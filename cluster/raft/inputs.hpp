@@ -44,6 +44,11 @@ struct RequiredMemberAlive {
   bool alive = false;
 };
 
+// While `on`, this member starts no election. It still votes and follows a leader.
+struct HoldElections {
+  bool on = false;
+};
+
 // The process of `member` is known to have ended. If it was the leader, an election starts without the usual timeout.
 struct MemberEnded {
   NodeId member;
@@ -75,6 +80,6 @@ struct Stop {
 };
 
 using Input = std::variant<Receive, Tick, Propose, Persisted, RequiredMemberAlive, ChangeMembership, TransferLeadership,
-                           SnapshotTaken, Stop, MemberEnded>;
+                           SnapshotTaken, Stop, MemberEnded, HoldElections>;
 
 }  // namespace warren::raft

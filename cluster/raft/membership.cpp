@@ -11,7 +11,10 @@ void Raft::on(ChangeMembership& input) {
   const Member* member = configuration().find(input.change.member);
   const bool returns =
       input.change.op == MembershipChange::Op::rejoin || input.change.op == MembershipChange::Op::promote;
-  const bool is_guarded = !returns || member == nullptr || member->kind != settings_.rule.required;
+  const MemberKind required = settings_.rule.required;
+  const bool is_first = input.change.op == MembershipChange::Op::add && input.change.kind == required &&
+                        configuration().voter_count(required) == 0;
+  const bool is_guarded = !is_first && (!returns || member == nullptr || member->kind != required);
   if (const auto why = rejection_reason(is_guarded, 0)) return deny(*why);
   // One change at a time, and none before an entry of this term is committed. Otherwise two disjoint majorities could
   // exist.

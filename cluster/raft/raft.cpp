@@ -131,7 +131,7 @@ void Raft::on(Tick&) {
     }
   } else if (now_ >= election_at_) {
     reset_election_timer();
-    if (can_campaign()) start_pre_vote();
+    if (can_campaign() && !holds_elections_) start_pre_vote();
   }
 }
 

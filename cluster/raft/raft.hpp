@@ -111,6 +111,7 @@ class Raft {
 
   // election.cpp
   void on(MemberEnded& input);
+  void on(HoldElections& input);
   void hurry_election();
   bool has_live_leader() const;
   bool can_campaign() const;
@@ -178,6 +179,7 @@ class Raft {
   Index commit_ = 0;
   Index applied_ = 0;
   bool required_member_alive_ = false;
+  bool holds_elections_ = false;
   Term diverged_in_ = 0;  // the last term whose leader contradicted an entry committed here
   Term first_term_ = 0;   // see InitialState; 0 once a leader is known
   IncomingSnapshot incoming_snapshot_;

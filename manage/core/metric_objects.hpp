@@ -67,6 +67,7 @@ struct NodeStats {
   std::size_t queues_without_node = 0;  // whose owner is no member
   std::size_t suspended_queues = 0;     // by --suspend-queue
   std::optional<RegistryStats> service_registry = {};  // none: it is off
+  bool has_stale_definitions = false;                  // the node holds unroutable messages
 };
 // Messages to clients, by the type of their queue.
 struct QueueTypeStats {

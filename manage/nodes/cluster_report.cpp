@@ -72,6 +72,9 @@ const char* why_stuck_without(const MemberStatus& stopped, const ClusterStatus& 
     return has_disc_node ? nullptr : "No disc node is left, so definitions cannot be changed.";
   // A disc node continues alone if it has only one peer.
   if (cluster.members.size() == 2 && has_disc_node && !cluster.pauses_minority) return nullptr;
+  const bool leaves_ram_node = std::ranges::count(cluster.members, "ram", &MemberStatus::kind) != 0;
+  if (cluster.members.size() == 2 && leaves_ram_node && cluster.lets_ram_node_survive && !cluster.pauses_minority)
+    return "No disc node is left, so definitions cannot be changed.";
   return "No majority is left, so definitions cannot be changed and queues may not fail over.";
 }
 

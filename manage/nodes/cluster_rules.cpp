@@ -36,6 +36,8 @@ class ClusterRules {
     if (!has_disc_node && disc != members.end())
       problems_.add("no_disc_node", Severity::critical, [&] { return no_disc_node(*disc); });
     if (!cluster_.no_majority.empty()) problems_.add("no_majority", Severity::critical, [&] { return no_majority(); });
+    if (cluster_.situation == broker::Situation::unsure && cluster_.waits_for.empty())
+      problems_.add("definitions_stale", Severity::warning, [&] { return definitions_stale(); });
     if (has_disc_node && cluster_.no_majority.empty() && cluster_.leader.empty() && !cluster_.waits_for.empty())
       problems_.add("no_leader", Severity::critical, [&] { return no_leader(); });
     for (const MemberStatus& member : members) {
@@ -150,6 +152,15 @@ class ClusterRules {
            "the definitions and messages that exist only on the missing nodes",
            ram->name});
     return problem;
+  }
+
+  Problem definitions_stale() const {
+    return {
+        fmt::format("Node {} cannot confirm that its definitions are current, so unroutable messages and requests for "
+                    "unknown queues and exchanges wait.",
+                    cluster_.node),
+        {{"This ends by itself after a pause or an election. If it persists, check the node's CPU load and the "
+          "network latency to its peers. On a slow network, raise cluster_heartbeat_interval."}}};
   }
 
   Problem no_leader() const {

@@ -59,8 +59,10 @@ MemberStatus status_of(const cluster::MembershipView& view, const broker::NodeDe
 // a silent peer stays listed until this node has given it up, as in RabbitMQ.
 bool is_awaited_partner(const cluster::MembershipView& view, const broker::NodeDefinition& node) {
   const cluster::ClusterView cluster = view.controller().view();
-  const bool are_disc_nodes = node.kind == broker::NodeKind::disc && view.kind() == broker::NodeKind::disc;
-  return view.catalog().node_count() == 2 && are_disc_nodes && !cluster.is_paused && cluster.awaits(node.id);
+  const bool may_survive = view.kind() == broker::NodeKind::disc
+                               ? node.kind != broker::NodeKind::witness
+                               : view.kind() == broker::NodeKind::ram && cluster.lets_ram_node_survive();
+  return view.catalog().node_count() == 2 && may_survive && !cluster.is_paused && cluster.awaits(node.id);
 }
 
 std::vector<std::string> outdated_members(const broker::Catalog& catalog) {
@@ -90,6 +92,8 @@ ClusterStatus cluster_status(const cluster::MembershipView& view, bool lost_majo
   status.restores_members = view.controller().placement_settings().is_automatic;
   status.feature_level = view.catalog().feature_level();
   status.outdated_members = outdated_members(view.catalog());
+  status.situation = view.controller().situation();
+  status.lets_ram_node_survive = view.controller().view().lets_ram_node_survive();
   status.waits_for = view.waits_for();
   status.no_majority = view.no_majority();
   if (const broker::NodeDefinition* node = view.most_current_node()) status.most_current = node->name;

@@ -128,6 +128,9 @@ std::span<const Metric> peer_metrics() {
       {"", "unreachable_cluster_peers_count", gauge, "Cluster nodes that this node cannot reach", none,
        metric_source<NodeStats>(
            [](const NodeStats& node) { return std::ranges::count(node.peers, false, &PeerStats::is_reachable); })},
+      {"", "definitions_stale", gauge,
+       "1 while this node's definitions may be out of date, so that unroutable messages wait", none,
+       metric_source<NodeStats>([](const NodeStats& node) { return node.has_stale_definitions ? 1 : 0; })},
       {"", "stalled_cluster_peers", gauge, "Reachable nodes that are not processing traffic from this node", none,
        metric_source<NodeStats>(
            [](const NodeStats& node) { return std::ranges::count(node.peers, true, &PeerStats::is_stalled); })},

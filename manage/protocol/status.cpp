@@ -91,14 +91,23 @@ std::string alarm_message(std::string_view resource, std::string_view node) {
 JsonValue value_of(const ClusterStatus& status) {
   MembersByState sorted;
   for (const MemberStatus& member : status.members) sorted.add(member);
-  JsonMap cells{{"cluster_name", status.cluster_name},        {"disk_nodes", std::move(sorted.disc)},
-                {"ram_nodes", std::move(sorted.ram)},         {"witness_nodes", std::move(sorted.witnesses)},
-                {"running_nodes", std::move(sorted.running)}, {"missing_nodes", std::move(sorted.missing)},
-                {"majority", status.no_majority.empty()},     {"waits_for", text_or_null(status.waits_for)},
-                {"versions", std::move(sorted.versions)},     {"maintenance_status", std::move(sorted.maintenance)},
-                {"alarms", std::move(sorted.alarms)},         {"partitions", std::move(sorted.partitions)},
-                {"listeners", std::move(sorted.listeners)},   {"feature_flags", JsonList{}},
-                {"leader", text_or_null(status.leader)},      {"health", std::move(sorted.health)}};
+  JsonMap cells{{"cluster_name", status.cluster_name},
+                {"disk_nodes", std::move(sorted.disc)},
+                {"ram_nodes", std::move(sorted.ram)},
+                {"witness_nodes", std::move(sorted.witnesses)},
+                {"running_nodes", std::move(sorted.running)},
+                {"missing_nodes", std::move(sorted.missing)},
+                {"majority", status.no_majority.empty()},
+                {"waits_for", text_or_null(status.waits_for)},
+                {"versions", std::move(sorted.versions)},
+                {"maintenance_status", std::move(sorted.maintenance)},
+                {"alarms", std::move(sorted.alarms)},
+                {"partitions", std::move(sorted.partitions)},
+                {"listeners", std::move(sorted.listeners)},
+                {"feature_flags", JsonList{}},
+                {"situation", broker::situation_text(status.situation)},
+                {"leader", text_or_null(status.leader)},
+                {"health", std::move(sorted.health)}};
   add_feature_level(cells, status);
   return cells;
 }

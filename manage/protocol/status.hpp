@@ -12,6 +12,7 @@
 #include "base/ids.hpp"
 #include "base/log_line.hpp"
 #include "base/text/json.hpp"
+#include "broker/catalog/situation.hpp"
 
 namespace warren::manage {
 
@@ -80,12 +81,15 @@ struct ClusterStatus {
   FeatureLevel feature_level = kFirstFeatureLevel;  // committed
   // The members whose level is below that of another one, and which therefore keep the cluster's from rising.
   std::vector<std::string> outdated_members = {};
+  broker::Situation situation = broker::Situation::majority;  // of the responding node
+  bool lets_ram_node_survive = false;                         // the ram node of a two-node cluster would continue alone
 };
 
 // "Memory alarm on node w1@localhost"
 std::string alarm_message(std::string_view resource, std::string_view node);
 
-// Has the keys of `rabbitmqctl cluster_status --formatter json`, "leader", "health" and those of add_feature_level().
+// Has the keys of `rabbitmqctl cluster_status --formatter json`, "leader", "health", "situation" and those of
+// add_feature_level().
 JsonValue value_of(const ClusterStatus& status);
 
 // Sets "feature_level" and "feature_level_waits_for".

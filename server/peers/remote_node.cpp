@@ -34,8 +34,13 @@ RemoteNode::RemoteNode(PeerContext& context, PeerAddress address, StreamAgreemen
     return true;
   };
   of_connection.on_frame = [this](PeerFrame kind, std::string_view payload) { on_frame(kind, payload); };
-  of_connection.on_closed_by_peer = [this] { on_closed_by_peer(); };
+  of_connection.on_closed_by_peer = [this] { probe_port(); };
   connection_ = std::make_shared<PeerConnection>(context_, address_, std::nullopt, std::move(of_connection));
+}
+
+void RemoteNode::start() {
+  connection_->start();
+  probe_port();
 }
 
 void RemoteNode::close() {
@@ -88,7 +93,7 @@ void RemoteNode::on_frame(PeerFrame kind, std::string_view payload) {
   connection_->reconnect();
 }
 
-void RemoteNode::on_closed_by_peer() {
+void RemoteNode::probe_port() {
   if (probe_) probe_->cancel();
   probe_ = EndProbe::start(context_.io, address_.host, address_.port,
                            [this] { context_.events.on_port_refused(address_.node, incarnation_); });

@@ -30,7 +30,8 @@ class RemoteNode {
   // Whether this new connection cannot come from the connected process, which is alive on another host.
   bool is_from_second_process(const FrameSocket& socket) const;
   Refusal& refusal() { return connection_->refusal(); }
-  void start() { connection_->start(); }
+  // Also finds out whether the port refuses connections, which shows that no process of the node is running.
+  void start();
   // Changes the address of the same node.
   void update(const PeerAddress& address) { address_ = address; }
   // Takes over an authenticated connection.
@@ -53,7 +54,7 @@ class RemoteNode {
   void on_stream_state(const cluster::StreamState& remote);
   void open_lanes();
   void on_frame(cluster::PeerFrame kind, std::string_view payload);
-  void on_closed_by_peer();
+  void probe_port();
 
   PeerContext& context_;
   PeerAddress address_;

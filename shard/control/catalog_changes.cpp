@@ -158,7 +158,8 @@ void ControlPlane::start_generation() {
                                        .id = Rng(shard_.rng.next() ^ identity.incarnation).next(),
                                        .unreported_epoch = controller.unreported_epochs(),
                                        .excluded_nodes = controller.excluded_nodes(),
-                                       .is_by_operator = gives_up_members});
+                                       .is_by_operator = gives_up_members,
+                                       .makes_disc_node = controller.is_recovery_by_operator()});
   host_.replies().on_applied(kControllerShard, catalog().revision());
   host_.on_generation_started();
   record_committed(*applied.changes);

@@ -116,11 +116,21 @@ void ControlPlane::share_node_states() {
   // The catalog may have taken a node off the lists since the last call, so each comparison alone can miss a change.
   const cluster::AbsentPeers absent = controller.absent_peers(now_ms());
   if (shard_.follower.set_absent_peers(absent) || absent != sender.announced_absent()) sender.announce_absent(absent);
+  share_standing();
   watch_disks();
   if (const std::uint8_t alarms = controller.peer_alarms(); flow.alarms().set_peers(alarms)) {
     sender.announce_alarms(alarms);
     flow.update_alarms();
   }
+}
+
+// The shards must have applied everything that the standing relies on, so it waits for pending committed entries.
+void ControlPlane::share_standing() {
+  if (host_.controller().has_committed_items()) return;
+  const broker::Standing standing = host_.controller().standing(now_ms());
+  if (standing == catalog().standing()) return;
+  shard_.sender.announce_standing(standing);
+  shard_.follower.set_standing(standing);
 }
 
 void ControlPlane::watch_disks() {
@@ -152,7 +162,10 @@ void ControlPlane::share_clients() {
 }
 
 bool ControlPlane::may_have_lost_queues() const {
-  return host_.controller().may_be_replaced(now_ms()) || host_.controller().wants_forced_recovery();
+  const cluster::Controller& controller = host_.controller();
+  if (!controller.may_be_replaced(now_ms())) return controller.wants_forced_recovery();
+  const broker::Standing standing = controller.standing(now_ms());
+  return !standing.allows(broker::Activity::confirm, now_ms()) || !standing.allows(broker::Activity::deliver, now_ms());
 }
 
 // ---- the phases of a step ----
@@ -173,8 +186,10 @@ bool ControlPlane::apply_controller_effects() {
   cluster::Controller& controller = host_.controller();
   if (!controller.has_effects() || must_halt()) return false;
   cluster::ControllerEffects effects = host_.take_effects(now_ms());
-  if (!effects.committed.empty()) apply_committed(std::move(effects.committed));
+  const bool has_committed = !effects.committed.empty();
+  if (has_committed) apply_committed(std::move(effects.committed));
   if (must_halt()) return false;
+  if (has_committed) share_standing();
   for (broker::SessionMessage& reply : effects.session_messages)
     host_.replies().hold(catalog().revision(), std::move(reply));
   shard_.pending.add_log(std::move(effects.log_lines));

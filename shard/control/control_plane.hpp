@@ -72,6 +72,7 @@ class ControlPlane final : public ControlPort {
     host_.on(input, now_ms());
   }
   void share_node_states();
+  void share_standing();
   // Tells all shards which disks make no progress.
   void watch_disks();
   void probe_disk();

@@ -70,6 +70,7 @@ Instant ControllerHost::deadline(Instant now) const {
 
 cluster::ControllerEffects ControllerHost::take_effects(Instant now) {
   cluster::ControllerEffects effects = controller_->take_effects();
+  if (fatal_error_.empty()) fatal_error_ = std::move(effects.fatal_error);
   if (effects.new_generation) erase_raft_state(*effects.new_generation);
   for (const raft::Persist& one : effects.raft_writes) persist(one, now);
   for (auto& message : effects.control_messages) control_messages_.push_back(std::move(message));
@@ -300,7 +301,7 @@ void ControllerHost::on_catalog_ready() {
 
 // The definitions replace the manifest in the WAL batch that begins the new log, so a crash leaves one of the two.
 void ControllerHost::on_generation_started() {
-  if (keeps_definitions()) return write({broker::counters_write(catalog_)});
+  if (keeps_definitions() || !controller_->is_recovery_by_operator()) return write({broker::counters_write(catalog_)});
   has_become_disc_node_ = true;
   write(manifest_->erase());
   manifest_.reset();

@@ -113,7 +113,8 @@ class ControllerHost {
   void on_catalog_restored(const broker::RestoreReport& report, LogLines& log);
   // Call when the catalog is up to date for the first time. A ram node then starts to update its queue manifest.
   void on_catalog_ready();
-  // Call when a forced recovery on this node has started a new generation. Turns a ram node into a disc node.
+  // Call when a forced recovery on this node has started a new generation. If an operator has forced it, a ram node
+  // becomes a disc node.
   void on_generation_started();
   raft::SnapshotBytes snapshot() const;
   // Takes a snapshot if Raft asks for one, or if a new node needs changes that bypassed the log. Requires: all

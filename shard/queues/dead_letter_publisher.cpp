@@ -87,13 +87,16 @@ DeadLetterAttempt DeadLetterPublisher::begin_publish(const std::optional<Route>&
   return {};
 }
 
-// During a partition the other side may have declared the target, or bound it for this key, so a dead letter is not yet
-// known to be unroutable. But many kept messages hold up those with other keys. That must not last for as long as one
-// of two nodes is stopped, so when that node counts as ended, messages are kept only if no key has a route.
-bool DeadLetterPublisher::must_keep(QueueId source, const broker::DeadLetterTarget& target) const {
+// A dead letter has no client that could publish it again, so it is also kept where a client's message is dropped: the
+// other node of a pair may continue too, and declare the target or bind it for this key. But many kept messages hold up
+// those with other keys. That must not last for as long as one of two nodes is stopped, so when that node counts as
+// ended, messages are kept only if no key has a route.
+bool DeadLetterPublisher::must_keep(QueueId source, const broker::DeadLetterTarget& target, Instant now) const {
   if (target.is_mandatory) return true;
   const QueueDefinition* queue = catalog_.queue(source);
-  if (queue == nullptr || !is_without_majority(catalog_)) return false;
+  if (queue == nullptr) return false;
+  if (!catalog_.standing().allows(broker::Activity::drop, now)) return true;
+  if (!is_without_majority(catalog_)) return false;
   return may_others_continue(catalog_) || is_undefined(catalog_, queue->vhost, target);
 }
 
@@ -159,7 +162,7 @@ void DeadLetterPublisher::publish_routed(const broker::Delivery& dead,
                                          const Now& now, DeadLetterEffects effects) {
   const QueueId source = dead.queue.id;
   Letter letter{dead.queue, dead.position, dead.channel};
-  if (found.queues.empty() && must_keep(source, from->target)) {
+  if (found.queues.empty() && must_keep(source, from->target, now.instant_ms)) {
     removals_.record_kept(found.cycles != 0 ? RemovalReason::dead_letter_cycle : RemovalReason::dead_letter_unroutable,
                           source);
     return ack(letter, effects.queue_commands, broker::AckOutcome::undelivered);

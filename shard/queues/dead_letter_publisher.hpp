@@ -188,7 +188,7 @@ class DeadLetterPublisher {
   void publish_routed(const broker::Delivery& dead, const std::shared_ptr<const DeadLetterSource>& from,
                       const Route& found, const Now& now, DeadLetterEffects effects);
   // Whether the source queue must keep a message whose dead letter reaches no queue.
-  bool must_keep(QueueId source, const broker::DeadLetterTarget& target) const;
+  bool must_keep(QueueId source, const broker::DeadLetterTarget& target, Instant now) const;
   // Records a removal if the dead letter is unroutable, or for each of its copies that is dropped to break a cycle.
   void record_undelivered(QueueId source, const Route& route);
   void record_unconfirmed(const ConfirmedPublisher::EndedPublishes& ended);

@@ -112,8 +112,10 @@ broker::QueueContents QueueHost::take_contents(QueueId id, HostEffects effects) 
   broker::QueueContents contents = hosted.queue->take_contents();
   contents.copy = hosted.copy;
   // An owner that has got no numbered publish knows that, like its mirrors (mirror/catch_up). Without a table, it would
-  // reject all repeats if the queue came back before the next catch-up.
-  if (hosted.replicator != nullptr && contents.storage != nullptr) contents.storage->senders(hosted.ref.epoch);
+  // flag all repeats if the queue came back before the next catch-up. A replica that was loaded from disk knows nothing
+  // about the publishes that an earlier process accepted in this epoch.
+  if (hosted.replicator != nullptr && contents.storage != nullptr && hosted.copy.trust == broker::Trust::verified)
+    contents.storage->senders(hosted.ref.epoch);
   // The queue's batch may be open. Its removals must reach the WAL now: a mirror that gets the same messages again
   // would write them after the new enqueue records, and lose the messages in a restart.
   if (contents.storage != nullptr) {

@@ -13,10 +13,14 @@ bool Resender::can_answer(const broker::QueueDefinition& queue) const {
   return broker::session::is_available(catalog_, queue.owner, self_.node) && !sender_.windows().stalled(queue.owner);
 }
 
+bool Resender::must_hold(const broker::QueueDefinition& queue) const {
+  return !broker::session::is_available(catalog_, queue.owner, self_.node) && catalog_.is_awaited(queue);
+}
+
 const broker::QueueDefinition* Resender::find_target(QueueId id) const {
   const broker::QueueDefinition* queue = catalog_.queue(id);
   if (queue == nullptr || !broker::session::has_numbered_publishes(*queue)) return nullptr;
-  return can_answer(*queue) ? queue : nullptr;
+  return can_answer(*queue) || must_hold(*queue) ? queue : nullptr;
 }
 
 void Resender::on_unnumbered(QueueId id, Instant now) {
@@ -31,24 +35,29 @@ bool Resender::has_unnumbered(QueueId queue, Instant now) const {
   return sent_at != nullptr && now < *sent_at + std::max(timeout_ms_, broker::timeouts::kDefaultWaitLimit_ms);
 }
 
-ShardAddress Resender::number(broker::Enqueue& publish, const broker::QueueDefinition& queue) {
+std::optional<ShardAddress> Resender::number(broker::Enqueue& publish, const broker::QueueDefinition& queue,
+                                             Instant now) {
   const auto [id, is_new] = producer_ids_.insert(queue.ref.id, {});
   if (is_new) {
     do *id = ++last_producer_;
     while (!producers_.insert(*id, Producer{queue.ref, sender_.address_of(queue)}).second);
   }
   Producer& producer = *producers_.find(*id);
+  if (is_new && must_hold(queue)) {
+    producer.is_held = true;
+    start_timeout(producer, now);
+  }
   kept_bytes_ += broker::waiting_publish_bytes(*publish.message);
   producer.kept.push_back({.message = std::move(publish.message),
                            .publisher = publish.publisher,
                            .channel = publish.channel,
                            .sequence = publish.sequence,
-                           .first_sent_in = queue.ref.epoch,
+                           .first_sent_in = producer.is_held ? Epoch() : queue.ref.epoch,
                            .redelivered = publish.redelivered,
                            .is_migrated = publish.is_migrated,
                            .needs_wal = publish.needs_wal});
   publish = numbered(*id, producer, producer.kept.size() - 1);
-  return producer.owner;
+  return producer.is_held ? std::nullopt : std::optional(producer.owner);
 }
 
 broker::Enqueue Resender::numbered(ProducerId id, const Producer& producer, std::size_t index) const {
@@ -131,17 +140,35 @@ void Resender::on_peer_lost(NodeId node, Instant now) {
     resend(id, now);
 }
 
+void Resender::review_held(Instant now) {
+  for (const ProducerId id : producers_where([](const Producer& producer) { return producer.is_held; }))
+    resend(id, now);
+}
+
+void Resender::on_deleted(QueueId queue) {
+  unnumbered_at_.erase(queue);
+  const ProducerId* id = producer_ids_.find(queue);
+  if (id != nullptr && producers_.find(*id)->is_held) reject_producer(*id);
+}
+
 void Resender::resend(ProducerId id, Instant now) {
   Producer& producer = *producers_.find(id);
   const broker::QueueDefinition* queue = catalog_.queue(producer.queue.id);
+  // An owner that is available again but not reachable is a new process, which will serve only in a new epoch.
+  const bool stays_held = producer.is_held && queue != nullptr && queue->owner != self_.node &&
+                          !catalog_.node_reachable(queue->owner) && catalog_.is_awaited(*queue);
+  producer.is_held = stays_held || (queue != nullptr && must_hold(*queue));
+  if (producer.is_held) return start_timeout(producer, now);
   if (queue == nullptr || !can_answer(*queue)) return reject_producer(id);
   producer.queue = queue->ref;
   producer.owner = sender_.address_of(*queue);
   for (std::size_t index = 0; index < producer.kept.size(); ++index) {
     broker::Enqueue publish = numbered(id, producer, index);
-    publish.repeats_from = producer.kept[index].first_sent_in;
+    Epoch& first_sent_in = producer.kept[index].first_sent_in;
+    publish.repeats_from = first_sent_in;
     // The former owner may have it, and deliver it on the other side of a partition.
-    publish.redelivered |= publish.repeats_from <= queue->history->contested;
+    publish.redelivered |= first_sent_in && first_sent_in <= queue->history->contested;
+    if (!first_sent_in) first_sent_in = queue->ref.epoch;
     if (sender_.is_local(producer.owner))
       pending_.requeued_commands.push_back({producer.queue, std::move(publish)});
     else

@@ -6,6 +6,9 @@
 // numbers them from 1, and the queue remembers the last number that it has seen (SenderTable). A producer ends with its
 // last answer, and the next publish begins one with another id.
 //
+// While the owner of a queue is not available, its producer *holds* its publishes: it keeps them without sending them,
+// until the queue has a reachable owner or the wait limit has passed (Catalog::is_awaited).
+//
 // This includes the queues of the shard itself, which fail over when this node is paused or cut off.
 //
 // Example: publishes 1 to 5 are sent, and 1 to 2 confirmed, when the owner dies. Its mirror has received 1 to 4. The
@@ -13,6 +16,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -41,11 +45,11 @@ class Resender {
         last_producer_(first_producer) {}
 
   // Returns the queue's definition if publishes to it must go through number(), because the queue is replicated and its
-  // owner can answer. Otherwise returns null.
+  // owner can answer or is awaited. Otherwise returns null.
   const broker::QueueDefinition* find_target(QueueId queue) const;
-  // Numbers a client's publish, and keeps it for resending. Returns the shard to which the caller must send it.
-  // Requires: find_target() has returned the queue.
-  ShardAddress number(broker::Enqueue& publish, const broker::QueueDefinition& queue);
+  // Numbers a client's publish, and keeps it for resending. Returns the shard to which the caller must send it; none if
+  // the publish is held. Requires: find_target() has returned the queue.
+  std::optional<ShardAddress> number(broker::Enqueue& publish, const broker::QueueDefinition& queue, Instant now);
   // Passes a queue's answer on to the publishers.
   void on_reply(const broker::QueueEvent& event, Instant now);
 
@@ -65,14 +69,17 @@ class Resender {
   // Whether an unnumbered publish to the queue may still be in flight. If the queue moves, only its former owner can
   // forward such a publish.
   bool has_unnumbered(QueueId queue, Instant now) const;
-  void on_deleted(QueueId queue) { unnumbered_at_.erase(queue); }
+  // Rejects the held publishes to the queue. Its owner answers the others.
+  void on_deleted(QueueId queue);
 
-  // Resends the queue's unanswered publishes to its new owner, or rejects them if no owner can answer.
+  // Resends the queue's unanswered publishes to its new owner, or holds or rejects them if it cannot answer.
   void on_owner_changed(QueueId queue, Instant now);
   // Call when batches to or from the node are lost, or the node has stalled. Resends the unanswered publishes that went
-  // to the node, or rejects them if their queue has no owner that can answer.
+  // to the node, or holds or rejects them if their queue has no owner that can answer.
   void on_peer_lost(NodeId node, Instant now);
 
+  // Sends the held publishes whose queue has a reachable owner again, and rejects those that are no longer awaited.
+  void review_held(Instant now);
   // reject() nacks the unanswered publishes to a queue that is missing from a catalog snapshot. reject_all() nacks all
   // unanswered publishes, after this node has discarded its generation.
   void reject(QueueId queue);
@@ -88,7 +95,7 @@ class Resender {
     SessionRef publisher;
     broker::ChannelRef channel;
     std::uint64_t sequence = 0;  // the publisher's confirm sequence number; 0: no confirm was requested
-    Epoch first_sent_in;
+    Epoch first_sent_in;         // none: it has only been held
     bool redelivered = false;
     bool is_migrated = false;
     bool needs_wal = false;
@@ -100,11 +107,13 @@ class Resender {
     std::uint64_t first = 1;      // the number of kept[0]
     Ring<KeptPublish> kept = {};  // not empty; the first one is not answered
     Instant expires_at = kNever;
+    bool is_held = false;
 
     std::uint64_t unconfirmed() const;
   };
 
   bool can_answer(const broker::QueueDefinition& queue) const;
+  bool must_hold(const broker::QueueDefinition& queue) const;
   broker::Enqueue numbered(ProducerId id, const Producer& producer, std::size_t index) const;
   void resend(ProducerId id, Instant now);
   // Confirms or rejects the producer's publishes `first` to `last`. Erases the producer once all its publishes are

@@ -202,6 +202,11 @@ void ShardSender::announce_absent(const cluster::AbsentPeers& absent) {
     if (to != self_) batches_[to].absent_peers = absent;
 }
 
+void ShardSender::announce_standing(const broker::Standing& standing) {
+  for (ShardIndex to = 0; to < batches_.size(); ++to)
+    if (to != self_) batches_[to].standing = standing;
+}
+
 bool ShardSender::announce_sick_disks(const SickDisks& disks) {
   if (disks == announced_sick_disks_) return false;
   announced_sick_disks_ = disks;

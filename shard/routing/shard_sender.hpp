@@ -72,6 +72,7 @@ class ShardSender {
   void announce_unreachable(const std::vector<NodeId>& nodes);
   void announce_absent(const cluster::AbsentPeers& absent);
   const cluster::AbsentPeers& announced_absent() const { return announced_absent_; }
+  void announce_standing(const broker::Standing& standing);
   // Tells the other shards of this node which disks have failed or stalled. Does nothing and returns false if `disks`
   // is the same as in the last call.
   bool announce_sick_disks(const SickDisks& disks);

@@ -156,6 +156,7 @@ manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, 
   const cluster::Controller* controller = shard.controller();
   if (controller == nullptr) return object;
   object.controller = controller->status();
+  object.has_stale_definitions = controller->view().freshness.is_stale();
   if (const registry::Registry& own = shard.registry()->registry(); own.settings().is_on)
     object.service_registry = {.services = own.store().services().all().size(),
                                .instances = own.store().services().instance_count(),

@@ -33,8 +33,8 @@ Epoch next_epoch(Epoch behind, std::uint64_t offset) {
 // Applies a forced recovery: the catalog of the former generation becomes the first one of the new generation.
 CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   Changes changes;
-  // A ram node that an operator has forced to continue stores the definitions from now on.
-  if (NodeDefinition* founder = node_record(generation.founder)) founder->kind = NodeKind::disc;
+  if (NodeDefinition* founder = node_record(generation.founder); founder != nullptr && generation.makes_disc_node)
+    founder->kind = NodeKind::disc;
   // New epochs must be above those of every queue.
   GenerationHistory& generations = counters_.generations;
   generations.floor = counters_.epoch_floor = std::max(last_epoch(), generation.unreported_epoch);

@@ -24,7 +24,7 @@ SenderTable::Sender* SenderTable::find(const SessionRef& resender) {
 
 SenderTable::Sender& SenderTable::add(const SessionRef& resender, Epoch epoch) {
   // The oldest sender is forgotten. Its repeats would look new, so from now on all repeats from this epoch or an
-  // earlier one are doubtful, unless their numbers are in the table.
+  // earlier one may be duplicates, unless their numbers are in the table.
   if (senders_.size() == kSendersMax) {
     senders_.erase(senders_.begin());
     since_ = Epoch(epoch.value + 1);
@@ -53,19 +53,29 @@ SenderTable::Verdict SenderTable::admit(const Enqueue& publish, Epoch epoch) {
   if (number <= sender->last) {
     const bool was_rejected = std::ranges::any_of(
         sender->rejected, [number](const Numbers& range) { return range.first <= number && number <= range.last; });
-    return was_rejected || number <= sender->last_doubtful ? Verdict::is_doubtful : Verdict::is_accepted;
+    if (was_rejected || number <= sender->last_doubtful) return Verdict::is_doubtful;
+    // Without a confirm nothing is promised, so the first copy is enough.
+    return number <= sender->last_contested && publish.is_awaited ? admit_again(publish, epoch) : Verdict::is_accepted;
   }
   sender->last = number;
   // A refused publish takes its number too, or the next one would count as early.
-  if (publish.is_refused || (publish.repeats_from && publish.repeats_from < since_)) {
-    reject_last(*sender);
-    return Verdict::is_doubtful;
-  }
+  if (publish.is_refused) reject_last(*sender);
+  if (publish.is_refused || (publish.repeats_from && publish.repeats_from < since_)) return admit_again(publish, epoch);
   last_epoch_ = epoch;
   return Verdict::is_new;
 }
 
-void SenderTable::on_rejected(const Enqueue& publish) { reject_last(*find(publish.publisher)); }
+SenderTable::Verdict SenderTable::admit_again(const Enqueue& publish, Epoch epoch) {
+  if (publish.is_refused) return Verdict::is_doubtful;
+  last_epoch_ = epoch;
+  return Verdict::may_be_new;
+}
+
+// A contested publish stays contested, so it will not be confirmed without being taken again.
+void SenderTable::on_rejected(const Enqueue& publish) {
+  Sender& sender = *find(publish.publisher);
+  if (publish.sequence > sender.last_contested) reject_last(sender);
+}
 
 // Records that the publish `sender.last` was rejected. If there is no room for another range, the oldest one is
 // replaced by the coarser statement that everything up to it is doubtful.
@@ -84,15 +94,16 @@ void SenderTable::reject_last(Sender& sender) {
 
 void SenderTable::contest(Epoch contested) {
   if (last_epoch_ > contested) return;
-  for (Sender& sender : senders_) sender.last_doubtful = sender.last;
+  for (Sender& sender : senders_) sender.last_contested = sender.last;
 }
 
 void SenderTable::encode(ByteBuffer& out) const {
   append_varint(out, since_.value);
   append_varint(out, last_epoch_.value);
   for (const Sender& sender : senders_) {
-    for (const std::uint64_t number : {std::uint64_t{sender.node.value}, std::uint64_t{sender.shard},
-                                       std::uint64_t{sender.producer}, sender.last, sender.last_doubtful})
+    for (const std::uint64_t number :
+         {std::uint64_t{sender.node.value}, std::uint64_t{sender.shard}, std::uint64_t{sender.producer}, sender.last,
+          std::max(sender.last_doubtful, sender.last_contested)})
       append_varint(out, number);
     append_varint(out, sender.rejected.size());
     for (const Numbers& range : sender.rejected) {

@@ -20,13 +20,15 @@ namespace warren::broker {
 //
 // The table is replicated in the same batches as the messages, so a promoted mirror has a table that matches its
 // messages. It is never persisted, so a restarted process has none. When the table cannot tell whether a publish was
-// accepted, the publish is rejected, because a nack is always allowed and a wrong confirm is not.
+// accepted, the queue takes it again and flags it as redelivered. A nack would make the client create the same
+// duplicate, and would lose the messages of a client without confirms.
 class SenderTable {
  public:
   enum class Verdict : std::uint8_t {
     is_new,       // a new publish: enqueue it; it counts as accepted unless on_rejected() follows
     is_accepted,  // a duplicate of an accepted publish: confirm it, but do not enqueue it
-    is_doubtful,  // the publish was rejected before, or its outcome is unknown: nack it
+    may_be_new,   // like is_new, but the queue may already hold the message
+    is_doubtful,  // the publish was or may have been rejected before: nack it
     is_early,     // out of sequence: drop the publish to preserve the order; its shard will resend it
   };
 
@@ -38,11 +40,11 @@ class SenderTable {
   // the publish is numbered.
   Verdict admit(const Enqueue& publish, Epoch epoch);
   // Records that the queue rejected a publish, for example because it is full. If the nack is lost, the resent publish
-  // must not be confirmed. Requires: admit() has just returned is_new for this publish.
+  // must not be confirmed. Requires: admit() has just returned is_new or may_be_new for this publish.
   void on_rejected(const Enqueue& publish);
-  // Treats resent publishes that were accepted in the epochs up to `contested` as doubtful, so that they are nacked.
-  // After a forced recovery, the other side of the netsplit may win, and may lack those messages. Has no effect once a
-  // publish was accepted in a later epoch.
+  // Stops confirming the publishes that were accepted in the epochs up to `contested`: if they are resent, the queue
+  // must take them again. After a forced recovery, the other side of the netsplit may win, and may lack those messages.
+  // Has no effect once a publish was accepted in a later epoch.
   void contest(Epoch contested);
   // Returns whether the table must be replicated to the mirrors again, and resets that flag.
   bool take_changed() { return std::exchange(has_changed_, false); }
@@ -66,10 +68,12 @@ class SenderTable {
     // Publishes up to this number are doubtful. Later ones up to `last` were accepted, except those in `rejected`.
     std::uint64_t last_doubtful = 0;
     std::vector<Numbers> rejected = {};  // the most recent ranges of rejected publishes, ascending
+    std::uint64_t last_contested = 0;    // see contest(); mirrors receive these numbers as doubtful
   };
 
   Sender* find(const SessionRef& resender);
   Sender& add(const SessionRef& resender, Epoch epoch);
+  Verdict admit_again(const Enqueue& publish, Epoch epoch);
   void reject_last(Sender& sender);
 
   Epoch since_;       // the first epoch from which on the table knows every publish

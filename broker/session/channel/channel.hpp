@@ -116,7 +116,9 @@ enum class ChannelWait : std::uint8_t {
   queue_reply,    // of a queue, or of the session with a direct reply-to consumer
   backend_reply,  // of the backend that has the user's permissions
   commit,         // confirms of all publishes of a transaction
-  queue_end,      // of a queue for which Catalog::is_ending() is true
+  // A change in the cluster, after which the method runs again: the end of a queue for which Catalog::is_ending() is
+  // true, a new owner of a replicated queue, or definitions that are current again.
+  cluster,
   // The session's next turn, to continue
   key_checks,   // the permission checks for the CC and BCC keys of the first deferred publish
   route,        // finding the route of a publish
@@ -188,7 +190,7 @@ struct Channel {
   // ---- publishing ----
   ContentReader content;
   std::unique_ptr<InterruptedPublish> interrupted_publish;  // while awaiting == route
-  std::unique_ptr<RoutedPublish> routed_publish;            // while a publish has awaiting == queue_end
+  std::unique_ptr<RoutedPublish> routed_publish;            // while a publish waits for the end of one of its queues
   UnconfirmedPublishes unconfirmed;
   std::unique_ptr<ChannelTransaction> transaction;
 

@@ -36,7 +36,7 @@ struct PublishExtras {
 // The route of the last publish with the same arguments. It holds as long as the catalog is the same.
 struct CachedRoute {
   CatalogVersion catalog_version;
-  Instant checked_until = kNever;  // then a user with remote permissions needs its grants again
+  Instant checked_until = kNever;  // then remote grants expire, or an empty route may be out of date
   ExchangeId checked_exchange;     // the user may write to it, also with other arguments
   RouteTargets targets;
   Tracked<MessageCounts>* exchange_counts = nullptr;  // null: no route is cached
@@ -47,6 +47,7 @@ struct IncomingPublish {
   ByteBuffer arguments;  // of basic.publish; `method` points into it
   amqp::BasicPublish method;
   MessageBuilder builder;  // empty if the body is too large
+  MessageRef held;         // replaces `builder` while an unroutable message waits for current definitions
   std::uint64_t body_bytes = 0;
   std::size_t incomplete_bytes = 0;  // memory of the message until its last byte arrives; then 0
   std::unique_ptr<PublishExtras> extras;

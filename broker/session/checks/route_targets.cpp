@@ -8,6 +8,7 @@ void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueR
   targets.queues.clear();
   targets.remote_nodes.clear();
   targets.unavailable.clear();
+  targets.may_lack_queues = false;
   targets.are_numbered = catalog.node_count() > 1;
   if (catalog.node_count() <= 1) {
     targets.queues.assign(route.begin(), route.end());
@@ -17,7 +18,7 @@ void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueR
     const QueueDefinition* queue = catalog.queue(ref.id);
     // A queue that was deleted meanwhile counts as local: this node then answers for it.
     const NodeId owner = queue == nullptr ? self : queue->owner;
-    if (!is_available(catalog, owner, self)) {
+    if (!is_available(catalog, owner, self) && !catalog.is_awaited(*queue)) {
       targets.unavailable.push_back(ref);
       continue;
     }

@@ -1,4 +1,4 @@
-// Separates the queues of a route that are available from those whose owner is given up.
+// Separates the queues of a route that can answer from those for which this node no longer waits.
 #pragma once
 
 #include <span>
@@ -14,6 +14,10 @@ struct RouteTargets {
   std::vector<NodeId> remote_nodes;   // other nodes whose loss rejects a publish to them, each once
   std::vector<QueueRef> unavailable;  // the other queues of the route
   bool are_numbered = false;          // the publishes to all of `queues`
+  bool may_lack_queues = false;       // the route is empty, but this node's definitions may be out of date
+
+  // Whether a confirm would promise more than this node knows.
+  bool must_reject() const { return !unavailable.empty() || may_lack_queues; }
 };
 
 // Whether the node answers, now or after a wait (Catalog::node_available). `self` always does.

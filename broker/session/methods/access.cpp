@@ -78,10 +78,13 @@ MethodError check_any_permission(MethodContext& ctx, Resource resource, std::str
 }
 
 // Operators and health checks do not wait for a silent node: they want to know, and have time limits of their own.
+bool is_operator(const SessionState& session) {
+  return session.client.internal && session.client.link == LinkRole::none;
+}
+
 bool can_use_node(const MethodContext& ctx, NodeId node) {
   const SessionState& session = ctx.session;
-  if (session.client.internal && session.client.link == LinkRole::none)
-    return node == session.self.node || ctx.step.catalog.node_reachable(node);
+  if (is_operator(session)) return node == session.self.node || ctx.step.catalog.node_reachable(node);
   return is_available(ctx.step.catalog, node, session.self.node);
 }
 
@@ -200,8 +203,22 @@ ClientError owner_down_error(const MethodContext& ctx, const QueueDefinition& qu
     return {amqp::ReplyCode::not_found,
             fmt::format("the owner of durable {} has lost its data; delete the queue with 'warrenctl delete_queue'",
                         phrase)};
-  return {amqp::ReplyCode::not_found, fmt::format("home node '{}' of {}{} is down or inaccessible", owner->name,
-                                                  queue.durable ? "durable " : "", phrase)};
+  // Once the owner of a mirrored queue is marked as down, the cluster has found no mirror to promote.
+  const bool is_awaited = ctx.step.catalog.is_awaited(queue) && (queue.has_members() || owner->running);
+  return {amqp::ReplyCode::not_found,
+          fmt::format("home node '{}' of {}{} is down or inaccessible", owner->name, queue.durable ? "durable " : "",
+                      phrase),
+          is_awaited ? ClientError::Cause::owner_awaited : ClientError::Cause::other};
+}
+
+bool must_await_cluster(const MethodContext& ctx, const ClientError& error) {
+  if (is_operator(ctx.session)) return false;
+  if (error.cause == ClientError::Cause::unknown_name)
+    return ctx.step.catalog.standing().must_await(Activity::route, ctx.step.now.instant_ms);
+  // A removal must not take effect long after its client has given up.
+  const amqp::MethodId method = ctx.channel.method_id;
+  return error.cause == ClientError::Cause::owner_awaited && method != amqp::QueuePurge::id &&
+         method != amqp::QueueDelete::id;
 }
 
 Result<const QueueDefinition*, ClientError> find_deletable_queue(const MethodContext& ctx, std::string_view name) {

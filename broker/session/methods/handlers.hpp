@@ -41,7 +41,7 @@ MethodError on(MethodContext& ctx, const amqp::TxSelect& method);
 MethodError on(MethodContext& ctx, const amqp::TxCommit& method);
 MethodError on(MethodContext& ctx, const amqp::TxRollback& method);
 
-// Handles a publish with complete content. Takes `incoming` if the route exceeds the budget of this step.
+// Handles a publish with complete content. Takes `incoming` if the publish must wait.
 MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& incoming);
 // Continues the publish that waits for the session's next turn.
 MethodError resume_publish(MethodContext& ctx);

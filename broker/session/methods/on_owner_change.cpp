@@ -202,6 +202,10 @@ MethodError retry_request(MethodContext& ctx, const NodeLoss& lost) {
   const QueueDefinition* queue = ctx.step.catalog.queue(request.queue.id);
   if (queue != nullptr && channel.method_id == amqp::QueueDeclare::id && ctx.step.catalog.is_ending(*queue))
     return retry_method(ctx);
+  if (queue != nullptr && must_await_cluster(ctx, owner_down_error(ctx, *queue))) {
+    if (channel.consumers.contains(request.consumer)) remove_consumer(ctx, request.consumer);
+    return retry_method(ctx);
+  }
   if (queue != nullptr && (queue->survives_restart() || find_unreachable(ctx, request.queue.id, lost) != nullptr))
     return owner_down_error(ctx, *queue);
   return complete_as_deleted(ctx);

@@ -176,14 +176,35 @@ bool must_await_queue_end(const MethodContext& ctx, const RouteTargets& targets)
   return std::ranges::any_of(targets.unavailable, is_ending) && ctx.channel.mode == ChannelMode::confirming;
 }
 
-void publish_to(MethodContext& ctx, IncomingPublish& publish, const MessageRef& message,
-                std::span<const QueueRef> queues, ExchangeId exchange) {
-  Tracked<MessageCounts>& counts = ctx.step.counts.exchange(exchange, ctx.step.catalog);
+// Lets a publish wait for a change in the cluster. It is then checked and routed again.
+void hold(MethodContext& ctx, std::unique_ptr<IncomingPublish> publish) {
+  repeat_later(ctx, std::move(publish));
+  ctx.channel.awaiting = ChannelWait::cluster;
+}
+
+// Takes `incoming` if the message must wait, because a queue or binding that this node lacks may have been declared.
+MethodError publish_to(MethodContext& ctx, std::unique_ptr<IncomingPublish>& incoming, const MessageRef& message,
+                       std::span<const QueueRef> queues, ExchangeId exchange) {
+  IncomingPublish& publish = *incoming;
   RouteTargets& targets = ctx.step.route_targets;
   resolve_targets(ctx.step.catalog, ctx.session.self.node, queues, targets);
+  if (queues.empty()) [[unlikely]] {
+    const Standing& standing = ctx.step.catalog.standing();
+    if (standing.must_await(Activity::drop, ctx.step.now.instant_ms)) {
+      publish.held = message;
+      hold(ctx, std::move(incoming));
+      return {};
+    }
+    targets.may_lack_queues = !standing.allows(Activity::drop, ctx.step.now.instant_ms);
+    if (targets.may_lack_queues && ctx.channel.mode == ChannelMode::transactional)
+      return precondition_failed("the message reaches no queue, but this node's definitions may be out of date");
+    publish.cached_route.checked_until = std::min(publish.cached_route.checked_until, standing.current_until);
+  }
+  Tracked<MessageCounts>& counts = ctx.step.counts.exchange(exchange, ctx.step.catalog);
   const bool traced = is_traced(ctx);
   const bool must_wait = must_await_queue_end(ctx, targets);
-  const bool cacheable = ctx.step.router.last_is_cacheable() && !publish.extras && !traced && !must_wait;
+  const bool cacheable =
+      ctx.step.router.last_is_cacheable() && !publish.extras && !traced && !must_wait && !targets.may_lack_queues;
   // An idle channel keeps its cached route. A long one saves little, compared with the work of its queues.
   constexpr std::size_t kCachedQueuesMax = 256;
   if (cacheable && queues.size() <= kCachedQueuesMax)
@@ -195,15 +216,16 @@ void publish_to(MethodContext& ctx, IncomingPublish& publish, const MessageRef& 
   if (must_wait) [[unlikely]] {
     ctx.channel.routed_publish = std::make_unique<RoutedPublish>(
         RoutedPublish{std::move(sent), exchange, {queues.begin(), queues.end()}, publish.method.mandatory});
-    ctx.channel.awaiting = ChannelWait::queue_end;
+    ctx.channel.awaiting = ChannelWait::cluster;
   } else {
     dispatch(ctx, publish.method.mandatory, std::move(sent), targets, counts);
   }
   if (!cacheable) store_in_history(ctx, message, ctx.step.router.history_exchanges());
-  if (!traced) return;
+  if (!traced) return {};
   std::vector<std::string_view> more_keys;
   if (publish.extras) more_keys.assign(publish.extras->extra_keys.begin(), publish.extras->extra_keys.end());
   trace_publish(ctx, *message, more_keys, targets.queues);
+  return {};
 }
 
 // The history from the other broker is trusted, so that its dead letters can be redriven.
@@ -252,13 +274,17 @@ MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
     repeat_later(ctx, std::move(incoming));
     return {};
   }
+  if (failure && must_await_cluster(ctx, *failure)) [[unlikely]] {
+    hold(ctx, std::move(incoming));
+    return {};
+  }
   if (failure) return failure;
   if (publish.extras && publish.extras->has_unchecked_keys()) [[unlikely]] {
     repeat_later(ctx, std::move(incoming));
     ctx.await_turn(ChannelWait::key_checks);
     return {};
   }
-  const MessageRef message = publish.builder.finish();
+  const MessageRef message = publish.held ? std::exchange(publish.held, {}) : publish.builder.finish();
   amqp::PropertiesView properties;
   amqp::scan_properties(message->properties(), properties);
   std::vector<std::string_view> more_keys;
@@ -272,10 +298,7 @@ MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
   Router& router = ctx.step.router;
   const auto route =
       router.route(*exchange, publish.method.routing_key, {more_keys, &properties}, ctx.step.rng, ctx.step.work);
-  if (route) {
-    publish_to(ctx, publish, message, *route, exchange->definition.id);
-    return {};
-  }
+  if (route) return publish_to(ctx, incoming, message, *route, exchange->definition.id);
   ctx.channel.interrupted_publish = std::make_unique<InterruptedPublish>(
       InterruptedPublish{std::move(incoming), message, properties, router.take_interrupted()});
   ctx.channel.interrupted_publish->walk->properties = &ctx.channel.interrupted_publish->properties;
@@ -286,10 +309,7 @@ MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
 MethodError resume_publish(MethodContext& ctx) {
   std::unique_ptr<InterruptedPublish> interrupted = std::move(ctx.channel.interrupted_publish);
   const auto route = ctx.step.router.resume(*interrupted->walk, ctx.step.rng, ctx.step.work);
-  if (route) {
-    publish_to(ctx, *interrupted->publish, interrupted->message, *route, interrupted->walk->start);
-    return {};
-  }
+  if (route) return publish_to(ctx, interrupted->publish, interrupted->message, *route, interrupted->walk->start);
   ctx.channel.interrupted_publish = std::move(interrupted);
   ctx.await_turn(ChannelWait::route);
   return {};
@@ -303,7 +323,7 @@ void resume_routed_publish(MethodContext& ctx) {
   RouteTargets& targets = ctx.step.route_targets;
   resolve_buffered(catalog, ctx.session.self.node, *publish.message, publish.queues, targets);
   if (must_await_queue_end(ctx, targets)) {
-    ctx.channel.awaiting = ChannelWait::queue_end;
+    ctx.channel.awaiting = ChannelWait::cluster;
     return;
   }
   dispatch(ctx, publish.is_mandatory, std::move(publish.message), targets,
@@ -312,8 +332,7 @@ void resume_routed_publish(MethodContext& ctx) {
 }
 
 std::uint64_t expect_confirms(MethodContext& ctx, UnconfirmedPublishes& confirms, const RouteTargets& targets) {
-  const std::uint64_t sequence =
-      confirms.add(static_cast<std::uint32_t>(targets.queues.size()), !targets.unavailable.empty());
+  const std::uint64_t sequence = confirms.add(static_cast<std::uint32_t>(targets.queues.size()), targets.must_reject());
   for (const NodeId node : targets.remote_nodes) confirms.expect_from(node);
   if (targets.are_numbered) confirms.expect_from_resender();
   if (targets.queues.empty()) ctx.mark_unflushed();

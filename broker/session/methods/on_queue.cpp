@@ -56,14 +56,6 @@ ClientError refuse_deletion(const MethodContext& ctx, std::string_view name, std
   return precondition_failed(describe_queue(name, ctx.session.vhost_name) + ' ' + std::string(reason));
 }
 
-// Whether a node is unreachable and not marked as down. That lasts only if the cluster has no majority.
-bool may_lack_majority(const Catalog& catalog) {
-  bool has_silent_node = false;
-  catalog.for_each_node(
-      [&](const NodeDefinition& node) { has_silent_node |= node.running && !catalog.node_reachable(node.id); });
-  return has_silent_node;
-}
-
 // A deletion with conditions needs the agreement of every partition (decision 71). After its agreement, a partition
 // accepts a publish only when a veto is committed. So none is asked unless the deletion is likely to succeed: the
 // counts allow it, and the cluster can commit.
@@ -76,7 +68,7 @@ MethodError delete_partitioned(MethodContext& ctx, const amqp::QueueDelete& meth
     if (!totals) return {};
     if (method.if_unused && totals->consumers != 0) return refuse_deletion(ctx, queue.name, "in use");
     if (method.if_empty && totals->ready != 0) return refuse_deletion(ctx, queue.name, "not empty");
-    if (has_condition && may_lack_majority(ctx.step.catalog))
+    if (has_condition && !ctx.step.catalog.standing().allows(Activity::clean_up, ctx.step.now.instant_ms))
       return refuse_deletion(ctx, queue.name,
                              "cannot be deleted with if-empty or if-unused while a node is unreachable");
     ctx.channel.deleted_message_count = totals->ready;
@@ -193,7 +185,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
   }
   // The clients of a killed node connect to another one at once, and declare their transient queues again.
   if (ctx.step.catalog.is_ending(*existing)) {
-    ctx.channel.awaiting = ChannelWait::queue_end;
+    ctx.channel.awaiting = ChannelWait::cluster;
     return {};
   }
   if (MethodError failure = existing->has_members() ? MethodError() : check_owner_up(ctx, *existing)) return failure;

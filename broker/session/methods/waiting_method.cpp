@@ -44,6 +44,10 @@ MethodError handle_method(MethodContext& ctx, std::string_view payload) {
 MethodError run_handler(MethodContext& ctx, std::string_view payload) {
   MethodError failure = handle_method(ctx, payload);
   if (waits_for_backend(ctx.channel)) failure.reset();
+  if (failure && must_await_cluster(ctx, *failure)) {
+    failure.reset();
+    ctx.channel.awaiting = ChannelWait::cluster;
+  }
   if (!failure && ctx.channel.awaiting != ChannelWait::none) ctx.channel.method_payload.assign(payload);
   return failure;
 }

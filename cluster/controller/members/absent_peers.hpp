@@ -7,8 +7,8 @@
 
 namespace warren::cluster {
 
-// The peers that this node cannot use at present. Each list is sorted by node id, and omits nodes whose process has
-// ended according to the catalog.
+// The peers that this node cannot use at present. Each list is sorted by node id. All but the last omit nodes whose
+// process has ended according to the catalog.
 struct AbsentPeers {
   // Peers that the catalog lists as running, but that have been unable to answer for a while. Queue majorities and
   // elections treat them as down.
@@ -17,6 +17,8 @@ struct AbsentPeers {
   std::vector<NodeId> given_up = {};
   // Peers whose process seems to have just ended. The catalog is about to delete their transient queues.
   std::vector<NodeId> ending = {};
+  // Peers that have been absent for the wait limit. Until then, clients wait for their replicated queues.
+  std::vector<NodeId> overdue = {};
 
   friend bool operator==(const AbsentPeers&, const AbsentPeers&) = default;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/session/context.hpp"
+#include "cluster/controller/members/freshness.hpp"
 #include "cluster/controller/status/alarm_text.hpp"
 #include "cluster/controller/status/client_totals.hpp"
 
@@ -26,11 +27,16 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
                   [&](const auto& entry) { return !warren::contains(cluster->members, entry.first); });
   own_status_.serves = view.is_serving && !view.is_shutting_down;
   own_status_.last_log = view.has_definitions() ? view.raft.last : raft::LogId{};
+  own_status_.last_applied = {view.log.term_at(view.raft.applied).value_or(0), view.raft.applied};
+  if (own_status_.last_applied.term == 0) own_status_.last_applied = {};
+  const bool is_proven = view.freshness.current_until() != kNever && now < view.freshness.current_until();
+  own_status_.leader = is_proven ? view.raft.leader : NodeId();
   own_status_.generation = view.generation.id;
   own_status_.revision = view.catalog.revision();
   const std::vector<NodeId> unreachable = found.report.value_or(std::vector<NodeId>{});
   for (const NodeId to : found.heartbeats)
-    effects.send(to, Heartbeat{unreachable, own_status_, detector_.silent_peers(), detector_.peers()});
+    effects.send(to, Heartbeat{unreachable, own_status_, detector_.silent_peers(), detector_.peers(),
+                               view.freshness.report_for(to, view, now)});
   if (!view.is_leader() || view.stops_together()) return;
   for (const NodeLiveness& liveness : found.proposals) {
     const broker::NodeDefinition* node = view.catalog.node(liveness.node);
@@ -99,10 +105,10 @@ void Liveness::step(const SignOfLife& input, const ClusterView& view, Instant no
 void Liveness::step(const ProcessRefuses& input, const ClusterView& view, Instant now, StepEffects& effects) {
   const broker::NodeDefinition* known = view.catalog.node(input.node);
   outages_.on_port_refused(input.node, input.incarnation, now);
-  if (known == nullptr || known->incarnation != input.incarnation) return;
+  effects.updates_soon = true;
+  if (known == nullptr || input.incarnation == 0 || known->incarnation != input.incarnation) return;
   step(ConnectionRefused{input.node}, view, now, effects);
   effects.raft_inputs.emplace_back(raft::MemberEnded{input.node});
-  effects.updates_soon = true;
 }
 
 void Liveness::step(const ProcessConnected& input, const ClusterView& view, Instant now, StepEffects&) {
@@ -123,13 +129,14 @@ void Liveness::review_refusals(const ClusterView& view, Instant now) {
   });
 }
 
-void Liveness::step(const ProcessStops&, const ClusterView& view, Instant, StepEffects& effects) {
+void Liveness::step(const ProcessStops&, const ClusterView& view, Instant now, StepEffects& effects) {
   own_status_.is_stopping = true;
   own_status_.serves = false;
   Heartbeat heartbeat{{}, own_status_, detector_.silent_peers()};
   for (const auto& [node, since] : unreachable_since_)
     if (detector_.is_unreachable(node)) heartbeat.unreachable.push_back(node);
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    heartbeat.freshness = view.freshness.report_for(node.id, view, now);
     if (node.id != self_) effects.send(node.id, heartbeat);
   });
 }
@@ -190,8 +197,13 @@ void Liveness::find_out_of_step(const ClusterView& view, Instant now) {
 // fail over, or the publishes that wait for them would be dropped just before that. On busy disks, a majority can
 // need several seconds to elect a leader and commit.
 void Liveness::find_lost_peers(const ClusterView& view, Instant now) {
-  const bool may_fail_over = view.is_majority_reachable() || view.may_regain_quorum();
+  const bool may_fail_over = view.allows(broker::Activity::fail_over) || view.may_regain_quorum();
+  std::erase_if(absent_since_, [&](const auto& entry) { return view.catalog.node(entry.first) == nullptr; });
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (!node.running || !view.reaches(node.id) || out_of_step_since_.contains(node.id))
+      absent_since_.try_emplace(node.id, now);
+    else
+      absent_since_.erase(node.id);
     if (!node.may_return)
       excluded_.erase(node.id);
     else if (view.raft.configuration.find(node.id) == nullptr)
@@ -208,7 +220,11 @@ void Liveness::find_lost_peers(const ClusterView& view, Instant now) {
 AbsentPeers Liveness::absent_peers(const broker::Catalog& catalog, Instant now) const {
   AbsentPeers absent;
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    if (node.id == self_ || (!node.running && !node.may_return)) return;
+    if (node.id == self_) return;
+    const auto absence = absent_since_.find(node.id);
+    if (absence != absent_since_.end() && now >= absence->second + outages_.wait_limit_ms())
+      absent.overdue.push_back(node.id);
+    if (!node.running && !node.may_return) return;
     Instant absent_ms = 0;
     if (const auto since = out_of_step_since_.find(node.id); since != out_of_step_since_.end())
       absent_ms = now - since->second;

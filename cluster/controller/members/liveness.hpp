@@ -22,7 +22,7 @@ namespace warren::cluster {
 // has ended (see Outages).
 struct ProcessRefuses {
   NodeId node;
-  std::uint64_t incarnation = 0;
+  std::uint64_t incarnation = 0;  // zero: no process of the node has been connected since this one started
 };
 // A peer's process has connected. If its incarnation differs from the one in the catalog, that proves that the listed
 // process has ended. After a power failure there is no other proof, because no connection was closed.
@@ -113,6 +113,7 @@ class Liveness {
   NodeStatus own_status_;
   std::map<NodeId, Instant> unreachable_since_;
   std::map<NodeId, Instant> out_of_step_since_;  // see find_out_of_step()
+  std::map<NodeId, Instant> absent_since_;       // for each node that is down, unreachable or out of step
   // For each node whose process seems to have ended: since when there has been no prospect of a majority that could
   // mark it as down.
   std::map<NodeId, Instant> replaceable_since_;

@@ -29,7 +29,9 @@ bool Outages::is_replaced(const broker::NodeDefinition& node) const {
 
 const Outages::Refusal* Outages::refusal_of(const broker::NodeDefinition& node) const {
   const auto found = refusals_.find(node.id);
-  return found != refusals_.end() && found->second.incarnation == node.incarnation ? &found->second : nullptr;
+  return found != refusals_.end() && node.incarnation != 0 && found->second.incarnation == node.incarnation
+             ? &found->second
+             : nullptr;
 }
 
 bool Outages::has_ended(const broker::NodeDefinition& node) const {

@@ -46,6 +46,10 @@ ResignationPlan plan_resignations(const ClusterView& view) {
   if (staying.size() >= group.majority() || staying.size() + stopping.size() < group.majority()) return {};
   const NodeId leader = remaining_disc_voter(view);
   if (!leader) return {};
+  // The ram node of a pair keeps its vote, and continues alone when the disc node has ended.
+  if (group.members().size() == 2 && staying.size() == 1 && staying.front() != leader && view.partner() != nullptr &&
+      group.find(staying.front())->kind == member_kind(broker::NodeKind::ram) && view.lets_ram_node_survive())
+    return {};
   std::erase(stopping, leader);
   if (std::ranges::any_of(stopping, [&](NodeId node) { return view.catalog.node_running(node); })) return {leader};
   // In this order every configuration has a majority that runs. Staying voters are left only if the leader stops and

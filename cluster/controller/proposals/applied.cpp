@@ -2,12 +2,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/features.hpp"
+#include "cluster/controller/members/freshness.hpp"
 #include "cluster/controller/proposals/proposals.hpp"
 
 namespace warren::cluster {
 namespace {
 
-// Longest wait for nodes that have not confirmed an applied change.
+// Longest wait for nodes that have not confirmed an applied change, unless it is a declaration.
 constexpr Instant kApplyWaitAtMost_ms = 150;
 
 // Whether a declaration may have been refused only because it has met the entry that marks this node as down. If its
@@ -87,14 +89,21 @@ void Proposals::step(const Received<AppliedNotice>& notice, const ClusterView& v
 
 // A client finds a confirmed change on every reachable node, as with RabbitMQ, whose nodes commit together. A
 // starting node serves clients only after all others know it. A slow node delays this by at most kApplyWaitAtMost_ms.
+//
+// A client may also publish through any node as soon as its declaration is answered. So a declaration waits for every
+// node that may be serving clients, until that node must know that its definitions may be stale.
 bool Proposals::is_applied_everywhere(const LocalProposal& own, const ClusterView& view, Instant now) const {
-  if ((!own.has_requester() && own.seq != view.announcement) || now >= own.applied_at + kApplyWaitAtMost_ms)
-    return true;
+  if (!own.has_requester() && own.seq != view.announcement) return true;
+  const bool awaits_leases =
+      own.is_declaration && !own.error && view.catalog.feature_level() >= kCurrentDefinitions.level;
   bool everywhere = true;
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    if (node.id == view.identity.self || !node.running || view.detector.is_unreachable(node.id)) return;
     const auto known = applied_by_peer_.find(node.id);
-    everywhere &= known != applied_by_peer_.end() && known->second >= own.index;
+    if (node.id == view.identity.self || (known != applied_by_peer_.end() && known->second >= own.index)) return;
+    if (node.running && view.reaches(node.id)) everywhere &= now >= own.applied_at + kApplyWaitAtMost_ms;
+    // A node that a forced recovery has left behind follows another log.
+    const bool may_serve = node.running || (node.may_return && view.raft.configuration.find(node.id) != nullptr);
+    if (awaits_leases && may_serve) everywhere &= now >= view.freshness.stale_from(node, own.applied_at);
   });
   return everywhere;
 }

@@ -41,6 +41,10 @@ bool is_transient(const broker::Command& command, const broker::Catalog& catalog
   return std::holds_alternative<broker::DeleteExclusiveQueues>(command);
 }
 
+bool is_declaration(const broker::Command& command) {
+  return is_one_of<broker::DeclareQueue, broker::DeclareExchange, broker::Bind>(command);
+}
+
 // Clean-up after an event and changes of mirrors need no disc node (ARCHITECTURE.md, Definitions).
 raft::EntryType entry_type_of(const broker::Command& command) {
   using namespace broker;

@@ -52,6 +52,7 @@ struct LocalProposal {
   // Set only for the declaration of a transient queue, which the catalog rejects while this node is marked as down: the
   // node's NodeDefinition::down_count when the proposal was made. `part` holds the command, so that it can be retried.
   std::optional<std::uint64_t> down_count;
+  bool is_declaration = false;  // see cluster::is_declaration()
   Instant created_at = 0;
   Instant sent_at = 0;
   bool sent = false;       // sent to the current leader

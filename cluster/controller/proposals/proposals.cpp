@@ -116,6 +116,7 @@ LocalProposal& Proposals::add(raft::EntryType type, std::string user, const brok
   proposal.seq = pending_.last_seq() + 1;
   proposal.type = type;
   proposal.created_at = now;
+  proposal.is_declaration = is_declaration(command);
   proposal.log_command = encode_entry(proposal.seq, std::move(user), command, view, pending_.lowest_pending());
   if (view.has_peers && view.self() != nullptr && declares_transient_queue(command))
     proposal.down_count = view.self()->down_count;
@@ -213,9 +214,10 @@ void Proposals::step(RegistryRequest request, const ClusterView& view, Instant n
 }
 
 std::optional<ClientError> Proposals::rejection_reason(raft::EntryType type, const ClusterView& view) const {
-  if (type == kDefinitions && !view.is_disc_alive) return no_disc_error();
-  if (!view.is_majority_reachable())
+  if (!view.allows(type == kDefinitions ? broker::Activity::change_definitions : broker::Activity::clean_up)) {
+    if (type == kDefinitions && !view.is_disc_alive) return no_disc_error();
     return precondition_error("no majority of the cluster is reachable: definitions cannot be changed");
+  }
   if (pending_.size() >= limits::kPendingProposalsMax)
     return precondition_error(fmt::format("too many definition changes are pending (the limit is {}); try again later",
                                           limits::kPendingProposalsMax));

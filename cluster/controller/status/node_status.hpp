@@ -44,6 +44,8 @@ struct NodeStatus {
   std::uint64_t generation = 0;  // the generation of the node's Raft log
   bool is_replaying = false;     // the node has divergent messages on disk that it has not republished yet
   SpaceStatus space = {};
+  raft::LogId last_applied = {};  // the last Raft log entry that the node has applied; zero: unknown
+  NodeId leader = {};             // the node's Raft leader; none unless its definitions are known to be current
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -59,6 +61,8 @@ struct NodeStatus {
     visit.number(10, self.generation);
     visit.flag(11, self.is_replaying);
     visit.record(12, self.space);
+    visit.record(13, self.last_applied);
+    visit.number(14, self.leader.value);
   }
 };
 

@@ -5,6 +5,7 @@
 
 #include "cluster/controller/cluster_view.hpp"
 #include "cluster/controller/disc_rule.hpp"
+#include "cluster/controller/members/freshness.hpp"
 
 namespace warren::cluster::testing {
 
@@ -44,6 +45,7 @@ struct TestView {
             .detector = detector,
             .outages = outages,
             .peer_statuses = peer_statuses,
+            .freshness = freshness,
             .proposals = proposals,
             .definition_limits = definition_limits,
             .is_disc_alive = true,
@@ -60,6 +62,7 @@ struct TestView {
   cluster::FailureDetector detector{NodeId(1), {}, 0};
   Outages outages{60'000, 1000, 1000};
   PeerStatuses peer_statuses;
+  Freshness freshness{DetectorSettings{}};
   LocalProposals proposals;
   DefinitionLimits definition_limits;
 };

@@ -36,6 +36,30 @@ TEST_CASE("one of two disc nodes awaits a silent peer for nine tenths of the wai
   CHECK(cluster.node(2).controller->generation().id != ControllerCluster::kGeneration);
 }
 
+TEST_CASE("the ram node of a pair continues alone, and refuses definitions until the disc node is back") {
+  ControllerCluster cluster;
+  cluster.settings.wait_limit_ms = ControllerCluster::kShortWaitLimit_ms;
+  cluster.feature_levels = {{1, kFeatureLevel}, {2, kFeatureLevel}};
+  cluster.start({Kinds::disc, Kinds::ram});
+  cluster.node(1).frozen = true;
+  cluster.advance(3000);
+  CHECK(cluster.node(2).controller->situation() == broker::Situation::pair_survivor);
+  CHECK(cluster.node(2).catalog->node(NodeId(2))->kind == Kinds::ram);
+  CHECK(cluster.add_vhost(2, "meanwhile", 0).find("disc node") != std::string::npos);
+  cluster.node(1).frozen = false;
+  cluster.advance(5000);
+  CHECK(cluster.node(1).controller->generation().id == cluster.node(2).controller->generation().id);
+  CHECK(cluster.add_vhost(2, "afterwards") == "");
+  CHECK(cluster.node(1).catalog->find_vhost("afterwards") != nullptr);
+}
+
+TEST_CASE("if both nodes of a pair continued alone, the disc node's generation wins whatever the names") {
+  const LogGeneration of_ram_node{10, {1}, "a@h", 0, true};
+  const LogGeneration of_disc_node{20, {1}, "b@h"};
+  CHECK(takes_precedence(of_disc_node, of_ram_node));
+  CHECK_FALSE(takes_precedence(of_ram_node, of_disc_node));
+}
+
 TEST_CASE("a node that announced its stop and ended needs no timeout before a forced recovery") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc});

@@ -31,7 +31,7 @@ struct ResenderFixture {
   broker::Enqueue publish(std::uint64_t sequence, std::size_t body_bytes = 1) {
     broker::Enqueue enqueue{broker::testing::message("k", body_bytes), kPublisherSession, kChannel, sequence};
     REQUIRE(resender.find_target(id) != nullptr);
-    resender.number(enqueue, queue());
+    destination = resender.number(enqueue, queue(), 0);
     return enqueue;
   }
   void fail_over() {
@@ -56,6 +56,7 @@ struct ResenderFixture {
   QueueId id = world.host_queue("q", kPeerNode);
   ShardSender sender{kLocalNode, 0, 1};
   PendingMessages pending;
+  std::optional<ShardAddress> destination;  // of the last publish
   Resender resender{world.catalog,       sender, pending, world.host.removals(), {kLocalNode, 0}, kTimeout_ms,
                     kProducer.serial - 1};
 };
@@ -141,11 +142,38 @@ TEST_CASE("when the credit is used up, only the publishers of queues with open p
   CHECK_FALSE(test.resender.is_full(test.id));
 }
 
-TEST_CASE("publishes without confirms to an owner that is given up count as lost") {
+TEST_CASE("publishes are held while the owner is considered failed, and go to its successor in order") {
+  ResenderFixture test;
+  const Epoch first_epoch = test.queue().ref.epoch;
+  test.publish(70);
+  test.world.catalog.set_given_up({kPeerNode});
+  test.resender.on_peer_lost(kPeerNode, 0);
+  test.publish(0);
+  CHECK_FALSE(test.destination.has_value());
+  test.fail_over();
+  CHECK(test.take_answers() == "");
+  REQUIRE(test.pending.requeued_commands.size() == 2);
+  CHECK(std::get<broker::Enqueue>(test.pending.requeued_commands[0].command).repeats_from == first_epoch);
+  CHECK_FALSE(std::get<broker::Enqueue>(test.pending.requeued_commands[1].command).repeats_from);
+}
+
+TEST_CASE("held publishes are nacked when their queue is deleted") {
+  ResenderFixture test;
+  test.world.catalog.set_given_up({kPeerNode});
+  test.publish(70);
+  test.resender.on_deleted(test.id);
+  CHECK(test.take_answers() == "nack 70-70;");
+  CHECK(test.resender.idle());
+}
+
+TEST_CASE("publishes without confirms count as lost when the owner has been absent for the wait limit") {
   ResenderFixture test;
   for (const std::uint64_t sequence : {0, 70, 0}) test.publish(sequence);
   test.world.catalog.set_given_up({kPeerNode});
   test.resender.on_peer_lost(kPeerNode, 0);
+  CHECK(test.take_answers() == "");
+  test.world.catalog.set_overdue({kPeerNode});
+  test.resender.review_held(0);
   CHECK(test.take_answers() == "nack 70-70;");
   CHECK(test.world.host.removals().counts()[broker::RemovalReason::queue_unavailable] == 2);
 }

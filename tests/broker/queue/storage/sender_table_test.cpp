@@ -70,16 +70,16 @@ TEST_CASE("the repeat of a rejected publish is never confirmed, and those of its
   for (const std::uint64_t number : {1901, 1999}) CHECK(table.admit(publish(number, kFirst), kSecond) == is_accepted);
 }
 
-TEST_CASE("a repeat from before the start of the table is doubtful, and a first publish is not") {
+TEST_CASE("a repeat from before the start of the table may be a duplicate, and a first publish is new") {
   SenderTable table(kSecond);
-  CHECK(table.admit(publish(1, kFirst), kSecond) == is_doubtful);
+  CHECK(table.admit(publish(1, kFirst), kSecond) == may_be_new);
   CHECK(table.admit(publish(2), kSecond) == is_new);
 }
 
-TEST_CASE("a publish that the queue accepted in a contested epoch is not confirmed as a repeat") {
+TEST_CASE("a publish that the queue accepted in a contested epoch is enqueued again before it is confirmed") {
   SenderTable table = table_with(1);
   table.contest(kFirst);
-  CHECK(table.admit(publish(1, kFirst), kSecond) == is_doubtful);
+  CHECK(table.admit(publish(1, kFirst), kSecond) == may_be_new);
   CHECK(table.admit(publish(2, kFirst), kSecond) == is_new);
   table.contest(kFirst);
   CHECK(table.admit(publish(2, kSecond), kSecond) == is_accepted);
@@ -91,7 +91,7 @@ TEST_CASE("the table of senders is bounded, and does not take the repeat of a fo
   ByteBuffer bytes;
   table.encode(bytes);
   CHECK(bytes.size() < 2000);
-  CHECK(table.admit(publish(1, kFirst), kSecond) == is_doubtful);
+  CHECK(table.admit(publish(1, kFirst), kSecond) == may_be_new);
 }
 
 }  // namespace warren::sender_table_test

@@ -1,0 +1,97 @@
+// What a node may do while other nodes are absent (decision 84). docs/reference/degraded-operation.md describes the
+// same table for operators.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "base/time.hpp"
+
+namespace warren::broker {
+
+// A node is in exactly one situation. If several descriptions fit, the last one applies.
+enum class Situation : std::uint8_t {
+  majority,       // it reaches a majority of the voters, including a disc node
+  no_disc_node,   // it reaches a majority, but no disc node
+  pair_survivor,  // it continues without the only other node of its cluster
+  unsure,         // it cannot prove that its definitions are current: it was paused or marked down, or it lags
+  minority,       // it reaches no majority
+};
+
+enum class Activity : std::uint8_t {
+  route,               // report that an exchange or queue does not exist; known destinations are always routed to
+  confirm,             // confirm publishes to its queues; a replicated queue also needs its replicas
+  deliver,             // deliver from its queues; likewise
+  fail_over,           // give the replicated queues of an absent node new owners
+  drop,                // drop or return a message that reaches no queue
+  clean_up,            // delete exclusive, auto-delete, expired and orphaned transient queues
+  change_definitions,  // declare, bind, delete, and change users, policies and nodes
+};
+
+enum class Permit : std::uint8_t {
+  yes,
+  no,              // clients wait for as long as the situation may end within the wait limit, and are then refused
+  if_current,      // only while the node's definitions are known to be current
+  if_disc_node,    // only while a disc node is reachable, which may be this node
+  unless_stalled,  // not just after a stall of this process, during which its queues may have failed over
+};
+
+constexpr Permit permit_for(Situation situation, Activity activity) {
+  using enum Permit;
+  // clang-format off
+  constexpr Permit kPermits[5][7] = {
+      // route     confirm         deliver         fail over  drop        clean up  change definitions
+      {yes,        yes,            yes,            yes,       yes,        yes,      yes},           // majority
+      {yes,        yes,            yes,            yes,       yes,        yes,      no},            // no_disc_node
+      {yes,        yes,            yes,            yes,       yes,        yes,      if_disc_node},  // pair_survivor
+      {no,         unless_stalled, unless_stalled, yes,       no,         yes,      if_disc_node},  // unsure
+      {if_current, unless_stalled, unless_stalled, no,        if_current, no,       no},            // minority
+  };
+  // clang-format on
+  return kPermits[static_cast<std::size_t>(situation)][static_cast<std::size_t>(activity)];
+}
+
+// The name that cluster_status and the metrics use.
+constexpr std::string_view situation_text(Situation situation) {
+  constexpr std::string_view kTexts[] = {"majority", "no_disc_node", "pair_survivor", "unsure", "minority"};
+  return kTexts[static_cast<std::size_t>(situation)];
+}
+
+// A node's situation, with the facts on which its permits depend. The controller determines it, and gives it to every
+// shard. The default is that of a single node.
+struct Standing {
+  Situation reported = Situation::majority;  // when the controller last looked; see situation()
+  bool has_disc_node = true;                 // a disc voter is reachable
+  bool is_stalled = false;                   // see Permit::unless_stalled
+  // Until this time on the node's clock, no client has been told of a declaration that this node lacks. It is a time
+  // and not a flag, so that it also expires while the process is paused.
+  Instant current_until = kNever;
+  bool is_stale_for_long = false;  // the definitions have not been known to be current for the wait limit
+  bool is_majority_lost = false;   // in a minority, and the missing voters are not expected back
+
+  friend bool operator==(const Standing&, const Standing&) = default;
+
+  Situation situation(Instant now) const {
+    return reported != Situation::minority && (is_stalled || now >= current_until) ? Situation::unsure : reported;
+  }
+
+  bool allows(Activity activity, Instant now) const {
+    switch (permit_for(situation(now), activity)) {
+      case Permit::yes: return true;
+      case Permit::if_current: return now < current_until;
+      case Permit::if_disc_node: return has_disc_node;
+      case Permit::unless_stalled: return !is_stalled;
+      case Permit::no: break;
+    }
+    return false;
+  }
+
+  // Whether a client must wait for an activity that is not allowed now, instead of being refused. Requires: the
+  // activity is route, drop or clean_up.
+  bool must_await(Activity activity, Instant now) const {
+    return !allows(activity, now) && !(activity == Activity::clean_up ? is_majority_lost : is_stale_for_long);
+  }
+};
+
+}  // namespace warren::broker

@@ -1,0 +1,98 @@
+// Proves that this node's definitions are current, so that it may treat a message as unroutable (decision 84).
+//
+// A declaration is answered only when every node has applied it or must know that its definitions may be stale. That
+// needs no message to the node that lacks it, because the node relies on a *lease*:
+//
+//   1. Every heartbeat carries the time at which it was sent. A peer echoes that time in its next heartbeat, together
+//      with the index of the last definition in its log.
+//   2. Once this node has applied the log up to that index, it has every definition that the peer had stored at that
+//      time.
+//   3. Every commit needs a majority of the voters. So when that holds for enough voters to include one of every
+//      majority, the node has every definition that was committed at that time. This is a quorum read.
+//   4. The node relies on this proof for the duration of its lease. A declaration that the node has not acknowledged
+//      is answered only after the same duration.
+//
+// Only durations are compared between nodes, so their clocks need not agree. A clock must keep running while its
+// process is paused.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "cluster/controller/cluster_view.hpp"
+#include "cluster/controller/control_messages.hpp"
+#include "cluster/controller/controller_effects.hpp"
+#include "cluster/controller/controller_inputs.hpp"
+
+namespace warren::cluster {
+
+// A peer's heartbeat, as far as it concerns Freshness.
+struct FreshnessReceived {
+  NodeId from;
+  std::uint64_t generation = 0;  // of the peer's Raft log
+  const FreshnessReport& report;
+};
+
+class Freshness {
+ public:
+  explicit Freshness(const DetectorSettings& settings) : lease_ms_(kRoundTripMax_ms + 3 * settings.heartbeat_ms) {}
+
+  void step(const FreshnessReceived& input, const ClusterView& view, Instant now, StepEffects& effects);
+  // Must also follow every batch of applied entries.
+  void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const NodesChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const LogReplaced& input, const ClusterView& view, Instant now, StepEffects& effects);
+
+  // The part of a heartbeat for this peer.
+  FreshnessReport report_for(NodeId peer, const ClusterView& view, Instant now) const;
+  // See broker::Standing::current_until.
+  Instant current_until() const { return current_until_; }
+  // Whether the lease had expired at the last step.
+  bool is_stale() const { return stale_since_ != kNever; }
+  // Whether the definitions have not been known to be current for the wait limit.
+  bool is_stale_for_long() const { return is_stale_for_long_; }
+  // Returns the time from which `peer` must know that its definitions may be stale, unless it has applied an entry that
+  // this node applied at `applied_at`.
+  Instant stale_from(const broker::NodeDefinition& peer, Instant applied_at) const;
+
+ private:
+  // The time that a lease allows for the network and for busy processes, beyond three heartbeat intervals.
+  static constexpr Instant kRoundTripMax_ms = 500;
+  static constexpr Instant kNoProof = -kNever / 2;
+
+  // A node had stored no definition beyond `index` when this node's clock showed `time`.
+  struct Claim {
+    Instant time = 0;
+    raft::Index index = 0;
+  };
+  struct Witness {
+    HeartbeatTime last_heartbeat = {};  // to be echoed
+    std::optional<Instant> lease_ms = {};
+    // The oldest claim that this node has not caught up with. Later ones are ignored meanwhile, so that a node that
+    // always lags a little still completes its proofs.
+    std::optional<Claim> open = {};
+    Instant proven_at = kNoProof;  // the time of the last claim that this node has caught up with
+  };
+  struct Downtime {
+    std::uint64_t down_count = 0;  // see broker::NodeDefinition
+    Instant since = 0;             // when this node applied the entry that marked the node as down
+  };
+
+  void add_claim(NodeId node, Claim claim, const ClusterView& view);
+  void renew(const ClusterView& view, Instant now, StepEffects& effects);
+  Instant proven_until(const ClusterView& view) const;
+
+  const Instant lease_ms_;
+  std::map<NodeId, Witness> witnesses_;  // including this node
+  std::map<NodeId, Downtime> downtimes_;
+  Instant next_own_claim_at_ = 0;
+  Instant current_until_ = kNever;
+  Instant stale_since_ = kNever;  // when this node noticed that the lease had expired; kNever: it is valid
+  bool is_stale_for_long_ = false;
+  bool has_logged_ = false;  // that the definitions may be stale
+};
+
+}  // namespace warren::cluster
