@@ -26,7 +26,9 @@ FUNCTIONS = (
     "IncompleteMessages::next_for_turn",
     "divide_memory",
     "MessageJob::step",
+    "MessageInspector::cancel_job",
     "Verification::run",
+    "Verification::record_difference",
     "QueueExport::next_piece",
 )
 

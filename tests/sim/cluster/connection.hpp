@@ -26,7 +26,7 @@ class Connection {
   // Does something at random, unless it waits for a reply.
   virtual void act(const Member& server) = 0;
 
-  // Only the mix `overload` uses these two. Other clients behave as if their socket buffers had no limit.
+  // Only scripted clients use these two. Other clients behave as if their socket buffers had no limit.
   bool is_read = true;       // the node reads the socket
   bool has_hung_up = false;  // the client's process has ended, and the node has not read the end of its input yet
 

@@ -101,17 +101,20 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
   const bool needs_three = mix == Mix::failovers || mix == Mix::partitions;
   if (disks_) nodes = 3 + rng_.below(2) * rng_.below(3);
   if (mix == Mix::overload) nodes = rng_.one_in(3) ? 2 : 3;
+  if (mix == Mix::everyday) nodes = 2 + rng_.below(2);
   if (nodes == 0)
     nodes = two           ? 2
             : needs_three ? 3 + rng_.below(4)
                           : 2 + rng_.below(quorum_ || links_ || swarm_ || mix == Mix::pauses ? 4 : 6);
   if (elastic_ && !two) ++nodes;
   create_members(nodes);
-  if (mix != Mix::membership && mix != Mix::overload && !is_elastic && !is_for_counting) plan_upgrade();
+  const bool is_scripted = mix == Mix::overload || mix == Mix::everyday;
+  if (mix != Mix::membership && !is_scripted && !is_elastic && !is_for_counting) plan_upgrade();
   if (elastic_) elastic_->choose_zones();
   if (mix == Mix::pauses) pauses_.emplace(*this, rng_.next());
   if (mix == Mix::overload) overload_.emplace(*this, rng_.next());
-  if (is_for_counting || pauses_ || overload_) return;
+  if (mix == Mix::everyday) everyday_.emplace(*this, rng_.next());
+  if (is_for_counting || pauses_ || is_scripted) return;
   if (mix == Mix::partitions) {
     plan_partitions();
     return;
@@ -133,7 +136,9 @@ void World::create_members(std::size_t nodes) {
     auto member = std::make_unique<Member>();
     member->index = index;
     member->identity.name = fmt::format("n{}", index + 1);
-    member->identity.kind = index == 0 || scenario_ == Scenario::split ? broker::NodeKind::disc : random_kind(rng_);
+    member->identity.kind = index == 0 ? broker::NodeKind::disc : random_kind(rng_);
+    if (scenario_ == Scenario::split && member->identity.kind == broker::NodeKind::witness)
+      member->identity.kind = broker::NodeKind::disc;
     member->identity.host = "h";
     if (mix_ == Mix::membership) {
       member->identity.name += fmt::format("@h{}", index + 1);  // an address of its own
@@ -172,7 +177,7 @@ void World::form_by_operator() {
   run_until(sim_.now + 300 * kMilli);
   for (const auto& member : members_) {
     const bool is_needed = scenario_ == Scenario::split || scenario_ == Scenario::failovers || pauses_ || overload_ ||
-                           ((mix_ == Mix::partitions || swarm_ || disks_) && member->index < 3);
+                           everyday_ || ((mix_ == Mix::partitions || swarm_ || disks_) && member->index < 3);
     if (member->member || (!is_needed && rng_.one_in(5))) continue;
     propose(founder, broker::AddNode{member->identity.name, member->identity.kind, "h", 1, 0, kFeatureLevel},
             {.joiner = member->index});
@@ -241,6 +246,7 @@ void World::start(Member& member) {
   member.reported_disk = {};
   member.rejects_since = -1;
   feed_all_shards(member, shard::ResourceUsage{0, 1ull << 40});
+  report_refusals_at_start(member);
 }
 
 void World::crash(Member& member, CrashKind kind, Micros down_for) {

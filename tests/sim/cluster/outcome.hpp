@@ -26,7 +26,8 @@ enum class Mix : std::uint8_t {
   swarm,
   elastic,
   pauses,
-  overload
+  overload,
+  everyday
 };
 
 struct Outcome {

@@ -40,6 +40,17 @@ void World::report_refusal(const Member& refusing, Member& observer) {
            RefusalSeen{refusing.identity.self, refusing.identity.incarnation});
 }
 
+void World::report_refusals_at_start(Member& observer) {
+  for (const auto& peer : members_) {
+    const auto report = [this, &observer, &peer = *peer, process = observer.identity.incarnation] {
+      if (!observer.up() || observer.identity.incarnation != process || observer.frozen(sim_.now)) return;
+      if (!peer.up() && !peer.lost_power && knows(observer, peer) && network_.linked(peer.index, observer.index))
+        feed(observer, shard::PortRefused{peer.identity.self, 0});
+    };
+    schedule(50 * kMilli, 0, Timer{report});
+  }
+}
+
 // Nothing distinguishes a process that refuses connections and stays silent from one that has ended.
 void World::note_if_refusal_lasts(const Member& refusing, Member& observer) {
   const auto note = [this, &observer, node = refusing.identity.self, since = sim_.now + kMilli] {

@@ -29,6 +29,8 @@ void World::run_random_faults() {
 Outcome World::run() {
   if (overload_)
     overload_->run();
+  else if (everyday_)
+    everyday_->run();
   else if (pauses_)
     pauses_->run();
   else

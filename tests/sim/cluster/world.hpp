@@ -20,6 +20,7 @@
 #include "tests/sim/cluster/delayed/delay_work.hpp"
 #include "tests/sim/cluster/disks/disk_work.hpp"
 #include "tests/sim/cluster/elastic/elastic_work.hpp"
+#include "tests/sim/cluster/everyday/everyday_work.hpp"
 #include "tests/sim/cluster/links/link_work.hpp"
 #include "tests/sim/cluster/losses/loss_judge.hpp"
 #include "tests/sim/cluster/membership/node_process.hpp"
@@ -53,12 +54,14 @@ class World {
   friend class DelayWork;
   friend class DiskWork;
   friend class ElasticWork;
+  friend class EverydayWork;
   friend class LinkWork;
   friend class OverloadWork;
   friend class PauseWork;
   friend class QuorumWork;
   friend class StampChecks;
   friend class RegistryWork;
+  friend class Script;
   friend class StreamWork;
   friend class SwarmWork;
   struct Removal {  // a node that operators have removed from a cluster
@@ -112,6 +115,7 @@ class World {
   void on_event(Member& member, CheckTimeouts& event);
   void on_event(Member& member, NodeCrash& event);
   void on_event(Member& member, Deferred& event);
+  void on_event(Member&, Timer& event) { event.run(); }
 
   // threads.cpp: the shards of one node
   void choose_shards(Member& member);
@@ -165,6 +169,8 @@ class World {
   void reset_and_refuse_connections(Member& member);
   // `observer` finds that the port of this process refuses connections, after the messages that are on their way.
   void report_refusal(const Member& refusing, Member& observer);
+  // A process that starts finds that the ports of ended processes refuse connections.
+  void report_refusals_at_start(Member& observer);
   void note_if_refusal_lasts(const Member& refusing, Member& observer);
 
   // disks/sick_disks.cpp
@@ -364,6 +370,7 @@ class World {
   std::optional<QuorumWork> quorum_;
   std::optional<DiskWork> disks_;
   std::optional<ElasticWork> elastic_;
+  std::optional<EverydayWork> everyday_;
   std::optional<OverloadWork> overload_;
   std::optional<PauseWork> pauses_;
   std::optional<StreamWork> streams_;

@@ -62,9 +62,12 @@ struct Deferred {  // an action of a process, unless it has ended by then; 0: of
   std::uint64_t process = 0;
   std::function<void()> run;
 };
+struct Timer {  // an action outside the nodes, which also runs while they are frozen
+  std::function<void()> run;
+};
 using WorldEvent =
     std::variant<Control, BatchDue, PostDue, Wake, Restart, CheckShutdown, StreamReset, RefusalSeen, Fault,
-                 OperatorTurn, ClientTurn, ProcessCrash, HealNetwork, CheckTimeouts, NodeCrash, Burst, Deferred>;
+                 OperatorTurn, ClientTurn, ProcessCrash, HealNetwork, CheckTimeouts, NodeCrash, Burst, Deferred, Timer>;
 // Whether the event is an input of a process, which a frozen one gets only after its thaw.
 inline bool waits_for_process(const WorldEvent& event) {
   const auto is_any_of = [&]<class... Events>() { return (std::holds_alternative<Events>(event) || ...); };

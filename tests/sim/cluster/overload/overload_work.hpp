@@ -2,21 +2,14 @@
 // served while that lasts, and every alarm and pause must end with its cause.
 #pragma once
 
-#include <deque>
-#include <functional>
 #include <span>
-#include <string>
-#include <string_view>
 
-#include "base/rng.hpp"
 #include "tests/sim/cluster/overload/operator_queries.hpp"
-#include "tests/sim/cluster/overload/scripted_client.hpp"
+#include "tests/sim/cluster/scripts/script.hpp"
 
 namespace warren::sim::multi_node {
 
-class World;
-
-class OverloadWork {
+class OverloadWork : private Script {
  public:
   // Chooses the scenario and the settings of the nodes. Requires: the world has two or three members, and outlives
   // this.
@@ -46,42 +39,26 @@ class OverloadWork {
   void run_message_job();
   void run_backup();
   void run_long_replay();
+  // Flips a bit in a message of one replica of the queue, as faulty RAM does, unless no replica has one in memory.
+  void damage_replica(QueueId queue);
   // Connects a worker that holds unacked messages of a queue on the first node.
   ScriptedClient& start_worker();
   // The worker's process ends. Its messages must reach the next consumer.
   void end_worker(ScriptedClient& worker);
 
-  void propose(broker::Command command);
-  // Declares a durable queue.
-  void declare(std::string_view name, MemberIndex owner, amqp::Table arguments = {},
-               broker::QueueType type = broker::QueueType::classic);
-  void bind(std::string_view exchange, std::string_view destination, std::string_view key,
-            broker::DestinationKind kind = broker::DestinationKind::queue);
-  QueueId id_of(std::string_view queue) const;
-  ScriptedClient& connect(std::string name, MemberIndex node);
-  void send_output(ScriptedClient& client);
-  // Runs until the condition holds. If that takes longer than `time`, the check with this name fails.
-  bool expect(const char* check, Micros time, const std::function<bool()>& condition, std::string_view otherwise);
-  bool expect_confirms(const char* check, Micros time, const ScriptedClient& publisher);
-  // Also checks that no message arrives twice without a flag.
-  bool expect_messages(const char* check, Micros time, const ScriptedClient& consumer, std::size_t count);
   // Asks a random node what an operator would ask during an incident, and repeats that until the run ends.
   void query_repeatedly();
 
-  Member& node(MemberIndex index) const;
-  MemberIndex any_node();
   // The last node. Faults that affect one node affect this one.
   MemberIndex failing_node() const;
   // Any other node than failing_node().
   MemberIndex healthy_node();
   bool is_pair() const { return failing_node() == 1; }
 
-  World& world_;
-  Rng rng_;
   const Kind kind_;
-  std::deque<ScriptedClient> clients_;
   OperatorQueries queries_;
   std::uint64_t verification_id_ = 0;  // of the query whose result is awaited; 0: none is
+  std::size_t damaged_replicas_ = 0;   // of the verified queue
 };
 
 }  // namespace warren::sim::multi_node

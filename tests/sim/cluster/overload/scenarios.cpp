@@ -1,4 +1,5 @@
 // The scenarios of the mix `overload`. Node 1 has the healthy queues, and the last node is the one that fails.
+#include <limits>
 #include <set>
 #include <utility>
 
@@ -72,7 +73,7 @@ void OverloadWork::run_stuck_target() {
   const bool restarts_source = rng_.one_in(3);
   if (restarts_source) world_.crash(node(0), rng_.one_in(2) ? CrashKind::process : CrashKind::power, kSecond);
   world_.run_until(fault == Fault::full_queue ? sim.now + 3 * kSecond : fault_ends + 3 * kSecond);
-  if (std::string why; !world_.converge(&why)) return sim.fail("the cluster converges", "{}", why);
+  if (!converge()) return;
   ScriptedClient& stuck = connect("late consumer", 1);
   if (sim.failed()) return;
   stuck.consume("stuck");
@@ -213,7 +214,21 @@ void OverloadWork::run_memory_alarm() {
     expect_messages(kLosesNothing, kRecoversWithin, consumer, 200);
 }
 
-// An operator moves a backlog into a quorum queue whose owner pauses, and then compares its replicas.
+void OverloadWork::damage_replica(QueueId id) {
+  const broker::QueueDefinition& queue = *node(0).shard->catalog().queue(id);
+  const mirror::Mirror* replica = node(any_node()).host_of(queue).mirrors().find(id);
+  if (replica == nullptr) return;
+  const auto flip_bit = [&](Position, const broker::MessageRef& message) {
+    ++damaged_replicas_;
+    ++world_.checks_.counts["bits flipped in replicas"];
+    const_cast<char&>(message->body().back()) ^= 1;
+    return false;
+  };
+  replica->for_each_in_memory(0, std::numeric_limits<Position>::max(), flip_bit);
+}
+
+// An operator moves a backlog into a quorum queue whose owner pauses, and then compares its replicas. The operator may
+// cancel the job and start it again.
 void OverloadWork::run_message_job() {
   constexpr std::size_t kCount = 300;
   SimContext& sim = world_.sim_;
@@ -231,6 +246,13 @@ void OverloadWork::run_message_job() {
   world_.feed_all_shards(node(0), shard::RunQuery{++world_.requests_, job});
   world_.run_until(sim.now + world_.random(30 * kMilli));
   if (rng_.one_in(2)) world_.freeze(node(failing_node()), world_.random(3 * kSecond));
+  if (rng_.one_in(3)) {
+    manage::ShardQuery cancel = job;
+    cancel.kind = manage::QueryKind::job_cancel;
+    world_.feed_all_shards(node(0), shard::RunQuery{++world_.requests_, cancel});
+    world_.run_until(sim.now + kServedWithin);
+    world_.feed_all_shards(node(0), shard::RunQuery{++world_.requests_, job});
+  }
   const broker::QueueDefinition& source = *node(0).shard->catalog().queue(job.queue);
   const auto is_moved = [&] { return node(0).host_of(source).queue(job.queue).depth().ready == 0; };
   // A job fails if the destination changes its owner during a batch. The operator then starts the job again.
@@ -247,6 +269,7 @@ void OverloadWork::run_message_job() {
   };
   world_.run_until(sim.now + 5 * kSecond);
   if (!expect(kEndsWithCause, kRecoversWithin, is_in_sync, "a replica does not catch up")) return;
+  if (rng_.one_in(2)) damage_replica(job.messages.destination);
   verification_id_ = ++world_.requests_;
   const manage::ShardQuery verify{.kind = manage::QueryKind::verification,
                                   .vhost = "/",

@@ -109,7 +109,7 @@ void PauseWork::connect_clients(std::size_t count) {
 }
 
 void PauseWork::take_turn(PauseClient& client) {
-  world_.schedule(1 + world_.random(turn_max_), 0, Deferred{0, [this, &client] { take_turn(client); }});
+  world_.schedule(1 + world_.random(turn_max_), 0, Timer{[this, &client] { take_turn(client); }});
   const Member& server = *world_.members_[client.at()];
   if (!client.connected() || server.frozen(world_.sim_.now)) return;
   client.act(server);

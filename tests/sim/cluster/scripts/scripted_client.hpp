@@ -14,7 +14,7 @@
 
 namespace warren::sim::multi_node {
 
-// Every nack and every close is a violation.
+// Every nack, cancellation and close is a violation.
 class ScriptedClient final : public Connection, WireListener {
  public:
   // `write_bytes_max`: the most that one call of take_output() returns.
@@ -44,6 +44,10 @@ class ScriptedClient final : public Connection, WireListener {
   bool is_confirmed() const { return unconfirmed_.empty(); }
   bool is_confirmed(std::size_t number) const { return number < published_ && !unconfirmed_.contains(number + 1); }
 
+  // Declares a durable classic queue. Requires: is_open().
+  void declare(std::string_view queue);
+  bool has_declared() const { return has_declared_; }
+
   // Requires: is_open().
   void consume(std::string_view queue, bool acks = true);
   // The number of different messages that it has received.
@@ -72,6 +76,7 @@ class ScriptedClient final : public Connection, WireListener {
   std::set<std::size_t> received_;
   std::set<std::size_t> unflagged_;  // the messages that have arrived without the redelivered flag
   bool is_open_ = false;
+  bool has_declared_ = false;
   bool acks_ = true;
   bool has_unflagged_repeat_ = false;
   bool has_kept_order_ = true;

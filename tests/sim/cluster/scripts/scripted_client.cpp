@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/overload/scripted_client.hpp"
+#include "tests/sim/cluster/scripts/scripted_client.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -9,7 +9,7 @@
 namespace warren::sim::multi_node {
 namespace {
 
-constexpr const char* kOnlySlows = "overload only slows clients down";
+constexpr const char* kOnlySlows = "a fault that ends in time only slows clients down";
 
 }  // namespace
 
@@ -51,6 +51,12 @@ void ScriptedClient::publish(const Publishes& publishes) {
   }
 }
 
+void ScriptedClient::declare(std::string_view queue) {
+  sim_.log("{} declares {}", name_, queue);
+  has_declared_ = false;
+  wire_->send(kChannel, amqp::QueueDeclare{.queue = queue, .durable = true});
+}
+
 void ScriptedClient::consume(std::string_view queue, bool acks) {
   acks_ = acks;
   wire_->send(kChannel, amqp::BasicConsume{.queue = queue});
@@ -67,6 +73,10 @@ void ScriptedClient::on_method(ChannelNumber, const amqp::Method& method) {
     sim_.fail(kOnlySlows, "the channel of {} is closed: {}", name_, error->reply_text);
   } else if (const auto* nack = std::get_if<BasicNack>(&method)) {
     sim_.fail(kOnlySlows, "{} gets a nack for its publish {}", name_, nack->delivery_tag);
+  } else if (std::holds_alternative<BasicCancel>(method)) {
+    sim_.fail(kOnlySlows, "the consumer of {} is cancelled", name_);
+  } else if (std::holds_alternative<QueueDeclareOk>(method)) {
+    has_declared_ = true;
   } else if (const auto* ack = std::get_if<BasicAck>(&method)) {
     unconfirmed_.erase(unconfirmed_.lower_bound(ack->multiple ? 0 : ack->delivery_tag),
                        unconfirmed_.upper_bound(ack->delivery_tag));

@@ -1,0 +1,186 @@
+#include "tests/sim/cluster/everyday/everyday_work.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "tests/sim/cluster/world.hpp"
+
+namespace warren::sim::multi_node {
+namespace {
+
+constexpr const char* kFailsOver = "a mirrored queue serves while one node is absent";
+constexpr const char* kResumes = "every publish is confirmed when the absent nodes are back";
+constexpr const char* kLosesNothing = "an everyday event loses no message";
+
+constexpr Micros kAbsentFor = 8 * kSecond;
+constexpr Micros kFailsOverWithin = 5 * kSecond;
+constexpr Micros kRecoversWithin = 70 * kSecond;
+// The lease of an absent node, and the time to commit.
+constexpr Micros kDeclaresWithin = 1200 * kMilli;
+
+}  // namespace
+
+EverydayWork::EverydayWork(World& world, std::uint64_t seed) : Script(world, seed) {
+  const broker::NodeKind others = rng_.one_in(2) ? broker::NodeKind::ram : broker::NodeKind::disc;
+  for (const auto& member : world.members_)
+    member->identity.kind = member->index == 0 ? broker::NodeKind::disc : others;
+}
+
+void EverydayWork::run() {
+  if (!form_cluster()) return;
+  broker::PolicyDefinition policy;
+  policy.name = policy.pattern = "mirrored";
+  policy.definition.set("ha-mode", std::string_view("all"));
+  policy.definition.set("ha-sync-mode", std::string_view("automatic"));
+  propose(broker::SetPolicy{"/", std::move(policy)});
+  if (is_pair() || rng_.one_in(3)) return run_absent_node();
+  rng_.one_in(2) ? run_absent_majority() : run_declaration_during_cut();
+}
+
+// A pair has no majority for its quorum queue meanwhile, and waits for a node that is only silent.
+void EverydayWork::run_absent_node() {
+  SimContext& sim = world_.sim_;
+  Member& absent = node(any_node());
+  Member& survivor = node((absent.index + 1) % world_.members_.size());
+  const auto absence = static_cast<Absence>(rng_.below(4));
+  const bool consumes = rng_.one_in(2);
+  const std::vector<Flow> flows{start_flow("mirrored", broker::QueueType::classic, survivor.index, consumes),
+                                start_flow("quorum", broker::QueueType::quorum, survivor.index, consumes)};
+  publish_for(kSecond, flows);
+  if (sim.failed()) return;
+  begin_absence(absent, absence, flows);
+  publish_for(2 * kSecond, flows);
+  const bool has_ended = absence == Absence::stop || absence == Absence::kill;
+  if (has_ended || !is_pair()) {
+    if (!expect_confirms(kFailsOver, kFailsOverWithin, flows.front().publisher)) return;
+    if (has_ended && !survivor.disc() && absent.disc()) expect_refused_declaration(survivor);
+  }
+  publish_for(kAbsentFor - 2 * kSecond, flows);
+  if (is_pair() && has_ended && !consumes && rng_.one_in(2)) {
+    ++world_.checks_.counts["survivors that restart first"];
+    if (!expect_confirms(kFailsOver, kFailsOverWithin, flows.front().publisher)) return;
+    for (const Flow& flow : flows) flow.publisher.has_hung_up = true;
+    world_.crash(survivor, world_.random_kind_of_crash(), world_.random(2 * kSecond));
+    world_.run_until(sim.now + world_.random(4 * kSecond));
+    end_absences();
+    return expect_all_messages(flows.front());
+  }
+  end_absences();
+  publish_for(3 * kSecond, flows);
+  for (const Flow& flow : flows) expect_all_messages(flow);
+}
+
+void EverydayWork::run_absent_majority() {
+  ++world_.checks_.counts["absent majorities"];
+  // Two ram nodes that lose their logs leave no majority, which takes an operator.
+  const MemberIndex survivor = node(1).disc() ? any_node() : 1 + rng_.below(2);
+  const bool consumes = rng_.one_in(2);
+  const std::vector<Flow> flows{start_flow("mirrored", broker::QueueType::classic, survivor, consumes),
+                                start_flow("quorum", broker::QueueType::quorum, survivor, consumes)};
+  publish_for(kSecond, flows);
+  for (const auto& member : world_.members_) {
+    if (member->index == survivor || world_.sim_.failed()) continue;
+    begin_absence(*member, static_cast<Absence>(rng_.below(4)), flows);
+    publish_for(world_.random(rng_.one_in(2) ? kMilli : 2 * kSecond), flows);
+  }
+  publish_for(kAbsentFor, flows);
+  end_absences();
+  publish_for(3 * kSecond, flows);
+  for (const Flow& flow : flows) expect_all_messages(flow);
+}
+
+// The publisher hears of the queue as soon as its declaration is answered, but its node cannot.
+void EverydayWork::run_declaration_during_cut() {
+  ++world_.checks_.counts["declarations during a cut"];
+  SimContext& sim = world_.sim_;
+  Member& cut_off = node(1 + rng_.below(2));
+  const Flow flow{"new", connect("publisher", cut_off.index)};
+  ScriptedClient& declarer = connect("declarer", 0);
+  if (sim.failed()) return;
+  const bool needs_election = cut_off.leads();
+  const Micros heals_at = sim.now + kAbsentFor;
+  if (rng_.one_in(3)) {
+    world_.freeze(cut_off, kAbsentFor);
+  } else {
+    sim.log("{} is cut off", cut_off.identity.name);
+    for (const auto& other : world_.members_)
+      if (other->index != cut_off.index) world_.network_.cut_both(cut_off.index, other->index);
+  }
+  world_.run_until(sim.now + world_.random(rng_.one_in(2) ? 100 * kMilli : 3 * kSecond));
+  declarer.declare(flow.queue);
+  if (!expect(
+          "an absent node delays a declaration by about a second at most",
+          kDeclaresWithin + (needs_election ? 3 * kSecond : 0), [&] { return declarer.has_declared(); },
+          "it is not answered"))
+    return;
+  flow.publisher.publish({flow.queue});
+  publish_for(heals_at - sim.now, {flow});
+  world_.network_.heal();
+  publish_for(kSecond, {flow});
+  expect_all_messages(flow);
+}
+
+EverydayWork::Flow EverydayWork::start_flow(std::string queue, broker::QueueType type, MemberIndex client_node,
+                                            bool consumes) {
+  declare(queue, any_node(), {}, type);
+  const auto is_replicated = [&] {
+    return std::ranges::all_of(world_.members_, [&, id = id_of(queue)](const auto& member) {
+      const broker::QueueDefinition* definition = member->shard->catalog().queue(id);
+      return definition != nullptr && definition->in_sync.size() + 1 == world_.members_.size();
+    });
+  };
+  expect(kAnswered, kSetUpWithin, is_replicated, "a queue lacks a replica");
+  Flow flow{queue, connect(queue + " publisher", client_node)};
+  if (consumes) flow.consumer = &start_consumer(queue, client_node);
+  return flow;
+}
+
+ScriptedClient& EverydayWork::start_consumer(const std::string& queue, MemberIndex client_node) {
+  ScriptedClient& consumer = connect(queue + " consumer", client_node);
+  if (!world_.sim_.failed()) consumer.consume(queue);
+  return consumer;
+}
+
+void EverydayWork::publish_for(Micros time, const std::vector<Flow>& flows) {
+  SimContext& sim = world_.sim_;
+  for (const Micros end = sim.now + time; sim.now < end && !sim.failed();) {
+    for (const Flow& flow : flows) flow.publisher.publish({flow.queue});
+    world_.run_until(std::min(end, sim.now + 1 + world_.random(200 * kMilli)));
+  }
+}
+
+void EverydayWork::begin_absence(Member& absent, Absence absence, const std::vector<Flow>& flows) {
+  // The absence must find publishes at every stage between their clients and their confirms.
+  for (const Flow& flow : flows) flow.publisher.publish({flow.queue});
+  world_.run_until(world_.sim_.now + world_.random(15 * kMilli));
+  absent.retiring = absence != Absence::pause;
+  switch (absence) {
+    case Absence::stop: return world_.stop(absent);
+    case Absence::kill: return world_.crash(absent, CrashKind::process, 0);
+    case Absence::power_loss: return world_.crash(absent, CrashKind::power, 0);
+    case Absence::pause: return world_.freeze(absent, kAbsentFor);
+  }
+}
+
+void EverydayWork::end_absences() {
+  for (const auto& member : world_.members_)
+    if (std::exchange(member->retiring, false)) world_.schedule(world_.random(kSecond), member->index, Restart{});
+}
+
+void EverydayWork::expect_refused_declaration(Member& survivor) {
+  ++world_.checks_.counts["declarations without a disc node"];
+  world_.feed(survivor, shard::AdminProposal{++world_.requests_, "operator", broker::AddVhost{"refused"}});
+  world_.run_until(world_.sim_.now + 500 * kMilli);
+  if (survivor.shard->catalog().find_vhost("refused") != nullptr)
+    world_.sim_.fail("definitions change only while a disc node is alive", "{} adds a vhost", survivor.identity.name);
+}
+
+void EverydayWork::expect_all_messages(const Flow& flow) {
+  if (world_.sim_.failed() || !expect_confirms(kResumes, kRecoversWithin, flow.publisher) || !converge()) return;
+  const ScriptedClient& consumer = flow.consumer != nullptr ? *flow.consumer : start_consumer(flow.queue, any_node());
+  expect_messages(kLosesNothing, kRecoversWithin, consumer, flow.publisher.published());
+}
+
+bool EverydayWork::is_pair() const { return world_.members_.size() == 2; }
+
+}  // namespace warren::sim::multi_node
