@@ -60,6 +60,7 @@ class CatchUpBudget {
   bool may_read(QueueId queue, NodeId node);
   // The size that a read should not exceed, so that several catch-ups advance at once.
   std::size_t read_bytes_max() const { return bytes_max_ / 4; }
+  std::size_t used_bytes() const { return bytes_; }
   // Whether take_turns() would return a queue.
   bool has_turns() const;
   // For each node with room in the budget, removes the first queue from the node's waiting line, and returns these

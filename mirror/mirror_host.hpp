@@ -94,6 +94,7 @@ class MirrorHost {
   void set_paging_behind(bool is_behind);
   bool is_paging_behind() const { return is_paging_behind_; }
 
+  std::size_t deferred_bytes() const { return deferred_bytes_; }
   void check_invariants() const;
 
  private:

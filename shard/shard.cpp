@@ -165,6 +165,21 @@ std::uint64_t Shard::waiting_publishes() const {
   return count;
 }
 
+std::vector<WaitingBytes> Shard::waiting_bytes() const {
+  const Thresholds& ceilings = settings_.ceilings;
+  const DeadLetterService& dead = queues_.dead_letters();
+  return {{"unsynced writes", wal_tracker_.unsynced_bytes(), ceilings.unsynced_bytes},
+          {"resender", resender_.kept_bytes(), static_cast<std::size_t>(ceilings.resender_bytes())},
+          {"order barriers", order_barriers_.held_bytes(), static_cast<std::size_t>(ceilings.barrier_bytes())},
+          {"queue gate", queues_.gate().held_bytes(), static_cast<std::size_t>(ceilings.gate_bytes())},
+          {"catch-ups", queues_.catch_up_budget().used_bytes(), ceilings.catch_up_bytes},
+          {"deferred batches", queues_.mirrors().deferred_bytes(), ceilings.deferred_bytes},
+          {"dead-letter lines", dead.line_bytes(), ceilings.dead_lines_bytes},
+          {"unconfirmed dead letters", dead.publisher().unconfirmed_bytes(), ceilings.dead_unconfirmed_bytes},
+          {"dead letters set aside", dead.publisher().aside_bytes(), ceilings.dead_aside_bytes},
+          {"dead-letter backlogs", dead.backlog_bytes(), ceilings.dead_backlog_bytes}};
+}
+
 void Shard::check_invariants() {
   // Until the queues run, the catalog may be what damage has left of it, which only names the peers.
   if (replica_.queues_run() && std::exchange(checked_catalog_, catalog().version()) != catalog().version())

@@ -63,6 +63,8 @@ class Shard final : private CatalogFollower {
   // The number of publishes without confirms that may not have reached their queues yet, and would be lost if this
   // process ended now.
   std::uint64_t waiting_publishes() const;
+  // The size of each place outside the queues where messages wait.
+  std::vector<WaitingBytes> waiting_bytes() const;
 
   // For the driver and the tests.
   std::size_t queue_count() const { return queues_.size(); }

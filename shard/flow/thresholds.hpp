@@ -75,6 +75,14 @@ struct Thresholds {
 
 inline constexpr Thresholds kDefaultThresholds;
 
+// The size of one place where messages wait.
+struct WaitingBytes {
+  const char* place;
+  std::size_t bytes = 0;
+  // The highest value of its threshold. Input that the shard had already accepted is added even above the threshold.
+  std::size_t ceiling_bytes = 0;
+};
+
 // The memory of a node, as last measured.
 struct NodeMemory {
   std::uint64_t watermark_bytes = 0;  // zero: an operator blocks all publishers, and the node does not lack memory

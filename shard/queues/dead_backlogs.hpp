@@ -28,6 +28,7 @@ class DeadBacklogs {
     return found != queues_.end() && shares_.must_give_way(found->second.vhost, bytes_max) &&
            found->second.bytes * queues_.size() > bytes_max;
   }
+  std::size_t total_bytes() const { return shares_.total_bytes(); }
 
  private:
   struct Counted {

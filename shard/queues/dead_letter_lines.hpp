@@ -89,6 +89,7 @@ class DeadLetterLines {
   // Whether too many bytes of dead messages are waiting. If so, the queues of this vhost should keep any further dead
   // messages, and not read any from the store.
   bool is_full(VhostId vhost) const { return waiting_.must_give_way(vhost, thresholds_.dead_lines_bytes); }
+  std::size_t waiting_bytes() const { return waiting_.total_bytes(); }
 
   // ---- held lines ----
 

@@ -126,6 +126,8 @@ class DeadLetterPublisher {
   // Whether the queues of this vhost must stop sending dead messages, because too many bytes are unconfirmed.
   bool is_full(VhostId vhost) const { return bytes_.must_give_way(vhost, thresholds_.dead_unconfirmed_bytes); }
   std::size_t unconfirmed() const { return letters_.size(); }
+  std::size_t unconfirmed_bytes() const { return bytes_.total_bytes(); }
+  std::size_t aside_bytes() const { return aside_bytes_.total_bytes(); }
 
  private:
   using LetterId = std::uint64_t;  // in the order of dead-lettering

@@ -82,6 +82,8 @@ class DeadLetterService {
   // Whether end_batch() has work now, or will have some in the next step without any input.
   bool has_work() const { return lines_.has_work() || publisher_.has_source_requests(); }
   bool has_later_work() const { return lines_.has_turns(); }
+  std::size_t line_bytes() const { return lines_.waiting_bytes(); }
+  std::size_t backlog_bytes() const { return backlogs_.total_bytes(); }
   void check_invariants() const { lines_.check_invariants(); }
 
  private:

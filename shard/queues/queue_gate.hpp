@@ -6,8 +6,7 @@
 // Invariants:
 // - A queue's commands leave the gate in arrival order, and before all later commands.
 // - Held publishes are bounded: numbered publishes by their senders' credit (Resender), the rest by
-// Thresholds::gate_bytes().
-//   Beyond that they are refused, except during a transfer, which has a short timeout.
+//   Thresholds::gate_bytes(). Beyond that they are refused, except during a transfer, which has a short timeout.
 //   Other requests are bounded because a channel sends only one at a time.
 #pragma once
 
@@ -75,6 +74,7 @@ class QueueGate {
   bool refuses(QueueId queue) const;
   // When update() is due for the queue.
   Instant deadline(QueueId queue) const;
+  std::size_t held_bytes() const { return static_cast<std::size_t>(held_bytes_); }
   void check_invariants() const;
 
  private:

@@ -128,6 +128,7 @@ class QueueHost {
   // phase() returns the queue's phase, and admit_job() whether an operator's job may remove messages from the queue
   // now. Both require that this shard owns the queue.
   broker::QueuePhase phase(QueueId id) const { return phase_of(*find(id)); }
+  const QueueGate& gate() const { return gate_; }
   QueueGate::Verdict admit_job(QueueId id) const { return gate_.admit_job(id, phase(id)); }
   // Removes ready messages for an operator's job; see Queue::remove_ready(). end_batch() must follow. Requires:
   // admit_job() returns `run`.
@@ -185,6 +186,7 @@ class QueueHost {
   // Tells a stream that the commit that it requested is complete. end_batch() must follow.
   void on_stream_committed(const broker::StreamCommitted& commit, const Now& now);
   const mirror::MirrorHost& mirrors() const { return mirrors_; }
+  const mirror::CatchUpBudget& catch_up_budget() const { return catch_up_budget_; }
   // Whether this shard owns the queue, but has not finished the election that checks whether its replica is the most
   // recent.
   bool is_candidate(QueueId id) const { return find(id) != nullptr && find(id)->candidate() != nullptr; }

@@ -86,6 +86,7 @@ class OrderBarriers {
   bool is_full(QueueId queue) const {
     return std::cmp_greater(held_bytes_, thresholds_.barrier_bytes()) && barriers_.contains(queue);
   }
+  std::size_t held_bytes() const { return held_bytes_; }
 
  private:
   // The commands to one queue that wait for the answer to a Barrier.

@@ -69,6 +69,7 @@ class Resender {
   // Whether an unnumbered publish to the queue may still be in flight. If the queue moves, only its former owner can
   // forward such a publish.
   bool has_unnumbered(QueueId queue, Instant now) const;
+  std::size_t kept_bytes() const { return static_cast<std::size_t>(kept_bytes_); }
   // Rejects the held publishes to the queue. Its owner answers the others.
   void on_deleted(QueueId queue);
 

@@ -1,5 +1,6 @@
 // Simulated time, the steps of nodes, and their effects.
 #include "tests/sim/cluster/world.hpp"
+#include "tests/sim/world/bounds.hpp"
 
 #include <algorithm>
 
@@ -138,6 +139,7 @@ void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
   if (const auto* read = std::get_if<shard::ChunkReply>(&input)) losses_.on_chunk_read(member.identity.self, *read);
   member.threads[index].shard->step(std::move(input), clock(member), effects_);
   member.threads[index].shard->check_invariants();
+  if (!is_routine) check_waiting_bytes(*member.threads[index].shard, sim_);
   const bool has_controller = index == shard::kControllerShard;
   // Even a majority for a moment, between two checks of the timeouts, gives a request its whole time again.
   if (has_controller && member.rejects_since >= 0 && !member.controller()->rejection_reason())

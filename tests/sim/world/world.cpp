@@ -5,6 +5,7 @@
 
 #include "base/limits.hpp"
 #include "base/password.hpp"
+#include "tests/sim/world/bounds.hpp"
 
 namespace warren::sim {
 namespace {
@@ -147,6 +148,7 @@ void World::step_shard(std::uint32_t shard, shard::ShardInput input) {
   effects_.clear();
   shards_[shard].instance->step(std::move(input), now(), effects_);
   shards_[shard].instance->check_invariants();
+  check_waiting_bytes(*shards_[shard].instance, sim_);
   apply_effects(shard, effects_);
   // If the node has ended during the WAL write of this step, the store job that the shard asked for was never started.
   if (!storage_.disk().crashed()) check_memory(shard);
