@@ -85,6 +85,7 @@ nav:
       - reference/differences.md
       - reference/conformance.md
       - reference/everyday-events.md
+      - reference/degraded-operation.md
       - reference/message-loss.md
       - reference/reliability.md
       - reference/limitations.md
