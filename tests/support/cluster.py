@@ -6,6 +6,7 @@ import os
 import pathlib
 import shutil
 import signal
+import subprocess
 import tempfile
 
 from tests.support.amqp.connection import Connection
@@ -156,6 +157,15 @@ class Node(NodeProcess):
         channel = self.channel()
         channel.call("queue.declare", **queue)
         channel.connection.close()
+
+
+def take_snapshot(node):
+    subprocess.run(["cp", "-a", "--sparse=always", node.folder / "data", node.folder / "snapshot"], check=True)
+
+
+def return_to_snapshot(node):
+    shutil.rmtree(node.folder / "data")
+    (node.folder / "snapshot").rename(node.folder / "data")
 
 
 class Cluster:

@@ -65,4 +65,14 @@ TEST_CASE_FIXTURE(Examined, "a peer that processes nothing is a problem") {
   CHECK(rules() == "peer_stalled");
 }
 
+TEST_CASE("a running node that cannot prove that its definitions are current is a problem") {
+  ClusterStatus cluster;
+  cluster.situation = broker::Situation::unsure;
+  ProblemList problems;
+  find_cluster_problems(cluster, broker::Catalog(), problems);
+  const JsonMap report = problems.report([](std::string_view) { return true; }, true);
+  REQUIRE(list_of(report, "problems").size() == 1);
+  CHECK(text_of(list_of(report, "problems").front().get_object(), "rule") == "definitions_stale");
+}
+
 }  // namespace warren::process_rules_test

@@ -10,6 +10,7 @@ import pytest
 
 from tests.support.backlogs import PAGED
 from tests.support.clients import PERSISTENT
+from tests.support.cluster import return_to_snapshot, take_snapshot
 from tests.support.doctor import find
 from tests.support.mirrored import (
     await_equal_copies,
@@ -135,10 +136,6 @@ def corrupt_wal(node, body=OLD[5]):
         overwrite(path, offset, b"?")
 
 
-def take_snapshot(node):
-    subprocess.run(["cp", "-a", "--sparse=always", node.folder / "data", node.folder / "snapshot"], check=True)
-
-
 def take_live_snapshot(node):
     """Copies the files of an idle node. A pause could cause an election of the controller, which the snapshot would lack."""
 
@@ -155,11 +152,6 @@ def take_live_snapshot(node):
             return False
 
     wait_for(is_copied_unchanged, what="the files stay as they are during a copy")
-
-
-def return_to_snapshot(node):
-    shutil.rmtree(node.folder / "data")
-    (node.folder / "snapshot").rename(node.folder / "data")
 
 
 def corrupt_stored_message(node, body):

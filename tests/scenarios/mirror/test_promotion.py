@@ -199,7 +199,7 @@ def test_rolling_shutdown_in_exactly_mode_loses_nothing(cluster):
 @pytest.mark.checklist("cluster", 60)
 @pytest.mark.checklist("mirroring", 20)
 def test_queue_without_an_in_sync_mirror_is_unavailable(cluster):
-    """While no mirror can become owner, every operation on the queue fails at once, and a publish is nacked."""
+    """While no mirror can become owner, every operation on the queue fails at once, and a publish waits for the owner."""
     a, b, c = half_mirrored(cluster)
     a.kill()
     await_down(a, b, c)
@@ -212,8 +212,10 @@ def test_queue_without_an_in_sync_mirror_is_unavailable(cluster):
         ("queue.purge", {}),
     ):
         expect_404_at_once(channel, method, queue="m", **arguments)
-    confirming(channel).publish("m", b"refused", **PERSISTENT)
-    assert not confirmed(channel), "a publish to an unavailable queue was confirmed"
+    confirming(channel).publish("m", b"held", **PERSISTENT)
+    channel.expect_silence()
+    a.start()
+    assert confirmed(channel), "the confirm after the owner's return"
 
 
 @pytest.mark.checklist("cluster", 65)
