@@ -30,6 +30,20 @@ bool is_member(const std::string& seed, const std::vector<broker::NodeDefinition
   return std::ranges::find(members, seed_name(seed), &broker::NodeDefinition::name) != members.end();
 }
 
+// force_boot loses data, so it is suggested only where nothing else ends the wait.
+std::string advice_without_majority(const ClusterView& view) {
+  if (!view.has_definitions()) return "This node has no definitions of its own, so start the missing nodes";
+  const broker::NodeDefinition* partner = view.partner();
+  if (partner != nullptr && view.handling.mode == NetsplitMode::automatic) {
+    const bool has_ram_node = view.identity.kind == broker::NodeKind::ram || partner->kind == broker::NodeKind::ram;
+    if (view.identity.kind != broker::NodeKind::witness &&
+        (has_ram_node ? view.lets_ram_node_survive() : view.has_registered()))
+      return "If the other node does not return within cluster_publish_timeout, this node continues alone";
+  }
+  return fmt::format("If those nodes are permanently lost, run 'warrenctl -n {} force_boot' to continue without them",
+                     view.identity.name);
+}
+
 }  // namespace
 
 MembershipCheck::MembershipCheck(NodeIdentity self, std::vector<std::string> seeds) : self_(std::move(self)) {
@@ -52,7 +66,7 @@ std::vector<std::string> MembershipCheck::seeds_elsewhere(const MembershipView& 
 void MembershipCheck::step(const MembershipView& view, Instant now, MembershipCheckEffects& effects) {
   const std::string no_majority = view.no_majority();
   // A decommissioned node has lost its peers on purpose.
-  if (!view.controller().is_decommissioning()) report_majority(no_majority, now, effects);
+  if (!view.controller().is_decommissioning()) report_majority(view, no_majority, now, effects);
   ++steps_;
   steps_without_leader_ = view.controller().status().leader ? 0 : steps_without_leader_ + 1;
   // The peers of a node that has joined the losing side of a split stay reachable, but no leader contacts it any more.
@@ -66,15 +80,15 @@ void MembershipCheck::step(const MembershipView& view, Instant now, MembershipCh
   send_members(view, effects);
 }
 
-void MembershipCheck::report_majority(const std::string& no_majority, Instant now, MembershipCheckEffects& effects) {
+void MembershipCheck::report_majority(const MembershipView& view, const std::string& no_majority, Instant now,
+                                      MembershipCheckEffects& effects) {
   using Change = MajorityWatch::Change;
   const Change change = majority_.update(no_majority.empty(), now);
   if (change == Change::regained) effects.log.emplace_back("controller: a majority of the cluster is reachable again");
   if (change != Change::lost) return;
   effects.log.push_back({fmt::format("controller: no majority: {}. Definitions cannot be changed, and queues on the "
-                                     "missing nodes are unreachable. If those nodes are permanently lost, run "
-                                     "'warrenctl -n {} force_boot' to continue without them",
-                                     no_majority, self_.name),
+                                     "missing nodes are unreachable. {}",
+                                     no_majority, advice_without_majority(view.controller().view())),
                          LogLevel::error});
 }
 

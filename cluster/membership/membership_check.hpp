@@ -47,7 +47,8 @@ class MembershipCheck {
     bool is_seed = false;
   };
 
-  void report_majority(const std::string& no_majority, Instant now, MembershipCheckEffects& effects);
+  void report_majority(const MembershipView& view, const std::string& no_majority, Instant now,
+                       MembershipCheckEffects& effects);
   void query_seeds(const MembershipView& view, MembershipCheckEffects& effects);
   void query(PendingCall about, std::string to, MembershipCheckEffects& effects);
   void send_members(const MembershipView& view, MembershipCheckEffects& effects);

@@ -200,8 +200,10 @@ void ForcedRecovery::step(const BeginRecovery& input, const ClusterView& view, I
   if (!view.has_definitions() || view.identity.kind == broker::NodeKind::witness) return;
   if (std::exchange(is_pending_, true)) return;
   is_by_operator_ = input.is_by_operator;
-  effects.output.log_lines.push_back({"raft: forced recovery: continuing as the only member, in a new generation",
-                                      LogLevel::warning, LogCategory::raft});
+  effects.output.log_lines.push_back(
+      {fmt::format("raft: forced recovery: this node continues without the other nodes, {}",
+                   input.is_by_operator ? "as force_boot has requested" : "which rejoin when they return"),
+       LogLevel::warning, LogCategory::raft});
   effects.commits_log = true;
 }
 
@@ -273,7 +275,8 @@ void ForcedRecovery::step(const Received<GenerationNotice>& notice, const Cluste
 
 void ForcedRecovery::step(const FollowGeneration& input, const ClusterView&, Instant, StepEffects& effects) {
   effects.output.log_lines.push_back(
-      {"raft: generation superseded by another node's forced recovery; rejoining without the local log",
+      {"raft: generation superseded: another node has continued without this one, which now rejoins it and keeps its "
+       "messages",
        LogLevel::warning, LogCategory::raft});
   generation_ = input.generation;
   applied_at_start_ = {};

@@ -142,7 +142,10 @@ class ClusterRules {
   }
 
   Problem no_disc_node(const MemberStatus& disc) const {
-    Problem problem{"No disc node is running, so definitions cannot be changed.", {start_node(disc)}};
+    Problem problem{
+        "No disc node is running, so definitions cannot be changed. Do not restart a ram node: it cannot start without "
+        "a disc node.",
+        {start_node(disc)}};
     if (const broker::NodeDefinition* ram = most_current(broker::NodeKind::ram))
       problem.remedies.push_back(
           {"Only if all disc nodes are permanently lost, turn the most up-to-date ram node into a disc node. Do not "
@@ -183,6 +186,12 @@ class ClusterRules {
         fmt::format("Node {} has no majority: {}. Definitions cannot be changed, and queues do not fail over.",
                     cluster_.node, cluster_.no_majority),
         {{"Start the missing nodes, or restore network connectivity."}}};
+    // A node of a pair lists its unresponsive peer as running for as long as it is going to continue alone.
+    if (cluster_.members.size() == 2 && !cluster_.pauses_minority && cluster_.waits_for.empty() &&
+        std::ranges::all_of(cluster_.members, &MemberStatus::running)) {
+      problem.remedies.push_back({"Or wait: this node continues alone within cluster_publish_timeout."});
+      return problem;
+    }
     if (const broker::NodeDefinition* disc = most_current(broker::NodeKind::disc))
       problem.remedies.push_back(
           {"Continue without the missing nodes only if they are permanently down or have lost their data.",
