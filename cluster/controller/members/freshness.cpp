@@ -12,7 +12,7 @@ namespace warren::cluster {
 namespace {
 
 // A lease often lapses for a moment when the machine is busy, which is not worth a log line.
-constexpr Instant kLogAfter_ms = 1000;
+constexpr Instant kLogStaleAfter_ms = 1000;
 // Protects the clock arithmetic from a peer that sends nonsense.
 constexpr Instant kPeerLeaseMax_ms = 3'600'000;
 
@@ -97,7 +97,7 @@ void Freshness::renew(const ClusterView& view, Instant now, StepEffects& effects
   if (is_current && std::exchange(has_logged_, false))
     effects.output.log_lines.emplace_back("cluster: this node's definitions are current again");
   const bool serves = view.has_registered() && view.is_serving && !view.is_shutting_down;
-  if (!is_current && serves && now >= stale_since_ + kLogAfter_ms && !std::exchange(has_logged_, true))
+  if (!is_current && serves && now >= stale_since_ + kLogStaleAfter_ms && !std::exchange(has_logged_, true))
     effects.output.log_lines.push_back(
         {"cluster: this node's definitions may be out of date. Unroutable messages and requests for unknown queues and "
          "exchanges wait until it has caught up with a majority, for at most cluster_publish_timeout",

@@ -10,11 +10,11 @@ namespace {
 
 constexpr const char* kFailsOver = "a mirrored queue serves while one node is absent";
 constexpr const char* kResumes = "every publish is confirmed when the absent nodes are back";
-constexpr const char* kLosesNothing = "an everyday event loses no message";
+constexpr const char* kLosesNoMessage = "an everyday event loses no message";
 
 constexpr Micros kAbsentFor = 8 * kSecond;
 constexpr Micros kFailsOverWithin = 5 * kSecond;
-constexpr Micros kRecoversWithin = 70 * kSecond;
+constexpr Micros kResumesWithin = 70 * kSecond;
 // The lease of an absent node, and the time to commit.
 constexpr Micros kDeclaresWithin = 1200 * kMilli;
 
@@ -176,9 +176,9 @@ void EverydayWork::expect_refused_declaration(Member& survivor) {
 }
 
 void EverydayWork::expect_all_messages(const Flow& flow) {
-  if (world_.sim_.failed() || !expect_confirms(kResumes, kRecoversWithin, flow.publisher) || !converge()) return;
+  if (world_.sim_.failed() || !expect_confirms(kResumes, kResumesWithin, flow.publisher) || !converge()) return;
   const ScriptedClient& consumer = flow.consumer != nullptr ? *flow.consumer : start_consumer(flow.queue, any_node());
-  expect_messages(kLosesNothing, kRecoversWithin, consumer, flow.publisher.published());
+  expect_messages(kLosesNoMessage, kResumesWithin, consumer, flow.publisher.published());
 }
 
 bool EverydayWork::is_pair() const { return world_.members_.size() == 2; }
