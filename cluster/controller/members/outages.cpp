@@ -63,14 +63,18 @@ std::vector<broker::NodeDefinition> Outages::ended_nodes(const broker::Catalog& 
   std::erase_if(replacements_, [&](const auto& entry) { return catalog.node(entry.first) == nullptr; });
   std::erase_if(refusals_, [&](const auto& entry) { return catalog.node(entry.first) == nullptr; });
   for (auto& [node, refusal] : refusals_) refusal.has_lasted = now >= refusal.since + refused_for_ms_;
+  // One of two nodes can mark its unresponsive peer as down only after most of the wait limit, so that time counts too.
+  const auto is_absent = [&](const broker::NodeDefinition& node) {
+    return node.may_return || (catalog.node_count() == 2 && contains(catalog.unreachable(), node.id));
+  };
   std::erase_if(down_since_, [&](const auto& entry) {
     const broker::NodeDefinition* node = catalog.node(entry.first);
-    return node == nullptr || !node->may_return;
+    return node == nullptr || !is_absent(*node);
   });
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    if (!node.may_return) return;
+    if (!is_absent(node)) return;
     const Instant since = down_since_.try_emplace(node.id, now).first->second;
-    if (has_ended(node) || now >= since + ended_after_ms_) gone.push_back(node);
+    if (node.may_return && (has_ended(node) || now >= since + ended_after_ms_)) gone.push_back(node);
   });
   return gone;
 }

@@ -23,6 +23,19 @@ struct OutagesFixture {
 
 }  // namespace
 
+TEST_CASE("the time for which one of two nodes has awaited its peer counts towards the end of that process") {
+  constexpr NodeId kPeer{2};
+  OutagesFixture world;
+  (void)world.catalog.apply(broker::NodeUp{kNode, 5, "h", 1});
+  (void)world.catalog.apply(broker::AddNode{"n2", broker::NodeKind::disc, "h", 2});
+  (void)world.catalog.apply(broker::NodeUp{kPeer, 6, "h", 2});
+  world.catalog.set_unreachable({kPeer});
+  CHECK(world.outages.ended_nodes(world.catalog, 1000).empty());
+  (void)world.catalog.apply(broker::NodeDown{kPeer, 6, false, true});
+  CHECK(world.outages.ended_nodes(world.catalog, 55'000).empty());
+  CHECK(world.outages.ended_nodes(world.catalog, 61'000).size() == 1);
+}
+
 TEST_CASE("a process that may return counts as ended after the configured time") {
   OutagesFixture world;
   CHECK(world.outages.ended_nodes(world.catalog, 1000).empty());
