@@ -150,7 +150,9 @@ bool Catalog::is_awaited(const QueueDefinition& queue) const {
 }
 
 void Catalog::set_standing(const Standing& standing) {
-  if (standing.current_until < local_.standing.current_until) ++instance_;
+  // A new situation means that a node has come or gone, so a cached route may lead to a queue that is about to end.
+  if (standing.current_until < local_.standing.current_until || standing.reported != local_.standing.reported)
+    ++instance_;
   local_.standing = standing;
 }
 

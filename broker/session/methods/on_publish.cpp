@@ -169,11 +169,16 @@ bool needs_blind_keys(const Catalog& catalog, const IncomingPublish& publish, st
 }
 
 // A queue that is about to be deleted would cause a nack, and the publisher would repeat the message for all other
-// queues. The message cannot be confirmed yet either, because the owner of that queue may turn out to run.
+// queues. The message cannot be confirmed yet either, because the owner of that queue may turn out to run. In a
+// two-node cluster, the owner still counts as available, because nobody can mark it as down yet.
 bool must_await_queue_end(const MethodContext& ctx, const RouteTargets& targets) {
   const Catalog& catalog = ctx.step.catalog;
-  const auto is_ending = [&](const QueueRef& ref) { return catalog.is_ending(*catalog.queue(ref.id)); };
-  return std::ranges::any_of(targets.unavailable, is_ending) && ctx.channel.mode == ChannelMode::confirming;
+  if (catalog.ending().empty() || ctx.channel.mode != ChannelMode::confirming) return false;
+  const auto is_ending = [&](const QueueRef& ref) {
+    const QueueDefinition* queue = catalog.queue(ref.id);
+    return queue != nullptr && catalog.is_ending(*queue);
+  };
+  return std::ranges::any_of(targets.unavailable, is_ending) || std::ranges::any_of(targets.queues, is_ending);
 }
 
 // Lets a publish wait for a change in the cluster. It is then checked and routed again.
