@@ -323,7 +323,9 @@ CatalogActions CatalogReplica::set_standing(const broker::Standing& standing, In
     return before.must_await(activity, now) && !standing.must_await(activity, now);
   };
   const bool has_lost_majority = standing.is_majority_lost && !before.is_majority_lost;
-  if (ends_wait(broker::Activity::route) || ends_wait(broker::Activity::drop) || has_lost_majority) return {EndWaits{}};
+  const bool has_left_minority = before.reported == broker::Situation::minority && standing.reported != before.reported;
+  if (ends_wait(broker::Activity::route) || ends_wait(broker::Activity::drop) || has_lost_majority || has_left_minority)
+    return {EndWaits{}};
   return {};
 }
 

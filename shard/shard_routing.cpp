@@ -121,6 +121,7 @@ void Shard::deliver_outgoing(std::span<broker::AddressedCommand> commands) {
   // In the usual case, a queue of this shard gets all commands in one call.
   const bool is_one_call =
       commands.front().to == queue->ref && queues_.has(id) && queue->owner == settings_.identity.self;
+  std::size_t admitted = 0;  // the commands for that call, which omits held publishes
   for (broker::AddressedCommand& command : commands) {
     broker::Enqueue* publish = client_publish(command);
     if (publish != nullptr) {
@@ -135,9 +136,12 @@ void Shard::deliver_outgoing(std::span<broker::AddressedCommand> commands) {
         continue;
       }
     }
-    if (!is_one_call) deliver_or_forward({&command, 1});
+    if (!is_one_call)
+      deliver_or_forward({&command, 1});
+    else if (broker::AddressedCommand& place = commands[admitted++]; &place != &command)
+      place = std::move(command);
   }
-  if (is_one_call) deliver_or_forward(commands);
+  if (admitted != 0) deliver_or_forward(commands.first(admitted));
 }
 
 void Shard::deliver_or_forward(std::span<broker::AddressedCommand> commands) {

@@ -8,6 +8,17 @@
 #include "broker/session/checks/route_targets.hpp"
 
 namespace warren::shard {
+namespace {
+
+// Whether this node owns a mirrored queue, and is about to continue without the other node of its pair, which has the
+// mirror. What the queue accepts meanwhile cannot be confirmed, and would have to be enqueued again after the forced
+// recovery (SenderTable::contest).
+bool awaits_partner(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId self) {
+  return catalog.standing().reported == broker::Situation::minority && catalog.node_count() == 2 &&
+         catalog.overdue().empty() && queue.owner == self && !queue.has_members() && !queue.in_sync.empty();
+}
+
+}  // namespace
 
 bool Resender::can_answer(const broker::QueueDefinition& queue) const {
   return broker::session::is_available(catalog_, queue.owner, self_.node) && !sender_.windows().stalled(queue.owner);
@@ -43,7 +54,7 @@ std::optional<ShardAddress> Resender::number(broker::Enqueue& publish, const bro
     while (!producers_.insert(*id, Producer{queue.ref, sender_.address_of(queue)}).second);
   }
   Producer& producer = *producers_.find(*id);
-  if (is_new && must_hold(queue)) {
+  if ((is_new && must_hold(queue)) || (awaits_partner(catalog_, queue, self_.node) && publish.wants_confirm())) {
     producer.is_held = true;
     start_timeout(producer, now);
   }
@@ -157,7 +168,9 @@ void Resender::resend(ProducerId id, Instant now) {
   // An owner that is available again but not reachable is a new process, which will serve only in a new epoch.
   const bool stays_held = producer.is_held && queue != nullptr && queue->owner != self_.node &&
                           !catalog_.node_reachable(queue->owner) && catalog_.is_awaited(*queue);
-  producer.is_held = stays_held || (queue != nullptr && must_hold(*queue));
+  producer.is_held =
+      stays_held ||
+      (queue != nullptr && (must_hold(*queue) || (producer.is_held && awaits_partner(catalog_, *queue, self_.node))));
   if (producer.is_held) return start_timeout(producer, now);
   if (queue == nullptr || !can_answer(*queue)) return reject_producer(id);
   producer.queue = queue->ref;

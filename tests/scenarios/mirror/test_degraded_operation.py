@@ -34,6 +34,18 @@ def test_ram_node_of_a_pair_takes_over(cluster, survivor_restarts):
     ram.declare(queue="accepted", durable=True)
 
 
+def test_survivor_of_a_pair_enqueues_waiting_publishes_once(cluster):
+    """Publishes that arrive while an owner waits to continue without its mirror are enqueued once."""
+    owner, mirror = mirrored(cluster, "disc", "ram")
+    publisher = confirming(owner.channel())
+    mirror.kill()
+    wait_for(lambda: "unreachable" in owner.log(), what="the owner notices the crash")
+    for body in DURING:
+        publisher.publish("m", body, **PERSISTENT)
+    assert all(publisher.outcomes(len(DURING))), "the confirms"
+    assert drained(owner) == DURING, "the messages"
+
+
 def test_ram_node_of_a_pair_cleans_up(cluster):
     """Without its disc node, a ram node deletes that node's exclusive queues, and those of its own closing connections."""
     disc, ram = cluster.form("disc", "ram")
@@ -41,9 +53,10 @@ def test_ram_node_of_a_pair_cleans_up(cluster):
     for channel, queue in ((at_disc, "of-disc"), (at_ram, "of-ram")):
         channel.call("queue.declare", queue=queue, exclusive=True)
         channel.bind(queue, "amq.fanout")
+    confirming(at_ram).publish_confirmed(body=b"before", exchange="amq.fanout")
     disc.kill()
-    wait_for(lambda: situation(ram) == "pair_survivor", what="the ram node continues alone")
-    confirming(at_ram).publish_confirmed(body=b"to all", exchange="amq.fanout")
+    wait_for(lambda: "unreachable" in ram.log(), what="the ram node notices the crash")
+    at_ram.publish_confirmed(body=b"during", exchange="amq.fanout")
     at_ram.connection.close()
     assert not ram.queues(), "the queues"
 
