@@ -270,7 +270,8 @@ bool Replicator::on(NodeId from, const ReplicationAck& ack) {
 bool Replicator::on(NodeId from, const ReplicationGap& gap, Instant now) {
   MirrorProgress* progress = find_replicating(from, gap.replication_id);
   if (progress == nullptr) return false;
-  if (gap.is_disk_behind) progress->restart_at = now + kRestFor_ms;
+  // Confirms may be waiting for this mirror, so its rest must leave most of the wait limit for the catch-up.
+  if (gap.is_disk_behind) progress->restart_at = now + std::min(kRestFor_ms, wait_limit_ms_ / 4);
   progress->state = MirrorProgress::State::disconnected;
   return true;
 }
