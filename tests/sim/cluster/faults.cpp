@@ -271,6 +271,7 @@ void World::crash(Member& member, CrashKind kind, Micros down_for) {
   if (registry_) registry_->on_crash(member, kind);
   if (links_) links_->on_crash(member, kind);
   if (swarm_) swarm_->on_process_end(member);
+  if (streams_) streams_->on_process_end();
   mirrors_.on_crash(member, power);
   restarts_.crashes(member, kind);
   network_.end_process(member.index);

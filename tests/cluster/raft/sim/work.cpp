@@ -31,7 +31,10 @@ void Simulation::change_membership(std::size_t index) {
   // A disc member may return while no other one is alive.
   const Member* member = configuration.find(change.member);
   const bool returns = change.op == MembershipChange::Op::rejoin || change.op == MembershipChange::Op::promote;
-  if (!returns || member == nullptr || member->kind != kDisc)
+  // So may a new one, if no disc member has a vote: that is how the disc node of a pair rejoins its ram node.
+  const bool is_first =
+      change.op == MembershipChange::Op::add && change.kind == kDisc && configuration.voter_count(kDisc) == 0;
+  if (!is_first && (!returns || member == nullptr || member->kind != kDisc))
     checker_.on_definition_proposed(last_proposal_id_, nodes_[index]);
   step(index, ChangeMembership{last_proposal_id_, change});
 }

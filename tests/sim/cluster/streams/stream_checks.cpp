@@ -17,8 +17,11 @@ void StreamChecks::on_delivered(std::size_t message, std::uint64_t offset, std::
     return sim_.fail("a reader continues behind its last delivery", "{}: offset {}, not {}", name_, offset, *expected);
   if (const std::size_t known = by_offset_.emplace(offset, message).first->second; known != message)
     return sim_.fail("an offset names one message", "{}: offset {} is {} and {}", name_, offset, known, message);
-  if (const auto known = std::exchange(messages_.at(message).offset, offset); known && known != offset)
-    sim_.fail("a message has one offset", "{}: {} is at {} and {}", name_, message, *known, offset);
+  Published& published = messages_.at(message);
+  const std::uint64_t known = published.offset.value_or(offset);
+  published.offset = std::min(known, offset);
+  if (known != offset && !published.may_repeat)
+    sim_.fail("a message has one offset", "{}: {} is at {} and {}", name_, message, known, offset);
 }
 
 void StreamChecks::check_complete(std::uint64_t end) const {

@@ -32,6 +32,10 @@ class StreamChecks {
   }
   // `expected`: the offset at which the reader continues; none: any.
   void on_delivered(std::size_t message, std::uint64_t offset, std::optional<std::uint64_t> expected);
+  // An owner that restarts cannot tell which of the unconfirmed publishes it has, and appends them again.
+  void on_process_end() {
+    for (Published& one : messages_) one.may_repeat |= !one.is_confirmed;
+  }
   void on_deleted() { is_deleted_ = true; }
   // Its offsets prove nothing any more. The LossJudge still checks each erasure of its messages.
   bool is_excused() const { return is_deleted_ || losses_.accepts_new_offsets(name_); }
@@ -45,6 +49,7 @@ class StreamChecks {
     std::optional<std::size_t> previous;
     std::optional<std::uint64_t> offset = {};
     bool is_confirmed = false;
+    bool may_repeat = false;  // `offset` is then the first one
   };
 
   SimContext& sim_;

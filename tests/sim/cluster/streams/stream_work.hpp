@@ -22,6 +22,9 @@ class StreamWork {
   void disturb(const Member& at);
   // Requires: the cluster has converged.
   void check_end();
+  void on_process_end() {
+    for (StreamChecks& stream : streams_) stream.on_process_end();
+  }
 
  private:
   void declare(std::string name, amqp::Table arguments);
