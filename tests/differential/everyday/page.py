@@ -49,6 +49,11 @@ A cell shows **Warren / RabbitMQ**. A table omits the columns that have only zer
 - any count under {" or ".join(f"*{column}*" for column in table.FORBIDDEN)};
 - a higher count than RabbitMQ under one of {", ".join(f"*{column}*" for column in table.COMPARED)}.
 
+There is one deliberate exception, marked †. When the only copy of a durable queue is on a node that has crashed, Warren cancels the queue's
+consumers, and refuses declarations and new consumers with 404. RabbitMQ 3.13.7 does that after an orderly stop. After a crash, it blocks the
+channel instead until the node returns, while it already nacks or drops the queue's publishes. Warren's answer is the safer one: the
+application learns that its messages are being lost, and the channel's other queues keep working.
+
 Restarts have two more rules, for both brokers:
 
 - The counts of a queue whose only copy is away grow with the time that its node needs to start. For such queues, the test only requires a
@@ -71,7 +76,9 @@ python3 -m tests.differential.everyday.page
 
 def count_cell(column, warren, rabbitmq):
     text = f"{table.total(warren, column)} / {table.total(rabbitmq, column)}"
-    return f"**{text}**" if table.is_worse(column, warren, rabbitmq) else text
+    if table.is_wrong(column, warren, rabbitmq):
+        return f"**{text}**"
+    return f"{text} †" if table.is_worse(column, warren, rabbitmq) else text
 
 
 def longest_wait_s(outcomes, clients):
@@ -99,7 +106,7 @@ def page(results):
         for event in events_of(shape):
             sections.append(section(event, warren[event.name], rabbitmq[event.name]))
             verdicts.append(any(table.wrong_cells(warren[event.name], rabbitmq[event.name])))
-    verdict = f"By the rules below, Warren was worse in {sum(verdicts) or 'none'} of the {len(verdicts)} comparisons."
+    verdict = f"By the rules below, Warren was worse in {sum(verdicts) or 'none'} of the {len(verdicts)} comparisons, apart from one deliberate exception."
     return "\n".join([INTRODUCTION.format(verdict=verdict), METHOD, *sections])
 
 

@@ -68,6 +68,7 @@ COLUMNS = {
 }
 FORBIDDEN = ("lost", "stuck")
 COMPARED = ("missing", "unanswered", "nacks", "closed", "cancelled")
+OWNER_DOWN = "is down or inaccessible"
 
 
 @dataclasses.dataclass
@@ -95,6 +96,19 @@ def row(kind, warren, rabbitmq):
     )
 
 
+def is_deliberate(column, warren):
+    """Whether all of Warren's count is its refusal of a queue whose only copy is on a crashed node; page.py says why."""
+
+    def was_refused(outcome):
+        return outcome.was_away and outcome.errors and all(OWNER_DOWN in error for error in outcome.errors)
+
+    return column in ("closed", "cancelled") and all(was_refused(one) for one in warren if one.counts.get(column))
+
+
+def is_wrong(column, warren, rabbitmq):
+    return is_worse(column, warren, rabbitmq) and not is_deliberate(column, warren)
+
+
 def is_worse(column, warren, rabbitmq):
     """Compares one cell.
 
@@ -116,7 +130,7 @@ def wrong_cells(warren, rabbitmq):
     for kind in QUEUE_TYPES:
         ours, theirs = row(kind, warren, rabbitmq)
         for column in COLUMNS:
-            if is_worse(column, ours, theirs):
+            if is_wrong(column, ours, theirs):
                 yield f"{kind.name}: {column}: Warren {explain(ours, column)}, RabbitMQ {explain(theirs, column)}"
 
 

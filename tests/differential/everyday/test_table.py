@@ -1,6 +1,8 @@
 """The comparison finds the cells in which Warren is worse, and no other ones."""
 
-from tests.differential.everyday.table import SHAPES, Outcome, load, record, wrong_cells
+import dataclasses
+
+from tests.differential.everyday.table import OWNER_DOWN, SHAPES, Outcome, load, record, wrong_cells
 
 
 def outcome(queue_type="classic", was_away=False, **counts):
@@ -28,6 +30,12 @@ def test_a_queue_that_was_away_may_have_any_count_unless_rabbitmq_has_none():
 
 def test_a_queue_that_was_away_does_not_excuse_one_that_stayed():
     assert any(wrong_cells([outcome(nacks=1)], [outcome(was_away=True, nacks=9)]))
+
+
+def test_only_a_queue_that_was_away_may_be_refused_where_rabbitmq_blocks():
+    for was_away in (True, False):
+        warren = dataclasses.replace(outcome(was_away=was_away, closed=1), errors=[f"home node {OWNER_DOWN}"])
+        assert any(wrong_cells([warren], [outcome(was_away=was_away)])) != was_away
 
 
 def test_a_type_that_rabbitmq_lacks_is_compared_with_the_nearest_one():
