@@ -196,6 +196,8 @@ void MirrorChecks::on_queue_changed(std::size_t number, const broker::QueueDefin
 void MirrorChecks::on_crash(const Member& member, bool power) {
   // Consumers continue while a disk fails, so the records of their deliveries may be in memory only.
   if (power || member.storage->failed()) power_lost_.emplace(member.identity.self, member.identity.incarnation);
+  for (const auto& [number, generation] : published_in_)
+    if (!confirmed_.contains(number)) open_at_crash_.insert(number);
   for (auto& [entity, watched] : watched_) {
     watched.holders.erase({member.identity.self, member.identity.incarnation});
     // A member may stay in the in-sync set across a restart, without the transient messages from before a conversion.
@@ -284,6 +286,8 @@ void MirrorChecks::drained(std::size_t number, bool redelivered) {
   // The merged copy is the earlier one, and has the flag.
   if (merged_repeats_.erase(number) != 0) return;
   if (redelivered && losses_.has_merged_late(name)) return void(merged_repeats_.insert(number));
+  // An owner that has restarted cannot tell whether it has a resent publish, so it enqueues a flagged copy.
+  if (publish.seen && redelivered && open_at_crash_.contains(number)) return;
   if (publish.seen) sim_.fail("a message is stored once", "message {} of {} was drained twice", number, name);
   if (expected_redelivered_.contains(number) && !redelivered)
     sim_.fail("unacked messages come back as redelivered", "message {} of {} is not", number, name);

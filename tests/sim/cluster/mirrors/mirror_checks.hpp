@@ -146,6 +146,7 @@ class MirrorChecks {
   std::set<std::size_t> out_of_order_;                   // publishes that were republished
   std::map<std::size_t, broker::PositionSet> contents_;  // by entity
   std::map<std::pair<MemberIndex, std::size_t>, StaleMirror> stale_mirrors_;
+  std::set<std::size_t> open_at_crash_;   // publishes that had no confirm when some process ended
   std::set<std::size_t> merged_repeats_;  // drained publishes that may come once more
   std::set<std::size_t> expected_redelivered_;
   std::vector<Trigger> triggers_;
