@@ -237,6 +237,9 @@ void MirrorChecks::confirmed(std::size_t publish, const Member& server) {
   // The step that forces a recovery confirms under the new one.
   const cluster::Controller& controller = *server.controller();
   confirmed_[publish] = controller.is_only_member() ? controller.generation().id : server.seen_generation;
+  // After a forced recovery, the queue enqueues an open publish again before it confirms it.
+  if (const auto sent = published_in_.find(publish); sent != published_in_.end() && sent->second != confirmed_[publish])
+    replayed_.insert(publish);
   triggers_.push_back({Trigger::Kind::confirmed, checks_.publishes()[publish].queue, {}, publish});
 }
 
