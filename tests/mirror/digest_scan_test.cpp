@@ -129,7 +129,7 @@ TEST_CASE("messages in a chunk are digested after it was read, without removed o
   removed.begin(std::move(buffer));
   removed.removed(QueueId(7), 3, 3);
   table.mirror.on(MirrorFixture::make_batch(2, removed.take().view()), table.now, table.effects);
-  CHECK_FALSE(scan.on_chunk_loaded({table.mirror.ref(), 0, 2, {}, true}, stored, table.mirror.chunks()));
+  CHECK_FALSE(scan.on_chunk_loaded({table.mirror.ref(), 0, 2, broker::ForDigest{}}, stored, table.mirror.chunks()));
   CHECK(scan.on_chunk_loaded(table.loads.front(), stored, table.mirror.chunks()));
   CHECK(continue_digest(scan, table.mirror, table.loads, table.replies));
   REQUIRE(table.response().digests.size() == 2);

@@ -43,7 +43,7 @@ TEST_CASE("the ram node of a pair continues alone, and refuses definitions until
   cluster.start({Kinds::disc, Kinds::ram});
   cluster.node(1).frozen = true;
   cluster.advance(3000);
-  CHECK(cluster.node(2).controller->situation() == broker::Situation::pair_survivor);
+  CHECK(cluster.node(2).controller->generation().is_from_ram_node);
   CHECK(cluster.node(2).catalog->node(NodeId(2))->kind == Kinds::ram);
   CHECK(cluster.add_vhost(2, "meanwhile", 0).find("disc node") != std::string::npos);
   cluster.node(1).frozen = false;

@@ -31,6 +31,7 @@ struct CurrentCluster : ControllerCluster {
     broker::ExchangeDefinition exchange;
     exchange.vhost = node(1).catalog->find_vhost("v")->id;
     exchange.name = std::move(name);
+    exchange.type = "direct";
     node(1).admin_replies.clear();
     node(1).controller->on_admin_request(1, {}, broker::DeclareExchange{exchange}, now);
     run_until_idle();

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 #include "tests/cluster/controller/test_view.hpp"
 
 namespace warren::start_check_test {
@@ -51,8 +53,9 @@ TEST_CASE("the last node to stop serves as soon as every peer has refused a conn
 
 TEST_CASE("the last node to stop waits for an unresponsive peer only for a limited time") {
   LastNode node;
-  CHECK(node.holds_elections_at(StartCheck::kAnswerWithin_ms - 1));
-  CHECK_FALSE(node.holds_elections_at(StartCheck::kAnswerWithin_ms));
+  const Instant wait_ms = std::min(StartCheck::kAnswerWithin_ms, node.cluster.outages.wait_limit_ms());
+  CHECK(node.holds_elections_at(wait_ms - 1));
+  CHECK_FALSE(node.holds_elections_at(wait_ms));
   CHECK(node.check.is_unchecked(NodeId(2)));
 }
 
