@@ -103,6 +103,10 @@ void ChannelLifecycle::on_close_waiting() {
 }
 
 void ChannelLifecycle::fail(Channel& channel, const ClientError& error) {
+  bool has_deferred_close = false;
+  for (std::size_t index = 0; index < channel.deferred.size(); ++index)
+    if (const auto* payload = std::get_if<std::string>(&channel.deferred[index].command))
+      has_deferred_close |= amqp::method_id(*payload) == amqp::ChannelClose::id;
   MethodContext ctx{session_, channel, context_};
   abandon_channel(ctx);
   channel.closing = true;
@@ -112,6 +116,8 @@ void ChannelLifecycle::fail(Channel& channel, const ClientError& error) {
                                                        .reply_text = text,
                                                        .class_id = channel.method_id.class_id,
                                                        .method_id = channel.method_id.method_id});
+  // The client's channel.close has crossed ours, and must be answered although the other deferred methods are dropped.
+  if (has_deferred_close) session_.send(channel.ref.number, amqp::ChannelCloseOk{});
 }
 
 void ChannelLifecycle::fail_overdue() {

@@ -145,6 +145,17 @@ def test_crossing_close_is_answered(broker):
     connection.expect("connection.close-ok")
 
 
+def test_channel_close_behind_a_failing_method_is_answered(broker):
+    """A channel.close that waits behind other methods is answered, even if one of them closes the channel."""
+    channel = broker.channel()
+    channel.send("queue.declare", exclusive=True)
+    channel.send("basic.get", queue="no such queue")
+    channel.send("channel.close", reply_code=200)
+    channel.expect("queue.declare-ok")
+    assert channel.expect("channel.close").reply_code == 404, "the reply code"
+    channel.expect("channel.close-ok")
+
+
 @pytest.mark.checklist("amqp", 75, 76)
 def test_methods_are_ignored_while_the_connection_closes(broker):
     """After sending connection.close, the broker ignores methods until close-ok, then closes the TCP connection."""
