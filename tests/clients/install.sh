@@ -36,7 +36,8 @@ for version in 0.5.6 0.10.3 0.10.9; do
 done
 compgen -G "$CACHE/java/amqp-client-*.jar" >/dev/null ||
   mvn -q -f java/pom.xml dependency:copy-dependencies -DoutputDirectory="$CACHE/java"
-(cd go && go mod download)
+# The first build also compiles the standard library, which takes longer than a test may on a busy machine.
+(cd go && go mod download && go build -buildvcs=false -o /dev/null .)
 # RabbitMQ's command-line client for the HTTP API is in the package of the broker, which need not be installed.
 if [ ! -e "$CACHE/rabbitmqadmin" ]; then
   folder=$(mktemp -d)
