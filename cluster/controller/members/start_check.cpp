@@ -10,6 +10,8 @@ namespace warren::cluster {
 
 void StartCheck::step(const ProcessStarts&, const ClusterView& view, Instant now, StepEffects& effects) {
   if (!view.is_only_voter() || view.identity.kind != broker::NodeKind::disc) return;
+  // A node that has never run cannot have been the last to stop.
+  if (view.self() == nullptr || view.self()->incarnation == 0) return;
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (node.id != view.identity.self && node.incarnation != 0) unchecked_.insert(node.id);
   });
