@@ -92,6 +92,11 @@ struct Elections : broker::session::testing::SessionFixture {
   Elections() {
     add_node("b@h");
     add_node("c@h");
+    std::vector<broker::NodeUp> upgrades;
+    catalog.for_each_node([&](const broker::NodeDefinition& node) {
+      upgrades.push_back({node.id, node.incarnation + 1, node.host, node.cluster_port, {}, kFeatureLevel});
+    });
+    for (const broker::NodeUp& upgrade : upgrades) REQUIRE(catalog.apply(upgrade).ok());
     REQUIRE(catalog.feature_level() >= kRetainedCopies.level);
   }
 
