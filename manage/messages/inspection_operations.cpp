@@ -208,7 +208,7 @@ constexpr Option kHasText{.name = "body", .value = "text", .meaning = "only mess
 constexpr Option kOlderThan{
     .name = "older_than",
     .value = "age",
-    .meaning = "only messages older than this (by x-death or timestamp), such as 90s, 15m, 2h or 7d"};
+    .meaning = "only messages that arrived (or whose timestamp is) longer ago than this, such as 90s, 15m, 2h or 7d"};
 constexpr Option kNewerThan{.name = "newer_than", .value = "age", .meaning = "the opposite of --older-than"};
 
 constexpr Option kInPartition{.name = "partition",

@@ -325,7 +325,7 @@ bool decode_messages(std::string_view value, std::vector<broker::StoredMessage>&
       if (!fetched) continue;
       parts.body = shared_body.view();
     }
-    if (filter != nullptr && !filter->matches(parts.routing_key, parts.properties, parts.body)) continue;
+    if (filter != nullptr && !filter->matches(one.position, parts.routing_key, parts.properties, parts.body)) continue;
     messages.push_back(
         {broker::make_message(parts), one.position, one.deadline, one.redelivered, false, parts.shared_body});
   }

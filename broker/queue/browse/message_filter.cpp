@@ -71,7 +71,8 @@ bool may_have(std::string_view properties, std::string_view value) {
 
 }  // namespace
 
-bool MessageFilter::matches(std::string_view key, std::string_view properties, std::string_view body) const {
+bool MessageFilter::matches(Position position, std::string_view key, std::string_view properties,
+                            std::string_view body) const {
   if (!routing_key.empty() && key != routing_key) return false;
   if (!std::ranges::all_of(headers, [&](const HeaderCondition& wanted) { return may_have(properties, wanted.value); }))
     return false;
@@ -80,7 +81,9 @@ bool MessageFilter::matches(std::string_view key, std::string_view properties, s
   if ((needs_time || !headers.empty()) && !amqp::scan_properties(properties, view)) return false;
   if (!std::ranges::all_of(headers, [&](const HeaderCondition& wanted) { return meets(view, wanted); })) return false;
   if (needs_time) {
-    const std::optional<std::uint64_t> time = time_of(view);
+    std::optional<std::uint64_t> time = time_of(view);
+    if (const std::optional<WallSeconds> arrived_s = arrivals.time_of(position))
+      time = std::min(time.value_or(UINT64_MAX), static_cast<std::uint64_t>(*arrived_s));
     if (!time || *time < since_s || (before_s != 0 && *time >= before_s)) return false;
   }
   return has_part(body, body_text);

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/queue/storage/arrival_times.hpp"
+
 namespace warren::broker {
 
 // Matches a message whose header `name`, printed as text, equals `value`. If `name` is that of a property, such as
@@ -28,16 +30,17 @@ struct MessageFilter {
   std::vector<HeaderCondition> headers = {};
   std::string routing_key = {};
   std::string body_text = {};  // occurs anywhere in the body
-  // Bounds on the message's time, in seconds since 1970. That time comes from the newest x-death entry, or else from
-  // the timestamp property. A message with neither does not match a bound.
+  // Bounds on the message's time, in seconds since 1970. That is the time of its arrival in the queue, unless its
+  // newest x-death entry, or else its timestamp property, is earlier. A message without any time matches no bound.
   std::uint64_t before_s = 0;
   std::uint64_t since_s = 0;
+  ArrivalTimes arrivals = {};  // of the scanned queue; set by its owner, and not sent between nodes
 
   bool empty() const {
     return headers.empty() && routing_key.empty() && body_text.empty() && before_s == 0 && since_s == 0;
   }
   // Whether a message matches. `key`: its routing key. `properties`: encoded as in an AMQP content header. Thread-safe.
-  bool matches(std::string_view key, std::string_view properties, std::string_view body) const;
+  bool matches(Position position, std::string_view key, std::string_view properties, std::string_view body) const;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {

@@ -26,6 +26,11 @@ struct FirstReady final : ReadyVisitor {
   Position paged = 0;
 };
 
+std::shared_ptr<const MessageFilter> with_arrivals(MessageFilter filter, const Queue& queue) {
+  filter.arrivals = queue.messages().meta().arrivals;
+  return std::make_shared<const MessageFilter>(std::move(filter));
+}
+
 }  // namespace
 
 bool is_ready_at(const Queue& queue, ScanCursor cursor) {
@@ -37,7 +42,7 @@ bool is_ready_at(const Queue& queue, ScanCursor cursor) {
 
 MessageScan::MessageScan(std::uint64_t id, const Queue& queue, MessageFilter filter, ScanCursor after)
     : id_(id),
-      filter_(std::make_shared<const MessageFilter>(std::move(filter))),
+      filter_(with_arrivals(std::move(filter), queue)),
       visited_(after),
       end_(queue.messages().meta().next_position) {
   const auto highest = static_cast<Level>(queue.messages().levels() - 1);
@@ -74,7 +79,8 @@ bool MessageScan::on_message(const QueuedMessage& queued) {
   const std::size_t searched_bytes =
       filter_->body_text.empty() ? message.properties().size() : message.footprint_bytes();
   work_->spend(kScanMessageUnits + searched_bytes / kScanBytesPerUnit);
-  if (!filter_->matches(message.routing_key(), message.properties(), message.body())) return !work_->spent();
+  if (!filter_->matches(queued.position, message.routing_key(), message.properties(), message.body()))
+    return !work_->spent();
   if (parts_.empty() || parts_.back().chunk != 0 || parts_.back().taken != 0) parts_.emplace_back();
   parts_.back().found.push_back({queued.message, visited_, queued.redelivered != 0, queued.deadline});
   found_bytes_ += message.footprint_bytes();

@@ -11,7 +11,7 @@ using namespace warren::broker;
 bool passes(const MessageFilter& filter, const amqp::Properties& properties) {
   ByteBuffer raw;
   amqp::encode_properties(properties, raw);
-  return filter.matches("key", raw.view(), "some body");
+  return filter.matches(5, "key", raw.view(), "some body");
 }
 
 TEST_CASE("a message must meet every condition of a filter") {
@@ -45,6 +45,15 @@ TEST_CASE("the age of a message is that of its death, or of its timestamp, or un
   CHECK_FALSE(passes({.before_s = 100}, {.timestamp = 100}));
   CHECK(passes({.since_s = 150}, {.has_headers = true, .headers = {{{"x-death", deaths}}}, .timestamp = 100}));
   CHECK_FALSE(passes({.before_s = 100}, {}));
+}
+
+TEST_CASE("a message is at least as old as its stay in the queue") {
+  ArrivalTimes arrivals;
+  arrivals.add({1, 100});
+  arrivals.add({6, 300});
+  CHECK(passes({.before_s = 101, .since_s = 100, .arrivals = arrivals}, {}));
+  CHECK(passes({.before_s = 101, .arrivals = arrivals}, {.timestamp = 5000}));
+  CHECK(passes({.before_s = 51, .arrivals = arrivals}, {.timestamp = 50}));
 }
 
 }  // namespace warren::message_filter_test
