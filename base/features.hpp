@@ -62,6 +62,9 @@ inline constexpr Feature kRamSurvivors = {
 inline constexpr Feature kCurrentDefinitions = {
     "current_definitions", 3, "a node holds unroutable messages while its definitions may be out of date"};
 
+// Without it, the delay of retries can be set only by queue arguments.
+inline constexpr Feature kRetryPolicies = {"retry_policies", 3, "policies can set the retry delay of quorum queues"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "all features of the first release of Warren"},
@@ -74,6 +77,7 @@ inline constexpr Feature kFeatures[] = {
     kReplyVhosts,
     kRamSurvivors,
     kCurrentDefinitions,
+    kRetryPolicies,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

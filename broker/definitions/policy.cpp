@@ -42,9 +42,9 @@ constexpr std::string_view kNotForStreams[] = {
 bool is_supported_by(QueueType type, std::string_view key) {
   const auto is_in = [key](std::span<const std::string_view> keys) { return std::ranges::count(keys, key) != 0; };
   switch (type) {
-    case QueueType::classic: return !is_in(kNotForClassic);
+    case QueueType::classic: return !is_in(kNotForClassic) && !is_in(kRetryKeys);
     case QueueType::quorum: return !is_in(kNotForQuorum) && !is_mirror_key(key);
-    case QueueType::stream: return !is_in(kNotForStreams) && !is_mirror_key(key);
+    case QueueType::stream: return !is_in(kNotForStreams) && !is_in(kRetryKeys) && !is_mirror_key(key);
     default: return true;
   }
 }

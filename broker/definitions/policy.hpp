@@ -71,5 +71,9 @@ inline constexpr std::string_view kLeaderLocatorKey = "queue-leader-locator";
 inline constexpr std::string_view kGroupSizeKey = "target-group-size";
 inline constexpr std::string_view kPartitionsKey = "partitions";
 inline constexpr std::string_view kConsumerTimeoutKey = "consumer-timeout";
+inline constexpr std::string_view kRetryTypeKey = "delayed-retry-type";
+inline constexpr std::string_view kRetryMinKey = "delayed-retry-min";
+inline constexpr std::string_view kRetryMaxKey = "delayed-retry-max";
+inline constexpr std::string_view kRetryKeys[] = {kRetryTypeKey, kRetryMinKey, kRetryMaxKey};
 
 }  // namespace warren::broker

@@ -386,6 +386,17 @@ void add_dead_letter(const Table& policy, const Table& arguments, QueueSettings&
     settings.dead_letters_at_most_once = *strategy == "at-most-once";
 }
 
+// Each key applies unless the queue has the corresponding argument.
+void add_retry_keys(const Table& policy, const Table& arguments, QueueSettings& settings) {
+  const auto find = [&](std::string_view key) {
+    const Value* value = policy.find(key);
+    return value != nullptr && arguments.find("x-" + std::string(key)) == nullptr ? value : nullptr;
+  };
+  if (const Value* type = find(kRetryTypeKey); type != nullptr && type->text()) set_retry_type(*type, settings);
+  if (const Value* min = find(kRetryMinKey); min != nullptr && amqp::as_integer(*min)) set_retry_min(*min, settings);
+  if (const Value* max = find(kRetryMaxKey); max != nullptr && amqp::as_integer(*max)) set_retry_max(*max, settings);
+}
+
 }  // namespace
 
 std::vector<ArgumentSpec> accepted_arguments(QueueType type) {
@@ -441,6 +452,7 @@ void add_quorum_rules(const Table& policy, const Table& arguments, QueueSettings
     limit = amqp::as_integer(*by_default).value_or(-1);
   }
   if (const std::string* overflow = text(policy, kOverflow)) read_overflow(*overflow, settings);
+  add_retry_keys(policy, arguments, settings);
 }
 
 void add_dead_letter_rule(const Table* policy, const Table& arguments, QueueSettings& settings) {

@@ -77,8 +77,9 @@ ArgumentError check_bool(const amqp::Value& value);
 // wins; for other keys, the argument takes precedence. Ignores unknown keys and invalid values.
 void add_policy(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
-// Applies the policy settings that are specific to quorum queues: the delivery limit (or else the default limit) and
-// the overflow behavior. Requires: add_policy() has run, or there is no policy and `policy` is empty.
+// Applies the policy settings that are specific to quorum queues: the delivery limit (or else the default limit),
+// the overflow behavior and the retry delay. Requires: add_policy() has run, or there is no policy and `policy` is
+// empty.
 void add_quorum_rules(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
 // Decides whether the queue keeps a message whose dead letter reaches no queue. `policy`: null if there is none.

@@ -46,6 +46,7 @@ bool one_of(const Value& value, std::initializer_list<std::string_view> words) {
 bool queue_mode(const Value& value) { return one_of(value, {"default", "lazy"}); }
 bool overflow(const Value& value) { return one_of(value, {"drop-head", "reject-publish", "reject-publish-dlx"}); }
 bool strategy(const Value& value) { return one_of(value, {"at-most-once", "at-least-once"}); }
+bool retry_type(const Value& value) { return one_of(value, {"all", "failed", "returned", "disabled"}); }
 bool master_locator(const Value& value) { return one_of(value, {"client-local", "min-masters", "random"}); }
 bool leader_locator(const Value& value) {
   return one_of(value, {"client-local", "balanced", "random", "least-leaders"});
@@ -73,6 +74,9 @@ constexpr KeyRow kPolicyKeys[] = {
     {"max-in-memory-bytes", kAnyCount, "is not a valid maximum memory in bytes", true},
     {"overflow", overflow, "is not a valid overflow value", true},
     {"delivery-limit", integer<INT64_MIN, INT64_MAX>, "is not a valid delivery limit", true},
+    {kRetryTypeKey, retry_type, "is not a valid delayed retry type"},
+    {kRetryMinKey, integer<0, limits::kExpiryMsMax>, "is not a valid minimum retry delay"},
+    {kRetryMaxKey, integer<0, limits::kExpiryMsMax>, "is not a valid maximum retry delay"},
     {"queue-mode", queue_mode, "is not a valid queue mode"},
     {"queue-version", integer<1, 2>, "is not a valid queue version", true},
     {kMasterLocatorKey, master_locator, "invalid queue-master-locator value"},
@@ -114,6 +118,11 @@ PolicyKeyError check_definition(const PolicyDefinition& policy) {
     return "cannot specify federation-upstream, federation-upstream-set or federation-upstream-pattern together";
   if (definition.find(kPartitionsKey) != nullptr && definition.find("expires") != nullptr)
     return "a partitioned queue cannot expire: cannot specify partitions and expires together";
+  if (const Value* retry = definition.find(kRetryTypeKey); retry != nullptr && *retry != Value("disabled")) {
+    if (definition.find(kRetryMinKey) == nullptr) return "delayed-retry-type requires delayed-retry-min";
+    if (definition.find(kPartitionsKey) != nullptr)
+      return "delayed retries would break the per-key order of a partitioned queue";
+  }
   amqp::Table unknown;
   for (const auto& entry : definition.entries)
     if (!is_recognised(entry.first, policy.kind)) unknown.entries.push_back(entry);

@@ -1,5 +1,7 @@
 """Quorum queues: what becomes of deliveries and their counts when nodes fail."""
 
+import time
+
 from tests.support.mirrored import declared_quorum, fill, numbered
 
 
@@ -39,3 +41,18 @@ def test_counts_and_consumers_outlast_the_owner(cluster):
     assert consumer.ready("m") == 0, "the count of a declaration without an owner"
     b.start()
     assert consumer.expect("basic.deliver", within=15).properties["headers"]["x-delivery-count"] == 2
+
+
+def test_policy_delays_the_retries_of_an_existing_queue(cluster):
+    """The delayed-retry keys of a policy apply to a quorum queue that exists already."""
+    (a,) = declared_quorum(cluster.form("disc"))
+    a.ctl("set_policy", "retry", "^m$", '{"delayed-retry-type": "all"}', exit_code=70, output="requires delayed-retry-min")
+    a.ctl("set_policy", "retry", "^m$", '{"delayed-retry-type": "all", "delayed-retry-min": 1000}')
+    fill(a, [b"task"])
+    consumer = a.channel()
+    consumer.consume("m")
+    delivery = consumer.expect("basic.deliver")
+    began = time.monotonic()
+    consumer.send("basic.reject", delivery_tag=delivery.delivery_tag, requeue=True)
+    consumer.expect_bodies(b"task")
+    assert time.monotonic() - began >= 0.99
