@@ -42,6 +42,6 @@ ENV WARREN_RUN_AS=rabbitmq
 ENV RABBITMQ_HOME=/opt/rabbitmq RABBITMQ_DATA_DIR=/var/lib/rabbitmq RABBITMQ_VERSION=3.13.7
 VOLUME /var/lib/rabbitmq /var/backups/warren
 EXPOSE 5671 5672 15671 15672 15691 15692 25672
-HEALTHCHECK --interval=2s --timeout=5s --start-period=30s CMD ["warren-ready"]
+HEALTHCHECK --interval=2s --timeout=5s --start-period=30s CMD ["warren-healthy"]
 ENTRYPOINT ["docker-entrypoint.sh"]
 CMD ["rabbitmq-server"]

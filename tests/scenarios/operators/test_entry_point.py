@@ -156,3 +156,17 @@ def test_cookie_in_a_kubernetes_secret_is_read_at_every_start(image):
     image.cookie.symlink_to(secret / "cookie")
     for _ in range(2):
         assert PRIVATE in image.run()
+
+
+def test_words_that_rabbitmq_ignores_do_not_reach_the_node(image):
+    (image.top / "bin/warren").write_text('#!/bin/sh\necho "arguments: $*."\n')
+    assert "arguments: --name start." in image.run("rabbitmq-server start --detached --name start")
+
+
+@pytest.mark.parametrize(
+    ("waits_for", "uptime", "is_healthy"), [('"a majority"', 3, False), ('"a majority"', 20, True), ("null", 20, False)]
+)
+def test_node_that_keeps_waiting_for_its_peers_becomes_healthy(image, waits_for, uptime, is_healthy):
+    status = f'{{"uptime":{uptime},"app_running":false,"waits_for":{waits_for}}}'
+    (image.top / "bin/warrenctl").write_text(f"#!/bin/sh\n[ $2 = status ] && echo '{status}'\n")
+    assert image.run("warren-healthy; echo code $?").endswith(f"code {int(not is_healthy)}\n")
