@@ -32,3 +32,7 @@ def test_spring_survives_a_killed_and_a_silent_node():
 
 def test_haproxy_reports_clients_and_avoids_silent_and_paused_nodes():
     follow("docs/guides/haproxy.md", sequel("haproxy"))
+
+
+def test_tools_run_stops_all_nodes_if_one_port_is_taken():
+    follow(sequel("taken-port"))
