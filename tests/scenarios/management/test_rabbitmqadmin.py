@@ -189,3 +189,11 @@ def test_mistakes_are_named_before_any_request(ours):
         assert (code, output) == (1, "") and error in errors, (line, errors)
     assert ours("--version")[1].startswith("rabbitmqadmin 3.13.")
     assert "  declare queue name=... [durable=true]" in ours("help subcommands")[1]
+
+
+def test_syntax_of_version_2_leads_to_the_real_tool(ours):
+    """A command line for rabbitmqadmin version 2 fails with directions for installing that tool."""
+    for line in "queues list", "-V / health_check local_alarms", "declare queue --name q --type quorum":
+        code, _, errors = ours(line)
+        assert code == 1 and "rabbitmqadmin-ng" in errors, line
+    assert "rabbitmqadmin-ng" not in ours("list nonsense")[2]

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "tools/ctl/rabbitmqadmin/commands.hpp"
 #include "tools/ctl/rabbitmqadmin/options.hpp"
 
@@ -62,6 +64,54 @@ std::optional<std::string> help_text(std::string_view topic) {
   if (!topic.empty()) return std::nullopt;
   return fmt::format("Usage: rabbitmqadmin [OPTION...] COMMAND\n\n{}\n{}\n{}", options_help(), commands_help(),
                      file_help());
+}
+
+std::string version_2_hint(const std::vector<std::string>& words) {
+  // Version 2 puts the noun first ("queues list"), and passes values as options instead of KEY=VALUE.
+  constexpr std::string_view kGroups[] = {"auth_attempts",
+                                          "bindings",
+                                          "channels",
+                                          "config_file",
+                                          "connections",
+                                          "definitions",
+                                          "deprecated_features",
+                                          "exchanges",
+                                          "feature_flags",
+                                          "federation",
+                                          "global_parameters",
+                                          "health_check",
+                                          "nodes",
+                                          "operator_policies",
+                                          "parameters",
+                                          "passwords",
+                                          "permissions",
+                                          "plugins",
+                                          "policies",
+                                          "queues",
+                                          "rebalance",
+                                          "shovels",
+                                          "streams",
+                                          "user_limits",
+                                          "users",
+                                          "vhost_limits",
+                                          "vhosts"};
+  constexpr std::string_view kOptions[] = {
+      "--ack-mode",    "--arguments", "--count",        "--definition", "--destination",     "--durable",
+      "--exchange",    "--file",      "--idempotently", "--name",       "--non-interactive", "--pattern",
+      "--payload",     "--queue",     "--routing-key",  "--source",     "--stdin",           "--stdout",
+      "--table-style", "--tags",      "--type",         "--use-tls"};
+  const auto is_option = [&](std::string_view word) {
+    return std::ranges::count(kOptions, word.substr(0, word.find('='))) != 0;
+  };
+  const auto line = split_command_line(words);
+  const std::vector<std::string>& plain = line ? line->words : words;
+  const bool has_group = !plain.empty() && std::ranges::count(kGroups, plain.front()) != 0;
+  const bool shows_new_subject = plain.size() > 1 && plain[0] == "show" &&
+                                 (plain[1] == "churn" || plain[1] == "endpoint" || plain[1].starts_with("memory_"));
+  if (!has_group && !shows_new_subject && std::ranges::none_of(words, is_option)) return {};
+  return "This looks like the syntax of rabbitmqadmin version 2, but Warren includes only version 1. Version 2 works\n"
+         "with Warren: install it with 'cargo install rabbitmqadmin', or download it from\n"
+         "https://github.com/rabbitmq/rabbitmqadmin-ng/releases\n";
 }
 
 }  // namespace warren::ctl::rabbitmqadmin

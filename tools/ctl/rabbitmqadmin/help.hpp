@@ -4,10 +4,15 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace warren::ctl::rabbitmqadmin {
 
 // Returns the help on "subcommands" or "config", or all of it for an empty topic. None: the topic is unknown.
 std::optional<std::string> help_text(std::string_view topic);
+
+// Returns how to get RabbitMQ's rabbitmqadmin version 2 if the command line looks like one of that tool, and otherwise
+// an empty string. Call it only for a command line that version 1 has rejected.
+std::string version_2_hint(const std::vector<std::string>& words);
 
 }  // namespace warren::ctl::rabbitmqadmin

@@ -136,7 +136,7 @@ TextOrFailure show_help(const std::vector<std::string>& words) {
 
 TextOrFailure output_of(const std::vector<std::string>& words, const ToolEnvironment& environment, const char* home) {
   const auto line = split_command_line(words);
-  if (!line) return misuse(line.error());
+  if (!line) return Failure{misuse(line.error()).text + version_2_hint(words)};
   if (line->settings.contains("help")) return show_help({});
   if (line->settings.contains("version")) return fmt::format("{} {}\n", kProgram, environment.version);
   if (!line->words.empty() && line->words.front() == "help") return show_help(line->words);
@@ -144,7 +144,7 @@ TextOrFailure output_of(const std::vector<std::string>& words, const ToolEnviron
   if (!options) return misuse(options.error());
   if (!options->warning.empty()) environment.err(fmt::format("WARNING: {}\n", options->warning));
   auto plan = plan_request(line->words, *options);
-  if (!plan) return misuse(plan.error());
+  if (!plan) return Failure{misuse(plan.error()).text + version_2_hint(words)};
   TextOrFailure body = make_body(*plan, environment);
   if (!body) return body;
   const TextOrFailure response = send_request(*plan, std::move(*body), *options);
