@@ -246,6 +246,13 @@ Result<ConsumerArguments, ClientError> check_consumer_arguments(const QueueDefin
       return precondition_failed(invalid(kCancelOnFailover, where) + ": " + *error);
     meaning.cancel_on_failover = *value->get<bool>();
   }
+  if (const Value* value = arguments.find(kConsumerTimeoutArgument)) {
+    const std::int64_t limit_ms = amqp::as_integer(*value).value_or(-1);
+    if (limit_ms < 0)
+      return precondition_failed(invalid(kConsumerTimeoutArgument, where) +
+                                 ": the value must be a non-negative number of milliseconds");
+    meaning.ack_limit_ms = limit_ms == 0 || limit_ms > kNoAckLimit ? kNoAckLimit : static_cast<std::uint32_t>(limit_ms);
+  }
   const QueueTypeInfo& type = queue_type_info(queue.type);
   for (const std::string_view name : type.not_consumer_arguments)
     if (arguments.find(name) != nullptr) return foreign(name, where, type);

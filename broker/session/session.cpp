@@ -236,6 +236,8 @@ void Session::on_output_taken(std::size_t bytes, const SessionContext& context) 
 
 void Session::end_step(SessionContext& context) {
   if (throttle_.is_paused()) update_reading(context);
+  if (session_.shortest_ack_limit_ms != UINT32_MAX) [[unlikely]]
+    timers_.check_unacked_within(context.now.instant_ms, session_.shortest_ack_limit_ms);
   context.flushing_channels.swap(session_.unflushed_channels);
   for (const ChannelNumber number : context.flushing_channels) {
     Channel* found = channels_.find(number);
@@ -360,6 +362,7 @@ void Session::tick(SessionContext& context) {
     amqp::append_heartbeat(session_.output.bytes());
   if (!timers_.is_unacked_check_due(now)) return;
   timers_.plan_unacked_check(now, context.settings.consumer_timeout_ms);
+  timers_.check_unacked_within(now, session_.shortest_ack_limit_ms);
   lifecycle(context).fail_overdue();
   release_idle_buffers();
 }

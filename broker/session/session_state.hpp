@@ -122,9 +122,10 @@ struct SessionState {
   Tracked<SocketCounts> sockets;
   std::shared_ptr<VhostTraffic> vhost_traffic;  // null until the client opens the vhost
 
-  std::optional<ShardIndex> wanted_shard;  // input is paused until the session has moved
-  std::uint32_t channels_opened = 0;       // the serial number of the last one
-  std::uint32_t consumers_opened = 0;      // last consumer id
+  std::optional<ShardIndex> wanted_shard;            // input is paused until the session has moved
+  std::uint32_t channels_opened = 0;                 // the serial number of the last one
+  std::uint32_t consumers_opened = 0;                // last consumer id
+  std::uint32_t shortest_ack_limit_ms = UINT32_MAX;  // of all consumers so far that have had their own limit
   // Consumers of partitioned queues, each times the partitions of its queue. Null: there has never been one.
   std::shared_ptr<std::size_t> partition_subscriptions;
   std::uint32_t counted_channels = 0;     // as last reported by count_channels()

@@ -75,6 +75,10 @@ class SessionTimers {
     const Instant often_ms = consumer_timeout_ms == 0 ? kUnackedCheck_ms : consumer_timeout_ms / 2 + 1;
     check_unacked_ms_ = now + std::min(kUnackedCheck_ms, often_ms);
   }
+  // Advances the next check, if necessary, for a consumer with its own limit.
+  void check_unacked_within(Instant now, Instant ack_limit_ms) {
+    check_unacked_ms_ = std::min(check_unacked_ms_, now + std::max(kSecond_ms, ack_limit_ms / 2));
+  }
   bool is_unacked_check_due(Instant now) const { return check_unacked_ms_ <= now; }
 
  private:

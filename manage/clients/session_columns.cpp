@@ -276,6 +276,12 @@ std::optional<std::uint64_t> consumer_next_offset(const ConsumerListing& listing
   return cursor->next_offset;
 }
 
+// The name that the client has given to its connection; null if there is none.
+JsonValue consumer_connection_name(const ConsumerListing& listing) {
+  const SessionListing connection{listing.catalog, listing.session};
+  return provided_name(select_columns(connection_columns(), {"client_properties"}, connection)["client_properties"]);
+}
+
 constexpr Column<ConsumerListing> kConsumerColumns[] = {
     {{"queue_name", "queue.name"},
      [](const ConsumerListing& listing) {
@@ -297,7 +303,8 @@ constexpr Column<ConsumerListing> kConsumerColumns[] = {
     {"exclusive", [](const ConsumerListing& listing) { return listing.consumer.exclusive; }},
     {"consumer_timeout",
      [](const ConsumerListing& listing) {
-       return broker::session::ack_limit_ms(listing.consumer.queue.id, listing.catalog, listing.consumer_timeout_ms);
+       return broker::session::ack_limit_ms(listing.consumer.queue.id, listing.catalog, listing.consumer_timeout_ms,
+                                            listing.consumer.ack_limit_ms);
      }},
     {"arguments", consumer_arguments},
     {unless_null("next_offset"), consumer_next_offset},
@@ -308,6 +315,8 @@ constexpr Column<ConsumerListing> kConsumerColumns[] = {
     {{"peer_host", "channel_details.peer_host"}, peer_host<ConsumerListing>},
     {{"peer_port", "channel_details.peer_port"}, peer_port<ConsumerListing>},
     {{"connection_name", "channel_details.connection_name"}, connection_name<ConsumerListing>},
+    {api_only(unless_null(json_column({"user_provided_name", "channel_details.user_provided_name"}))),
+     consumer_connection_name},
     {{"user", "channel_details.user"}, user<ConsumerListing>},
     {unless_null({"auth_backend", "channel_details.auth_backend"}), auth_backend<ConsumerListing>},
     {{"node", "channel_details.node"}, node<ConsumerListing>},

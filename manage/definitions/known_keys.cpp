@@ -9,8 +9,8 @@
 #include "broker/catalog/checks.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/exchange/types.hpp"
+#include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
-#include "broker/session/checks/consumer_timeout.hpp"
 
 namespace warren::manage {
 namespace {
@@ -98,7 +98,7 @@ JsonList queue_argument_rows() {
   for (const broker::QueueType type : kDeclaredTypes) {
     for (const broker::ArgumentSpec& argument : broker::queue_type_info(type).arguments)
       types_in(rows, argument.name).emplace_back(broker::queue_type_name(type));
-    types_in(rows, broker::session::kConsumerTimeoutArgument).emplace_back(broker::queue_type_name(type));
+    types_in(rows, broker::kConsumerTimeoutArgument).emplace_back(broker::queue_type_name(type));
   }
   return rows;
 }

@@ -58,6 +58,7 @@ struct ChannelConsumer {
   std::int64_t refused_bytes = 0;      // their window bytes
   std::int64_t unreported_bytes = 0;   // window bytes written to the client, to be reported to the queue
   std::int32_t priority = 0;
+  std::uint32_t ack_limit_ms = 0;  // see ConsumerArguments
   std::uint16_t prefetch = 0;
   amqp::Table arguments;
   std::shared_ptr<StreamCursor> stream;  // null: the queue is not a stream

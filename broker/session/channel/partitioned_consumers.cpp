@@ -111,6 +111,7 @@ ChannelConsumer subscription_like(const ChannelConsumer& first, ConsumerId id, s
   subscription.tag = first.tag;
   subscription.no_ack = first.no_ack;
   subscription.cancel_on_failover = first.cancel_on_failover;
+  subscription.ack_limit_ms = first.ack_limit_ms;
   subscription.prefetch = first.prefetch;
   subscription.first = first.id;
   subscription.partition = static_cast<PartitionNumber>(partition);

@@ -22,6 +22,8 @@ struct UnackedDelivery {
   bool unacked = true;      // false: acked or rejected, to be removed
   bool buffered = false;    // acked or rejected in an open transaction
   bool queue_gone = false;  // the queue or its epoch is lost, so it gets no ack
+  // A copy of ChannelConsumer::ack_limit_ms, because a delivery may outlive its consumer.
+  std::uint32_t ack_limit_ms = 0;
 };
 
 // Entries are in the order of their tags. Acked entries in the middle are removed once they outnumber the unacked ones,

@@ -4,6 +4,8 @@
 #include <optional>
 #include <string_view>
 
+#include "broker/queue/arguments.hpp"
+
 namespace warren::broker::session {
 namespace {
 
@@ -14,7 +16,9 @@ std::optional<std::int64_t> duration_of(const amqp::Value* value) {
 
 }  // namespace
 
-std::int64_t ack_limit_ms(QueueId queue, const Catalog& catalog, std::int64_t of_node_ms) {
+std::int64_t ack_limit_ms(QueueId queue, const Catalog& catalog, std::int64_t of_node_ms,
+                          std::uint32_t of_consumer_ms) {
+  if (of_consumer_ms != 0) return of_consumer_ms == kNoAckLimit ? 0 : of_consumer_ms;
   const QueueDefinition* definition = catalog.queue(queue);
   const PolicyList::EffectivePolicyPtr policy = catalog.policy_of(queue);
   const auto by_argument =
@@ -26,13 +30,15 @@ std::int64_t ack_limit_ms(QueueId queue, const Catalog& catalog, std::int64_t of
 
 std::int64_t overdue_limit_ms(const UnackedDeliveries& unacked, const Catalog& catalog, std::int64_t of_node_ms,
                               Instant now) {
-  QueueId last;
+  const UnackedDelivery* last = nullptr;
   std::int64_t limit_ms = of_node_ms;
   std::int64_t overdue_ms = 0;
   unacked.for_each_unacked([&](const UnackedDelivery& delivery) {
     if (overdue_ms != 0) return;
-    // Neighbouring deliveries mostly come from the same queue.
-    if (delivery.queue.id != last) limit_ms = ack_limit_ms(last = delivery.queue.id, catalog, of_node_ms);
+    // Neighbouring deliveries mostly come from the same consumer.
+    if (last == nullptr || delivery.queue.id != last->queue.id || delivery.ack_limit_ms != last->ack_limit_ms)
+      limit_ms = ack_limit_ms(delivery.queue.id, catalog, of_node_ms, delivery.ack_limit_ms);
+    last = &delivery;
     if (limit_ms != 0 && delivery.delivered_ms <= now - limit_ms) overdue_ms = limit_ms;
   });
   return overdue_ms;

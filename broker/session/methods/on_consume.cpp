@@ -89,6 +89,9 @@ void open_consumer(MethodContext& ctx, const amqp::BasicConsume& method, const Q
   consumer.exclusive = method.exclusive && !is_restricted(queue);
   consumer.cancel_on_failover = parsed.cancel_on_failover;
   consumer.priority = parsed.priority;
+  consumer.ack_limit_ms = parsed.ack_limit_ms;
+  if (parsed.ack_limit_ms != 0)
+    ctx.session.shortest_ack_limit_ms = std::min(ctx.session.shortest_ack_limit_ms, parsed.ack_limit_ms);
   consumer.prefetch = ctx.channel.prefetch;
   consumer.arguments = method.arguments;
   if (queue.type == QueueType::stream) open_stream_cursor(consumer, ctx.step.now);

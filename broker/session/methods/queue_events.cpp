@@ -68,7 +68,8 @@ void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Deliver
                          .queue = delivery.queue,
                          .position = delivery.position,
                          .delivered_ms = ctx.step.now.instant_ms,
-                         .consumer = consumer.id});
+                         .consumer = consumer.id,
+                         .ack_limit_ms = consumer.ack_limit_ms});
   ctx.count(consumer.no_ack ? &MessageCounts::deliver_no_ack : &MessageCounts::deliver);
   if (delivery.redelivered) ctx.count(&MessageCounts::redeliver);
   const Message& message = *delivery.message;
