@@ -214,12 +214,13 @@ bool Replicator::read_next_chunk(MirrorProgress& progress, const broker::QueueMe
   return true;
 }
 
-bool Replicator::on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<StoredMessage>& messages,
-                                 const broker::QueueMessages& queue) {
+std::optional<std::uint32_t> Replicator::on_chunk_loaded(const broker::ChunkRequest& load,
+                                                         const std::vector<StoredMessage>& messages,
+                                                         const broker::QueueMessages& queue) {
   MirrorProgress* progress = find(std::get<broker::ForCatchUp>(load.purpose).mirror);
-  if (progress == nullptr || progress->loading != std::pair(load.level, load.first)) return false;
+  if (progress == nullptr || progress->loading != std::pair(load.level, load.first)) return std::nullopt;
   progress->loading.reset();
-  if (progress->state != MirrorProgress::State::catching_up) return false;
+  if (progress->state != MirrorProgress::State::catching_up) return std::nullopt;
   const broker::ChunkIndex* chunks = queue.chunks();
   for (const StoredMessage& one : messages | std::views::reverse)
     if (chunks != nullptr && chunks->find_holding(load.level, one.position) && progress->missing.contains(one.position))
@@ -229,12 +230,13 @@ bool Replicator::on_chunk_loaded(const broker::ChunkRequest& load, const std::ve
   std::vector<PositionRange> lost;
   const Position last = chunks == nullptr ? 0 : last_position_of(*chunks, load);
   for (Position position = load.first; position <= last; ++position) {
-    if (chunks->find_holding(load.level, position) &&
+    if (chunks->find_holding(load.level, position) && progress->missing.contains(position) &&
         !std::ranges::binary_search(messages, position, {}, &StoredMessage::position))
       lost.push_back({position, position});
   }
+  const auto count = static_cast<std::uint32_t>(lost.size());
   progress->missing = progress->missing.without(PositionSet::from_ranges(std::move(lost)));
-  return true;
+  return count;
 }
 
 }  // namespace warren::mirror

@@ -120,10 +120,12 @@ class Replicator {
   bool on(NodeId from, MirrorPositions& reported, const broker::QueueMessages& queue);
   bool on(NodeId from, const ReplicationAck& ack);
   bool on(NodeId from, const ReplicationGap& gap, Instant now);
-  // Receives a chunk that was read from the store for a mirror's catch-up. Returns whether end_batch() should be called
-  // soon.
-  bool on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
-                       const broker::QueueMessages& queue);
+  // Receives a chunk that was read from the store for a mirror's catch-up. Returns the number of messages that the
+  // mirror will never get because they are corrupt, and then end_batch() should be called soon. Returns nullopt if no
+  // catch-up waits for the chunk.
+  std::optional<std::uint32_t> on_chunk_loaded(const broker::ChunkRequest& load,
+                                               const std::vector<broker::StoredMessage>& messages,
+                                               const broker::QueueMessages& queue);
   // Restarts replication to `node`, because messages to or from it were lost. Returns whether end_batch() should be
   // called soon.
   bool on_peer_reset(NodeId node);

@@ -382,6 +382,18 @@ def test_a_corrupt_chunk_is_repaired_when_it_is_read(cluster):
         assert a.log().count(REPAIRED) > repairs, "the repair is not logged"
 
 
+def test_a_move_reports_the_corrupt_messages_that_it_leaves_behind(cluster):
+    """The log and doctor name a queue whose only replica was corrupt when it moved."""
+    a, b = cluster.form("disc", "disc", options=cluster.configured(PAGED))
+    a.declare(queue="m", durable=True)
+    bodies = padded(1000, "moved ")
+    corrupt_stored_message(a, fill_and_page_out(a, bodies))
+    a.ctl("transfer_queue", "m", b.name)
+    lost = len(bodies) - len(drained(b))
+    assert lost != 0 and f"{lost} messages of queue 'm' lost" in a.log()
+    assert find(b, "damaged")[0]["objects"] == [{"type": "queue", "name": "m", "vhost": "/"}]
+
+
 def test_the_scrub_repairs_a_chunk_that_no_client_reads(cluster):
     """A mirror finds its corrupt chunk by itself, and repairs it."""
     a, b, _ = nodes = with_queues(cluster, SCRUBBED)
