@@ -1,4 +1,4 @@
-manage_socket_lib = static_library('manage-socket', files('local/run_directory.cpp'), override_options: small_code,
+manage_socket_lib = static_library('manage-socket', files('local/boot_request.cpp', 'local/run_directory.cpp'), override_options: small_code,
   dependencies: base_dep)
 manage_http_lib = static_library('manage-http', files('http/http_format.cpp'), override_options: small_code,
   dependencies: manage_protocol_dep)

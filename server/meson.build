@@ -144,6 +144,7 @@ server_login_sources = files(
   'logins/token_driver.cpp',
 )
 server_backup_sources = files(
+  'backup/backup_listing.cpp',
   'backup/backup_node.cpp',
   'backup/backup_part.cpp',
   'backup/backup_runner.cpp',

@@ -104,10 +104,13 @@ Server::Server(Settings settings, ReadSettings read_settings, bool is_restart)
     if (!manage::write_pid(settings_.pid_file))
       settings_.notices.push_back("RABBITMQ_PID_FILE has no effect: cannot write " + settings_.pid_file);
   }
+  manage::record_data_directory(run_dir_, settings_.name, absolute_data_dir(settings_));
+  // The process has already started once; it is restarting with a new identity.
+  if (is_restart) settings_.cluster.forces_boot = false;
   log_notices(settings_);
   logins_->start();
   amqp_listeners_ = std::make_unique<AmqpListeners>(context_, settings_, threads_, [this] { publish_listeners(); });
-  process_commands_ = std::make_unique<ProcessCommands>(settings_, log_writer_, *amqp_listeners_);
+  process_commands_ = std::make_unique<ProcessCommands>(settings_, log_writer_, *amqp_listeners_, threads_);
   resources_ = std::make_unique<ResourceMonitor>(context_, settings_, *amqp_listeners_, *disk_, threads_);
   open_secret_file();
   const CurrentTls tls = [this] { return cluster_tls_ ? cluster_tls_->context() : nullptr; };
@@ -298,7 +301,7 @@ manage::ProcessStatus Server::process_status() const {
   status.version = WARREN_VERSION;
   status.pid = ::getpid();
   status.uptime_s = (read_clocks().instant_ms - started_ms_) / 1000;
-  status.data_directory = std::filesystem::absolute(settings_.data_dir).lexically_normal().string();
+  status.data_directory = absolute_data_dir(settings_);
   status.config_file = settings_.config_file;
   status.log_file = settings_.log.file;
   status.auth_mechanisms = settings_.session.auth_mechanisms;

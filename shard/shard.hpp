@@ -105,6 +105,7 @@ class Shard final : private CatalogFollower {
   // Passes a chunk that was read from the store, and repaired if necessary, to its queue. Logs any lost messages.
   void deliver_chunk(const ChunkReply& reply);
   void on(RefuseClients& input) { follow(replica_.refuse_clients(input.on)); }
+  void on(SetConsumerTimeout& input) { settings_.session.consumer_timeout_ms = input.timeout_ms; }
   void on(RunQuery& input) { queries_.start(input, catalog(), queues_, sessions_, now_); }
   // Input from clients is for the sessions, and all other input for the control plane.
   template <class Input>

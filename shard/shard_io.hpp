@@ -200,6 +200,11 @@ struct SetListeners {
   std::vector<cluster::ListenerInfo> listeners;
 };
 
+// Replaces the node's consumer_timeout; 0: none. For every shard.
+struct SetConsumerTimeout {
+  std::int64_t timeout_ms = 0;
+};
+
 // A query about this shard's queues or sessions. The shard responds with a QueryResult. For every shard.
 struct RunQuery {
   std::uint64_t query_id = 0;
@@ -218,7 +223,7 @@ using ShardInputVariant =
                  BackendReplied, SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable,
                  WalSegmentStarted, WalHealth, DiskMeasured, StoreJobDone, ChunkReply, ControlReceived,
                  PeerBatchReceived, PeerReset, PortRefused, PeerConnected, RpcReceived, AdminProposal, SetServing,
-                 RefuseClients, ForceRecovery, SetListeners, RunQuery, RegistryInputs>;
+                 RefuseClients, ForceRecovery, SetListeners, SetConsumerTimeout, RunQuery, RegistryInputs>;
 using ShardInput = OutOfLine<ShardInputVariant>;
 
 // ---- effects ----

@@ -51,6 +51,7 @@ ctl_sources = files(
   'ctl/command_connectivity.cpp',
   'ctl/command_definitions.cpp',
   'ctl/command_diagnostics.cpp',
+  'ctl/command_membership.cpp',
   'ctl/command_moves.cpp',
   'ctl/command_waiting.cpp',
   'ctl/commands.cpp',
@@ -63,6 +64,7 @@ ctl_sources = files(
   'ctl/node/find_node.cpp',
   'ctl/node/http_client.cpp',
   'ctl/node/socket_client.cpp',
+  'ctl/node/stopped_node.cpp',
   'ctl/offline_commands.cpp',
   'ctl/plugins.cpp',
   'ctl/print/cells.cpp',
@@ -82,6 +84,7 @@ ctl_sources = files(
   'ctl/restore/restore.cpp',
   'ctl/restore/saved_data.cpp',
   'ctl/run.cpp',
+  'ctl/target.cpp',
   'ctl/usage.cpp',
 )
 ctl_needs = [manage_protocol_dep, manage_socket_dep, manage_secret_dep, manage_http_dep, shard_dep, persist_disk_dep, persist_store_dep, boost, threads, ssl]

@@ -24,6 +24,7 @@
 #include "tools/ctl/node/find_node.hpp"
 #include "tools/ctl/node/http_client.hpp"
 #include "tools/ctl/node/socket_client.hpp"
+#include "tools/ctl/node/stopped_node.hpp"
 #include "tools/ctl/plugins.hpp"
 #include "tools/ctl/print/progress_line.hpp"
 #include "tools/ctl/rabbitmqadmin/run.hpp"
@@ -141,6 +142,7 @@ int main(int argc, char** argv) {
       .is_terminal = ::isatty(STDOUT_FILENO) == 1,
       .show_progress = show_progress,
       .local_nodes = local_nodes,
+      .data_directories = [] { return warren::ctl::possible_data_directories(environment); },
   };
   try {
     if (program == warren::ctl::rabbitmqadmin::kProgram)

@@ -16,8 +16,8 @@ namespace warren::cluster {
 struct JoinCluster {
   std::string member;
   broker::NodeKind kind = broker::NodeKind::disc;
-  // Accept the loss of durable queues that exist only on this node. If false and such queues exist, the command fails
-  // with MembershipErrorKind::would_lose.
+  // Accept the loss of messages that exist only on this node. If false and there may be such messages, the command
+  // fails with MembershipErrorKind::would_lose.
   bool accept_loss = false;
 };
 struct Reset {

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "base/record_tags.hpp"
+#include "broker/definitions/definitions.hpp"
 
 namespace warren::cluster {
 
@@ -45,8 +46,8 @@ struct FormationResponse {
   std::uint64_t started_at = 0;   // microseconds since 1970
   std::string seeds = {};         // if `is_forming`: the responder's seeds, sorted and comma-separated
   MemberState membership = MemberState::unknown;
-  // If `membership` is `lost_data`: the incarnation of the last process that ran under the requester's name, according
-  // to the cluster.
+  // If `membership` is `lost_data` or `other_cluster`: the incarnation of the last process that ran under the
+  // requester's name, according to the responder's cluster; zero: there was none.
   std::uint64_t lost_incarnation = 0;
   std::string first_seed = {};     // if `is_forming`: the first seed in the responder's configuration
   bool is_unused_founder = false;  // the responder's cluster is new and unused (see MembershipView)
@@ -74,12 +75,14 @@ struct RejoinRequest {
   // Copied from FormationResponse. The member is replaced only if this is still its last incarnation.
   std::uint64_t lost_incarnation = 0;
   bool is_forced = false;  // an operator accepts the data loss, even of the only replica of a queue
+  broker::NodeKind kind = broker::NodeKind::none;  // the type as which the sender will join; none: its former one
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.text(1, self.name);
     visit.number(2, self.lost_incarnation);
     visit.flag(3, self.is_forced);
+    visit.choice(4, self.kind, broker::NodeKind::witness);
   }
 };
 struct RejoinResponse {
@@ -87,13 +90,17 @@ struct RejoinResponse {
   std::string error = {};  // error text; empty: the node may join
   // Names the data that only the lost disk had, and how to proceed. May be empty.
   std::string lost_data_warning = {};
-  bool needs_data = false;  // the error persists until the node's data is restored or an operator accepts its loss
+  bool needs_data = false;       // the error persists until the node's data is restored or an operator accepts its loss
+  std::string only_copies = {};  // with `needs_data`: names the queues that only the lost disk had
+  bool is_running = false;       // the error persists until the cluster notices that the former process has ended
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.text(1, self.error);
     visit.text(2, self.lost_data_warning);
     visit.flag(3, self.needs_data);
+    visit.text(4, self.only_copies);
+    visit.flag(5, self.is_running);
   }
 };
 

@@ -7,6 +7,8 @@
 #include <utility>
 #include <variant>
 
+#include "cluster/membership/removal_loss.hpp"
+
 namespace warren::cluster {
 
 namespace {
@@ -48,8 +50,10 @@ bool FormationService::on_request(std::uint64_t rpc_id, std::string_view request
     response.membership = membership(*question, view);
     response.is_unused_founder = view.is_unused_founder();
     response.is_only_member = !view.is_clustered();
-    if (response.membership == MemberState::lost_data)
-      response.lost_incarnation = view.catalog().find_node(question->name)->incarnation;
+    const broker::NodeDefinition* namesake = view.catalog().find_node(question->name);
+    if (namesake != nullptr &&
+        (response.membership == MemberState::lost_data || response.membership == MemberState::other_cluster))
+      response.lost_incarnation = namesake->incarnation;
     effects.replies.push_back({rpc_id, encode(response)});
   } else {
     effects.replies.push_back({rpc_id, {}});
@@ -86,9 +90,7 @@ MemberState FormationService::membership(const FormationRequest& request, const 
 void FormationService::rejoin(std::uint64_t rpc_id, const RejoinRequest& request, const MembershipView& view,
                               FormationServiceEffects& effects) {
   const std::string& name = request.name;
-  const auto reply = [&](std::string error) {
-    effects.replies.push_back({rpc_id, encode(RejoinResponse{std::move(error)})});
-  };
+  const auto reply = [&](const RejoinResponse& response) { effects.replies.push_back({rpc_id, encode(response)}); };
   const broker::NodeDefinition* known = view.catalog().find_node(name);
   if (known == nullptr || known->incarnation == 0) return reply({});
   if (known->running) {
@@ -98,17 +100,24 @@ void FormationService::rejoin(std::uint64_t rpc_id, const RejoinRequest& request
                                          "if it was the last node to stop and has lost its data, another node needs "
                                          "force_boot: see 'warrenctl -n {} doctor'",
                                          self_.name);
-    return reply(fmt::format("the previous process of node {} is still marked as running; {}", name, advice));
+    return reply({.error = fmt::format("the previous process of node {} is still marked as running; {}", name, advice),
+                  .is_running = true});
   }
   std::string queues = describe_queues(only_copies_of(view.catalog(), known->id));
-  if (!queues.empty() && !request.is_forced) {
-    const RejoinResponse refusal{
-        .error = fmt::format(
-            "the data directory is empty, but node {0} had the only replica of {1}. Stop the node and restart it with "
-            "its data. If the data is lost, run 'warrenctl -n {0} force_boot' to join without it",
-            name, queues),
-        .needs_data = true};
-    return effects.replies.push_back({rpc_id, encode(refusal)});
+  if (!queues.empty() && !request.is_forced)
+    return reply(
+        {.error = fmt::format(
+             "the data directory is empty, but node {0} had the only replica of {1}. Stop the node and restart it with "
+             "its data. If the data is lost, run 'warrenctl -n {0} force_boot' to join without it",
+             name, queues),
+         .needs_data = true,
+         .only_copies = queues});
+  // A member cannot change its type, so the node joins as one that the cluster has never known.
+  if (request.kind != broker::NodeKind::none && request.kind != known->kind) {
+    if (const auto loss = loss_by_removal(view.catalog(), known->id); loss && !request.is_forced)
+      return reply({.error = loss->message, .needs_data = true, .only_copies = describe_queues(loss->queues)});
+    pending_rejoins_[rpc_id] = {name, {}};
+    return effects.proposals.push_back({rpc_id, broker::RemoveNode{known->id, request.lost_incarnation}});
   }
   if (!queues.empty())
     queues = fmt::format(

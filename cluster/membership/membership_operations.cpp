@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/catalog/assignment/moves.hpp"
 #include "cluster/membership/formation_messages.hpp"
+#include "cluster/membership/removal_loss.hpp"
 
 namespace warren::cluster {
 
@@ -42,21 +42,6 @@ bool is_member_with(const FormationResponse& other, const MembershipView& view) 
          (other.membership == member || (other.membership == unknown && view.is_up_to_date()));
 }
 
-// Returns the refusal to remove a node that may have messages which damaged queues lack; none: there is no such queue.
-std::optional<MembershipFailure> loss_of_last_copies(const broker::Catalog& catalog,
-                                                     const broker::NodeDefinition& node) {
-  std::vector<QueueName> queues;
-  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
-      if (broker::may_have_lost_messages(queue, node.id)) queues.push_back({vhost.name, queue.name});
-    });
-  });
-  if (queues.empty()) return std::nullopt;
-  return MembershipFailure{MembershipErrorKind::would_lose,
-                           "node " + node.name + " may hold the last copies of messages from these damaged queues:",
-                           node.name, std::move(queues)};
-}
-
 }  // namespace
 
 void MembershipOperations::step(const MembershipInput& input, const MembershipView& view, MembershipEffects& effects) {
@@ -69,20 +54,6 @@ void MembershipOperations::on(const OperatorRequest& input, const MembershipView
 }
 
 // ---- requests ----
-
-bool MembershipOperations::rejects_queue_loss(std::uint64_t request, bool accept_loss, const MembershipView& view,
-                                              MembershipEffects& effects) const {
-  if (accept_loss) return false;
-  std::vector<QueueName> queues = view.durable_queues_of(self_.self);
-  if (!queues.empty()) {
-    effects.replies.push_back({request, queues_would_be_lost(self_.name, std::move(queues))});
-    return true;
-  }
-  const broker::NodeDefinition* self = view.catalog().node(self_.self);
-  const auto loss = self == nullptr ? std::nullopt : loss_of_last_copies(view.catalog(), *self);
-  if (loss) effects.replies.push_back({request, *loss});
-  return loss.has_value();
-}
 
 void MembershipOperations::run(std::uint64_t request, const JoinCluster& command, const MembershipView& view,
                                MembershipEffects& effects) {
@@ -98,14 +69,13 @@ void MembershipOperations::run(std::uint64_t request, const JoinCluster& command
 void MembershipOperations::run(std::uint64_t request, const Reset& command, const MembershipView& view,
                                MembershipEffects& effects) {
   if (view.controller().serves()) return effects.replies.push_back({request, membership_error(app_running)});
-  if (rejects_queue_loss(request, command.force || command.accept_loss, view, effects)) return;
   if (!command.force && view.is_only_disc_node())
     return effects.replies.push_back({request, membership_error(resetting_only_disc_node)});
-  change_ = {.request = request};
+  change_ = {.request = request, .accepts_loss = command.accept_loss};
   if (command.force)
     join_or_found(effects);
   else
-    leave(view, effects);
+    check_loss(view, effects);
 }
 
 void MembershipOperations::run(std::uint64_t request, const ChangeNodeType& command, const MembershipView& view,
@@ -116,10 +86,9 @@ void MembershipOperations::run(std::uint64_t request, const ChangeNodeType& comm
   if (command.kind == view.kind()) return reply(Done{});
   if (view.is_only_disc_node()) return reply(membership_error(resetting_only_disc_node));
   if (view.find_running_peer() == nullptr) return reply(membership_error(no_online_cluster_nodes));
-  if (rejects_queue_loss(request, command.accept_loss, view, effects)) return;
   // The node joins its cluster again, as a new member.
-  change_ = {.request = request, .kind = command.kind, .is_returning = true};
-  leave(view, effects);
+  change_ = {.request = request, .kind = command.kind, .accepts_loss = command.accept_loss, .is_returning = true};
+  check_loss(view, effects);
 }
 
 void MembershipOperations::run(std::uint64_t request, const ForgetNode& command, const MembershipView& view,
@@ -137,13 +106,8 @@ void MembershipOperations::run(std::uint64_t request, const ForgetNode& command,
   const bool is_last = view.kind() == broker::NodeKind::disc && (!has_majority || stopped_last);
   if (command.offline && !is_last) return reply(membership_error(removing_node_from_offline_node));
   if (!command.offline && node->id == self_.self) return reply(membership_error(still_running, node->name));
-  std::vector<QueueName> queues = view.durable_queues_of(node->id);
-  if (!queues.empty() && !command.accept_loss) return reply(queues_would_be_lost(node->name, std::move(queues)));
-  if (auto loss = loss_of_last_copies(view.catalog(), *node); loss && !command.accept_loss)
-    return reply(*std::move(loss));
-  // The removal needs a committed log entry. The node that stopped last is a majority by itself.
-  effects.force_recovery = command.offline && !has_majority;
-  effects.proposals.push_back({request, broker::RemoveNode{node->id, node->incarnation}});
+  change_ = {.request = request, .accepts_loss = command.accept_loss, .forgets = command};
+  check_loss(view, effects);
 }
 
 void MembershipOperations::run(std::uint64_t request, const StartApp&, const MembershipView& view,
@@ -206,8 +170,8 @@ void MembershipOperations::on(const ServingChanged& input, const MembershipView&
   if (waiting_.is_for_start == input.on) reply_to_waiting(Done{}, effects);
   end_start_if_drained(view, effects);
   if (!change_ || change_->step != Step::stopping || input.on) return;
-  if (!change_->gives_way) return leave(view, effects);
   // A client may have used the node until now.
+  if (!change_->gives_way) return check_loss(view, effects);
   if (!view.is_unused_founder()) return fail(error_with("the node is in use"), effects);
   store(self_, effects);
 }
@@ -223,8 +187,10 @@ void MembershipOperations::on(const RpcResult& input, const MembershipView& view
   change_->call = 0;
   switch (change_->step) {
     case Step::checking: return on_checked(input, view, effects);
+    case Step::replacing: return on_replaced(input, view, effects);
     case Step::leaving: return on_left(input, view, effects);
     case Step::joining: return on_joined(input, effects);
+    case Step::counting:
     case Step::stopping:
     case Step::storing: return;
   }
@@ -246,12 +212,65 @@ void MembershipOperations::on_checked(const RpcResult& result, const MembershipV
     return fail(std::move(error), effects);
   }
   if (is_member_with(*who, view)) return finish(std::string("The node is already a member of this cluster"), effects);
-  if (rejects_queue_loss(change_->request, change_->accepts_loss, view, effects)) return change_.reset();
+  change_->lost_incarnation = who->lost_incarnation;
+  check_loss(view, effects);
+}
+
+NodeId MembershipOperations::node_to_remove(const MembershipView& view) const {
+  if (!change_->forgets) return self_.self;
+  const broker::NodeDefinition* node = view.catalog().find_node(change_->forgets->member);
+  return node == nullptr ? NodeId() : node->id;
+}
+
+// The catalog does not show which queues are empty, so the node is asked only if the answer matters.
+void MembershipOperations::check_loss(const MembershipView& view, MembershipEffects& effects) {
+  const NodeId node = node_to_remove(view);
+  if (change_->accepts_loss || !loss_by_removal(view.catalog(), node)) return proceed(view, effects);
+  change_->step = Step::counting;
+  effects.find_empty_queues_of = node;
+}
+
+void MembershipOperations::on(const EmptyQueuesFound& input, const MembershipView& view, MembershipEffects& effects) {
+  if (!change_ || change_->step != Step::counting) return;
+  if (auto loss = loss_by_removal(view.catalog(), node_to_remove(view), input.queues))
+    return fail(*std::move(loss), effects);
+  proceed(view, effects);
+}
+
+void MembershipOperations::proceed(const MembershipView& view, MembershipEffects& effects) {
+  if (change_->forgets) return forget(view, effects);
+  if (const std::uint64_t lost = std::exchange(change_->lost_incarnation, 0); lost != 0)
+    return call(Step::replacing, change_->cluster,
+                encode(RejoinRequest{self_.name, lost, change_->accepts_loss, change_->kind}), effects);
   if (!view.controller().serves()) return leave(view, effects);
   // As in RabbitMQ 3.13, the broker stops to join, and starts again.
   change_->was_serving = true;
   change_->step = Step::stopping;
   effects.set_serving = false;
+}
+
+void MembershipOperations::forget(const MembershipView& view, MembershipEffects& effects) {
+  const broker::NodeDefinition* node = view.catalog().node(node_to_remove(view));
+  if (node == nullptr) return fail(membership_error(not_a_cluster_node), effects);
+  // The removal needs a committed log entry. The node that stopped last is a majority by itself.
+  effects.force_recovery = change_->forgets->offline && !view.controller().is_majority_reachable();
+  effects.proposals.push_back({change_->request, broker::RemoveNode{node->id, node->incarnation}});
+  change_.reset();
+}
+
+// The cluster to join has listed a member with this node's name, whose data this node no longer has.
+void MembershipOperations::on_replaced(const RpcResult& result, const MembershipView& view,
+                                       MembershipEffects& effects) {
+  FormationMessage message;
+  const auto* response = result.ok && decode(result.text, message) ? std::get_if<RejoinResponse>(&message) : nullptr;
+  if (response == nullptr) return fail(unreachable_error(change_->cluster, result), effects);
+  if (response->needs_data)
+    return fail({would_lose, fmt::format("the cluster still lists node {}, which held the only replica of {}. Start "
+                                         "the node with its former data, or use --accept-loss to join without it",
+                                         self_.name, response->only_copies)},
+                effects);
+  if (!response->error.empty()) return fail({response->is_running ? still_running : failed, response->error}, effects);
+  proceed(view, effects);
 }
 
 // Asks a member to remove this node, a running one if possible. Members look unreachable to a removed node, but still

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -32,6 +33,10 @@ struct CheckWaiting {
 struct IdentityStored {
   std::string error = {};  // empty: the identity is durable
 };
+// The response to MembershipEffects::find_empty_queues_of.
+struct EmptyQueuesFound {
+  std::set<QueueId> queues;  // none if the node did not answer
+};
 // Another node says that the cluster has removed this node.
 struct RemovedFromCluster {
   std::string according_to;
@@ -42,7 +47,7 @@ struct RemovedFromCluster {
 struct ClusterFound {};
 
 using MembershipInput = std::variant<OperatorRequest, ServingChanged, CheckWaiting, RpcResult, IdentityStored,
-                                     RemovedFromCluster, ClusterFound>;
+                                     EmptyQueuesFound, RemovedFromCluster, ClusterFound>;
 
 // ---- effects ----
 
@@ -65,6 +70,7 @@ struct MembershipEffects {
   bool is_decommissioned = false;       // log that the cluster has removed this node to complete its decommission
   bool has_left = false;                // log that an unfinished change has left this node without a cluster
   std::optional<bool> set_serving;      // answered with ServingChanged
+  NodeId find_empty_queues_of = {};     // if set, ask this node for its empty queues; answered with EmptyQueuesFound
   bool force_recovery = false;
   std::vector<OperatorProposal> proposals;
   std::vector<RpcCall> calls;  // answered with RpcResult
@@ -87,12 +93,15 @@ class MembershipOperations {
   bool is_decommissioned() const { return is_decommissioned_; }
 
  private:
-  enum class Step : std::uint8_t { checking, stopping, leaving, joining, storing };
+  // In the order in which they occur. A node whose broker had to be stopped counts its messages again afterwards.
+  enum class Step : std::uint8_t { checking, counting, replacing, stopping, leaving, joining, storing };
   struct Change {
     std::uint64_t request = 0;
     std::string cluster = {};  // a member of the cluster to join; empty: the node founds one
     broker::NodeKind kind = broker::NodeKind::disc;
-    bool accepts_loss = false;  // the operator accepts the loss of this node's queues
+    bool accepts_loss = false;               // the operator accepts the loss of messages
+    std::optional<ForgetNode> forgets = {};  // if set, the change removes that node, and leaves this one as it is
+    std::uint64_t lost_incarnation = 0;      // of a member of `cluster` that this node must replace; 0: there is none
     Step step = Step::checking;
     std::uint64_t call = 0;              // the pending RPC
     broker::NodeDefinition peer = {};    // the member that is asked to remove this node
@@ -116,6 +125,7 @@ class MembershipOperations {
   void on(const CheckWaiting& input, const MembershipView& view, MembershipEffects& effects);
   void on(const RpcResult& input, const MembershipView& view, MembershipEffects& effects);
   void on(const IdentityStored& input, const MembershipView& view, MembershipEffects& effects);
+  void on(const EmptyQueuesFound& input, const MembershipView& view, MembershipEffects& effects);
   void on(const RemovedFromCluster& input, const MembershipView& view, MembershipEffects& effects);
   void on(const ClusterFound& input, const MembershipView& view, MembershipEffects& effects);
 
@@ -125,16 +135,19 @@ class MembershipOperations {
   void run(std::uint64_t request, const ForgetNode& command, const MembershipView& view, MembershipEffects&);
   void run(std::uint64_t request, const StartApp&, const MembershipView& view, MembershipEffects& effects);
   void run(std::uint64_t request, const StopApp&, const MembershipView&, MembershipEffects& effects);
-  // If the operation would destroy queues on this node and `accept_loss` is false, replies with an error and returns
-  // true.
-  bool rejects_queue_loss(std::uint64_t request, bool accept_loss, const MembershipView& view,
-                          MembershipEffects&) const;
 
   void await_serving(std::uint64_t request, bool on, MembershipEffects& effects);
   void end_start_if_drained(const MembershipView& view, MembershipEffects& effects);
   void reply_to_waiting(const MembershipReply& reply, MembershipEffects& effects);
 
   void on_checked(const RpcResult& result, const MembershipView& view, MembershipEffects& effects);
+  // The node whose data the current change destroys; none if the catalog does not list it.
+  NodeId node_to_remove(const MembershipView& view) const;
+  // Continues with proceed(), unless the change would lose messages against the operator's will.
+  void check_loss(const MembershipView& view, MembershipEffects& effects);
+  void proceed(const MembershipView& view, MembershipEffects& effects);
+  void forget(const MembershipView& view, MembershipEffects& effects);
+  void on_replaced(const RpcResult& result, const MembershipView& view, MembershipEffects& effects);
   void leave(const MembershipView& view, MembershipEffects& effects);
   void set_may_have_left(bool may_have_left, MembershipEffects& effects);
   void on_deserted(MembershipEffects& effects);

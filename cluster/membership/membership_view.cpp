@@ -75,17 +75,6 @@ std::vector<NodeId> MembershipView::unreachable_peers() const {
   return nodes;
 }
 
-std::vector<QueueName> MembershipView::durable_queues_of(NodeId node) const {
-  std::vector<QueueName> queues;
-  if (catalog_.queues_of(node) == 0) return queues;
-  catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    catalog_.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
-      if (queue.owner == node && queue.survives_restart()) queues.push_back({vhost.name, queue.name});
-    });
-  });
-  return queues;
-}
-
 const broker::NodeDefinition* MembershipView::most_current_node() const {
   const ClusterView view = controller_.view();
   const broker::NodeDefinition* best = nullptr;

@@ -30,6 +30,9 @@ class MembershipView {
   // Whether this node accepts clients, and the catalog lists its current process as running.
   bool is_app_running() const;
   bool is_clustered() const { return !controller_.peers().empty(); }
+  // Whether this node has joined a cluster, but does not know its members yet. Until then, other membership commands
+  // would fail.
+  bool is_joining() const { return !self_.bootstraps && catalog_.node(self_.self) == nullptr; }
   bool is_only_disc_node() const;
   // Whether this node can abandon its cluster for another without losing anything: it founded the cluster
   // provisionally, no other node has ever joined, and it is untouched or has no definitions beyond one user and one
@@ -40,7 +43,6 @@ class MembershipView {
   // Returns a running and reachable member other than this node, or null.
   const broker::NodeDefinition* find_running_peer() const;
   std::vector<NodeId> unreachable_peers() const;
-  std::vector<QueueName> durable_queues_of(NodeId node) const;
 
   // The reachable node on which a forced recovery loses the least: the disc node with the most current log or, if no
   // disc node is reachable, the most current ram node. This node wins a tie. Null if no reachable node holds the

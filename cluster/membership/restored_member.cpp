@@ -52,7 +52,7 @@ std::string restored_member_waits_for(const broker::Catalog& catalog, const Role
   const broker::QueueDefinition* queue = handover.commands.empty() ? handover.undecided : nullptr;
   if (queue == nullptr) return "its cluster and the mirrors of its queues, because it was restored from a backup";
   return fmt::format(
-      "a decision about queues without an in-sync mirror, such as '{}' in vhost '{}'. Run 'warrenctl start_app' to "
+      "a decision about queues without an in-sync mirror, such as '{}' in vhost '{}'. Run start_app on this node to "
       "keep the messages from the backup, or set the policy key ha-promote-on-failure: always to keep a mirror's "
       "messages",
       queue->name, catalog.vhost(queue->vhost)->name);

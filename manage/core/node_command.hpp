@@ -78,6 +78,12 @@ struct SetLogLevel {
   std::string category;
   std::string level;
 };
+// Until the process ends. `value`: as for consumer_timeout in the configuration file.
+struct SetConsumerTimeout {
+  std::string value;
+};
+// Reads the configuration files again, as after SIGHUP.
+struct ReloadConfiguration {};
 // Accepts new AMQP connections, or rejects them.
 struct AcceptClients {
   bool on = true;
@@ -98,7 +104,8 @@ enum class ProcessInfo : std::uint8_t { settings, environment, command_line, cip
 struct GetProcessInfo {
   ProcessInfo info = ProcessInfo::settings;
 };
-using ProcessCommand = std::variant<RotateLogs, SetLogLevel, AcceptClients, ReleaseMemory, ReadLog, GetProcessInfo>;
+using ProcessCommand = std::variant<RotateLogs, SetLogLevel, SetConsumerTimeout, ReloadConfiguration, AcceptClients,
+                                    ReleaseMemory, ReadLog, GetProcessInfo>;
 
 // The replies are ClusterStatus and ProcessStatus.
 struct GetClusterStatus {};

@@ -3,22 +3,30 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
+
+#include "cluster/controller/identity.hpp"
+#include "manage/core/problem.hpp"
 
 namespace warren::manage {
 namespace {
 
+constexpr std::string_view kTool = "warrenctl ";
+
 struct ServiceCommand {
-  std::string_view on_host;
+  std::string_view of_rule;
+  std::string_view verb;  // of systemctl
   std::string_view in_container;
   std::string_view for_pod;  // follows "kubectl"; "{}" stands for the pod
 };
 
 constexpr ServiceCommand kServiceCommands[] = {
-    {"systemctl start warren", "docker start CONTAINER", "describe pod {}"},
-    {"systemctl restart warren", "docker restart CONTAINER", "delete pod {}"},
-    {"systemctl reload warren", "docker kill --signal HUP CONTAINER", "exec {} -- sh -c 'kill -HUP 1'"},
+    {"systemctl start warren", "start", "docker start CONTAINER", "describe pod {}"},
+    {"systemctl restart warren", "restart", "docker restart CONTAINER", "delete pod {}"},
 };
+// Only nodes of version 0.5.0 suggest this.
+constexpr std::string_view kServiceReload = "systemctl reload warren";
 
 // The pod of "rabbit@mq-0.mq-nodes" is mq-0. Returns a placeholder if the text names no single node.
 std::string_view pod_of(std::string_view node) {
@@ -27,35 +35,70 @@ std::string_view pod_of(std::string_view node) {
   return node.substr(0, node.find('.'));
 }
 
-std::string fit_command(const Platform& platform, std::string_view pod, std::string_view command) {
-  const auto* const service = std::ranges::find(kServiceCommands, command, &ServiceCommand::on_host);
-  const bool is_of_service = service != std::end(kServiceCommands);
-  if (platform.kind == Platform::Kind::container) return std::string(is_of_service ? service->in_container : command);
-  const std::string kubectl =
-      platform.pod_namespace.empty() ? "kubectl " : "kubectl -n " + platform.pod_namespace + ' ';
-  return kubectl + (is_of_service ? fmt::format(fmt::runtime(service->for_pod), pod)
-                                  : fmt::format("exec {} -- {}", pod, command));
+std::string kubectl(const Platform& platform) {
+  return platform.pod_namespace.empty() ? "kubectl" : "kubectl -n " + platform.pod_namespace;
+}
+
+// Returns nullopt if it is unknown how `node` is started. A guess could restart another node on the same host.
+std::optional<std::string> service_command(const Platform& platform, std::string_view self, std::string_view node,
+                                           const ServiceCommand& command) {
+  switch (platform.kind) {
+    case Platform::Kind::container: return std::string(command.in_container);
+    case Platform::Kind::pod: return kubectl(platform) + ' ' + fmt::format(fmt::runtime(command.for_pod), pod_of(node));
+    case Platform::Kind::process: return std::nullopt;
+    case Platform::Kind::service: break;
+  }
+  const bool is_alike =
+      platform.unit == Platform::kPackagedUnit && cluster::host_of_node(node) != cluster::host_of_node(self);
+  if (node != self && !is_alike) return std::nullopt;
+  return fmt::format("systemctl {}{} {}", platform.is_user_unit ? "--user " : "", command.verb,
+                     shell_word(platform.unit));
 }
 
 }  // namespace
 
+Platform service_platform(std::string_view cgroups) {
+  Platform platform;
+  const std::size_t end = cgroups.find(".service\n");
+  if (end == std::string_view::npos) return platform;
+  const std::size_t begin = cgroups.rfind('/', end) + 1;
+  platform.unit = cgroups.substr(begin, end - begin);
+  platform.is_user_unit = cgroups.find("/user@") < begin;
+  return platform;
+}
+
+std::string command_for_node(const Platform& platform, std::string_view node, std::string_view command) {
+  if (platform.kind == Platform::Kind::pod)
+    return fmt::format("{} exec {} -- {}", kubectl(platform), pod_of(node), command);
+  if (!command.starts_with(kTool) || command.substr(kTool.size()).starts_with("-n ")) return std::string(command);
+  return fmt::format("{}-n {} {}", kTool, shell_word(node), command.substr(kTool.size()));
+}
+
 void fit_remedy(const Platform& platform, std::string_view self, JsonMap& remedy) {
   const std::string pod_text(text_of(remedy, "pod_text"));
   remedy.erase("pod_text");
-  if (platform.kind == Platform::Kind::host) return;
-  const std::string node(text_of(remedy, "node"));
+  const std::string node(text_of(remedy, "node").empty() ? self : text_of(remedy, "node"));
   const bool is_pod = platform.kind == Platform::Kind::pod;
   const bool is_replaced = is_pod && !pod_text.empty();
+  std::string text(is_replaced ? std::string_view(pod_text) : text_of(remedy, "text"));
   JsonList commands;
   for (const JsonValue& value : list_of(remedy, "commands")) {
     const std::string_view command = value.is_string() ? std::string_view(value.get_string()) : std::string_view();
-    if (!is_replaced || !command.starts_with("warrenctl"))
-      commands.emplace_back(fit_command(platform, pod_of(node.empty() ? self : node), command));
+    const auto* const service = std::ranges::find(kServiceCommands, command, &ServiceCommand::of_rule);
+    if (command == kServiceReload) {
+      text += " To reload the node, send SIGHUP to its process.";
+    } else if (service == std::end(kServiceCommands)) {
+      if (!is_replaced) commands.emplace_back(command_for_node(platform, node, command));
+    } else if (const std::optional<std::string> fitted = service_command(platform, self, node, *service)) {
+      commands.emplace_back(*fitted);
+    } else {
+      text += fmt::format(" To {} it, use the command or supervisor that originally started it.", service->verb);
+    }
   }
-  remedy["commands"] = std::move(commands);
-  if (is_replaced) remedy["text"] = pod_text;
   // kubectl runs anywhere.
   if (is_pod) remedy["node"] = "";
+  remedy["text"] = text;
+  remedy["commands"] = std::move(commands);
 }
 
 }  // namespace warren::manage

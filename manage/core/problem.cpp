@@ -13,18 +13,12 @@ namespace {
 
 constexpr std::string_view kSeverityNames[] = {"critical", "warning", "notice"};
 
-// Bytes outside of ASCII are escaped, so that marks of direction cannot disguise a command.
-std::string shell_word(std::string_view word) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || std::string_view("_-./@:").find(c) != std::string_view::npos;
-  };
-  const auto is_quotable = [](unsigned char c) { return c >= ' ' && c <= '~' && c != '\''; };
-  if (!word.empty() && std::ranges::all_of(word, is_plain)) return std::string(word);
-  if (std::ranges::all_of(word, is_quotable)) return fmt::format("'{}'", word);
-  std::string escaped = "$'";
-  for (const unsigned char c : word)
-    escaped += is_quotable(c) && c != '\\' ? std::string(1, c) : fmt::format("\\x{:02x}", c);
-  return escaped + '\'';
+constexpr std::string_view kObjectTypeNames[] = {"queue", "exchange", "node", "connection"};
+
+JsonValue object_value(const ProblemObject& object) {
+  JsonMap cells{{"type", kObjectTypeNames[static_cast<std::size_t>(object.type)]}, {"name", object.name}};
+  if (!object.vhost.empty()) cells["vhost"] = object.vhost;
+  return cells;
 }
 
 std::string advice_text(const JsonMap& remedy) {
@@ -59,6 +53,20 @@ std::string group_text(std::span<const JsonMap> problems) {
 
 }  // namespace
 
+// Bytes outside of ASCII are escaped, so that marks of direction cannot disguise a command.
+std::string shell_word(std::string_view word) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || std::string_view("_-./@:").find(c) != std::string_view::npos;
+  };
+  const auto is_quotable = [](unsigned char c) { return c >= ' ' && c <= '~' && c != '\''; };
+  if (!word.empty() && std::ranges::all_of(word, is_plain)) return std::string(word);
+  if (std::ranges::all_of(word, is_quotable)) return fmt::format("'{}'", word);
+  std::string escaped = "$'";
+  for (const unsigned char c : word)
+    escaped += is_quotable(c) && c != '\\' ? std::string(1, c) : fmt::format("\\x{:02x}", c);
+  return escaped + '\'';
+}
+
 std::string ctl_command(std::initializer_list<std::string_view> words,
                         std::initializer_list<std::string_view> arguments) {
   std::string line = "warrenctl";
@@ -66,6 +74,25 @@ std::string ctl_command(std::initializer_list<std::string_view> words,
   if (std::ranges::any_of(arguments, [](std::string_view word) { return word.starts_with('-'); })) line += " --";
   for (const std::string_view word : arguments) line += ' ' + shell_word(word);
   return line;
+}
+
+Problem about_node(std::string_view node, Problem problem) {
+  problem.objects.push_back({ProblemObject::Type::node, std::string(node)});
+  return problem;
+}
+
+ProblemList::ProblemList(const std::optional<ProblemObject>& only) {
+  if (only) only_.emplace(object_value(*only));
+}
+
+// Several nodes may report the same problem.
+void ProblemList::keep(Findings& findings, JsonMap problem) const {
+  if (only_ && std::ranges::count(list_of(problem, "objects"), *only_) == 0) return;
+  if (std::ranges::count(findings.shown, problem) != 0) return;
+  if (findings.shown.size() < kPerRuleMax)
+    findings.shown.push_back(std::move(problem));
+  else
+    ++findings.omitted;
 }
 
 ProblemList::Findings& ProblemList::findings_of(std::string_view rule, Severity severity) {
@@ -81,11 +108,14 @@ JsonMap ProblemList::value_of(std::string_view rule, Severity severity, const Pr
                                   {"loss", one.loss},
                                   {"node", one.node},
                                   {"pod_text", one.pod_text}});
+  JsonList objects;
+  for (const ProblemObject& object : problem.objects) objects.push_back(object_value(object));
   return {{"rule", rule},
           {"severity", kSeverityNames[static_cast<std::size_t>(severity)]},
           {"text", problem.text},
           {"vhost", problem.vhost},
           {"confidential", problem.is_confidential},
+          {"objects", std::move(objects)},
           {"remedies", std::move(remedies)}};
 }
 
@@ -102,14 +132,9 @@ void ProblemList::add_rows(const Rows& rows) {
     if (!row.cells.contains("shown")) continue;
     Findings& findings =
         findings_of(row.sort_key, static_cast<Severity>(integer_of(row.cells, "severity").value_or(0)));
-    findings.omitted += integer_of(row.cells, "omitted").value_or(0);
-    for (const JsonValue& problem : list_of(row.cells, "shown")) {
-      if (problem.is_object() && std::ranges::count(findings.shown, problem.get_object()) != 0) continue;
-      if (problem.is_object() && findings.shown.size() < kPerRuleMax)
-        findings.shown.push_back(problem.get_object());
-      else
-        ++findings.omitted;
-    }
+    if (!only_) findings.omitted += integer_of(row.cells, "omitted").value_or(0);
+    for (const JsonValue& problem : list_of(row.cells, "shown"))
+      if (problem.is_object()) keep(findings, problem.get_object());
   }
 }
 
@@ -129,7 +154,7 @@ JsonMap ProblemList::report(const std::function<bool(std::string_view vhost)>& i
   bool has_failed = false;
   for (const Severity severity : {Severity::critical, Severity::warning, Severity::notice})
     for (const auto& [rule, findings] : by_rule_) {
-      if (findings.severity != severity) continue;
+      if (findings.severity != severity || (only_ && findings.shown.empty())) continue;
       has_failed |= severity != Severity::notice;
       std::vector<JsonMap> shown = findings.shown;
       const std::int64_t more =
@@ -144,7 +169,7 @@ JsonMap ProblemList::report(const std::function<bool(std::string_view vhost)>& i
       omitted[rule] = more;
       text += fmt::format("... and {} more findings of {}\n\n", more, rule);
     }
-  text += by_rule_.empty() ? "No problems found." : "Apply one suggested fix, then run doctor again.";
+  text += text.empty() ? "No problems found." : "Apply one suggested fix, then run doctor again.";
   return {
       {"failed", has_failed}, {"problems", std::move(problems)}, {"omitted", std::move(omitted)}, {"message", text}};
 }

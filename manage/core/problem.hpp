@@ -3,6 +3,7 @@
 
 #include <initializer_list>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,27 +28,45 @@ struct Remedy {
   std::string pod_text = {};  // on Kubernetes it replaces the text and the commands of warrenctl; empty: they fit there
 };
 
+// Something that a problem is about, and that has a page in the management UI.
+struct ProblemObject {
+  enum class Type : std::uint8_t { queue, exchange, node, connection };
+
+  Type type = Type::queue;
+  std::string name;
+  std::string vhost = {};  // of a queue or exchange
+
+  bool operator==(const ProblemObject&) const = default;
+};
+
 struct Problem {
   std::string text;
   std::vector<Remedy> remedies;  // the safest first
   std::string vhost = {};        // only users of this vhost see the problem; empty: all do
   bool is_confidential =
       false;  // only administrators see it: it quotes the log or the configuration, or helps an attacker
+  std::vector<ProblemObject> objects = {};
 };
+
+// Adds a node to the objects of the problem.
+Problem about_node(std::string_view node, Problem problem);
 
 // Collects a limited number of problems of each rule, and counts the rest.
 class ProblemList {
  public:
   static constexpr std::size_t kPerRuleMax = 10;
 
-  // describe() returns the Problem. It is not called beyond the limit.
+  ProblemList() = default;
+  // If `only` is set, the list keeps only the problems about that object.
+  explicit ProblemList(const std::optional<ProblemObject>& only);
+
+  // describe() returns the Problem. Unless the list is for one object, it is not called beyond the limit.
   template <class Describe>
   void add(std::string_view rule, Severity severity, const Describe& describe) {
-    Findings& findings = findings_of(rule, severity);
-    if (findings.shown.size() < kPerRuleMax)
-      findings.shown.push_back(value_of(rule, severity, describe()));
-    else
+    if (Findings& findings = findings_of(rule, severity); !only_ && findings.shown.size() == kPerRuleMax)
       ++findings.omitted;
+    else
+      keep(findings, value_of(rule, severity, describe()));
   }
 
   // The result of a query: a row per rule. add_rows() merges those of other shards and nodes, and drops
@@ -72,8 +91,29 @@ class ProblemList {
   Findings& findings_of(std::string_view rule, Severity severity);
   static JsonMap value_of(std::string_view rule, Severity severity, const Problem& problem);
 
+  void keep(Findings& findings, JsonMap problem) const;
+
+  std::optional<JsonValue> only_;  // an element of a problem's "objects"
   std::map<std::string, Findings, std::less<>> by_rule_;
 };
+
+// Adds problems that are all about one node. Requires: the constructor's arguments outlive it.
+class NodeProblems {
+ public:
+  NodeProblems(std::string_view node, ProblemList& problems) : node_(node), problems_(problems) {}
+
+  template <class Describe>
+  void add(std::string_view rule, Severity severity, const Describe& describe) const {
+    problems_.add(rule, severity, [&] { return about_node(node_, describe()); });
+  }
+
+ private:
+  std::string_view node_;
+  ProblemList& problems_;
+};
+
+// Quotes a word for bash, if necessary.
+std::string shell_word(std::string_view word);
 
 // Returns a line that runs warrenctl in bash, whatever bytes the words have. `words`: the command and its options.
 std::string ctl_command(std::initializer_list<std::string_view> words,

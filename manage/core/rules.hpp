@@ -54,7 +54,8 @@ void find_delayed_problems(const ExaminedQueue& examined, ProblemList& problems)
 void find_copy_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view node,
                         bool is_damaged, bool is_candidate, ProblemList& problems);
 // These two run on each shard.
-void find_removal_problems(const broker::RemovalRecorder& removals, std::string_view node, ProblemList& problems);
+void find_removal_problems(const broker::RemovalRecorder& removals, const broker::Catalog& catalog,
+                           std::string_view node, ProblemList& problems);
 void find_client_problems(const broker::ClientCounts& counts, const broker::Catalog& catalog, ProblemList& problems);
 // These four run on each reachable node.
 void find_damage_problems(const ProcessStatus& process, ProblemList& problems);
@@ -88,7 +89,10 @@ inline bool is_on_loopback(const Listener& one) {
 }
 // "Queue 'q' in vhost '/'", or "Partition 3 of queue ...".
 std::string subject_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
-// Puts subject_of() before the text of the problem, and limits it to the users of the queue's vhost.
+// The queue, or the delayed exchange to which it belongs.
+ProblemObject object_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
+// Puts subject_of() before the text of the problem, limits it to the users of the queue's vhost, and adds the queue to
+// its objects.
 Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Problem problem);
 // "45 s", "12 min", "3 h" or "2 days".
 std::string duration_text(std::int64_t seconds);

@@ -47,7 +47,11 @@ enum class QueryKind : std::uint8_t {
   migrations,
   link_restart,  // of the shovel or link whose id is `name`; it gets a row
   secrets,       // a row for each member, also for a stopped one; see secret_cells()
+  backups,       // a row for each backup in the node's backup.directory
+  // The shards answer this one. The values are sent between nodes, so new kinds are added at the end.
+  empty_queues,  // a row with the id as kEmptyQueue for each queue that the node owns and knows to have no messages
 };
+inline constexpr std::string_view kEmptyQueue = "empty_queue";
 
 // The samples to add to counters, by the kinds of the HTTP API.
 struct SampleRanges {
@@ -132,7 +136,7 @@ struct ShardQuery {
   std::string vhost;                 // empty: all
   std::vector<std::string> columns;  // existing columns only
   std::vector<QueueTransfer> transfers = {};
-  QueueId queue = {};            // for `verification`, and for `consumers`: only those of this queue; none: all
+  QueueId queue = {};            // for `verification`; for `consumers` and `problems`: only of this queue; none: all
   std::uint32_t timeout_ms = 0;  // time limit of a comparison or of browsing
   std::string name = {};         // of the only queue or connection; empty: all
   // An account (access::Principal): only its connections or totals; empty: all. For `job_start`: its author.
@@ -151,7 +155,7 @@ struct ShardQuery {
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
-    visit.choice(1, self.kind, QueryKind::secrets);
+    visit.choice(1, self.kind, QueryKind::empty_queues);
     visit.text(2, self.vhost);
     visit.texts(3, self.columns);
     visit.records(4, self.transfers, limits::kTransfersMax);

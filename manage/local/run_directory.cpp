@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <charconv>
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
 #include <memory>
 
@@ -17,6 +18,7 @@ namespace warren::manage {
 namespace {
 
 constexpr std::string_view kSocketSuffix = ".sock";
+constexpr std::string_view kDataSuffix = ".data";
 constexpr std::string_view kWorldWritable = "/tmp/";
 
 std::string value_of(GetEnv environment, const char* name) {
@@ -82,6 +84,22 @@ std::vector<std::string> nodes_in(const std::string& directory) {
   }
   std::ranges::sort(nodes);
   return nodes;
+}
+
+void record_data_directory(const std::string& directory, std::string_view node, const std::string& data_dir) {
+  if (directory.empty()) return;
+  std::ofstream(fmt::format("{}/{}{}", directory, node, kDataSuffix)) << data_dir << '\n';
+}
+
+std::vector<std::string> recorded_data_directories(const std::string& directory) {
+  std::vector<std::string> found;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+    if (at->path().extension() != kDataSuffix) continue;
+    std::ifstream file(at->path());
+    if (std::string path; std::getline(file, path)) found.push_back(std::move(path));
+  }
+  return found;
 }
 
 std::optional<std::int64_t> read_pid(const std::string& path) {

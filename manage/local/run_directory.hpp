@@ -38,6 +38,12 @@ inline constexpr std::size_t kSocketPathBytesMax = 107;
 // Names of the nodes with a socket in the directory, sorted.
 std::vector<std::string> nodes_in(const std::string& directory);
 
+// Records where the node keeps its data. The record outlives the process, so that commands for a stopped node find the
+// directory. Errors are ignored, because operators can also name the directory.
+void record_data_directory(const std::string& directory, std::string_view node, const std::string& data_dir);
+// The data directories that were recorded in the run directory.
+std::vector<std::string> recorded_data_directories(const std::string& directory);
+
 // Returns none if the file does not exist or has no pid.
 std::optional<std::int64_t> read_pid(const std::string& path);
 // Writes the pid of this process. Returns false if that fails.

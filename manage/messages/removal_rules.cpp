@@ -40,14 +40,18 @@ constexpr RemovalRule kRemovalRules[] = {
 
 }  // namespace
 
-void find_removal_problems(const broker::RemovalRecorder& removals, std::string_view node, ProblemList& problems) {
+void find_removal_problems(const broker::RemovalRecorder& removals, const broker::Catalog& catalog,
+                           std::string_view node, ProblemList& problems) {
   for (const broker::RemovalIncident& incident : removals.incidents()) {
     const RemovalRule* rule = std::ranges::find(kRemovalRules, incident.reason, &RemovalRule::reason);
     WARREN_CHECK(rule != std::end(kRemovalRules), "every reason that no user asks for has a rule");
     const auto problem = [&] {
-      return Problem{fmt::format("On node {}, {} {}.", node, incident.subject, describe(incident, incident.messages)),
-                     {{rule->advice}},
-                     incident.vhost};
+      Problem found{fmt::format("On node {}, {} {}.", node, incident.subject, describe(incident, incident.messages)),
+                    {{rule->advice}},
+                    incident.vhost};
+      if (const broker::QueueDefinition* queue = catalog.queue(incident.queue))
+        found.objects.push_back(object_of(catalog, *queue));
+      return found;
     };
     if (incident.is_kept)
       problems.add("dead_letters_kept", Severity::warning, problem);

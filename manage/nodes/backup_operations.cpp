@@ -9,6 +9,7 @@
 #include "broker/queue/storage/message_codec.hpp"
 #include "broker/session/session_state.hpp"
 #include "manage/core/operation_table.hpp"
+#include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/protocol/limits.hpp"
 
@@ -26,6 +27,19 @@ RequestStep backup(const JsonMap& arguments, const AdminContext& context) {
   if (command.is_node_only && command.skips_unavailable)
     return AdminResult(invalid_argument("--skip-unavailable has no effect with --node-only"));
   return NodeCommandStep{command};
+}
+
+RequestStep list_backups(const JsonMap& arguments, const AdminContext&) {
+  const auto select_columns = [](Rows rows, const JsonMap& wanted, const AdminContext&) {
+    for (Row& row : rows) {
+      JsonMap cells;
+      for (const JsonValue& column : list_of(wanted, "columns"))
+        cells[column.as_string()] = std::move(row.cells[column.as_string()]);
+      row.cells = std::move(cells);
+    }
+    return rows_result(std::move(rows));
+  };
+  return ShardQueryStep{.query = {QueryKind::backups, {}, {}}, .next_step = select_columns, .arguments = arguments};
 }
 
 AdminResult were_all_accepted(const AmqpReplies& replies, const JsonMap&) {
@@ -80,6 +94,17 @@ const Operation kBackupOperations[] = {
      .shape = ResultShape::report,
      .banner = "Writing a backup to {directory} on node {node} ...",
      .run = backup},
+    {.name = "list_backups",
+     .meaning = "Lists the backups in the backup.directory of each node, the newest first",
+     .arguments = {{"columns", Presence::rest}},
+     .app = AppState::any,
+     .shape = ResultShape::rows,
+     .banner = "Listing backups ...",
+     .columns = {"node", "path", "created_at", integer_column("age_s"), integer_column("bytes"), nullable("kind"),
+                 "state", nullable("restore_command"), nullable("restore_queue_command")},
+     .shown = {"node", "path", "created_at", "bytes", "state"},
+     .run = list_backups,
+     .routes = {{"GET", "/api/backups", respond_plain_list}}},
     {.name = "restore",
      .meaning = "Verifies a backup and copies it to an empty data directory; if none is given, shows the backup's time "
                 "and queues",

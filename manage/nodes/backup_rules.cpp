@@ -11,7 +11,8 @@ constexpr std::int64_t kBackupDelayMax_s = 900;
 
 }  // namespace
 
-void find_backup_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems) {
+void find_backup_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& all) {
+  const NodeProblems problems(process.node, all);
   if (!process.backups) return;
   const BackupStatus& backups = *process.backups;
   const std::int64_t age_s = backup_age_s(process);

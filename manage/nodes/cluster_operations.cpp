@@ -107,7 +107,11 @@ RequestStep reset_node(const JsonMap& arguments, const AdminContext&) {
 }
 
 // Without this option the node rejects operations that would destroy messages without another copy.
-constexpr Option kAcceptLoss{.name = "accept_loss", .meaning = "destroy durable queues that exist only on that node"};
+constexpr Option kAcceptLoss{.name = "accept_loss", .meaning = "destroy messages that exist only on that node"};
+// warrenctl uses this itself, if the node is not running.
+constexpr Option kDataDirectory{.name = "data_dir",
+                                .value = "directory",
+                                .meaning = "the data directory of a stopped node, if it is not found automatically"};
 
 const Operation kClusterOperations[] = {
     {.name = "ping",
@@ -204,7 +208,7 @@ const Operation kClusterOperations[] = {
     {.name = "forget_cluster_node",
      .meaning = "Removes a stopped node from the cluster; destroys queues that exist only on it",
      .arguments = {{"member"}},
-     .options = {{.name = "offline", .meaning = "run the operation on a stopped node"}, kAcceptLoss},
+     .options = {{.name = "offline", .meaning = "run the operation on a stopped node"}, kAcceptLoss, kDataDirectory},
      .app = AppState::any,
      .banner = "Removing node {member} from the cluster",
      .run = forget},
@@ -221,8 +225,9 @@ const Operation kClusterOperations[] = {
      .banner = "Forcefully resetting node {node} ...",
      .run = reset_node<true>},
     {.name = "force_boot",
-     .meaning = "Forces a node that has no majority to continue without the missing nodes; as a last resort, turns the "
-                "most up-to-date ram node into a disc node",
+     .meaning = "Forces a node that has no majority to continue without the missing nodes, or a stopped node to do so "
+                "at its next start; as a last resort, turns the most up-to-date ram node into a disc node",
+     .options = {kDataDirectory},
      .app = AppState::any,
      .run = force_boot},
     {.name = "set_cluster_name",

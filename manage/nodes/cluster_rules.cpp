@@ -34,20 +34,22 @@ class ClusterRules {
         std::ranges::any_of(members, [](const MemberStatus& one) { return one.kind == "disc" && one.is_reachable; });
     const auto disc = std::ranges::find(members, "disc", &MemberStatus::kind);
     if (!has_disc_node && disc != members.end())
-      problems_.add("no_disc_node", Severity::critical, [&] { return no_disc_node(*disc); });
-    if (!cluster_.no_majority.empty()) problems_.add("no_majority", Severity::critical, [&] { return no_majority(); });
+      about(disc->name).add("no_disc_node", Severity::critical, [&] { return no_disc_node(*disc); });
+    if (!cluster_.no_majority.empty())
+      about(cluster_.node).add("no_majority", Severity::critical, [&] { return no_majority(); });
     if (cluster_.situation == broker::Situation::unsure && cluster_.waits_for.empty())
-      problems_.add("definitions_stale", Severity::warning, [&] { return definitions_stale(); });
+      about(cluster_.node).add("definitions_stale", Severity::warning, [&] { return definitions_stale(); });
     if (has_disc_node && cluster_.no_majority.empty() && cluster_.leader.empty() && !cluster_.waits_for.empty())
-      problems_.add("no_leader", Severity::critical, [&] { return no_leader(); });
+      about(cluster_.node).add("no_leader", Severity::critical, [&] { return no_leader(); });
     for (const MemberStatus& member : members) {
       if (!member.refusal.empty())
-        problems_.add("link_refused", Severity::critical, [&] { return link_refused(member); });
+        about(member.name).add("link_refused", Severity::critical, [&] { return link_refused(member); });
       if (member.is_reachable || !member.refusal.empty() ||
           std::ranges::any_of(members, [&](const MemberStatus& other) { return reaches(other, member); }))
         continue;
-      problems_.add("node_down", Severity::critical,
-                    [&] { return node_down(member, has_disc_node && cluster_.no_majority.empty()); });
+      about(member.name).add("node_down", Severity::critical, [&] {
+        return node_down(member, has_disc_node && cluster_.no_majority.empty());
+      });
     }
   }
 
@@ -58,12 +60,14 @@ class ClusterRules {
         const bool is_alive =
             std::ranges::any_of(cluster_.members, [&](const MemberStatus& third) { return reaches(third, other); });
         if (!reaches(one, other) && (is_alive || other.is_reachable))
-          problems_.add("link_down", Severity::critical, [&] {
-            return Problem{
-                fmt::format("Node {} receives no heartbeats from node {}, which is running.", one.name, other.name),
-                {{fmt::format("Restore network connectivity between their cluster ports, {} and {}. The nodes "
-                              "reconnect automatically.",
-                              definition(one).cluster_port, definition(other).cluster_port)}}};
+          about(one.name).add("link_down", Severity::critical, [&] {
+            return about_node(
+                other.name,
+                Problem{
+                    fmt::format("Node {} receives no heartbeats from node {}, which is running.", one.name, other.name),
+                    {{fmt::format("Restore network connectivity between their cluster ports, {} and {}. The nodes "
+                                  "reconnect automatically.",
+                                  definition(one).cluster_port, definition(other).cluster_port)}}});
           });
       }
   }
@@ -120,13 +124,16 @@ class ClusterRules {
                            "directory, you can then recover its messages with restore_queue.",
                            {ctl_command({"delete_queue", "-p", vhost.name}, {queue.name})},
                            "the queue's bindings"}},
-                         vhost.name};
+                         vhost.name,
+                         false,
+                         {object_of(catalog_, queue)}};
         });
       });
     });
   }
 
  private:
+  NodeProblems about(std::string_view node) const { return {node, problems_}; }
   const broker::NodeDefinition& definition(const MemberStatus& member) const {
     return *catalog_.find_node(member.name);
   }

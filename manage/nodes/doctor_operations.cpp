@@ -2,6 +2,7 @@
 #include <memory>
 #include <utility>
 
+#include "broker/catalog/assignment/partitions.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/core/rules.hpp"
@@ -30,7 +31,9 @@ RequestStep report_problems(ProblemList& problems, const AdminContext& context) 
     return sees_all || name.empty() || (vhost != nullptr && context.user->may_open(catalog, *vhost));
   };
   problems.fit_remedies(context.rules.platform, context.node);
-  return AdminResult(JsonValue(problems.report(is_visible, sees_all)));
+  JsonMap report = problems.report(is_visible, sees_all);
+  report["node"] = context.node;
+  return AdminResult(JsonValue(std::move(report)));
 }
 
 RequestStep examine_placement(const std::shared_ptr<ProblemList>& problems, const AdminContext& context) {
@@ -46,12 +49,16 @@ RequestStep examine_placement(const std::shared_ptr<ProblemList>& problems, cons
   });
 }
 
-RequestStep examine_definitions(const Rows& rows, const JsonMap&, const AdminContext& context) {
-  const auto problems = std::make_shared<ProblemList>();
-  problems->add_rows(rows);
+void add_reported_problems(const Rows& rows, const broker::Catalog& catalog, ProblemList& problems) {
+  problems.add_rows(rows);
   StalledConsumers stalled;
   stalled.add_rows(rows);
-  stalled.report(context.catalog, *problems);
+  stalled.report(catalog, problems);
+}
+
+RequestStep examine_definitions(const Rows& rows, const JsonMap&, const AdminContext& context) {
+  const auto problems = std::make_shared<ProblemList>();
+  add_reported_problems(rows, context.catalog, *problems);
   const auto outages = std::make_shared<MemberOutages>();
   CatalogScan scan;
   if (context.app_running) scan.exchanges = exchanges_in(context.catalog, {});
@@ -90,6 +97,49 @@ RequestStep doctor(const JsonMap&, const AdminContext& context) {
   return ShardQueryStep{.query = {QueryKind::problems, {}, {}}, .next_step = examine_definitions};
 }
 
+// `queue`: the id of the object, if it is a queue. The shards then examine no other queue.
+RequestStep examine_object(ProblemObject object, QueueId queue) {
+  const auto report = [object = std::move(object), queue](const Rows& rows, const JsonMap&,
+                                                          const AdminContext& context) {
+    ProblemList problems(object);
+    add_reported_problems(rows, context.catalog, problems);
+    MemberOutages outages;
+    if (const broker::QueueDefinition* whole = context.catalog.queue(queue))
+      broker::for_each_partition(context.catalog, *whole, [&](const broker::QueueDefinition& one) {
+        outages.examine(context.catalog, one);
+        find_member_problems(context.catalog, one, context.cluster_status().target_group_size, problems);
+      });
+    outages.report(problems);
+    return report_problems(problems, context);
+  };
+  ShardQuery query{QueryKind::problems, {}, {}};
+  query.queue = queue;
+  return ShardQueryStep{.query = std::move(query), .next_step = report};
+}
+
+const broker::QueueDefinition* queue_in(const JsonMap& arguments, const broker::Catalog& catalog) {
+  const broker::VhostDefinition* vhost = catalog.find_vhost(vhost_in(arguments));
+  return vhost == nullptr ? nullptr : catalog.find_queue(vhost->id, text_of(arguments, "queue"));
+}
+
+bool has_queue_in_path(const JsonMap& path, const broker::Catalog& catalog) {
+  return queue_in(path, catalog) != nullptr;
+}
+
+RequestStep queue_problems(const JsonMap& arguments, const AdminContext& context) {
+  const broker::QueueDefinition* queue = queue_in(arguments, context.catalog);
+  if (queue == nullptr) return AdminResult(AdminError{"Queue not found", kDataError, "not_found", {}});
+  return examine_object(object_of(context.catalog, *queue), queue->ref.id);
+}
+
+RequestStep node_problems(const JsonMap& arguments, const AdminContext&) {
+  return examine_object({ProblemObject::Type::node, text_in(arguments, "node")}, {});
+}
+
+RequestStep connection_problems(const JsonMap& arguments, const AdminContext&) {
+  return examine_object({ProblemObject::Type::connection, text_in(arguments, "name")}, {});
+}
+
 RequestStep report_with_timeline(const Rows& rows, const JsonMap&, const AdminContext& context) {
   JsonList timeline;
   for (const Row& row : rows) timeline.emplace_back(row.cells);
@@ -109,6 +159,32 @@ const Operation kDoctorOperations[] = {
      .run = doctor,
      .required_tag = RequiredTag::monitoring,
      .routes = {{"GET", "/api/doctor"}}},
+    {.name = "queue_problems",
+     .meaning = "Shows the problems that doctor finds with one queue",
+     .arguments = {{"queue"}},
+     .takes_vhost = true,
+     .is_command = false,
+     .shape = ResultShape::report,
+     .run = queue_problems,
+     .required_tag = RequiredTag::monitoring,
+     .routes = {{.method = "GET", .path = "/api/queues/{vhost}/{queue}/problems", .exists = has_queue_in_path}}},
+    {.name = "node_problems",
+     .meaning = "Shows the problems that doctor finds with one node",
+     .arguments = {{"node"}},
+     .is_command = false,
+     .app = AppState::any,
+     .shape = ResultShape::report,
+     .run = node_problems,
+     .required_tag = RequiredTag::monitoring,
+     .routes = {{.method = "GET", .path = "/api/nodes/{node}/problems", .exists = node_exists}}},
+    {.name = "connection_problems",
+     .meaning = "Shows the problems that doctor finds with one client connection",
+     .arguments = {{"name"}},
+     .is_command = false,
+     .shape = ResultShape::report,
+     .run = connection_problems,
+     .required_tag = RequiredTag::monitoring,
+     .routes = {{"GET", "/api/connections/{name}/problems"}}},
     {.name = "cluster_report",
      .meaning = "Shows the links between nodes, what would happen if a node stopped, and recent failovers",
      .app = AppState::any,

@@ -8,7 +8,8 @@
 namespace warren::manage {
 
 // The status of the cluster shows these, so they are found while the node answers no query too.
-void find_health_problems(const MemberStatus& member, ProblemList& problems) {
+void find_health_problems(const MemberStatus& member, ProblemList& all) {
+  const NodeProblems problems(member.name, all);
   if (!member.running) return;
   // Only the comparison with other nodes changes the health, so a single node has just the alarm.
   if (member.health == "failed_disk" || std::ranges::count(member.alarms, "disk_failure") != 0)

@@ -11,7 +11,7 @@ namespace {
 constexpr std::int64_t kCertificateWarning_s = 14 * 24 * 3600;
 constexpr std::uint64_t kMegabyte = 1'000'000;
 
-void examine_service(const ProcessStatus& process, ProblemList& problems) {
+void examine_service(const ProcessStatus& process, const NodeProblems& problems) {
   const auto fixed_by = [&](std::string_view text, const char* advice, std::string_view command) {
     return [=, &node = process.node] {
       return Problem{fmt::format("Node {} {}.", node, text), {{advice, {ctl_command({"-n", node, command})}}}};
@@ -36,7 +36,7 @@ void examine_service(const ProcessStatus& process, ProblemList& problems) {
                  fixed_by("is not accepting new client connections", "Resume its listeners.", "resume_listeners"));
 }
 
-void examine_alarms(const ProcessStatus& process, ProblemList& problems) {
+void examine_alarms(const ProcessStatus& process, const NodeProblems& problems) {
   const std::string& node = process.node;
   if (std::ranges::count(process.alarms, "memory") != 0)
     problems.add("memory_alarm", Severity::critical, [&] {
@@ -72,7 +72,7 @@ void examine_alarms(const ProcessStatus& process, ProblemList& problems) {
     });
 }
 
-void examine_limits(const ProcessStatus& process, ProblemList& problems) {
+void examine_limits(const ProcessStatus& process, const NodeProblems& problems) {
   if (is_near_limit(process.connections, process.connection_limit.value_or(0)))
     problems.add("connection_limit", Severity::warning, [&] {
       return Problem{fmt::format("Node {} has {} connections, and its limit is {}.", process.node, process.connections,
@@ -90,7 +90,7 @@ void examine_limits(const ProcessStatus& process, ProblemList& problems) {
     });
 }
 
-void examine_certificates(const ProcessStatus& process, ProblemList& problems) {
+void examine_certificates(const ProcessStatus& process, const NodeProblems& problems) {
   std::map<std::string, std::string> expiring;  // dates by file
   const auto check = [&](const std::string& file, const std::vector<CertificateExpiry>& expiries) {
     for (const CertificateExpiry& expiry : expiries)
@@ -105,14 +105,14 @@ void examine_certificates(const ProcessStatus& process, ProblemList& problems) {
       return Problem{fmt::format("A certificate in {} on node {} is valid only until {} UTC.", file.first, process.node,
                                  file.second),
                      {{"Replace the file and reload the node. Connections stay open.",
-                       {"systemctl reload warren"},
+                       {ctl_command({"reload_configuration"})},
                        {},
                        process.node}}};
     });
 }
 
 // Only a notice, because the stall is over. Its consequences have rules of their own.
-void examine_stalls(const ProcessStatus& process, ProblemList& problems) {
+void examine_stalls(const ProcessStatus& process, const NodeProblems& problems) {
   const std::optional<StallTimes>& stall = process.stalls.last_long;
   if (!stall) return;
   problems.add("shard_stalled", Severity::notice, [&] {
@@ -125,7 +125,7 @@ void examine_stalls(const ProcessStatus& process, ProblemList& problems) {
 }
 
 // One problem names all settings, so that the limit per rule hides none.
-void examine_settings(const ProcessStatus& process, ProblemList& problems) {
+void examine_settings(const ProcessStatus& process, const NodeProblems& problems) {
   if (process.setting_notices.empty()) return;
   problems.add("setting_without_effect", Severity::notice, [&] {
     return Problem{fmt::format("Node {} has settings that have no effect: {}.", process.node,
@@ -136,7 +136,8 @@ void examine_settings(const ProcessStatus& process, ProblemList& problems) {
 
 }  // namespace
 
-void find_node_problems(const ProcessStatus& process, ProblemList& problems) {
+void find_node_problems(const ProcessStatus& process, ProblemList& all) {
+  const NodeProblems problems(process.node, all);
   examine_service(process, problems);
   examine_alarms(process, problems);
   examine_limits(process, problems);

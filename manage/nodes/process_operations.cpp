@@ -24,6 +24,12 @@ RequestStep accept_clients(const JsonMap&, const AdminContext&) {
 
 RequestStep rotate_logs(const JsonMap&, const AdminContext&) { return process_step(RotateLogs{}); }
 
+RequestStep reload_configuration(const JsonMap&, const AdminContext&) { return process_step(ReloadConfiguration{}); }
+
+RequestStep set_consumer_timeout(const JsonMap& arguments, const AdminContext&) {
+  return process_step(SetConsumerTimeout{text_in(arguments, "milliseconds")});
+}
+
 RequestStep release_memory(const JsonMap&, const AdminContext&) { return process_step(ReleaseMemory{}); }
 
 RequestStep log_tail(const JsonMap& arguments, const AdminContext&) {
@@ -95,6 +101,17 @@ const Operation kProcessOperations[] = {
      .app = AppState::any,
      .banner = "Setting log level to \"{level}\" on node {node} ...",
      .run = set_log_level},
+    {.name = "set_consumer_timeout",
+     .meaning = "Sets the node's consumer_timeout until it restarts; 'undefined' turns the timeout off",
+     .arguments = {{"milliseconds"}},
+     .app = AppState::any,
+     .banner = "Setting the consumer timeout on node {node} to {milliseconds} ...",
+     .run = set_consumer_timeout},
+    {.name = "reload_configuration",
+     .meaning = "Makes the node reload its configuration and certificates, as SIGHUP does; the result is in its log",
+     .app = AppState::any,
+     .banner = "Reloading the configuration of node {node} ...",
+     .run = reload_configuration},
     {.name = "environment",
      .meaning = "Lists the node's settings under their configuration file names",
      .app = AppState::any,

@@ -11,6 +11,8 @@
 namespace warren::manage {
 namespace {
 
+constexpr const char* kReload = "warrenctl reload_configuration";
+
 struct FaultRule {
   LastingFault fault;
   std::string_view rule;
@@ -37,8 +39,7 @@ constexpr FaultRule kFaultRules[] = {
     {LastingFault::import_failed, "import_failed", Severity::warning,
      "Fix the load_definitions file and restart the node.", "systemctl restart warren"},
     {LastingFault::log_unwritable, "log_unwritable", Severity::warning,
-     "Make the log file writable and reload the node. Until then, the node logs to standard error.",
-     "systemctl reload warren"},
+     "Make the log file writable and reload the node. Until then, the node logs to standard error.", kReload},
 };
 
 // A remedy whose command, if there is one, runs on the host of the node.
@@ -48,7 +49,7 @@ Remedy on_host(const ProcessStatus& process, const char* advice, const char* com
 
 Problem confidential(std::string text, Remedy remedy) { return {std::move(text), {std::move(remedy)}, {}, true}; }
 
-void examine_log_line(const ProcessStatus& process, const LoggedProblem& logged, ProblemList& problems) {
+void examine_log_line(const ProcessStatus& process, const LoggedProblem& logged, const NodeProblems& problems) {
   const FaultRule* known = std::ranges::find(kFaultRules, logged.fault, &FaultRule::fault);
   if (known != std::end(kFaultRules))
     return problems.add(known->rule, known->severity, [&] {
@@ -62,8 +63,7 @@ void examine_log_line(const ProcessStatus& process, const LoggedProblem& logged,
   });
 }
 
-void examine_files(const ProcessStatus& process, const ProcessFindings& findings, ProblemList& problems) {
-  constexpr const char* kReload = "systemctl reload warren";
+void examine_files(const ProcessStatus& process, const ProcessFindings& findings, const NodeProblems& problems) {
   if (!findings.configuration_error.empty())
     problems.add("configuration_invalid", Severity::warning, [&] {
       return confidential(fmt::format("The configuration of node {} is invalid, so its next start will fail: {}",
@@ -81,7 +81,7 @@ void examine_files(const ProcessStatus& process, const ProcessFindings& findings
       });
 }
 
-void examine_secrets(const ProcessStatus& process, const SecretStatus& secrets, ProblemList& problems) {
+void examine_secrets(const ProcessStatus& process, const SecretStatus& secrets, const NodeProblems& problems) {
   const std::string& node = process.node;
   if (!secrets.second.empty())
     problems.add("secret_change_unfinished", Severity::warning, [&] {
@@ -106,7 +106,7 @@ void examine_secrets(const ProcessStatus& process, const SecretStatus& secrets, 
   });
 }
 
-void examine_seeds(const ProcessStatus& process, const ProcessFindings& findings, ProblemList& problems) {
+void examine_seeds(const ProcessStatus& process, const ProcessFindings& findings, const NodeProblems& problems) {
   for (const std::string& seed : findings.seeds_elsewhere)
     problems.add("seed_in_other_cluster", Severity::warning, [&] {
       Problem problem =
@@ -121,21 +121,22 @@ void examine_seeds(const ProcessStatus& process, const ProcessFindings& findings
 
 // If a seed node has another cluster, the missing nodes may be there with all the data. They must not be sent here.
 void examine_size(const ProcessStatus& process, const ProcessFindings& findings, const broker::Catalog& catalog,
-                  ProblemList& problems) {
+                  const NodeProblems& problems) {
   if (!process.app_running || catalog.node_count() >= process.target_cluster_size) return;
   if (!findings.seeds_elsewhere.empty()) return;
   problems.add("cluster_too_small", Severity::warning, [&] {
     return Problem{fmt::format("Node {} expects {} cluster members, but its cluster has {}.", process.node,
                                process.target_cluster_size, catalog.node_count()),
-                   {{"Join the missing nodes to this cluster, unless they already belong to a cluster that holds data.",
-                     {ctl_command({"join_cluster"}, {process.node})},
+                   {{"Join the missing nodes to this cluster, unless they already belong to a cluster that holds data. "
+                     "Replace NODE with each of their names.",
+                     {ctl_command({"-n", "NODE", "join_cluster"}, {process.node})},
                      "the definitions and messages of the joining node",
                      "each missing node"}}};
   });
 }
 
 void examine_definition_bytes(const ProcessStatus& process, std::uint64_t limit, const broker::Catalog& catalog,
-                              ProblemList& problems) {
+                              const NodeProblems& problems) {
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     if (!is_near_limit(catalog.topology_bytes(vhost.id), limit)) return;
     problems.add("vhost_definitions_limit", Severity::warning, [&] {
@@ -152,12 +153,12 @@ void examine_suspended(const ProcessStatus& process, QueueId id, const broker::C
                        ProblemList& problems) {
   const broker::QueueDefinition* queue = catalog.queue(id);
   if (queue == nullptr || !queue->has_copy_on(catalog.find_node(process.node)->id))
-    return problems.add("suspension_unused", Severity::notice, [&] {
+    return NodeProblems(process.node, problems).add("suspension_unused", Severity::notice, [&] {
       return Problem{
           fmt::format("Node {} was started with --suspend-queue {}, but has no such queue.", process.node, id.value),
           {{"Use the queue number from the crash report, or start the node without that option."}}};
     });
-  problems.add("queue_suspended", Severity::critical, [&] {
+  NodeProblems(process.node, problems).add("queue_suspended", Severity::critical, [&] {
     return about_queue(catalog, *queue,
                        {fmt::format("is suspended on node {} and is not serving clients there.", process.node),
                         {{"Inspect or delete the queue, then restart the node without --suspend-queue."}}});
@@ -187,7 +188,7 @@ void examine_passwords(const ProcessFindings& findings, const broker::Catalog& c
   }
 }
 
-void examine_backends(const ProcessStatus& process, const LoginRisks& risks, ProblemList& problems) {
+void examine_backends(const ProcessStatus& process, const LoginRisks& risks, const NodeProblems& problems) {
   for (const BackendStatus& backend : process.auth_backends)
     if (!backend.last_error.empty())
       problems.add("auth_backend_down", Severity::critical, [&] {
@@ -221,19 +222,20 @@ void examine_backends(const ProcessStatus& process, const LoginRisks& risks, Pro
 
 void find_process_problems(const ProcessStatus& process, const ProcessFindings& findings,
                            const broker::Catalog& catalog, ProblemList& problems) {
-  for (const LoggedProblem& logged : findings.logged) examine_log_line(process, logged, problems);
-  examine_files(process, findings, problems);
-  examine_secrets(process, findings.secrets, problems);
-  examine_seeds(process, findings, problems);
-  examine_backends(process, findings.login_risks, problems);
-  examine_size(process, findings, catalog, problems);
+  const NodeProblems of_node(process.node, problems);
+  for (const LoggedProblem& logged : findings.logged) examine_log_line(process, logged, of_node);
+  examine_files(process, findings, of_node);
+  examine_secrets(process, findings.secrets, of_node);
+  examine_seeds(process, findings, of_node);
+  examine_backends(process, findings.login_risks, of_node);
+  examine_size(process, findings, catalog, of_node);
   find_backup_problems(process, catalog, problems);
-  examine_definition_bytes(process, findings.vhost_definition_bytes_max, catalog, problems);
+  examine_definition_bytes(process, findings.vhost_definition_bytes_max, catalog, of_node);
   if (catalog.find_node(process.node) != nullptr)
     for (const QueueId id : findings.suspended_queues) examine_suspended(process, id, catalog, problems);
   if (process.app_running && accepts_remote_clients(process)) examine_passwords(findings, catalog, problems);
   for (const std::string& peer : findings.stalled_peers)
-    problems.add("peer_stalled", Severity::critical, [&] {
+    NodeProblems(peer, problems).add("peer_stalled", Severity::critical, [&] {
       return Problem{
           fmt::format("Node {} is not processing traffic from node {}, so publishes to its queues are rejected.", peer,
                       process.node),

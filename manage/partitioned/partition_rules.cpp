@@ -76,7 +76,10 @@ class PartitionRules {
 
  private:
   void add(std::string_view rule, Severity severity, std::string text, Remedy remedy) {
-    problems_.add(rule, severity, [&] { return Problem{std::move(text), {std::move(remedy)}, std::string(vhost_)}; });
+    problems_.add(rule, severity, [&] {
+      return Problem{
+          std::move(text), {std::move(remedy)}, std::string(vhost_), false, {object_of(examined_.catalog, queue_)}};
+    });
   }
   std::string subject() const { return subject_of(examined_.catalog, queue_); }
   std::string whole_subject() const { return fmt::format("Queue '{}' in vhost '{}'", queue_.name, vhost_); }

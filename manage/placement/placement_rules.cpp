@@ -59,7 +59,9 @@ void find_placement_problems(const PlanPreview& rebalance, const broker::Catalog
         return Problem{fmt::format("Queue '{}' in vhost '{}' has its partitions spread unevenly over the nodes.",
                                    queue->name, vhost),
                        {rebalance_all()},
-                       vhost};
+                       vhost,
+                       false,
+                       {object_of(catalog, *queue)}};
       });
   }
   examine_shares(rebalance, catalog, problems);

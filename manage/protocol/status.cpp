@@ -173,6 +173,7 @@ JsonValue value_of(const ProcessStatus& status) {
                          {"queue_count", status.queues},
                          {"virtual_host_count", status.vhosts}}},
       {"listeners", value_of(status.listeners, status.node)}};
+  if (status.is_joining) cells["is_joining"] = true;
   add_health_cells(cells, status);
   if (const std::optional<BackupStatus>& backups = status.backups)
     cells["backups"] = JsonMap{{"directory", backups->directory},

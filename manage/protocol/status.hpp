@@ -188,6 +188,7 @@ struct ProcessStatus {
   std::int64_t uptime_s = 0;
   bool app_running = false;
   std::string waits_for = {};  // why the node does not serve clients yet; empty: it does
+  bool is_joining = false;     // see cluster::MembershipView
   bool paused = false;         // by pause-minority
   bool draining = false;
   std::string data_directory;

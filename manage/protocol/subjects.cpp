@@ -20,6 +20,8 @@ suspend_listeners
 resume_listeners
 set_vm_memory_high_watermark absolute 2GiB
 set_disk_free_limit 5GB
+set_consumer_timeout 36000000
+reload_configuration
 force_gc
 )"},
     {"cluster", "Cluster and upgrades", R"(
@@ -206,6 +208,7 @@ export_definitions definitions.json
 import_definitions definitions.json
 check_definitions definitions.json
 backup /var/backups/warren/monday
+list_backups path age_s restore_command
 restore /var/backups/warren/monday /var/lib/warren
 restore_queue /var/backups/warren/monday orders --dry-run
 restore_vhost /var/backups/warren/monday shop --to-vhost shop-monday
@@ -265,6 +268,9 @@ check_connection_limit
 )"},
     {"diagnostics", "Troubleshooting", R"(
 doctor
+queue_problems
+node_problems
+connection_problems
 cluster_report
 report --file report.txt
 alarms

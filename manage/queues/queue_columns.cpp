@@ -417,6 +417,8 @@ constexpr QueueColumn kQueueColumns[] = {
     {.spec = unless_null("readers"), .value = readers_cell},
     {.spec = command_only("slave_pids"), .value = mirrors, .source = CellSource::catalog},
     {.spec = command_only("synchronised_slave_pids"), .value = in_sync_mirrors, .source = CellSource::catalog},
+    {.spec = command_only("mirror_pids"), .value = mirrors, .source = CellSource::catalog},
+    {.spec = command_only("synchronised_mirror_pids"), .value = in_sync_mirrors, .source = CellSource::catalog},
     {.spec = unless_null("partitions"), .value = partitions, .source = CellSource::catalog},
     {.spec = unless_null("slave_nodes"),
      .value = node_names<&broker::QueueDefinition::mirrors>,

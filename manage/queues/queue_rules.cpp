@@ -237,7 +237,13 @@ std::string duration_text(std::int64_t seconds) {
 Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Problem problem) {
   problem.text = fmt::format("{} {}", subject_of(catalog, queue), problem.text);
   problem.vhost = vhost_name(catalog, queue.vhost);
+  problem.objects.insert(problem.objects.begin(), object_of(catalog, queue));
   return problem;
+}
+
+ProblemObject object_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  return {queue.is_delayed() ? ProblemObject::Type::exchange : ProblemObject::Type::queue, queue.name,
+          std::string(vhost_name(catalog, queue.vhost))};
 }
 
 namespace {

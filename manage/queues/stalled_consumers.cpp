@@ -80,7 +80,8 @@ void StalledConsumers::add_session(const SessionListing& listing) {
   const SessionRef& self = listing.session.session_state().self;
   const std::string name = name_of(listing);
   const std::string pid = session_pid(node_name(listing.catalog, self.node), self.id);
-  for (const auto& [queue, holder] : held) add_holder(queue, {name, pid, holder.messages, holder.oldest_s});
+  for (const auto& [queue, holder] : held)
+    add_holder(queue, {name, pid, holder.messages, holder.oldest_s, listing.session.session_state().client.name});
 }
 
 void StalledConsumers::append_rows(Rows& rows) const {
@@ -89,8 +90,11 @@ void StalledConsumers::append_rows(Rows& rows) const {
   for (const auto& [queue, finding] : by_queue_) {
     JsonList holders;
     for (const Holder& one : finding.holders)
-      holders.emplace_back(
-          JsonMap{{"name", one.name}, {"pid", one.pid}, {"messages", one.messages}, {"oldest_s", one.oldest_s}});
+      holders.emplace_back(JsonMap{{"name", one.name},
+                                   {"pid", one.pid},
+                                   {"messages", one.messages},
+                                   {"oldest_s", one.oldest_s},
+                                   {"connection", one.connection}});
     queues.emplace_back(
         JsonMap{{"id", queue.value}, {"is_stalled", finding.is_stalled}, {"holders", std::move(holders)}});
   }
@@ -110,7 +114,8 @@ void StalledConsumers::add_rows(const Rows& rows) {
       for (const JsonValue& holder : list_of(*found, "holders"))
         if (const JsonMap* one = holder.if_object())
           add_holder(queue, {std::string(text_of(*one, "name")), std::string(text_of(*one, "pid")),
-                             integer_of(*one, "messages").value_or(0), integer_of(*one, "oldest_s").value_or(0)});
+                             integer_of(*one, "messages").value_or(0), integer_of(*one, "oldest_s").value_or(0),
+                             std::string(text_of(*one, "connection"))});
     }
   }
 }
@@ -125,6 +130,7 @@ Problem StalledConsumers::describe(const Finding& finding) {
   for (const Holder& one : finding.holders) {
     problem.text += fmt::format(" Connection {} has held {} unacked {} for {}.", one.name, one.messages,
                                 one.messages == 1 ? "message" : "messages", duration_text(one.oldest_s));
+    if (!one.connection.empty()) problem.objects.push_back({ProblemObject::Type::connection, one.connection});
     close.commands.push_back(ctl_command({"close_connection"}, {one.pid, "consumer is stuck"}));
   }
   if (!close.commands.empty()) problem.remedies.push_back(std::move(close));

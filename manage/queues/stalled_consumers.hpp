@@ -41,7 +41,8 @@ class StalledConsumers {
     std::string name;  // for people
     std::string pid;
     std::int64_t messages = 0;
-    std::int64_t oldest_s = 0;  // since its delivery
+    std::int64_t oldest_s = 0;    // since its delivery
+    std::string connection = {};  // its name in the HTTP API; empty: its node has version 0.5.0
   };
   struct Finding {
     bool is_stalled = false;

@@ -44,7 +44,7 @@ bool allows_registry_names(const std::string& pattern) {
 void examine_anonymous_user(const ProcessStatus& process, const std::string& user, const broker::Catalog& catalog,
                             ProblemList& problems) {
   if (catalog.find_user(user) == nullptr)
-    return problems.add("registry_anonymous_user_missing", Severity::warning, [&] {
+    return NodeProblems(process.node, problems).add("registry_anonymous_user_missing", Severity::warning, [&] {
       return Problem{fmt::format("Node {} refuses unauthenticated registry clients, because its "
                                  "registry.anonymous_user '{}' does not exist.",
                                  process.node, user),
@@ -60,7 +60,7 @@ void examine_anonymous_user(const ProcessStatus& process, const std::string& use
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     const broker::PermissionDefinition* permission = catalog.find_permission(vhost.id, user);
     if (permission == nullptr || !allows_registry_names(permission->write)) return;
-    problems.add("registry_open_to_writes", Severity::notice, [&] {
+    NodeProblems(process.node, problems).add("registry_open_to_writes", Severity::notice, [&] {
       return Problem{fmt::format("Anyone who can reach node {} can modify the registry of vhost '{}' without "
                                  "authentication, as user '{}'.",
                                  process.node, vhost.name, user),
@@ -88,7 +88,7 @@ void find_registry_problems(const ProcessStatus& process, const registry::Regist
   if (!settings.anonymous_user.empty()) examine_anonymous_user(process, settings.anonymous_user, catalog, problems);
   const std::size_t persistent = examined.store().services().of_addresses(registry::Lifetime::persistent).size();
   if (persistent == 0 || settings.has_probes) return;
-  problems.add("registry_without_probes", Severity::notice, [&] {
+  NodeProblems(process.node, problems).add("registry_without_probes", Severity::notice, [&] {
     return Problem{fmt::format("Node {} does not probe the {} persistent instance(s) in the registry, so a failed "
                                "instance may still be listed as healthy.",
                                process.node, persistent),
@@ -106,7 +106,7 @@ void find_registry_gaps(const ClusterStatus& cluster, ProblemList& problems) {
   if (example == cluster.members.end()) return;
   for (const MemberStatus& member : cluster.members) {
     if (!member.running || member.kind == "witness" || member.listeners.empty() || has_it(member)) continue;
-    problems.add("registry_on_some_nodes", Severity::notice, [&] {
+    NodeProblems(member.name, problems).add("registry_on_some_nodes", Severity::notice, [&] {
       return Problem{fmt::format("The registry is enabled on node {} but disabled on node {}, so registry clients "
                                  "cannot fail over to that node.",
                                  example->name, member.name),

@@ -8,7 +8,8 @@
 
 namespace warren::manage {
 
-void find_damage_problems(const ProcessStatus& process, ProblemList& problems) {
+void find_damage_problems(const ProcessStatus& process, ProblemList& all) {
+  const NodeProblems problems(process.node, all);
   if (!process.damage) return;
   const DamageCounts& counts = *process.damage;
   if (counts.damaged_chunks > counts.repaired_chunks)
@@ -29,7 +30,7 @@ void find_damage_problems(const ProcessStatus& process, ProblemList& problems) {
 void find_copy_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view node,
                         bool is_damaged, bool is_candidate, ProblemList& problems) {
   if (is_damaged)
-    problems.add("copy_damaged", Severity::warning, [&] {
+    NodeProblems(node, problems).add("copy_damaged", Severity::warning, [&] {
       Problem problem{
           fmt::format("has a damaged replica on {}.", node),
           {{"Start the nodes that hold the other replicas, and keep them running until this replica has caught up."}}};

@@ -26,7 +26,7 @@ Remedy remedy_for(const ExaminedReplay& replay) {
 }  // namespace
 
 void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems) {
-  problems.add("divergent_messages", Severity::warning, [&] {
+  NodeProblems(examined.node, problems).add("divergent_messages", Severity::warning, [&] {
     Problem problem{fmt::format("Node {} has {} messages for {} '{}' in vhost '{}' from the losing side of a network "
                                 "partition, and has not republished them yet.",
                                 examined.node, examined.messages, examined.is_delayed ? "delayed exchange" : "queue",
@@ -34,6 +34,8 @@ void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems)
                     {remedy_for(examined)},
                     std::string(examined.vhost)};
     if (examined.is_delayed) return problem;
+    if (examined.obstacle != ReplayObstacle::no_queue && examined.obstacle != ReplayObstacle::no_vhost)
+      problem.objects.push_back({ProblemObject::Type::queue, std::string(examined.queue), problem.vhost});
     if (examined.obstacle == ReplayObstacle::owner_away || examined.obstacle == ReplayObstacle::rejected)
       problem.remedies.push_back({"If none of the messages are needed, delete the queue.",
                                   {ctl_command({"delete_queue", "-p", examined.vhost}, {examined.queue})},

@@ -114,8 +114,9 @@ void MemberOutages::examine(const broker::Catalog& catalog, const broker::QueueD
     Affected& affected = by_cause_[{kind, fmt::format("{}", fmt::join(nodes, ", "))}];
     if (affected.queues == 0) {
       affected.first_subject = subject_of(catalog, queue);
-      affected.first_vhost = vhost_name(catalog, queue.vhost);
+      affected.first = object_of(catalog, queue);
     }
+    affected.has_other_queues |= object_of(catalog, queue) != affected.first;
     ++affected.queues;
   };
   const AbsentCopies absent = absent_copies(catalog, queue);
@@ -130,7 +131,9 @@ void MemberOutages::examine(const broker::Catalog& catalog, const broker::QueueD
 Problem MemberOutages::describe(Kind kind, const std::string& nodes, const Affected& affected) {
   const bool is_one = affected.queues == 1;
   const std::string subject = is_one ? affected.first_subject : fmt::format("{} queues", affected.queues);
-  Problem problem{{}, {}, is_one ? affected.first_vhost : ""};
+  Problem problem{{}, {}, affected.has_other_queues ? "" : affected.first.vhost};
+  // A problem of several queues is shown to all users, so it must not name any of them.
+  if (!affected.has_other_queues) problem.objects.push_back(affected.first);
   switch (kind) {
     case Kind::suspended:
       problem.text =

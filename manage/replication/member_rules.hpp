@@ -24,7 +24,8 @@ class MemberOutages {
   struct Affected {
     std::size_t queues = 0;
     std::string first_subject;
-    std::string first_vhost;
+    ProblemObject first;
+    bool has_other_queues = false;  // beside `first` and its partitions
   };
 
   static Problem describe(Kind kind, const std::string& nodes, const Affected& affected);

@@ -18,7 +18,9 @@ void examine_exchange(const broker::Catalog& catalog, const broker::VhostDefinit
                                "'{}' does not exist.",
                                exchange.definition.name, vhost.name, *alternate),
                    {collect_in_queue(catalog, vhost.id, *alternate, "#")},
-                   vhost.name};
+                   vhost.name,
+                   false,
+                   {{ProblemObject::Type::exchange, exchange.definition.name, vhost.name}}};
   });
 }
 
@@ -35,6 +37,7 @@ Problem unroutable_messages(const broker::Catalog& catalog, const broker::Exchan
                               exchange.name, vhost),
                   {{"Bind a queue, give the exchange an alternate exchange, or correct the publisher."}},
                   vhost};
+  problem.objects.push_back({ProblemObject::Type::exchange, exchange.name, vhost});
   if (exchange.type == "topic" || exchange.type == "fanout") {
     problem.remedies.push_back(collect_in_queue(catalog, exchange.vhost, exchange.name, "#"));
     problem.remedies.back().text = "Or collect all of the exchange's messages in a new queue.";

@@ -10,6 +10,8 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <functional>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -317,7 +319,38 @@ bool is_backup(const std::string& folder) {
   return std::getline(manifest, head) && head.starts_with(kHeadOfAnyFormat);
 }
 
+std::vector<ListedBackup> list_backups(const std::string& directory) {
+  std::vector<ListedBackup> found;
+  std::error_code error;
+  for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+    struct stat about {};
+    if (::stat((at->path() / "store").c_str(), &about) == 0 && S_ISDIR(about.st_mode))
+      found.push_back({at->path().filename().string(), std::nullopt, 0, about.st_mtime});
+  }
+  std::ranges::sort(found, std::greater(), [](const ListedBackup& one) { return std::tie(one.modified_s, one.name); });
+  found.resize(std::min(found.size(), kListedBackupsMax));
+  for (ListedBackup& one : found) {
+    const auto manifest = read_manifest(fs::path(directory) / one.name);
+    if (!manifest) continue;
+    one.kind = manifest->kind;
+    for (const auto& file : manifest->files) one.bytes += file.second.bytes;
+  }
+  return found;
+}
+
+IoResult refuse_parent_of_backups(const std::string& folder) {
+  if (is_backup(folder)) return Done{};
+  std::vector<ListedBackup> backups = list_backups(folder);
+  std::erase_if(backups, [](const ListedBackup& one) { return !one.kind; });
+  if (backups.empty()) return Done{};
+  return IoError{IoErrorKind::failed,
+                 fmt::format("{} is not a backup, but contains {}. Pass one of its subdirectories; the newest is {}",
+                             folder, backups.size() == 1 ? "one" : fmt::format("{} backups", backups.size()),
+                             (fs::path(folder) / backups.front().name).string())};
+}
+
 Result<BackupDescription, IoError> check_backup(const std::string& folder) {
+  if (IoResult single = refuse_parent_of_backups(folder); !single) return std::move(single.error());
   const auto manifest = read_manifest(folder);
   if (!manifest) return manifest.error();
   return read_files(folder, *manifest, {});
@@ -325,6 +358,7 @@ Result<BackupDescription, IoError> check_backup(const std::string& folder) {
 
 Result<BackupDescription, IoError> restore_backup(const std::string& folder, const std::string& data_dir) {
   if (IoResult usable = refuse_rabbitmq_data(data_dir); !usable) return std::move(usable.error());
+  if (IoResult single = refuse_parent_of_backups(folder); !single) return std::move(single.error());
   const auto manifest = read_manifest(folder);
   if (!manifest) return manifest.error();
   std::error_code error;

@@ -9,9 +9,12 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "base/time.hpp"
 #include "persist/io_error.hpp"
 
 namespace warren::persist {
@@ -74,6 +77,22 @@ class BackupWriter {
 
 // Whether the folder has the manifest of a backup. Does not read the other files.
 bool is_backup(const std::string& folder);
+
+// A subdirectory of the directory in which backups are kept.
+struct ListedBackup {
+  std::string name;
+  std::optional<BackupKind> kind;  // none: the backup is being written, was interrupted or lacks files
+  std::uint64_t bytes = 0;         // the size of its files; 0 without a `kind`
+  WallSeconds modified_s = 0;
+};
+
+// Returns the backups in the directory, the most recently modified first, and at most kListedBackupsMax. Checks the
+// sizes of their files, but not their checksums. Returns none if the directory cannot be read.
+inline constexpr std::size_t kListedBackupsMax = 1000;
+std::vector<ListedBackup> list_backups(const std::string& directory);
+
+// Fails if the folder contains backups, which operators easily pass in place of one. The error names the newest.
+IoResult refuse_parent_of_backups(const std::string& folder);
 
 // Removes the folder of a backup. If that is interrupted, the rest does not look like a complete one.
 IoResult remove_backup(const std::string& folder);

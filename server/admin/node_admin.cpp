@@ -11,6 +11,7 @@
 #include "cluster/controller/status/alarm_text.hpp"
 #include "cluster/membership/restored_member.hpp"
 #include "manage/core/errors.hpp"
+#include "manage/local/boot_request.hpp"
 #include "manage/nodes/cluster_status.hpp"
 #include "persist/disk/backup.hpp"
 #include "server/admin/offload.hpp"
@@ -42,6 +43,16 @@ void log_identity_error(const std::string& error) {
   if (!error.empty()) log({"controller: " + error, LogLevel::warning});
 }
 
+std::optional<cluster::ForcedBoot> requested_boot(const Settings& settings) {
+  using cluster::ForcedBoot;
+  const std::optional<manage::BootRequest> request = manage::read_boot_request(settings.data_dir);
+  if (!request && !settings.cluster.forces_boot) return std::nullopt;
+  if (!request) return ForcedBoot(ForcedBoot::kWaitAtEveryStart_ms, {});
+  std::vector<broker::RemoveNode> removals;
+  for (const manage::ForgottenNode& node : request->forgotten) removals.push_back({node.id, node.incarnation});
+  return ForcedBoot(ForcedBoot::kWait_ms, std::move(removals));
+}
+
 manage::NodeReply import_reply(const manage::ImportRun& run) {
   if (!run.error().empty()) return manage::AdminError{run.error(), manage::kUnavailable, "import_failed", {}};
   const std::vector<std::string>& warnings = run.warnings();
@@ -70,6 +81,7 @@ NodeAdmin::NodeAdmin(const Settings& settings, std::string run_dir, const cluste
       links_(*threads.front(), identity, settings.session.cluster_name, settings.session.max_message_size,
              settings.link_tls),
       operations_(identity_, random_identity()),
+      forced_boot_(requested_boot(settings)),
       membership_check_(identity_, listed_seeds(settings)),
       dns_seeds_(threads_.front()->context().get_executor(), settings.cluster, kSeedLookupInterval_ms,
                  [this](std::vector<std::string> seeds) { membership_check_.set_seeds(std::move(seeds)); }),
@@ -230,10 +242,29 @@ void NodeAdmin::on(manage::ForceBoot&, Requester& from) {
   if (std::string refusal = view().force_boot_refusal(); !refusal.empty())
     return from.answer(manage::AdminError{std::move(refusal), manage::kUnavailable, "no_definitions", {}});
   const bool is_disc = view().kind() == broker::NodeKind::disc;
-  restore_.is_forced = true;
-  threads_.front()->run_input(shard::ForceRecovery{});
+  force_recovery();
   if (is_disc) return from.answer(Done{});
   conversion_ = hold(std::move(from));
+}
+
+void NodeAdmin::force_recovery() {
+  restore_.is_forced = true;
+  threads_.front()->run_input(shard::ForceRecovery{});
+}
+
+void NodeAdmin::continue_forced_boot() {
+  cluster::ForcedBootEffects effects;
+  forced_boot_->step(view(), read_clocks().instant_ms, effects);
+  for (const LogLine& line : effects.log) log(line);
+  if (effects.force_recovery) force_recovery();
+  for (const broker::RemoveNode& removal : effects.removals)
+    run(manage::ChangeCatalog{removal}, access::Principal::of_operator(), [](const manage::NodeReply& reply) {
+      if (const auto* error = std::get_if<broker::ClientError>(&reply))
+        log({"controller: forget_cluster_node --offline has failed: " + error->text, LogLevel::error});
+    });
+  if (!effects.is_finished) return;
+  forced_boot_.reset();
+  manage::remove_boot_request(settings_.data_dir);
 }
 
 void NodeAdmin::store_identity(std::function<Result<Done, std::string>()> write,
@@ -293,6 +324,7 @@ manage::ProcessStatus NodeAdmin::process_status() const {
     status.waits_for =
         cluster::restored_member_waits_for(catalog(), cluster::hand_over_roles(catalog(), identity_.self));
   status.app_running = app_running() && status.waits_for.empty();
+  status.is_joining = view().is_joining();
   status.paused = view().controller().is_paused();
   status.draining = self != nullptr && self->draining;
   status.health = manage::health_of(self);
@@ -329,7 +361,7 @@ void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
     process_.restart();
   }
   if (!effects.removed_by.empty()) {
-    const std::string folder = std::filesystem::absolute(settings_.data_dir).lexically_normal().string();
+    const std::string folder = absolute_data_dir(settings_);
     process_.stop_with_error(fmt::format(
         "node {} was removed from its cluster, according to node {}. To rejoin as a new node, move its "
         "data directory {} elsewhere and start the node. If it held the only replica of a queue, the messages are "
@@ -350,10 +382,8 @@ void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
     threads_.front()->run_input(shard::SetServing{*effects.set_serving});
     step(cluster::ServingChanged{shard().serving()});
   }
-  if (effects.force_recovery) {
-    restore_.is_forced = true;
-    threads_.front()->run_input(shard::ForceRecovery{});
-  }
+  if (effects.find_empty_queues_of) find_empty_queues(effects.find_empty_queues_of);
+  if (effects.force_recovery) force_recovery();
   for (cluster::OperatorProposal& proposal : effects.proposals) propose(proposal.request, std::move(proposal.command));
   send(std::move(effects.calls), std::move(effects.replies));
 }
@@ -425,6 +455,7 @@ void NodeAdmin::schedule_check() {
     apply_effects(std::move(effects));
     step(cluster::CheckWaiting{read_clocks().instant_ms});
     stop_if_second_process(read_clocks().instant_ms);
+    if (forced_boot_) continue_forced_boot();
     if (is_restoring()) continue_restore();
     if (conversion_ != 0) finish_conversion();
     schedule_check();

@@ -7,11 +7,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "cluster/controller/controller.hpp"
+#include "cluster/membership/forced_boot.hpp"
 #include "cluster/membership/formation_service.hpp"
 #include "cluster/membership/membership_check.hpp"
 #include "cluster/membership/membership_operations.hpp"
@@ -170,11 +172,17 @@ class NodeAdmin {
   // The node has the data of a backup, and has not served since.
   bool is_restoring() const;
   void continue_restore();
+  void force_recovery();
+  void continue_forced_boot();
   void finish_conversion();
   void stop_if_second_process(Instant now);
   void schedule_check();
   void apply_effects(cluster::MembershipCheckEffects effects);
   void apply_effects(cluster::FormationServiceEffects effects);
+  // Sends the query to another node, and adds its rows to the listing `number`.
+  void query_node(const broker::NodeDefinition& node, const manage::ShardQuery& query, std::uint64_t number);
+  // Passes the result to the membership operations.
+  void find_empty_queues(NodeId node);
   bool on_query(std::uint64_t rpc_id, const std::string& request);
   void on_rows(std::uint64_t number, manage::Rows rows);
   void on_unanswered(std::uint64_t number, const std::string& node);
@@ -193,6 +201,7 @@ class NodeAdmin {
   std::map<std::uint64_t, Requester> pending_replies_;
   std::map<std::uint64_t, PendingListing> pending_listings_;
   cluster::MembershipOperations operations_;
+  std::optional<cluster::ForcedBoot> forced_boot_;  // none: not requested, or finished
   cluster::MembershipCheck membership_check_;
   DnsSeeds dns_seeds_;
   cluster::FormationService formation_service_;

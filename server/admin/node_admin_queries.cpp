@@ -9,6 +9,8 @@
 #include "manage/nodes/node_cells.hpp"
 #include "server/admin/node_admin.hpp"
 #include "server/admin/offload.hpp"
+#include "server/backup/backup_listing.hpp"
+#include "server/clocks.hpp"
 #include "server/log.hpp"
 #include "server/shard_thread.hpp"
 #include "shard/status/metric_sampler.hpp"
@@ -49,7 +51,8 @@ void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
   gathering.on_done = std::move(found);
   std::vector<const broker::NodeDefinition*> others;
   const std::set<NodeId> owners = owners_of(query.only, catalog());
-  const bool asks_all_members = query.kind == manage::QueryKind::problems || query.kind == manage::QueryKind::secrets;
+  const bool asks_all_members = query.kind == manage::QueryKind::problems || query.kind == manage::QueryKind::secrets ||
+                                query.kind == manage::QueryKind::backups;
   catalog().for_each_node([&](const broker::NodeDefinition& node) {
     // A node that is down, but whose process may still run, may also have clients.
     const bool is_silent = view().controller().detector().is_unreachable(node.id);
@@ -61,28 +64,46 @@ void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
       others.push_back(&node);
   });
   gathering.pending = 1 + others.size();
+  for (const broker::NodeDefinition* node : others) query_node(*node, query, number);
+  run_local(query, [this, number](manage::Rows rows) { on_rows(number, std::move(rows)); });
+}
+
+void NodeAdmin::query_node(const broker::NodeDefinition& node, const manage::ShardQuery& query, std::uint64_t number) {
   const std::string line = cluster::encode(cluster::QueryRequest{manage::encode_query(query)});
   const int timeout_ms = kRowsTimeout_ms + static_cast<int>(query.timeout_ms);
-  for (const broker::NodeDefinition* node : others)
-    peer_driver_.peers().call(node->host, node->cluster_port, line, timeout_ms,
-                              [this, number, name = node->name](RpcOutcome response) {
-                                if (!response) return on_unanswered(number, name);
-                                const bool takes_long = response->size() > kDecodedBytesMax;
-                                offload_if(
-                                    takes_long, threads_.front()->context().get_executor(),
-                                    [text = std::move(*response)] { return rows_in_response(text); },
-                                    [this, number, name](std::optional<manage::Rows> rows) {
-                                      if (rows)
-                                        on_rows(number, std::move(*rows));
-                                      else
-                                        on_unanswered(number, name);
-                                    },
-                                    [this, number, name](std::string_view description) {
-                                      log(closed_after_exception("query to node " + name, description));
+  peer_driver_.peers().call(node.host, node.cluster_port, line, timeout_ms,
+                            [this, number, name = node.name](RpcOutcome response) {
+                              if (!response) return on_unanswered(number, name);
+                              const bool takes_long = response->size() > kDecodedBytesMax;
+                              offload_if(
+                                  takes_long, threads_.front()->context().get_executor(),
+                                  [text = std::move(*response)] { return rows_in_response(text); },
+                                  [this, number, name](std::optional<manage::Rows> rows) {
+                                    if (rows)
+                                      on_rows(number, std::move(*rows));
+                                    else
                                       on_unanswered(number, name);
-                                    });
-                              });
-  run_local(query, [this, number](manage::Rows rows) { on_rows(number, std::move(rows)); });
+                                  },
+                                  [this, number, name](std::string_view description) {
+                                    log(closed_after_exception("query to node " + name, description));
+                                    on_unanswered(number, name);
+                                  });
+                            });
+}
+
+void NodeAdmin::find_empty_queues(NodeId node) {
+  const manage::ShardQuery query{manage::QueryKind::empty_queues, {}, {}};
+  const auto on_done = [this](const manage::Rows& rows) {
+    cluster::EmptyQueuesFound found;
+    for (const manage::Row& row : rows)
+      found.queues.emplace(static_cast<std::uint64_t>(integer_of(row.cells, manage::kEmptyQueue).value_or(0)));
+    step(found);
+  };
+  if (node == identity_.self) return run_local(query, on_done);
+  if (view().controller().detector().is_unreachable(node)) return on_done({});
+  const std::uint64_t number = ++last_id_;
+  pending_listings_[number] = {[on_done](const manage::Rows& rows, const auto&) { on_done(rows); }, {}, 1};
+  query_node(*catalog().node(node), query, number);
 }
 
 void NodeAdmin::collect_status(std::function<void(manage::ProcessStatus)> done) {
@@ -119,7 +140,16 @@ void NodeAdmin::run_local(const manage::ShardQuery& query, RowsHandler found) {
     });
   if (query.kind == manage::QueryKind::secrets)
     return found({{identity_.name, manage::secret_cells(process_.secret_status())}});
-  if (query.kind >= manage::QueryKind::shovels) return links_.run(query, std::move(found));
+  if (query.kind == manage::QueryKind::backups)
+    return offload_if(
+        !settings_.backups.directory.empty(), threads_.front()->context().get_executor(),
+        [this] { return backup_rows(settings_, read_clocks().wall_s); }, found,
+        [found](std::string_view description) {
+          log(closed_after_exception("listing of backups", description));
+          found({});
+        });
+  if (query.kind >= manage::QueryKind::shovels && query.kind <= manage::QueryKind::link_restart)
+    return links_.run(query, std::move(found));
   const std::uint64_t number = ++last_id_;
   auto on_done = [found = std::move(found)](manage::Rows rows, const std::vector<std::string>&) {
     found(std::move(rows));

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 #include <fstream>
 #include <iterator>
@@ -18,6 +19,7 @@
 #include "server/log/log_writer.hpp"
 #include "server/settings/effective_settings.hpp"
 #include "server/settings/values.hpp"
+#include "server/shard_thread.hpp"
 
 namespace warren::server {
 namespace {
@@ -134,6 +136,21 @@ manage::NodeReply ProcessCommands::on(const manage::SetLogLevel& command) {
   return Done{};
 }
 
+manage::NodeReply ProcessCommands::on(const manage::SetConsumerTimeout& command) {
+  Settings settings = settings_;
+  if (const auto applied = apply_setting(settings, "consumer_timeout", command.value); !applied)
+    return manage::invalid_argument(applied.error());
+  consumer_timeout_ms_ = settings.session.consumer_timeout_ms;
+  for (const std::unique_ptr<ShardThread>& thread : threads_)
+    thread->post_input(shard::SetConsumerTimeout{consumer_timeout_ms_});
+  return Done{};
+}
+
+manage::NodeReply ProcessCommands::on(const manage::ReloadConfiguration&) {
+  ::kill(::getpid(), SIGHUP);
+  return Done{};
+}
+
 manage::NodeReply ProcessCommands::on(const manage::ReadLog& command) {
   const std::string& path = log_.settings().file;
   if (path.empty() && !log_.settings().console)
@@ -169,6 +186,7 @@ manage::NodeReply ProcessCommands::on(const manage::GetProcessInfo& command) {
     case manage::ProcessInfo::settings: {
       Settings settings = settings_;
       settings.log = log_.settings();
+      settings.session.consumer_timeout_ms = consumer_timeout_ms_;
       return manage::JsonReply{settings_rows(settings)};
     }
     case manage::ProcessInfo::environment: return manage::JsonReply{environment_rows()};

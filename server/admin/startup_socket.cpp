@@ -39,6 +39,7 @@ StartupSocket::StartupSocket(const Settings& settings, std::string run_dir)
       data_dir_(settings.data_dir),
       config_file_(settings.config_file),
       pid_file_(settings.pid_file),
+      platform_(settings.admin_rules.platform),
       run_dir_(std::move(run_dir)),
       started_ms_(read_clocks().instant_ms),
       signals_(context_, {SIGTERM, SIGINT}, [this](int) { end_process(); }),
@@ -118,6 +119,7 @@ manage::AdminResult StartupSocket::result_without_shards(const manage::RequestSt
   if (rows == nullptr || rows->query.kind != manage::QueryKind::problems) return waiting_error(name_, status.waits_for);
   manage::ProblemList problems;
   manage::find_node_problems(status, problems);
+  problems.fit_remedies(platform_, name_);
   return JsonValue(problems.report([](std::string_view) { return true; }));
 }
 

@@ -52,6 +52,7 @@ class StartupSocket {
   const std::string data_dir_;
   const std::string config_file_;
   const std::string pid_file_;
+  const manage::Platform platform_;
   const std::string run_dir_;
   const Instant started_ms_;
   std::mutex exit_mutex_;    // held by end_process() until the process has ended

@@ -14,14 +14,14 @@ namespace {
 constexpr std::int64_t kFirstDelay_s = 600;
 constexpr std::size_t kSuffixBytes = 9;
 
+}  // namespace
+
 std::optional<WallSeconds> time_in_name(const std::string& name) {
   std::tm time{};
   const char* rest = ::strptime(name.c_str(), "%Y%m%d-%H%M%S", &time);
   if (rest == nullptr || *rest != '_' || std::string_view(rest).size() != kSuffixBytes) return std::nullopt;
   return ::timegm(&time);
 }
-
-}  // namespace
 
 BackupSchedule::BackupSchedule(const BackupSettings& settings, std::uint64_t cluster, WallSeconds started_s,
                                const std::vector<FoundBackup>& found)

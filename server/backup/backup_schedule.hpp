@@ -20,6 +20,9 @@ struct FoundBackup {
   bool is_complete = false;
 };
 
+// The time at which the scheduled backup of this name began; none: the name is not that of a scheduled backup.
+std::optional<WallSeconds> time_in_name(const std::string& name);
+
 class BackupSchedule {
  public:
   // `cluster`: its random number. `started_s`: of this process. Ignores names that it would not give itself.

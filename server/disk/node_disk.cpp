@@ -12,6 +12,7 @@
 #include <system_error>
 
 #include "cluster/raft/persistent_state.hpp"
+#include "manage/local/boot_request.hpp"
 #include "manage/secret/random.hpp"
 #include "persist/disk/backup.hpp"
 #include "persist/disk/rabbitmq_data.hpp"
@@ -125,6 +126,7 @@ NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
     if (!stored->error.empty()) log({stored->error, LogLevel::error});
     if (stored->erase_data) {
       erase_data_files(folder);
+      manage::remove_boot_request(folder);
       finish_restore();
     }
     if (stored->is_given_up()) {

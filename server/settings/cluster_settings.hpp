@@ -36,7 +36,8 @@ struct DiscoverySettings {
 };
 
 struct ClusterSettings {
-  std::uint16_t port = 0;  // 0: the AMQP port + 20000
+  bool forces_boot = false;  // RABBITMQ_FORCE_BOOT: every start is treated as if it followed force_boot
+  std::uint16_t port = 0;    // 0: the AMQP port + 20000
   bool port_given = false;
   std::string listen_address;         // of the port
   std::string secret_file;            // empty: .warren_secret in the home directory, or in the data directory

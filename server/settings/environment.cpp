@@ -69,14 +69,17 @@ bool parse_node_type(const ValueText& value, Settings& settings) {
   return true;
 }
 
-// The image sets WARREN_PLATFORM, and Kubernetes describes its API to every pod.
+// The image sets WARREN_PLATFORM, Kubernetes describes its API to every pod, and systemd gives a service its socket.
 manage::Platform platform_of(const SettingsSource& source) {
   const auto variable = [&source](const char* name) {
     const char* value = source.environment(name);
     return std::string(value == nullptr ? "" : value);
   };
   using Kind = manage::Platform::Kind;
-  if (variable("WARREN_PLATFORM") != "container") return {};
+  if (variable("WARREN_PLATFORM") != "container") {
+    if (variable("NOTIFY_SOCKET").empty()) return {Kind::process};
+    return manage::service_platform(source.read_file("/proc/self/cgroup").value_or(""));
+  }
   if (variable("KUBERNETES_SERVICE_HOST").empty()) return {Kind::container};
   return {Kind::pod, variable("POD_NAMESPACE")};
 }
@@ -225,6 +228,7 @@ void Environment::apply_node_name(Settings& settings) {
 std::string Environment::apply_defaults(Settings& settings) {
   apply_node_name(settings);
   settings.admin_rules.platform = platform_of(source_);
+  settings.cluster.forces_boot = is_yes(value("FORCE_BOOT"));
   if (is_yes(value("LOAD_DEFINITIONS"))) {
     const std::string file = value("DEFINITIONS_FILE");
     settings.definitions_file = file.empty() ? "/app/load_definition.json" : file;

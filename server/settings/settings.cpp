@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <tuple>
 #include <utility>
 
@@ -181,6 +182,10 @@ std::vector<std::string> apply_sources(const SettingsSource& source, Settings& s
 }
 
 }  // namespace
+
+std::string absolute_data_dir(const Settings& settings) {
+  return std::filesystem::absolute(settings.data_dir).lexically_normal().string();
+}
 
 void set_node_name(Settings& settings, const std::string& name) {
   settings.name = name;

@@ -79,6 +79,8 @@ struct Settings {
   std::map<std::string, std::size_t> value_hashes;
 };
 
+std::string absolute_data_dir(const Settings& settings);
+
 // Renames the node, and the cluster if it has the default name.
 void set_node_name(Settings& settings, const std::string& name);
 

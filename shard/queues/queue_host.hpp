@@ -192,6 +192,8 @@ class QueueHost {
   bool is_candidate(QueueId id) const { return find(id) != nullptr && find(id)->candidate() != nullptr; }
   // Returns the stamp and trust level of this shard's replica of the queue, or nothing if the shard hosts no replica.
   std::optional<broker::CopyState> copy_state(QueueId id) const;
+  // Whether this shard owns the queue, and deleting the queue and this node's data would lose none of its messages.
+  bool is_known_empty(QueueId id) const;
   // Returns the log lines about elections that were produced since the last call.
   LogLines take_log() { return elections_.take_log(); }
   // Returns the queue's replicator. Null if this shard does not own the queue, or the queue has no mirrors.

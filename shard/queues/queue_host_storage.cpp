@@ -114,6 +114,17 @@ void QueueHost::request_chunks(std::vector<broker::ChunkRequest>& loads, bool pa
   streams_.cache.trim(thresholds_.ready_bytes / 2);
 }
 
+bool QueueHost::is_known_empty(QueueId id) const {
+  const broker::QueueDefinition* queue = catalog_.queue(id);
+  if (queue == nullptr || find(id) == nullptr || messages_of(id) == nullptr) return false;
+  // Until an election has ended, another replica may turn out to have messages.
+  if (is_candidate(id) && (!queue->mirrors.empty() || !queue->retained->empty())) return false;
+  bool has_divergent_messages = false;
+  divergent_.for_each(
+      [&](const HeldMessages& held) { has_divergent_messages |= held.queue.definition.name == queue->name; });
+  return !has_divergent_messages && messages_of(id)->positions().empty();
+}
+
 std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now, HostEffects effects) {
   const OpenQueue hosted = open_with_policy(read.load.queue.id, now, effects);
   if (!hosted) {
@@ -125,9 +136,14 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
     if (hosted->verification == nullptr) return 0;
     hosted->verification->on_chunk_loaded(read.load, read.messages, hosted->paged.messages);
   } else if (read.load.is<broker::ForCatchUp>()) {
-    if (hosted->replicator == nullptr ||
-        !hosted->replicator->on_chunk_loaded(read.load, read.messages, hosted->paged.messages))
-      return 0;
+    if (hosted->replicator == nullptr) return 0;
+    const auto skipped = hosted->replicator->on_chunk_loaded(read.load, read.messages, hosted->paged.messages);
+    if (!skipped) return 0;
+    lost = *skipped;
+    // An owner that stays counts these messages when its consumers reach them. One that moves away never does.
+    const broker::QueueDefinition* queue = catalog_.queue(hosted->ref.id);
+    if (lost != 0 && queue != nullptr && queue->move.to == std::get<broker::ForCatchUp>(read.load.purpose).mirror)
+      removals_.record(broker::RemovalReason::damaged, hosted->ref.id, lost);
   } else if (gate_.admit(phase_of(*hosted), read, now.instant_ms)) {
     broker::QueueEffects out = hosted.begin_input();
     lost = hosted->queue->on_chunk_loaded(read.load.level, read.load.first, read.messages, now, out);

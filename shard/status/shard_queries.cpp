@@ -60,6 +60,10 @@ void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catal
   rows.push_back(manage::queue_row(query, listing));
 }
 
+void add_if_empty(QueueId id, const QueueHost& queues, manage::Rows& rows) {
+  if (queues.is_known_empty(id)) rows.push_back({{}, {{manage::kEmptyQueue, id.value}}});
+}
+
 void examine_copy(const broker::Catalog& catalog, QueueId id, const QueueHost& queues, std::string_view node,
                   manage::ProblemList& problems) {
   const broker::QueueDefinition* queue = catalog.queue(id);
@@ -67,6 +71,16 @@ void examine_copy(const broker::Catalog& catalog, QueueId id, const QueueHost& q
   if (queue != nullptr && copy)
     manage::find_copy_problems(catalog, *queue, node, copy->trust == broker::Trust::damaged, queues.is_candidate(id),
                                problems);
+}
+
+std::vector<QueueId> queues_to_examine(const manage::ShardQuery& query, const broker::Catalog& catalog,
+                                       const QueueHost& queues) {
+  std::vector<QueueId> found;
+  if (!query.queue)
+    queues.for_each([&](QueueId id) { found.push_back(id); });
+  else if (const broker::QueueDefinition* queue = catalog.queue(query.queue))
+    broker::for_each_partition(catalog, *queue, [&](const auto& one) { found.push_back(one.ref.id); });
+  return found;
 }
 
 void examine_replays(const QueueHost& queues, std::string_view node, manage::ProblemList& problems) {
@@ -121,7 +135,7 @@ void ShardQueries::start(const RunQuery& input, const broker::Catalog& catalog, 
     return messages_.start(input, catalog, queues, now);
   if (query.kind <= manage::QueryKind::consumers || query.kind == manage::QueryKind::problems ||
       query.kind == manage::QueryKind::vhost_counts || query.kind == manage::QueryKind::exchange_counts ||
-      query.kind == manage::QueryKind::unacked)
+      query.kind == manage::QueryKind::unacked || query.kind == manage::QueryKind::empty_queues)
     return start_listing({.query_id = input.query_id, .query = std::move(query), .started = now.instant_ms}, catalog,
                          queues, sessions);
   results_.push_back({input.query_id, rows_of(query, catalog, queues, sessions, now)});
@@ -139,9 +153,11 @@ void ShardQueries::start_listing(Listing started, const broker::Catalog& catalog
   } else if (listing.query.kind == manage::QueryKind::exchange_counts) {
     listing.rows.push_back(exchange_count_row(listing.query.samples, nullptr));
     listing.exchanges = manage::exchanges_in(catalog, listing.query.vhost);
+  } else if (listing.query.kind == manage::QueryKind::empty_queues) {
+    queues.for_each([&](QueueId id) { listing.queues.push_back(id); });
   } else if (listing.query.kind != manage::QueryKind::queues) {
     if (listing.query.kind == manage::QueryKind::problems)
-      queues.for_each([&](QueueId id) { listing.queues.push_back(id); });
+      listing.queues = queues_to_examine(listing.query, catalog, queues);
     sessions.inspect([&](const broker::session::Session& session) {
       const broker::session::SessionState& state = session.session_state();
       if (manage::matches_query(listing.query, state)) listing.sessions.push_back(state.self.id);
@@ -181,6 +197,8 @@ bool ShardQueries::visit_next(Listing& listing, const broker::Catalog& catalog, 
   if (!listing.queues.empty()) {
     if (query.kind == manage::QueryKind::problems)
       examine_queue(listing, catalog, queues, sessions, now);
+    else if (query.kind == manage::QueryKind::empty_queues)
+      add_if_empty(listing.queues.back(), queues, listing.rows);
     else
       add_queue_row(query, catalog, listing.queues.back(), queues, now, listing.rows);
     listing.queues.pop_back();
@@ -232,7 +250,7 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
     if (listing.query.kind == manage::QueryKind::problems) {
       manage::find_client_problems(sessions.counts(), catalog, listing.problems);
       examine_replays(queues, sessions.node_name(), listing.problems);
-      manage::find_removal_problems(queues.removals(), sessions.node_name(), listing.problems);
+      manage::find_removal_problems(queues.removals(), catalog, sessions.node_name(), listing.problems);
       report_memory_holders(listing, catalog, sessions);
     }
     listing.problems.append_rows(listing.rows);

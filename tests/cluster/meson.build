@@ -27,6 +27,7 @@ cluster_tests = files(
   'controller/status/peer_statuses_test.cpp',
   'failure_detector_test.cpp',
   'membership/cluster_search_test.cpp',
+  'membership/forced_boot_test.cpp',
   'membership/formation_messages_test.cpp',
   'membership/formation_service_test.cpp',
   'membership/formation_test.cpp',

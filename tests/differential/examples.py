@@ -93,6 +93,7 @@ EXAMPLES = [
 # Routes that only one of the brokers has, or that only repeat another one. They have no variants.
 PLAIN_EXAMPLES = [
     Case("PUT topic-permissions/v/manager/x", {"exchange": "x", "write": "^a", "read": "^b"}),
+    *(Case(f"GET {path}") for path in ("backups", f"nodes/{NODE}/problems", "queues/v/q/problems", "connections/CONNECTION/problems")),
     *(Case(f"GET {path}") for path in ("doctor", "cluster", "placement", "message-jobs/v", "message-jobs/v/q")),
     *(
         Case(f"GET health/checks/{check}")

@@ -1,7 +1,6 @@
 """Follows the advice of `warrenctl doctor` word for word."""
 
 import json
-import signal
 import subprocess
 
 from tests.support.mirrored import await_mirrors, drained, fill, numbered, policy
@@ -42,16 +41,9 @@ def healthy(cluster, *kinds, settings=""):
 
 def execute(node, command):
     """Runs a command as on the host of a node."""
-    services = {
-        "start": node.launch,
-        "restart": node.restart,
-        "reload": lambda: node.process.send_signal(signal.SIGHUP),
-    }
-    if command.startswith("systemctl "):
-        services[command.split()[1]]()
-        return
-    environment = {**node.environment, "WARREN_NODENAME": node.name, "PATH": f"{BUILD}:/usr/bin:/bin"}
-    command = command.replace("USER", "guest").replace("VHOST", "/")
+    # A command without a target of its own fails.
+    environment = {**node.environment, "WARREN_NODENAME": "other@cluster.invalid", "PATH": f"{BUILD}:/usr/bin:/bin"}
+    command = command.replace("USER", "guest").replace("VHOST", "/").replace("-n NODE", f"-n {node.name}")
     done = subprocess.run(
         ["bash", "-c", command], env=environment, capture_output=True, text=True, timeout=60, check=False
     )
@@ -77,6 +69,11 @@ def follow(node, rule, remedy=0, loses=False, by_hand=None, on=None, within=15):
         host = on or next((one for one in node.cluster.nodes if one.name == chosen["node"]), node)
         for command in chosen["commands"]:
             execute(host, command)
+        # The nodes are no services, so doctor must not suggest systemctl.
+        if "To start it, use the command" in chosen["text"]:
+            host.launch()
+        elif "To restart it, use the command" in chosen["text"]:
+            host.restart()
     wait_for(lambda: not find(node, rule), what=f"{rule} is repaired")
 
 

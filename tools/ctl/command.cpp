@@ -11,6 +11,7 @@
 #include "tools/ctl/print/erlang.hpp"
 #include "tools/ctl/print/rows.hpp"
 #include "tools/ctl/print/sections.hpp"
+#include "tools/ctl/target.hpp"
 
 namespace warren::ctl {
 namespace {
@@ -74,6 +75,8 @@ int CommandRun::run() {
   if (is("await_online_synchronized_mirror")) return await_in_sync_mirrors();
   if (is("add_member") || is("delete_member") || is("add_replica") || is("delete_replica") || is("convert_queue"))
     return change_members();
+  if (is("join_cluster") || is("change_cluster_node_type")) return join_cluster();
+  if (is("force_boot") || is("forget_cluster_node")) return run_even_if_stopped();
   if (is("sync_queue")) return sync_queue();
   if (is("rebalance") || is("post_upgrade")) return rebalance();
   if (is("decommission")) return decommission();
@@ -83,7 +86,7 @@ int CommandRun::run() {
   if (is("export_definitions")) return export_definitions();
   if (is("import_definitions")) return import_definitions();
   if (is("check_definitions")) return check_definitions();
-  if (is("migrate")) return run_migrate(invocation_, client_, environment_);
+  if (is("migrate")) return migrate();
   if (is("set_config")) return set_config();
   if (is("import_configs")) return import_configs();
   if (is("export_configs")) return export_configs();
@@ -91,6 +94,14 @@ int CommandRun::run() {
   if (is("restore_queue") || is("restore_vhost")) return restore_queues();
   if (const std::optional<int> code = run_diagnostics()) return *code;
   return request_and_print();
+}
+
+int CommandRun::migrate() {
+  ToolEnvironment targeted = environment_;
+  targeted.out = [this](std::string_view text) {
+    environment_.out(with_target(std::string(text), invocation_.common));
+  };
+  return run_migrate(invocation_, client_, targeted);
 }
 
 std::int64_t CommandRun::timeout_ms() const {
@@ -117,6 +128,7 @@ int CommandRun::request_and_print(JsonMap arguments) {
     return print_error(failure);
   }
   print_warnings(**answer);
+  if (is("doctor") && (*answer)->is_object()) add_target((*answer)->get_object(), invocation_.common);
   print(**answer);
   const JsonMap* report = invocation_.operation->shape == ResultShape::report ? (*answer)->if_object() : nullptr;
   return report != nullptr && flag_of(*report, "failed") ? manage::kUnavailable : manage::kOk;
@@ -195,6 +207,7 @@ void CommandRun::print_plain(const JsonValue& value) {
 }
 
 int CommandRun::print_error(AdminError failure) {
+  failure.message = with_target(std::move(failure.message), invocation_.common);
   // Scripts for RabbitMQ's tools may compare the whole term.
   if (!environment_.program.starts_with("rabbitmq") && invocation_.common.format != Format::erlang)
     failure.message = without_error_term(failure.message);
@@ -224,10 +237,6 @@ int CommandRun::print_error(const ConnectError& error) {
         fmt::format("Error:\nFailed to connect and authenticate to {} in {} ms", client_.name(), timeout_ms()),
         manage::kUnavailable);
   environment_.err(error.why);
-  if (is("force_boot"))
-    environment_.err(
-        "\nUnlike in RabbitMQ, force_boot needs a running node: start the node, then repeat this command while it is "
-        "waiting for its peers.\n");
   return manage::kUnavailable;
 }
 

@@ -35,6 +35,11 @@ class CommandRun {
   JsonMap queue_arguments() const;
   int sync_queue();
   int run_job();
+  // These are in command_membership.cpp. join_cluster() also runs change_cluster_node_type, which joins again.
+  int join_cluster();
+  std::string completed_member() const;
+  int await_arrival();
+  int run_even_if_stopped();
   // These are in command_moves.cpp.
   int rebalance();
   int decommission();
@@ -46,6 +51,7 @@ class CommandRun {
   int export_definitions();
   int import_definitions();
   int check_definitions();
+  int migrate();
   int set_config();
   int import_configs();
   int export_configs();

@@ -14,10 +14,12 @@ namespace {
 
 using manage::AdminResult;
 
-// An expression without white space and final dot, in which each binary is replaced with "Text".
+// An expression without white space and final dot, in which each binary is replaced with "Text", and a number as
+// the last argument with "Number".
 struct Expression {
   std::string form;
   std::vector<std::string> texts;
+  std::string number;  // without Erlang's digit separators
 };
 
 // Removes a string literal. Requires: the opening quote has been removed.
@@ -42,6 +44,13 @@ Expression read_expression(std::string_view rest) {
       if (read.form.ends_with(binary)) read.form.replace(read.form.size() - binary.size(), binary.size(), "Text");
   }
   if (read.form.ends_with('.')) read.form.pop_back();
+  const std::size_t last = read.form.rfind(',') + 1;
+  const std::size_t end = read.form.find_first_not_of("0123456789_", last);
+  if (last != 0 && end != last && end + 1 == read.form.size()) {
+    read.number = read.form.substr(last, end - last);
+    std::erase(read.number, '_');
+    read.form.replace(last, end - last, "Number");
+  }
   return read;
 }
 
@@ -69,6 +78,22 @@ AdminResult reached_cluster_size(const Expression&, const RunCommand& run_comman
   const AdminResult check = run_command({"check_target_cluster_size", {}});
   if (!check && check.error().kind != "check_failed") return check;
   return JsonValue(erlang_boolean(static_cast<bool>(check)));
+}
+
+AdminResult set_consumer_timeout(const Expression& expression, const RunCommand& run_command) {
+  const std::string value = expression.number.empty() ? "undefined" : expression.number;
+  const AdminResult set = run_command({"set_consumer_timeout", {{"milliseconds", value}}});
+  return set ? AdminResult(JsonValue("ok")) : set;
+}
+
+AdminResult get_consumer_timeout(const Expression&, const RunCommand& run_command) {
+  const AdminResult settings = run_command({"environment", {}});
+  if (!settings || !settings->is_array()) return settings;
+  for (const JsonValue& row : settings->get_array())
+    if (const JsonMap* cells = row.if_object();
+        cells != nullptr && text_of(*cells, "name") == "consumer_timeout" && text_of(*cells, "value") != "undefined")
+      return JsonValue(fmt::format("{{ok,{}}}", text_of(*cells, "value")));
+  return JsonValue("undefined");
 }
 
 using StatusTerm = std::string (*)(const JsonMap& status);
@@ -103,6 +128,10 @@ struct KnownExpression {
 };
 
 constexpr KnownExpression kKnownExpressions[] = {
+    {"application:get_env(rabbit,consumer_timeout)", get_consumer_timeout},
+    {"application:set_env(rabbit,consumer_timeout,Number)", set_consumer_timeout},
+    {"application:set_env(rabbit,consumer_timeout,undefined)", set_consumer_timeout},
+    {"application:unset_env(rabbit,consumer_timeout)", set_consumer_timeout},
     {"node()", of_process<node_term>},
     {"rabbit:is_running()", of_process<running_term>},
     {"rabbit_access_control:check_user_pass_login(Text,Text)", check_login},
@@ -121,9 +150,10 @@ constexpr KnownExpression kKnownExpressions[] = {
 AdminResult evaluate(std::string_view expression, const RunCommand& run_command) {
   const Expression read = read_expression(expression);
   const auto* known = std::ranges::find(kKnownExpressions, read.form, &KnownExpression::form);
-  // The expression may have the word "Text" itself.
+  // The expression may have the words "Text" and "Number" itself.
   const std::size_t texts = read.form.find("Text") == std::string::npos ? 0 : 2;
-  if (known != std::end(kKnownExpressions) && read.texts.size() == texts) return known->answer(read, run_command);
+  const bool has_values = read.texts.size() == texts && read.form.ends_with("Number)") != read.number.empty();
+  if (known != std::end(kKnownExpressions) && has_values) return known->answer(read, run_command);
   std::string message =
       "Warren does not run on Erlang. eval supports only these expressions, with Text as <<\"text\">>:";
   for (const KnownExpression& one : kKnownExpressions) message += fmt::format("\n  {}.", one.form);

@@ -36,6 +36,8 @@ struct ToolEnvironment {
   std::function<void(std::string_view)> show_progress = {};
   // Returns the names of the nodes with a control socket on this machine.
   std::function<std::vector<std::string>()> local_nodes = {};
+  // See possible_data_directories().
+  std::function<std::vector<std::string>()> data_directories = {};
 };
 
 // Runs the command in the words after the program's name. Returns the exit code.

@@ -50,7 +50,7 @@ void StartCheck::step(const StatusReceived& input, const ClusterView& view, Inst
   effects.output.fatal_error =
       finding +
       ", and it has served alone since. Save its data directory for 'warrenctl restore_queue', and then replace this "
-      "node. Keep the other nodes; if they wait for this one, run 'warrenctl force_boot' on one of them";
+      "node. Keep the other nodes; if they wait for this one, run force_boot on one of them";
 }
 
 void StartCheck::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {

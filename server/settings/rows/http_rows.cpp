@@ -104,9 +104,8 @@ constexpr std::size_t kBodyBytesCeiling = 64 << 20;
 
 bool parse_path_prefix(const ValueText& value, std::string& prefix) {
   const std::string_view text = value.text;
-  prefix = text == "/" ? "" : text;
-  return (text.starts_with('/') && (text == "/" || !text.ends_with('/'))) ||
-         value.reject("a path that starts with a slash and has no trailing slash");
+  prefix = text.substr(0, text.find_last_not_of('/') + 1);
+  return text.starts_with('/') || value.reject("a path that starts with a slash");
 }
 
 bool set_rates_mode(const SettingValue& value, Settings& settings) {

@@ -104,6 +104,50 @@ TEST_CASE("a stopped node without a cluster joins one, and restarts when its new
   CHECK(is_done(stored));
 }
 
+TEST_CASE("only a durable queue that may hold messages keeps a node from joining") {
+  OperationsFixture fixture({NodeKind::disc});
+  broker::Catalog& catalog = *fixture.node().catalog;
+  REQUIRE(catalog.apply(broker::AddVhost{"v"}).ok());
+  for (const bool durable : {true, false}) {
+    broker::QueueDefinition queue;
+    queue.vhost = catalog.find_vhost("v")->id;
+    queue.name = durable ? "durable" : "transient";
+    queue.durable = durable;
+    queue.owner = NodeId(1);
+    REQUIRE(catalog.apply(broker::DeclareQueue{queue}).ok());
+  }
+  const EmptyQueuesFound empty{{catalog.find_queue(catalog.find_vhost("v")->id, "durable")->ref.id}};
+  const MembershipEffects count = fixture.respond(fixture.request(JoinCluster{"a@h"}), status_response("a@h"));
+  REQUIRE(count.find_empty_queues_of == NodeId(1));
+  SUBCASE("it has messages") {
+    const MembershipEffects refused = fixture.step(EmptyQueuesFound{});
+    CHECK(error_in(refused).starts_with("this would destroy 1 durable queue(s)"));
+    CHECK_FALSE(refused.set_serving.has_value());
+  }
+  SUBCASE("it is empty, and is checked again when no client can publish any more") {
+    REQUIRE(fixture.step(empty).set_serving == false);
+    fixture.stop_app();
+    REQUIRE(fixture.step(ServingChanged{false}).find_empty_queues_of == NodeId(1));
+    SUBCASE("it is still empty") { CHECK(request_in<JoinRequest>(fixture.step(empty)).name == "n1"); }
+    SUBCASE("a message has arrived") { CHECK(fixture.step(EmptyQueuesFound{}).set_serving == true); }
+  }
+}
+
+TEST_CASE("a wiped node replaces the member of its name before it joins") {
+  OperationsFixture fixture({NodeKind::disc});
+  fixture.stop_app();
+  const MembershipEffects replace = fixture.respond(
+      fixture.request(JoinCluster{"a@h"}),
+      encode(FormationResponse{.name = "a@h", .membership = MemberState::other_cluster, .lost_incarnation = 7}));
+  SUBCASE("it held no only copy") {
+    CHECK(request_in<JoinRequest>(fixture.respond(replace, encode(RejoinResponse{}))).name == "n1");
+  }
+  SUBCASE("it held one") {
+    const RejoinResponse refusal{.error = "no", .needs_data = true, .only_copies = "'q' in vhost '/'"};
+    CHECK(error_in(fixture.respond(replace, encode(refusal))).find("only replica of 'q'") != std::string::npos);
+  }
+}
+
 TEST_CASE("a running node stops to join, and serves again afterwards") {
   OperationsFixture fixture({NodeKind::disc});
   const MembershipEffects stop = fixture.respond(fixture.request(cluster::JoinCluster{"a@h"}), status_response("a@h"));

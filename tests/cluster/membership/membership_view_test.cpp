@@ -65,25 +65,4 @@ TEST_CASE("without a majority the missing nodes are named, and count as not runn
   CHECK(status.no_majority == view.no_majority());
 }
 
-TEST_CASE("only durable queues of the node are listed") {
-  ControllerCluster cluster;
-  cluster.start({NodeKind::disc});
-  cluster.advance(500);
-  broker::Catalog& catalog = *cluster.node(1).catalog;
-  REQUIRE(catalog.apply(broker::AddVhost{"v"}).ok());
-  const VhostId vhost = catalog.find_vhost("v")->id;
-  for (const bool durable : {true, false}) {
-    broker::QueueDefinition queue;
-    queue.vhost = vhost;
-    queue.name = durable ? "durable" : "transient";
-    queue.durable = durable;
-    queue.owner = NodeId(1);
-    REQUIRE(catalog.apply(broker::DeclareQueue{queue}).ok());
-  }
-  const std::vector<cluster::QueueName> queues = view_of(cluster, 1).durable_queues_of(NodeId(1));
-  REQUIRE(queues.size() == 1);
-  CHECK(queues.front().name == "durable");
-  CHECK(view_of(cluster, 1).durable_queues_of(NodeId(2)).empty());
-}
-
 }  // namespace warren::cluster_view_test

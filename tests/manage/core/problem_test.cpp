@@ -43,6 +43,26 @@ TEST_CASE("the notices of a rule are printed as one, and a problem that two node
         "Apply one suggested fix, then run doctor again.");
 }
 
+TEST_CASE("a list for one object finds its problem beyond the limit of the rule") {
+  ProblemList problems(ProblemObject{ProblemObject::Type::node, "n11"});
+  problems.add("other", Severity::critical, [] { return Problem{"Wrong.", {}}; });
+  for (int i = 0; i < 12; ++i)
+    NodeProblems("n" + std::to_string(i), problems).add("rule", Severity::notice, [&] {
+      return Problem{std::to_string(i), {}};
+    });
+  const JsonMap report = problems.report([](std::string_view) { return true; });
+  REQUIRE(list_of(report, "problems").size() == 1);
+  CHECK(list_of(report, "problems").front().at("text") == "11");
+  CHECK_FALSE(flag_of(report, "failed"));
+}
+
+TEST_CASE("a service is restarted by the name of its own unit") {
+  const Platform platform = service_platform("0::/user.slice/user-1000.slice/user@1000.service/app.slice/mq.service\n");
+  JsonMap remedy{{"text", "Restart."}, {"commands", JsonList{JsonValue("systemctl restart warren")}}};
+  fit_remedy(platform, "r@h", remedy);
+  CHECK(list_of(remedy, "commands").front() == "systemctl --user restart mq");
+}
+
 TEST_CASE("remedies have the commands of the platform") {
   const auto message_on = [](const Platform& platform) {
     ProblemList problems;
@@ -56,6 +76,10 @@ TEST_CASE("remedies have the commands of the platform") {
     return std::string(text_of(problems.report([](std::string_view) { return true; }), "message"));
   };
   CHECK(message_on({}).find("systemctl restart warren") != std::string::npos);
+  CHECK(message_on({}).find("warrenctl -n r@mq-0.nodes purge_queue q") != std::string::npos);
+  CHECK(message_on({Platform::Kind::process}).find("systemctl") == std::string::npos);
+  // The unit of the other node is unknown.
+  CHECK(message_on({.unit = "warren@a"}).find("systemctl") == std::string::npos);
   CHECK(message_on({Platform::Kind::container}).find("docker restart CONTAINER") != std::string::npos);
   CHECK(message_on({Platform::Kind::pod, "shop"}).starts_with(R"([notice] rule: Wrong.
   - Restart.

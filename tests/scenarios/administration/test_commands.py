@@ -112,3 +112,30 @@ def test_events_of_an_import_name_its_user(cluster):
         running.result()
     events = [channel.expect("basic.deliver") for _ in exchanges]
     assert {event.properties["headers"]["user_who_performed_action"] for event in events} == {"importer"}
+
+
+def test_consumer_timeout_is_set_by_eval_or_by_the_consumer(cluster):
+    """eval changes the node's consumer_timeout, and a consumer's x-consumer-timeout replaces it, even after basic.cancel."""
+    (a,) = cluster.standalone("a")
+    hasty = a.channel()
+    for queue in "slow", "late":
+        hasty.publish(hasty.queue(queue=queue), b"task")
+    hasty.consume("late", arguments={"x-consumer-timeout": 200})
+    hasty.expect_bodies(b"task")
+    hasty.expect_channel_error(406)
+
+    assert a.ctl("eval", "application:set_env(rabbit, consumer_timeout, 1_000).").strip() == "ok"
+    assert a.ctl("eval", "application:get_env(rabbit, consumer_timeout).").strip() == "{ok,1000}"
+    patient = a.channel()
+    patient.consume("slow", consumer_tag="slow", arguments={"x-consumer-timeout": 600_000})
+    patient.expect_bodies(b"task")
+    patient.call("basic.cancel", consumer_tag="slow")
+    for _ in range(2):
+        usual = a.channel()
+        usual.get("late", no_ack=False)
+        usual.expect_channel_error(406)
+    patient.send("basic.ack", delivery_tag=1)
+    patient.call("basic.qos", prefetch_count=1)
+    patient.expect_refusal("basic.consume", 406, queue="slow", arguments={"x-consumer-timeout": -1})
+    a.ctl("eval", "application:unset_env(rabbit, consumer_timeout).")
+    assert a.ctl("eval", "application:get_env(rabbit, consumer_timeout).").strip() == "undefined"

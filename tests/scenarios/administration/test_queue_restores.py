@@ -55,7 +55,8 @@ def test_a_queue_returns_from_the_directory_of_a_forgotten_node(cluster, kind):
     a.ctl("forget_cluster_node", "--accept-loss", c.name)
 
     before = digests(c.folder / "data")
-    a.ctl("restore_queue", c.folder / "data", "m")
+    gap = {"exit_code": 65, "output": "without its bindings and arguments"} if kind == "ram" else {}
+    a.ctl("restore_queue", c.folder / "data", "m", **gap)
     assert drained(b) == bodies[1:]
     assert digests(c.folder / "data") == before
     b.stop()

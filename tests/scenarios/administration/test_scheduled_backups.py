@@ -2,7 +2,7 @@
 
 import shutil
 
-from tests.support.doctor import find
+from tests.support.doctor import execute, find
 from tests.support.mirrored import drained, fill, numbered
 from tests.support.waiting import wait_for
 
@@ -38,6 +38,24 @@ def test_new_cluster_keeps_the_backups_of_the_lost_one(cluster):
     a.ctl("restore_queue", str(lost[-1]), "q")
     assert drained(a, "q") == numbered(5)
     assert not find(a, "backup_not_restored") and find(a, "backups_of_other_cluster")
+
+
+def test_backups_are_listed_with_the_commands_that_restore_them(cluster):
+    folder = cluster.folder / "backups"
+    b = cluster.node("b").start()
+    a = cluster.node("a", *cluster.configured(f"backup.directory = {folder}")).start().join(b)
+    a.declare(queue="q", durable=True)
+    fill(a, numbered(5), "q")
+    a.ctl("backup", folder / "manual")
+    (folder / "20200101-000000_0000000a/store").mkdir(parents=True)
+    newest, interrupted = b.rows("list_backups", "node", "path", "bytes", "state", "restore_queue_command")
+    assert (newest["node"], newest["path"], newest["state"]) == (a.name, str(folder / "manual"), "complete")
+    assert newest["bytes"] > 0 and interrupted["state"] == "incomplete"
+    for command in ("restore_queue", folder, "q"), ("restore", folder):
+        a.ctl(*command, exit_code=65, output=f"the newest is {folder}/manual")
+    a.ctl("delete_queue", "q")
+    execute(b, newest["restore_queue_command"].replace("QUEUE", "q"))
+    assert drained(a, "q") == numbered(5)
 
 
 def test_doctor_reports_backups_that_fail_until_they_succeed(cluster):

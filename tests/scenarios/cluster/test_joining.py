@@ -1,5 +1,8 @@
 """Joining and leaving a cluster by command and by configuration."""
 
+import shutil
+import socket
+
 import pytest
 
 from tests.support.clients import await_definition_change, confirming
@@ -143,18 +146,16 @@ def test_returning_node_learns_that_a_member_left(cluster):
 
 @pytest.mark.checklist("cluster", 23)
 def test_node_rejoins_after_force_reset(cluster):
-    """A node that was reset by force can rejoin after its old peers forget it."""
+    """A node that was reset by force can rejoin the cluster that still lists it, even with another node type."""
     a, b, c = cluster.form("disc", "disc", "disc")
     a.ctl("stop_app")
     a.ctl("force_reset")
     a.ctl("start_app")
     a.await_serving()
     cluster.await_running(a)
-    a.ctl("join_cluster", b.name, exit_code=69, output="inconsistent_cluster")
-    b.ctl("forget_cluster_node", a.name)
-    a.await_serving()
-    a.join(b)
+    a.ctl("join_cluster", "--ram", b.name)
     cluster.await_running(a, b, c)
+    assert c.members("ram_nodes") == "a"
 
 
 def configured(cluster, name, *lines):
@@ -197,7 +198,7 @@ def test_invalid_discovery_settings_prevent_the_start(cluster):
 
 
 def test_join_with_durable_queues_needs_accept_loss(cluster):
-    """A node with durable queues joins another cluster only with --accept-loss."""
+    """A node with messages in durable queues joins another cluster only with --accept-loss."""
     a, b = cluster.standalone("ab")
     channel = confirming(a.channel())
     channel.call("queue.declare", queue="mine", durable=True)
@@ -213,6 +214,55 @@ def test_join_with_durable_queues_needs_accept_loss(cluster):
     a.await_serving()
     cluster.await_running(a, b)
     assert a.queues() == [], "the queues after joining"
+
+
+def test_empty_queues_need_no_accept_loss(cluster):
+    """A node whose durable queues are all empty joins, changes its type, resets and is forgotten without --accept-loss."""
+    a, b = cluster.standalone("ab")
+    a.ctl("declare_exchange", "later", "--type", "x-delayed-message", "--arguments", '{"x-delayed-type": "direct"}')
+    for kind in "classic", "quorum", "stream":
+        a.declare(queue=kind, durable=True, arguments={"x-queue-type": kind})
+    a.ctl("join_cluster", b.name)
+    for node, *command in (a, "change_cluster_node_type", "ram"), (a, "reset"), (a, "join_cluster", b.name):
+        a.declare(queue="mine", durable=True)
+        a.ctl("stop_app")
+        node.ctl(*command)
+        a.ctl("start_app")
+    a.declare(queue="mine", durable=True)
+    a.ctl("stop_app")
+    b.ctl("forget_cluster_node", a.name)
+
+
+def test_command_after_join_needs_no_pause(cluster):
+    """change_cluster_node_type works immediately after join_cluster, and after itself."""
+    a, b = cluster.standalone("ab")
+    b.ctl("stop_app")
+    b.ctl("join_cluster", a.name)
+    for kind in "ram", "disc", "ram":
+        b.ctl("change_cluster_node_type", kind)
+    b.ctl("start_app")
+    assert b.members("ram_nodes") == "b"
+
+
+def test_wiped_node_joins_unless_it_held_an_only_copy(cluster):
+    """A wiped node that held the only replica of a queue rejoins only with --accept-loss."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    c.declare(queue="only", durable=True)
+    for options in ["--accept-loss"], []:
+        c.kill()
+        shutil.rmtree(c.folder / "data")
+        c.options = []
+        c.start()
+        if options:
+            c.ctl("join_cluster", a.name, exit_code=69, output="only replica of 'only'")
+        c.ctl("join_cluster", *options, a.name)
+        cluster.await_running(a, b, c)
+
+
+def test_join_completes_a_name_without_a_host(cluster):
+    """join_cluster completes a node name with the name of this host, as -n does."""
+    (a,) = cluster.standalone("a")
+    a.ctl("join_cluster", "rabbit1", exit_code=69, output=f"'rabbit1@{socket.gethostname().split('.')[0]}'")
 
 
 def test_transient_definitions_reach_a_new_node(cluster):

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from tests.support.api import single
+from tests.support.mirrored import mirrored
 from tests.support.paths import BUILD
 from tests.support.waiting import wait_for
 
@@ -212,3 +213,24 @@ def test_names_are_completed(cluster):
             command, input=f"warrenctl {line}", env=node.environment, capture_output=True, text=True, check=True
         )
         assert name in done.stdout.split(), f"'{line}' is completed with {done.stdout!r}"
+
+
+def test_suggested_commands_keep_their_target(cluster):
+    """Commands in the output of doctor and in errors name the node or the URL that the operator has used."""
+    api = single(cluster)
+    node = api.node
+    node.ctl("trace_on")
+    node.ctl("doctor", output=f"warrenctl -n {node.name} trace_off")
+    node.ctl("reset", exit_code=64, output=f"'warrenctl -n {node.name} stop_app'")
+    node.ctl("add_user", "ann", "secret")
+    node.ctl("set_user_tags", "ann", "administrator")
+    address = f"localhost:{node.http_port}"
+    node.ctl("doctor", "--url", f"http://{address}", output=f"warrenctl --url http://{address} trace_off")
+    assert "secret" not in node.ctl("doctor", "--url", f"http://ann:secret@{address}", output="--url http://ann:PASSWORD@")
+
+
+def test_mirror_columns_have_both_names(cluster):
+    """list_queues accepts the column names of RabbitMQ's mirroring guide."""
+    a, _ = mirrored(cluster, "disc", "disc")
+    (row,) = a.rows("list_queues", "slave_pids", "mirror_pids", "synchronised_mirror_pids")
+    assert len(row["slave_pids"]) == 1 and row["mirror_pids"] == row["synchronised_mirror_pids"] == row["slave_pids"]

@@ -137,7 +137,7 @@ def test_response_is_compressed_on_request(cluster):
 @pytest.mark.checklist("management", 17)
 def test_path_prefix_moves_the_api(cluster):
     """management.path_prefix moves the API, its pages and redirects."""
-    api = single(cluster, "management.path_prefix = /mq")
+    api = single(cluster, "management.path_prefix = /mq/")
     assert api.get("/mq/api/whoami")["name"] == "guest"
     assert api.send("GET", "/mq/api", status=301).headers["Location"] == "/mq/api/index.html"
     api.send("GET", "/mq/api/index.html", status=200)

@@ -111,6 +111,15 @@ void RestoreRun::report_known_gaps() {
   for (const std::string& line : saved_.damage()) gaps.push_back("the data is damaged: " + line);
   if (const std::uint64_t count = saved_.delayed_count(saved_vhost_); count != 0 && !arguments_.contains("queue"))
     gaps.push_back(fmt::format("messages waiting in delayed exchanges are not restored: {}", count));
+  const bool lacks_definitions = !saved_.identity().is_disc;
+  if (lacks_definitions && !arguments_.contains("queue"))
+    gaps.emplace_back("exchanges, bindings and policies are not restored, because a ram node does not store them");
+  for (const RestoredQueue& queue : plan_.queues)
+    if (lacks_definitions && queue.is_new)
+      gaps.push_back(fmt::format(
+          "queue '{}' is created without its bindings and arguments, because a ram node does not store them. To keep "
+          "them, declare the queue or import its definitions before you restore it",
+          printable_text(queue.name)));
   for (const std::string& name : plan_.reserved_names)
     gaps.push_back(fmt::format("queue '{}' is skipped because its name is reserved: use restore_queue --to-queue",
                                printable_text(name)));

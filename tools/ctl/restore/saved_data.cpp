@@ -19,6 +19,7 @@
 #include "broker/queue/storage/contents.hpp"
 #include "manage/definitions/export.hpp"
 #include "manage/protocol/names.hpp"
+#include "persist/disk/backup.hpp"
 #include "persist/disk/disk_file.hpp"
 #include "persist/disk/read_only_folder.hpp"
 #include "persist/store/file_store.hpp"
@@ -68,6 +69,24 @@ bool visit_messages(QueueId queue, const broker::QueueContents& contents, persis
 
 }  // namespace
 
+SavedIdentity read_saved_identity(const std::string& directory) {
+  SavedIdentity identity;
+  std::ifstream file(directory + "/node");
+  for (std::string line; std::getline(file, line);) {
+    const std::string key = line.substr(0, line.find(' '));
+    const std::string value = line.substr(std::min(key.size() + 1, line.size()));
+    if (key == "name") identity.name = value;
+    if (key == "node") std::from_chars(value.data(), value.data() + value.size(), identity.id.value);
+    if (key == "kind") identity.is_disc = value == "disc";
+  }
+  return identity;
+}
+
+bool is_in_use(const std::string& directory) {
+  const persist::FileDescriptor lock(::open((directory + "/lock").c_str(), O_RDONLY | O_CLOEXEC));
+  return lock.is_open() && ::flock(lock.number(), LOCK_SH | LOCK_NB) != 0;
+}
+
 struct SavedData::State {
   explicit State(const std::string& directory)
       : lock(::open((directory + "/lock").c_str(), O_RDONLY | O_CLOEXEC)), store_folder(directory + "/store") {}
@@ -85,7 +104,7 @@ struct SavedData::State {
   std::unique_ptr<broker::Catalog> catalog;
   std::map<QueueId, broker::QueueContents> queues;  // each is in the catalog
   std::vector<std::string> damage;
-  NodeId node;                     // whose data it is; none: that of a cluster
+  SavedIdentity identity;          // without a node: the data is that of a cluster
   std::set<std::string> contents;  // the lines in which a backup describes itself
 };
 
@@ -94,9 +113,13 @@ SavedData::~SavedData() = default;
 
 Result<std::unique_ptr<SavedData>, std::string> SavedData::open(const std::string& directory) {
   std::error_code error;
-  if (!std::filesystem::is_directory(directory + "/store", error))
-    return fmt::format("{} is neither a backup nor a data directory: its 'store' subdirectory: {}", directory,
-                       error.message());
+  if (!std::filesystem::is_directory(directory + "/store", error)) {
+    if (const persist::IoResult single = persist::refuse_parent_of_backups(directory); !single)
+      return single.error().message;
+    if (error != std::errc::no_such_file_or_directory || !std::filesystem::exists(directory, error))
+      return fmt::format("cannot read {}: {}", directory, error ? error.message() : "there is no such directory");
+    return fmt::format("{} is neither a backup nor a data directory", directory);
+  }
   auto state = std::make_unique<State>(directory);
   if (state->lock.is_open() && ::flock(state->lock.number(), LOCK_SH | LOCK_NB) != 0)
     return fmt::format("a node is running in {}: stop it, or make a copy with 'backup --node-only'", directory);
@@ -112,16 +135,17 @@ Result<std::unique_ptr<SavedData>, std::string> SavedData::open(const std::strin
   state->catalog = std::move(disk->catalog);
   state->damage = std::move(disk->damage);
   state->contents = read_line_set(directory + "/contents");
-  const std::set<std::string> identity = read_line_set(directory + "/node");
-  for (const std::string& line : identity)
-    if (constexpr std::string_view kKey = "node "; line.starts_with(kKey))
-      std::from_chars(line.data() + kKey.size(), line.data() + line.size(), state->node.value);
+  state->identity = read_saved_identity(directory);
   for (auto& [id, recovered] : disk->queues)
     if (const broker::QueueDefinition* queue = state->catalog->queue(id))
       state->queues[id] =
           broker::load_contents(std::move(recovered), broker::settings_of(*queue, nullptr).levels(), {});
   return std::unique_ptr<SavedData>(new SavedData(std::move(state)));
 }
+
+const SavedIdentity& SavedData::identity() const { return state_->identity; }
+
+const broker::Catalog& SavedData::catalog() const { return *state_->catalog; }
 
 const std::vector<std::string>& SavedData::damage() const { return state_->damage; }
 
@@ -147,7 +171,7 @@ bool SavedData::is_incomplete(const std::string& vhost, std::string_view queue) 
   named.vhost = printable_text(vhost);
   named.name = printable_text(queue);
   if (state_->contents.contains("  " + named.text())) return true;  // see shard::Obstacles::text()
-  const NodeId node = state_->node;
+  const NodeId node = state_->identity.id;
   return node && std::ranges::any_of(state_->parts_of(vhost, queue), [&](QueueId id) {
            const broker::QueueDefinition* part = state_->catalog->queue(id);
            // A node that stops in order loses its place, but keeps its copy with a stamp.

@@ -11,9 +11,21 @@
 
 #include "base/result.hpp"
 #include "base/text/json.hpp"
+#include "broker/catalog/catalog.hpp"
 #include "broker/message.hpp"
 
 namespace warren::ctl {
+
+// The node to which a data directory or a node-only backup belongs.
+struct SavedIdentity {
+  std::string name = {};  // empty: the directory belongs to no node
+  NodeId id = {};
+  bool is_disc = true;  // otherwise the directory contains only a part of the definitions
+};
+SavedIdentity read_saved_identity(const std::string& directory);
+
+// Whether a node is running in the data directory.
+bool is_in_use(const std::string& directory);
 
 class SavedData {
  public:
@@ -22,6 +34,8 @@ class SavedData {
   static Result<std::unique_ptr<SavedData>, std::string> open(const std::string& directory);
   ~SavedData();
 
+  const SavedIdentity& identity() const;
+  const broker::Catalog& catalog() const;
   // The damage that open() has found. It is unknown whose messages that has taken.
   const std::vector<std::string>& damage() const;
   // The definitions of a vhost, as export_definitions writes them, and its server-named queues. None: there is no such

@@ -159,6 +159,15 @@ void World::apply_effects(Member& member, cluster::MembershipEffects effects) {
       feed(member, shard::SetServing{on});
       if (member.up()) step_membership(member, cluster::ServingChanged{member.shard->serving()});
     });
+  if (effects.find_empty_queues_of)
+    defer(member, 0, [this, &member, is_self = effects.find_empty_queues_of == member.identity.self] {
+      cluster::EmptyQueuesFound found;
+      const shard::QueueHost& queues = member.shard->queues();
+      queues.for_each([&](QueueId id) {
+        if (is_self && queues.is_known_empty(id)) found.queues.insert(id);
+      });
+      step_membership(member, found);
+    });
   if (effects.force_recovery) defer(member, 0, [this, &member] { feed(member, shard::ForceRecovery{}); });
   for (cluster::OperatorProposal& proposal : effects.proposals)
     defer(member, 0, [this, &member, proposal = std::move(proposal)] {

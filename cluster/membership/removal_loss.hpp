@@ -1,0 +1,18 @@
+// What the cluster would lose by removing a node. Operators must confirm such a loss with --accept-loss.
+#pragma once
+
+#include <optional>
+#include <set>
+
+#include "broker/catalog/catalog.hpp"
+#include "cluster/membership/commands.hpp"
+
+namespace warren::cluster {
+
+// Returns the `would_lose` error if removing `node` could destroy messages, and nullopt otherwise. That is the case if
+// the node owns a durable queue that is not in `empty_queues`, or may hold messages that a damaged queue lacks.
+// `empty_queues`: the queues that the node has reported as empty; any other queue is assumed to hold messages.
+std::optional<MembershipFailure> loss_by_removal(const broker::Catalog& catalog, NodeId node,
+                                                 const std::set<QueueId>& empty_queues = {});
+
+}  // namespace warren::cluster

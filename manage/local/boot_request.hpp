@@ -1,0 +1,32 @@
+// The file `force_load` in a data directory, by which an operator tells a stopped node to start without its peers.
+//
+// The name is RabbitMQ's, and scripts create the file empty. `forget_cluster_node --offline` adds a line for each node
+// that must then be removed: `forget NODE_ID INCARNATION`.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/result.hpp"
+
+namespace warren::manage {
+
+struct ForgottenNode {
+  NodeId id;
+  std::uint64_t incarnation = 0;  // of its last known process; the node is not removed if it has run again since
+};
+
+struct BootRequest {
+  std::vector<ForgottenNode> forgotten;
+};
+
+// Returns nullopt if there is no such file. Ignores unknown lines.
+std::optional<BootRequest> read_boot_request(const std::string& data_dir);
+// Adds to the existing request, if there is one, and fsyncs the file. Returns an error for the operator.
+Result<Done, std::string> add_boot_request(const std::string& data_dir, const BootRequest& request);
+void remove_boot_request(const std::string& data_dir);
+
+}  // namespace warren::manage

@@ -1,0 +1,14 @@
+// The rows of list_backups for this node.
+#pragma once
+
+#include "base/time.hpp"
+#include "manage/core/shard_query.hpp"
+#include "server/settings/settings.hpp"
+
+namespace warren::server {
+
+// Reads backup.directory, so it may block. Returns no rows if that setting is empty. The sort keys order the rows by
+// node, and then from the newest to the oldest.
+manage::Rows backup_rows(const Settings& settings, WallSeconds now_s);
+
+}  // namespace warren::server
