@@ -3,6 +3,7 @@ persist_sources = files(
   'crc32c.cpp',
   'cut_folder.cpp',
   'wal/format.cpp',
+  'wal/group_commit.cpp',
   'wal/reader.cpp',
   'wal/segment_reader.cpp',
   'wal/quarantine.cpp',

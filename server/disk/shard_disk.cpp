@@ -28,6 +28,10 @@ constexpr std::uint64_t kLateSyncBytes = 256 << 10;
 // After this many syncs of one write each, the next write is expected to come alone too.
 constexpr std::size_t kSingleWriteSyncs = 4;
 
+std::int64_t clock_us() {
+  return std::chrono::duration_cast<microseconds>(steady_clock::now().time_since_epoch()).count();
+}
+
 // After an error the file is still usable.
 void prepare_for_short_syncs(persist::File& file, std::uint64_t bytes) {
   if (persist::write_zeros(file, bytes)) (void)file.sync();
@@ -44,7 +48,8 @@ ShardDisk::ShardDisk(NodeDisk& disk, ShardIndex shard, persist::WalWriter wal, a
       calls_(calls),
       on_input_(std::move(on_input)),
       retry_timer_(context),
-      sync_timer_(context) {}
+      sync_timer_(context),
+      pause_timer_(context) {}
 
 void ShardDisk::apply_effects(shard::ShardEffects& effects) {
   if (failing_) effects.on_wal_failing();
@@ -56,7 +61,9 @@ void ShardDisk::apply_effects(shard::ShardEffects& effects) {
   for (const broker::ChunkRequest& load : effects.loads) read(load);
 }
 
-void ShardDisk::append(SplicedBytes write, bool needs_sync) {
+void ShardDisk::append(SplicedBytes write, bool needs_sync, std::uint64_t awaited_items) {
+  group_commit_.on_write(awaited_items);
+  if (group_commit_.is_complete() && std::exchange(is_pausing_, false)) pause_timer_.cancel();
   unsynced_bytes_ += write.size();
   ++unsynced_writes_;
   is_sync_due_ |= needs_sync || unsynced_bytes_ >= kLateSyncBytes;
@@ -74,14 +81,28 @@ void ShardDisk::append(SplicedBytes write, bool needs_sync) {
 }
 
 void ShardDisk::sync_now() {
-  if (!has_unsynced()) return;
+  if (!has_unsynced() || pause_for_group()) return;
   if (!syncs_inline()) return sync_on_thread();
   const std::uint64_t bytes = unsynced_bytes_;
   persist::SyncTask task = begin_sync();
   const auto begin = steady_clock::now();
   persist::IoResult outcome = calls_.run([&] { return run_sync(task, bytes); });
-  sync_time_ = std::chrono::duration_cast<microseconds>(steady_clock::now() - begin);
-  finish_sync(std::move(task), std::move(outcome));
+  finish_sync(std::move(task), std::move(outcome), bytes,
+              std::chrono::duration_cast<microseconds>(steady_clock::now() - begin));
+}
+
+bool ShardDisk::pause_for_group() {
+  const std::int64_t now_us = clock_us();
+  const std::int64_t begin_us = group_commit_.begin_at(now_us);
+  if (begin_us <= now_us) return false;
+  is_pausing_ = true;
+  pause_timer_.expires_at(steady_clock::time_point(microseconds(begin_us)));
+  pause_timer_.async_wait([this](boost::system::error_code cancelled) {
+    if (cancelled || !std::exchange(is_pausing_, false)) return;
+    // Like sync_later(), so that nothing needs to look for writes that the end of an inline sync has caused.
+    if (has_unsynced() && !pause_for_group()) sync_on_thread();
+  });
+  return true;
 }
 
 void ShardDisk::sync_later() {
@@ -101,6 +122,7 @@ bool ShardDisk::short_sync() const {
 
 persist::SyncTask ShardDisk::begin_sync() {
   single_write_syncs_ = unsynced_writes_ == 1 && short_sync() ? single_write_syncs_ + 1 : 0;
+  group_commit_.on_sync_began(clock_us());
   bytes_per_sync_ = (7 * bytes_per_sync_ + unsynced_bytes_) / 8;
   is_sync_due_ = false;
   unsynced_writes_ = 0;
@@ -119,17 +141,18 @@ void ShardDisk::sync_on_thread() {
     const auto begin = steady_clock::now();
     auto outcome = std::make_shared<persist::IoResult>(run_sync(*task, bytes));
     const auto took = std::chrono::duration_cast<microseconds>(steady_clock::now() - begin);
-    asio::post(context_, [this, task, outcome, took] {
-      sync_time_ = took;
-      finish_sync(std::move(*task), std::move(*outcome));
+    asio::post(context_, [this, task, outcome, bytes, took] {
+      finish_sync(std::move(*task), std::move(*outcome), bytes, took);
       sync_now();
     });
   });
 }
 
-void ShardDisk::finish_sync(persist::SyncTask task, persist::IoResult outcome) {
+void ShardDisk::finish_sync(persist::SyncTask task, persist::IoResult outcome, std::uint64_t bytes, microseconds took) {
+  sync_time_ = took;
+  group_commit_.on_sync_ended(clock_us(), bytes, took.count());
   wal_.finish_sync(std::move(task), std::move(outcome));
-  shard::WalDurable durable;
+  shard::WalDurable durable{.latency_us = group_commit_.latency_us()};
   while (!pending_writes_.empty() && pending_writes_.front().end_lsn <= wal_.durable_lsn()) {
     durable.write = pending_writes_.pop_front().write;
     durable.buffers.push_back(wal_.new_buffer());

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ring.hpp"
+#include "persist/wal/group_commit.hpp"
 #include "persist/wal/writer.hpp"
 #include "server/disk/disk_calls.hpp"
 #include "server/disk/node_disk.hpp"
@@ -25,11 +26,12 @@ class ShardDisk {
             DiskCalls& calls, std::function<void(shard::ShardInput)> on_input);
 
   // Writes to the WAL, without a sync. A write that needs none is synced with a later one, or after a delay.
-  void append(SplicedBytes write, bool needs_sync);
+  // `awaited_items`: see ShardEffects.
+  void append(SplicedBytes write, bool needs_sync, std::uint64_t awaited_items);
   // Applies the other effects that concern the disk. Requires: the WAL writes of the same step were appended.
   void apply_effects(shard::ShardEffects& effects);
   // Returns whether writes wait for sync_now().
-  bool has_unsynced() const { return is_sync_due_ && wal_.has_unsynced() && !wal_.sync_running(); }
+  bool has_unsynced() const { return is_sync_due_ && !is_pausing_ && wal_.has_unsynced() && !wal_.sync_running(); }
   // The next sync is expected to be short, so it is worth waiting for the writes of further clients.
   bool short_sync() const;
   // A single node runs short syncs on this thread, which saves waking another one. In a cluster this thread only
@@ -38,7 +40,8 @@ class ShardDisk {
     is_clustered_ = on;
     wal_.delegate_files(on);
   }
-  // Starts one sync of all earlier writes, unless one is running. Later writes wait for the next call.
+  // Starts one sync of all earlier writes, unless one is running or persist::GroupCommit wants to wait for more. Later
+  // writes wait for the next call.
   void sync_now();
   const persist::WalWriter& wal() const { return wal_; }
   // All writes are durable, and no job or read is running.
@@ -50,14 +53,17 @@ class ShardDisk {
     std::uint64_t end_lsn = 0;  // LSN after the write
   };
 
-  bool syncs_inline() const { return !is_clustered_ && short_sync(); }
+  bool syncs_inline() const { return !is_clustered_ && short_sync() && !group_commit_.is_grouping(); }
+  // Returns whether the due sync must wait for more writes. It then begins when they arrive, or when the pause ends.
+  bool pause_for_group();
   persist::SyncTask begin_sync();
   // On any thread.
   persist::IoResult run_sync(const persist::SyncTask& task, std::uint64_t bytes);
   void sync_on_thread();
   void sync_later();
   // Reports the writes that are durable now.
-  void finish_sync(persist::SyncTask task, persist::IoResult outcome);
+  void finish_sync(persist::SyncTask task, persist::IoResult outcome, std::uint64_t bytes,
+                   std::chrono::microseconds took);
   void preallocate_segment();
   void remove_obsolete_files();
   void on_wal_error();
@@ -73,6 +79,8 @@ class ShardDisk {
   std::function<void(shard::ShardInput)> on_input_;
   boost::asio::steady_timer retry_timer_;
   boost::asio::steady_timer sync_timer_;
+  boost::asio::steady_timer pause_timer_;
+  persist::GroupCommit group_commit_;
   Ring<PendingWrite> pending_writes_;
   shard::WriteNumber last_write_ = 0;
   std::uint64_t unsynced_bytes_ = 0;        // written since the last sync began
@@ -85,6 +93,7 @@ class ShardDisk {
   bool is_sync_due_ = false;
   bool is_store_writing_ = false;  // messages of this shard, behind which even a sync of few bytes may wait
   bool is_sync_planned_ = false;   // sync_timer_ runs
+  bool is_pausing_ = false;        // pause_timer_ runs, and the due sync waits for it
   bool failing_ = false;           // from an error until the next sync that succeeds
   bool is_retry_planned_ = false;  // retry_timer_ runs
 };

@@ -11,6 +11,7 @@ persist_tests = files(
   'store/free_pages_test.cpp',
   'store/lmdb_index_test.cpp',
   'wal/format_test.cpp',
+  'wal/group_commit_test.cpp',
   'wal/quarantine_test.cpp',
   'wal/reader_damage_test.cpp',
   'wal/reader_test.cpp',

@@ -1,0 +1,57 @@
+// Decides whether the next fsync of a WAL should wait briefly for more writes (decision 85). No I/O.
+//
+// Publishers with a fixed number of confirms in flight send more as soon as an fsync has ended. If the next fsync
+// starts at that very moment, they just miss it. The writes then form two groups that take turns, and each waits for
+// two fsyncs. A short pause merges the groups. PostgreSQL's commit_delay and InnoDB's group commit work the same way.
+//
+// A pause only delays publishers that send at their own pace, so it is repeated only while it pays off.
+#pragma once
+
+#include <cstdint>
+
+namespace warren::persist {
+
+// All times are microseconds of a monotonic clock. An *item* is something that a client waits for, such as a message.
+// Requires: at most one fsync runs at a time, so on_sync_began() and on_sync_ended() alternate.
+class GroupCommit {
+ public:
+  // Below this latency, an fsync costs about as much as the round trip that a pause would wait for.
+  static constexpr std::int64_t kSlowDisk_us = 600;
+
+  // Call for every write to the WAL, even one without items.
+  void on_write(std::uint64_t items) { pending_items_ += items; }
+  // Returns the time until which the due fsync should wait; `now_us` or earlier: it should begin. Ask again when that
+  // time has come, or when is_complete() becomes true. Requires: no fsync is running.
+  std::int64_t begin_at(std::int64_t now_us);
+  // Whether all the expected items have been written.
+  bool is_complete() const { return pending_items_ >= expected_items_; }
+  void on_sync_began(std::int64_t now_us);
+  // `bytes`: how much the fsync had to write. `took_us`: its duration.
+  void on_sync_ended(std::int64_t now_us, std::uint64_t bytes, std::int64_t took_us);
+
+  // The part of an fsync's duration that does not depend on the amount of data; an estimate, and never negative.
+  std::int64_t latency_us() const { return latency_us_; }
+  // Whether a slow disk is serving several items per fsync. Writes must then be collected while an fsync runs.
+  bool is_grouping() const { return latency_us_ >= kSlowDisk_us && (syncing_items_ > 1 || pending_items_ > 1); }
+
+ private:
+  struct Pause {
+    std::int64_t began_us = 0;
+    std::int64_t ends_us = 0;         // 0: there is no pause
+    std::uint64_t waiting_items = 0;  // the items that were pending when the pause began, and that it delays
+  };
+
+  bool has_paid_off(std::int64_t now_us) const;
+
+  std::uint64_t pending_items_ = 0;   // written since the last fsync began
+  std::uint64_t syncing_items_ = 0;   // covered by the running or the last fsync
+  std::uint64_t expected_items_ = 0;  // for the next fsync, if every confirmed item is followed by a new one
+  std::int64_t ended_us_ = 0;         // of the last fsync
+  std::int64_t last_sample_us_ = 0;   // the latency of the last fsync alone
+  std::int64_t latency_us_ = 0;
+  Pause pause_;
+  std::uint32_t syncs_to_skip_ = 0;  // that begin without a pause
+  std::uint32_t backoff_ = 0;        // the value of syncs_to_skip_ after the next pause that does not pay off
+};
+
+}  // namespace warren::persist
