@@ -65,6 +65,10 @@ inline constexpr Feature kCurrentDefinitions = {
 // Without it, the delay of retries can be set only by queue arguments.
 inline constexpr Feature kRetryPolicies = {"retry_policies", 3, "policies can set the retry delay of quorum queues"};
 
+// Without it, removing a node updates all queues that have retained its replica in one step.
+inline constexpr Feature kGradualRemovals = {
+    "gradual_removals", 3, "forget_cluster_node releases the retained replicas of many queues in several steps"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "all features of the first release of Warren"},
@@ -78,6 +82,7 @@ inline constexpr Feature kFeatures[] = {
     kRamSurvivors,
     kCurrentDefinitions,
     kRetryPolicies,
+    kGradualRemovals,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

@@ -310,6 +310,22 @@ bool Catalog::Assigner::remove_node_from_some(NodeId node, NodeExit reason) {
   return true;
 }
 
+bool Catalog::Assigner::release_some_copies(NodeId node) {
+  if (catalog_.feature_level() < kGradualRemovals.level) return false;
+  const auto retains = [&](const QueueRecord& queue) {
+    return contains(queue.definition.retained->former_mirrors, node);
+  };
+  std::vector<QueueRecord*> part = catalog_.topology_.oldest_queues(limits::kReassignedPerCommandMax + 1, retains);
+  if (part.size() <= limits::kReassignedPerCommandMax) return false;
+  part.pop_back();
+  for (QueueRecord* queue : part) {
+    RetainedCopies copies = *queue->definition.retained;
+    std::erase(copies.former_mirrors, node);
+    set_retained(*queue, std::move(copies));
+  }
+  return true;
+}
+
 // A node that is removed never returns, so a mirror with some of the messages is better than none. Otherwise the policy
 // decides (`ha-promote-on-shutdown`, `ha-promote-on-failure`).
 bool Catalog::Assigner::may_elect_unsynced(const QueueRecord& queue, NodeExit reason) const {

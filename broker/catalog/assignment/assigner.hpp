@@ -43,6 +43,10 @@ class Catalog::Assigner {
   // Does the same for as many queues as one command may change, and returns true. Returns false without any change if
   // the rest is small enough for remove_node(). Requires: the node is leaving, or not running.
   bool remove_node_from_some(NodeId node, NodeExit reason);
+  // The node is being removed, so queues no longer count on the replicas that it has retained. Updates as many queues
+  // as one command may change, and returns true. Returns false without any change if the rest is small enough for
+  // remove_node(), or if the cluster lacks kGradualRemovals. Requires: the node is not running.
+  bool release_some_copies(NodeId node);
   // A forced recovery is about to mark these nodes as down, one after another. None of them may take over a queue from
   // another one meanwhile: if they continue on their own side of a netsplit, only the real owner is sure to have all
   // messages of its epoch. So they first stop being mirrors of each other's classic queues.

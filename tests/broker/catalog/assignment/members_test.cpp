@@ -488,4 +488,36 @@ TEST_CASE("a mirror that loses its place is retained until it has one again, is 
   CHECK(f.queue().retained->empty());
 }
 
+TEST_CASE("the removal of a node releases its retained replicas in parts") {
+  MembersFixture f(QueueType::classic);
+  PolicyDefinition policy;
+  policy.name = policy.pattern = "q";
+  policy.definition.set("ha-mode", "all");
+  f.apply(SetPolicy{"/", policy});
+  QueueDefinition wanted;
+  wanted.vhost = f.queue().vhost;
+  wanted.durable = true;
+  wanted.owner = node_id('a');
+  for (std::size_t number = 0; number < limits::kReassignedPerCommandMax + 10; ++number) {
+    wanted.name = "q" + std::to_string(number);
+    REQUIRE(f.catalog.apply(DeclareQueue{wanted}).ok());
+  }
+  while (f.catalog.node_running(node_id('c'))) f.kill('c');
+  const auto retaining = [&] {
+    std::size_t count = 0;
+    f.catalog.for_each_queue(wanted.vhost, [&](const QueueDefinition& queue) { count += !queue.retained->empty(); });
+    return count;
+  };
+  const std::size_t before = retaining();
+  REQUIRE(before > limits::kReassignedPerCommandMax);
+
+  const Command removal = RemoveNode{node_id('c')};
+  f.apply(removal);
+  CHECK(retaining() == before - limits::kReassignedPerCommandMax);
+  REQUIRE(f.catalog.rest_of(removal));
+  f.apply(removal);
+  CHECK(retaining() == 0);
+  CHECK(f.catalog.node(node_id('c')) == nullptr);
+}
+
 }  // namespace warren::broker
