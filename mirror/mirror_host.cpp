@@ -111,7 +111,7 @@ void MirrorHost::send_acks(MirrorHostEffects effects) {
     if (catalog_.queue(id) == nullptr) continue;
     std::vector<ReplicationMessage> replies;
     const bool waits_for_paging = is_paging_behind_ && !hosted->mirror.has_caught_up();
-    hosted->mirror.ack(waits_for_paging ? 0 : effects.durable_write, replies);
+    hosted->mirror.ack(waits_for_paging ? 0 : effects.durable.of(id), replies);
     for (ReplicationMessage& reply : replies) effects.outbound_replication.push_back({hosted->owner, std::move(reply)});
     if (hosted->mirror.has_pending_acks() && !std::exchange(hosted->is_pending, true)) pending_.push_back(id);
   }

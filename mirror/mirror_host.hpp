@@ -12,6 +12,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "broker/queue/confirms.hpp"
 #include "broker/queue/settings.hpp"
 #include "broker/queue/storage/paging_list.hpp"
 #include "mirror/digest_scan.hpp"
@@ -26,9 +27,9 @@ struct MirrorHostEffects {
   std::vector<broker::ChunkKey>& erased_chunks;
   std::vector<OutboundReplication>& outbound_replication;
   std::vector<broker::ChunkRequest>& loads;
-  std::uint64_t next_write = 1;     // the number of the WAL write that will contain the records
-  std::uint64_t durable_write = 0;  // the number of the last WAL write that is durable
-  bool is_disk_behind = false;      // see MirrorEffects
+  std::uint64_t next_write = 1;  // the number of the WAL write that will contain the records
+  broker::DurableWrites durable = {};
+  bool is_disk_behind = false;  // see MirrorEffects
   // The limit for Mirror::deferred_bytes() of all mirrors together. It is exceeded by at most one batch.
   std::size_t deferred_bytes_max = SIZE_MAX;
 };

@@ -224,7 +224,8 @@ void ShardThread::apply_effects(shard::ShardEffects& effects) {
   // A node that is joining does not find itself in its catalog yet.
   disk_.set_clustered(shard_.catalog().node_count() > 1 || shard_.catalog().node(self_) == nullptr);
   // First, because what a client is sent must be in the WAL.
-  for (SplicedBytes& write : effects.wal_writes) disk_.append(std::move(write), effects.wal_needs_sync);
+  for (SplicedBytes& write : effects.wal_writes)
+    disk_.append(std::move(write), effects.wal_needs_sync, effects.wal_awaited_items);
   disk_.apply_effects(effects);
   for (shard::SendToShard& send : effects.shard_batches) threads_[send.to]->post_batch(std::move(send.batch));
   const bool sends_to_peers = !effects.peer_batches.empty() || !effects.control_messages.empty();

@@ -168,7 +168,7 @@ std::uint64_t Shard::waiting_publishes() const {
 std::vector<WaitingBytes> Shard::waiting_bytes() const {
   const Thresholds& ceilings = settings_.ceilings;
   const DeadLetterService& dead = queues_.dead_letters();
-  return {{"unsynced writes", wal_tracker_.unsynced_bytes(), ceilings.unsynced_bytes},
+  return {{"unsynced writes", wal_tracker_.unsynced_bytes() - wal_tracker_.oversized_bytes(), ceilings.unsynced_bytes},
           {"resender", resender_.kept_bytes(), static_cast<std::size_t>(ceilings.resender_bytes())},
           {"order barriers", order_barriers_.held_bytes(), static_cast<std::size_t>(ceilings.barrier_bytes())},
           {"queue gate", queues_.gate().held_bytes(), static_cast<std::size_t>(ceilings.gate_bytes())},
@@ -253,6 +253,7 @@ void Shard::on(Shutdown&) {
 
 void Shard::on(WalDurable& input) {
   for (ByteBuffer& buffer : input.buffers) wal_tracker_.return_buffer(std::move(buffer));
+  wal_tracker_.set_disk_latency(input.latency_us);
   wal_tracker_.on_durable(input.write, pending_.session_events);
   queues_.on_wal_durable(host_effects());
   control_->on_wal_durable();
@@ -324,6 +325,7 @@ void Shard::collect_storage_effects(ShardEffects& effects) {
   if (!settings_.storage.enabled) return;
   if (!reconciler_.clocks().idle()) reconciler_.clocks().record(queues_, now_, host_effects().wal);
   effects.wal_needs_sync = wal_tracker_.needs_sync();
+  effects.wal_awaited_items = wal_tracker_.awaited_items();
   if (std::optional<SplicedBytes> write = wal_tracker_.take_write()) effects.wal_writes.push_back(*std::move(write));
   std::vector<broker::ChunkRequest>& requests = store_scheduler_.chunk_requests();
   queues_.request_chunks(requests, store_scheduler_.is_paging() && queues_.paging().is_overfull());

@@ -109,6 +109,7 @@ struct Shutdown {};
 struct WalDurable {
   WriteNumber write = 0;
   std::vector<ByteBuffer> buffers = {};
+  std::int64_t latency_us = 0;  // of the disk; see persist::GroupCommit
 };
 
 // The last write that the driver took started this WAL segment.
@@ -280,6 +281,7 @@ struct ShardEffects {
   // Writes are numbered from 1; the driver reports WalDurable.
   std::vector<SplicedBytes> wal_writes;
   bool wal_needs_sync = true;               // false: nothing waits for the write, so its fsync may be deferred
+  std::uint64_t wal_awaited_items = 0;      // see WalTracker::awaited_items()
   std::vector<StoreJob> jobs;               // at most one; the driver responds with StoreJobDone
   std::vector<broker::ChunkRequest> loads;  // the driver responds to each with ChunkReply
   std::uint64_t free_before_segment = 0;    // older WAL segments may be recycled; 0: no change

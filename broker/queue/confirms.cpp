@@ -52,9 +52,10 @@ void BatchConfirms::flush(QueueEffects& effects) {
   for (const Run& run : runs_) {
     if (run.answer == Answer::reject)
       effects.events.push_back({run.session, PublishRejected{run.channel, run.first, run.last}});
+    else if (run.answer == Answer::confirm)
+      effects.events.push_back({run.session, PublishConfirmed{run.channel, run.first, run.last}});
     else
-      (run.answer == Answer::confirm_recorded ? effects.events_when_durable : effects.events)
-          .push_back({run.session, PublishConfirmed{run.channel, run.first, run.last}});
+      effects.send_when_durable({run.session, PublishConfirmed{run.channel, run.first, run.last}});
   }
   runs_.clear();
   if (runs_.capacity() > kConfirmRunsKept) runs_ = std::vector<Run>();

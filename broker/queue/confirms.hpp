@@ -5,6 +5,7 @@
 //   nothing                    no record of the message was written: it is transient and the queue has no mirrors, or a
 //                              no-ack consumer has received it
 //   the local fsync            the message has a WAL record
+//   a commit of the store      this message, or an earlier one of the same queue, has bypassed the WAL (DurableWrites)
 //   every mirror that counts   a classic queue has mirrors (blocks_confirms)
 //   a majority of the members  the queue has members (mirror/quorum). It records every message
 //
@@ -16,6 +17,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -36,6 +38,21 @@ inline WalBypass wal_bypass_for(const Enqueue& publish) {
   if (publish.needs_wal) return WalBypass::never;
   return publish.wants_confirm() ? WalBypass::in_backlog_or_if_long : WalBypass::in_backlog;
 }
+
+// Tells up to which WAL write the records of a queue are durable. That is the last fsynced write, unless the store has
+// yet to commit messages of this queue that bypassed the WAL. Recovery treats each queue separately, so such a gap does
+// not endanger the later records of other queues.
+struct DurableWrites {
+  std::uint64_t synced = 0;
+  // For each queue with such messages, the first write that they belong to. Null: there are none.
+  const std::map<QueueId, std::uint64_t>* first_unstored = nullptr;
+
+  std::uint64_t of(QueueId queue) const {
+    if (first_unstored == nullptr) return synced;
+    const auto found = first_unstored->find(queue);
+    return found == first_unstored->end() ? synced : std::min(synced, found->second - 1);
+  }
+};
 
 // Collects one queue's confirms and nacks for the publishes of one batch, and coalesces them. Each event covers a *run*
 // of consecutive publishes of a channel with the same answer. If 7, 8 and 10 are accepted and 9 is rejected, the runs
@@ -131,6 +148,7 @@ class PendingConfirms {
     for (AddressedEvent& confirm : confirms) pending_.push_back({write, batch, now, std::move(confirm)});
     confirms.clear();
   }
+  void add(AddressedEvent confirm, std::uint64_t write) { pending_.push_back({write, 0, 0, std::move(confirm)}); }
   // Moves the confirms that no longer need to wait to `events`, and returns the replication batch of the last of them.
   // `durable_batch`: the last batch that enough mirrors have on disk; 0 if the queue has no mirrors.
   std::uint64_t release(std::uint64_t durable_batch, std::vector<AddressedEvent>& events) {

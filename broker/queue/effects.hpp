@@ -82,7 +82,7 @@ struct QueueEffects {
   std::vector<DeletionRequest>& deletions;
   // Records for the WAL, in order. Requires: the caller has called begin().
   WalRecordWriter& wal;
-  // Events to send once the WAL records are durable.
+  // Events to send once the WAL records are durable. Queues append with send_when_durable().
   std::vector<AddressedEvent>& events_when_durable;
   // Chunks to delete from the store.
   std::vector<ChunkKey>& erased_chunks;
@@ -150,6 +150,14 @@ struct QueueEffects {
   void count_disk_reads(std::uint64_t number) {
     count(&MessageCounts::disk_reads, number);
     if (host_counts != nullptr) host_counts->disk_reads += number;
+  }
+  // If several queues share `events_when_durable`, this list names the queue of each event, and `queue` is this one.
+  std::vector<QueueId>* queues_of_events = nullptr;
+  QueueId queue = {};
+
+  void send_when_durable(AddressedEvent event) {
+    events_when_durable.push_back(std::move(event));
+    if (queues_of_events != nullptr) queues_of_events->push_back(queue);
   }
 };
 

@@ -164,7 +164,8 @@ bool FlowControl::is_congested() const {
   // With too much in memory, publishers wait for any job of the store: one without messages delays the paging too. They
   // do not wait for an idle store, because then the memory has only messages that cannot be paged out.
   const bool is_disk_busy =
-      parts_.wal_tracker.is_full() || (parts_.store_scheduler.is_busy() && parts_.queues.paging().is_overfull());
+      parts_.wal_tracker.is_full() ||
+      (parts_.store_scheduler.is_busy() && parts_.queues.paging().is_overfull(parts_.wal_tracker.oversized_bytes()));
   // A sick disk stays busy, and blocks only the publishers that need it. Nodes of version 0.4 block theirs only for the
   // alarm, so a stalled disk needs a last limit.
   const WalTracker& wal = parts_.wal_tracker;

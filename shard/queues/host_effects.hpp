@@ -6,6 +6,7 @@
 #include <span>
 #include <vector>
 
+#include "broker/queue/confirms.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/session/session_messages.hpp"
 #include "mirror/election.hpp"
@@ -30,12 +31,13 @@ struct HostEffects {
   // Outgoing replication messages, from owners to mirrors and from mirrors to owners.
   std::vector<mirror::OutboundReplication>& outbound_replication;
   std::vector<broker::ChunkRequest>& loads;
-  std::uint64_t next_write = 1;               // number of the WAL write that will contain `wal`
-  std::uint64_t durable_write = 0;            // number of the last durable WAL write
-  std::span<const NodeId> stalled = {};       // nodes that do not process what they are sent
-  std::span<const NodeId> overloaded = {};    // see ReplicatorEffects
-  bool is_disk_behind = false;                // see MirrorEffects
-  std::size_t deferred_bytes_max = SIZE_MAX;  // see MirrorHostEffects
+  std::uint64_t next_write = 1;  // number of the WAL write that will contain `wal`
+  broker::DurableWrites durable = {};
+  std::vector<QueueId>* queues_of_events = nullptr;  // see QueueEffects
+  std::span<const NodeId> stalled = {};              // nodes that do not process what they are sent
+  std::span<const NodeId> overloaded = {};           // see ReplicatorEffects
+  bool is_disk_behind = false;                       // see MirrorEffects
+  std::size_t deferred_bytes_max = SIZE_MAX;         // see MirrorHostEffects
 
   mirror::MirrorHostEffects of_mirrors() const {
     return {.wal = wal,
@@ -43,7 +45,7 @@ struct HostEffects {
             .outbound_replication = outbound_replication,
             .loads = loads,
             .next_write = next_write,
-            .durable_write = durable_write,
+            .durable = durable,
             .is_disk_behind = is_disk_behind,
             .deferred_bytes_max = deferred_bytes_max};
   }

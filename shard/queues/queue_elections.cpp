@@ -185,7 +185,7 @@ std::vector<broker::AddressedCommand> QueueElections::step_release(LocalQueue& h
                                    .reserved = reserved,
                                    .replicator = hosted.replicator.get(),
                                    .last_write = effects.wal.empty() ? effects.next_write - 1 : effects.next_write,
-                                   .durable_write = effects.durable_write,
+                                   .durable_write = effects.durable.of(hosted.ref.id),
                                    .may_append = phase == broker::QueuePhase::serving && !effects.is_disk_behind &&
                                                  !parts_.mirrors.is_paging_behind(),
                                    .repair_sources = repair == open_repairs_.end() ? nullptr : &repair->second};

@@ -292,7 +292,9 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffe
           .window_reserve = &window_reserve_,
           .deferred_consumers = deferred_consumers_,
           .streams = &streams_,
-          .removals = &removals_};
+          .removals = &removals_,
+          .queues_of_events = hosted.replicator == nullptr ? effects.queues_of_events : nullptr,
+          .queue = hosted.ref.id};
 }
 
 bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& now, HostEffects effects) {

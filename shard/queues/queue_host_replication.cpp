@@ -214,7 +214,8 @@ void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority
     const std::uint64_t write = effects.wal.empty() ? 0 : effects.next_write;
     if (hosted.has_members) hosted.replicator->update_online(catalog_, majority);
     hosted.replicator->set_given_up(majority == broker::Majority::lost && gate_.refuses(hosted.ref.id));
-    hosted.replicator->end_batch(messages, write, effects.durable_write, now, effects.of_replicator(catch_up_budget_));
+    hosted.replicator->end_batch(messages, write, effects.durable.of(hosted.ref.id), now,
+                                 effects.of_replicator(catch_up_budget_));
     if (const std::uint64_t batch = hosted.replicator->last_batch_index();
         hosted.candidate() == nullptr && batch != hosted.copy.stamp.batch) {
       hosted.copy.stamp.batch = batch;
@@ -254,7 +255,7 @@ void QueueHost::on_wal_durable(HostEffects effects) {
     hosted->is_pending = false;
     if (hosted->replicator == nullptr) continue;
     if (transfers_.contains(id) || hosted->replicator->awaits_stamp()) mark_dirty(*hosted);
-    hosted->replicator->on_wal_durable(effects.durable_write, effects.of_replicator(catch_up_budget_));
+    hosted->replicator->on_wal_durable(effects.durable.of(id), effects.of_replicator(catch_up_budget_));
     if (hosted->replicator->has_pending() && !std::exchange(hosted->is_pending, true)) pending_.push_back(id);
   }
 }

@@ -44,8 +44,10 @@ class QueuePaging {
   // By how many messages the replicated queues and the mirrors exceed their limit.
   std::size_t replicated_excess() const { return lists_.replicated.excess_over(settings_.replicated_messages); }
   // Whether messages arrive faster than paging moves them out of memory.
-  bool is_overfull() const {
-    return ready_bytes() > 2 * thresholds_.ready_bytes || unacked_excess_bytes() > thresholds_.unacked_bytes;
+  // `exempt_bytes` of them do not count.
+  bool is_overfull(std::size_t exempt_bytes = 0) const {
+    return ready_bytes() > 2 * thresholds_.ready_bytes + exempt_bytes ||
+           unacked_excess_bytes() > thresholds_.unacked_bytes + exempt_bytes;
   }
 
   // Pages out about `bytes` of ready messages from the tails of the largest queues.

@@ -10,6 +10,8 @@ namespace warren::shard {
 namespace {
 
 constexpr std::size_t kBuffersKept = 8;
+// Publishers keep about two latencies' worth of data waiting, so this stands for a throughput of 200 MB/s.
+constexpr std::size_t kBusyBytesPerMicrosecond = 400;
 
 void widen(SegmentRange& span, Position first, Position last) {
   if (first == 0) return;
@@ -59,6 +61,11 @@ bool WalTracker::needs_sync() const {
   return !records_.direct_runs().empty() || std::ranges::any_of(records_.touched(), enqueues);
 }
 
+std::uint64_t WalTracker::awaited_items() const {
+  std::uint64_t items = has_durable_definitions_ ? 1 : 0;
+  return items + (records_.begun() ? records_.enqueue_count() : 0);
+}
+
 std::optional<SplicedBytes> WalTracker::take_write() {
   if (!records_.begun() || (records_.empty() && has_definitions_seq_)) {
     WARREN_CHECK(confirms_.empty(), "confirms that wait for the WAL have a write to wait for");
@@ -76,14 +83,37 @@ std::optional<SplicedBytes> WalTracker::take_write() {
   std::size_t bytes = records_.bytes();
   for (const broker::WalRecordWriter::DirectRun& run : records_.direct_runs()) {
     direct_writes_.push_back({last_write_, next_lsn_, run});
+    note_unstored(direct_writes_.back());
     bytes += run.bytes;
   }
   next_lsn_ += persist::batch_bytes(records_.bytes());
   unsynced_lsns_.push_back(next_lsn_);
   pending_writes_.push_back({last_write_, bytes});
   unsynced_bytes_ += bytes;
-  pending_confirms_.add(confirms_, last_write_);
+  add_confirms();
   return records_.take_spliced();
+}
+
+void WalTracker::note_unstored(const DirectWrite& direct) {
+  first_unstored_.try_emplace(direct.run.queue, direct.write);
+  if (direct.run.first == direct.run.last && direct.run.bytes >= settings_.job_bytes)
+    oversized_bytes_ = std::max(oversized_bytes_, direct.run.bytes);
+}
+
+void WalTracker::add_confirms() {
+  WARREN_CHECK(queues_of_confirms_.size() == confirms_.size(), "each confirm names its queue");
+  for (std::size_t i = 0; i < confirms_.size(); ++i) {
+    const QueueId queue = queues_of_confirms_[i];
+    const bool is_held = first_unstored_.contains(queue) || held_confirms_.contains(queue);
+    (is_held ? held_confirms_[queue] : pending_confirms_).add(std::move(confirms_[i]), last_write_);
+  }
+  confirms_.clear();
+  queues_of_confirms_.clear();
+}
+
+void WalTracker::set_disk_latency(std::int64_t latency_us) {
+  const std::size_t in_flight = kBusyBytesPerMicrosecond * static_cast<std::size_t>(latency_us);
+  busy_bytes_ = std::max(settings_.direct_bytes, std::min(in_flight, thresholds_.unsynced_bytes / 2));
 }
 
 void WalTracker::on_durable(WriteNumber write, std::vector<broker::AddressedEvent>& events) {
@@ -96,7 +126,13 @@ void WalTracker::on_durable(WriteNumber write, std::vector<broker::AddressedEven
 
 std::vector<broker::WalRecordWriter::DirectRun> WalTracker::take_direct_runs() {
   std::vector<broker::WalRecordWriter::DirectRun> runs;
-  for (std::size_t bytes = 0; taken_direct_writes_ < direct_writes_.size() && bytes < settings_.job_bytes;) {
+  // Recovery knows only which writes are stored completely (stored_lsn()), so a job never ends within a write.
+  const auto continues_write = [this] {
+    return taken_direct_writes_ != 0 &&
+           direct_writes_[taken_direct_writes_].write == direct_writes_[taken_direct_writes_ - 1].write;
+  };
+  for (std::size_t bytes = 0;
+       taken_direct_writes_ < direct_writes_.size() && (bytes < settings_.job_bytes || continues_write());) {
     const broker::WalRecordWriter::DirectRun& next = direct_writes_[taken_direct_writes_++].run;
     bytes += next.bytes;
     if (std::ranges::none_of(runs, [&](auto& run) { return run.extend(next); })) runs.push_back(next);
@@ -110,18 +146,25 @@ std::uint64_t WalTracker::stored_lsn() const {
 
 void WalTracker::on_stored(std::vector<broker::AddressedEvent>& events) {
   for (; taken_direct_writes_ > 0; --taken_direct_writes_) direct_writes_.pop_front();
+  first_unstored_.clear();
+  oversized_bytes_ = 0;
+  for (std::size_t i = 0; i < direct_writes_.size(); ++i) note_unstored(direct_writes_[i]);
   release_confirms(events);
 }
 
 void WalTracker::release_confirms(std::vector<broker::AddressedEvent>& events) {
-  const bool waits = !direct_writes_.empty();
-  // A write whose messages the store lacks holds back all later ones too, so that durability stays a single number.
-  pending_confirms_.on_wal_durable(waits ? std::min(synced_write_, direct_writes_.front().write - 1) : synced_write_);
   const std::size_t before = unsynced_bytes_;
   while (!pending_writes_.empty() && pending_writes_.front().write <= durable_write())
     unsynced_bytes_ -= pending_writes_.pop_front().bytes;
-  if (unsynced_bytes_ != before) was_busy_ = before >= settings_.direct_bytes;
+  if (unsynced_bytes_ != before) was_busy_ = before >= busy_bytes_;
+  // These come first, because they may include earlier confirms of a queue whose later ones are held.
+  pending_confirms_.on_wal_durable(synced_write_);
   pending_confirms_.release(0, events);
+  for (auto held = held_confirms_.begin(); held != held_confirms_.end();) {
+    held->second.on_wal_durable(durable_writes().of(held->first));
+    held->second.release(0, events);
+    held = held->second.empty() ? held_confirms_.erase(held) : std::next(held);
+  }
 }
 
 // Spare buffers take no more memory than unsynced writes may.

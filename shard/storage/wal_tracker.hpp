@@ -2,6 +2,7 @@
 // to the store before the segment can be recycled (docs/internals/recovery.md).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -56,8 +57,8 @@ struct RecoveredWal {
 // stages:
 // - taken: the write was passed to the driver. It counts against the limit of unsynced bytes.
 // - synced: the write is fsynced to the WAL. That is enough for definitions.
-// - durable: the store also holds the messages that bypassed this write and all earlier ones (decision 59). Only now
-//   are its confirms sent. Without such messages, a write is durable as soon as it is synced.
+// - durable: the store also holds the messages that bypassed this write and all earlier ones (decision 59). Without
+//   such messages, a write is durable as soon as it is synced. Confirms wait only for the messages of their own queue.
 //
 // The tracker also notes which queues have records in each segment. When there are too many full segments, the store's
 // scheduler copies what is left of the oldest one to the store, and moves the checkpoint past it.
@@ -84,6 +85,9 @@ class WalTracker {
   // Whether the current write needs an fsync soon. Transient definitions do not, nor do the deliveries and acks of an
   // unmirrored queue: losing those in a power failure only causes redeliveries.
   bool needs_sync() const;
+  // The number of messages in the current write, plus one if it has definitions that need an fsync. Each of them
+  // probably has a client that waits, and that will send more once it is durable.
+  std::uint64_t awaited_items() const;
   // Returns the collected records as one WAL write, if there are any. Their confirms wait until that write is durable.
   std::optional<SplicedBytes> take_write();
   // Takes the buffer of a finished write back, for reuse.
@@ -101,19 +105,27 @@ class WalTracker {
 
   // ---- confirms that wait for the WAL ----
 
+  // Callers append to both lists: each event, and the queue whose records it waits for.
   std::vector<broker::AddressedEvent>& events_when_durable() { return confirms_; }
+  std::vector<QueueId>& queues_of_events() { return queues_of_confirms_; }
   // Call when the WAL is fsynced up to `write`. Moves the confirms that no longer have to wait to `events`.
   void on_durable(WriteNumber write, std::vector<broker::AddressedEvent>& events);
   // The last fsynced WAL write. Definitions are durable up to this write.
   WriteNumber synced_write() const { return synced_write_; }
-  // The last write whose messages are durable: it is fsynced, and the store holds all messages that bypassed the WAL in
-  // this or an earlier write.
-  WriteNumber durable_write() const { return pending_confirms_.durable_write(); }
+  // The last write that is durable for all queues.
+  WriteNumber durable_write() const {
+    return direct_writes_.empty() ? synced_write_ : std::min(synced_write_, direct_writes_.front().write - 1);
+  }
+  // The same for each queue. Valid until the next call of a function that is not const.
+  broker::DurableWrites durable_writes() const { return {synced_write_, &first_unstored_}; }
   // Whether a WAL write in which a mirror replaces a stale chunk with individual messages still awaits its fsync.
   bool is_replacing_chunk() const { return synced_write_ < last_chunk_replacement_; }
   // Whether the bytes that are written but not yet durable exceed their limit, so that publishers must wait.
-  bool is_full() const { return unsynced_bytes_ > thresholds_.unsynced_bytes; }
+  bool is_full() const { return unsynced_bytes_ - oversized_bytes() > thresholds_.unsynced_bytes; }
   std::size_t unsynced_bytes() const { return unsynced_bytes_; }
+  // The size of the longest message that awaits the store, if that is large. Limits that pause all publishers do not
+  // count it: the message is in memory already, and by itself it does not show that the disk is too slow.
+  std::size_t oversized_bytes() const { return oversized_bytes_; }
   // synced_lsn() and stored_lsn() return the values for the store's WalProgress. stored_lsn() already counts the runs
   // from take_direct_runs() as stored, so it belongs in the job that writes them.
   std::uint64_t synced_lsn() const { return synced_lsn_; }
@@ -126,10 +138,13 @@ class WalTracker {
   // store commit takes longer than a WAL fsync.
   void allow_direct_writes(bool on) {
     constexpr std::size_t kNeverDirect = broker::WalRecordWriter::kNeverDirect;
-    const bool is_busy = on && (was_busy_ || unsynced_bytes_ >= settings_.direct_bytes);
+    const bool is_busy = on && (was_busy_ || unsynced_bytes_ >= busy_bytes_);
     records_.set_direct_after(is_busy ? settings_.chunk_bytes / 2 : kNeverDirect);
     records_.set_direct_body_bytes(on ? direct_body_bytes_ : kNeverDirect);
   }
+  // On a disk with a high latency, many bytes wait even though its bandwidth would suffice to write them twice. The
+  // several fsyncs of a store commit would then only delay their confirms.
+  void set_disk_latency(std::int64_t latency_us);
   bool has_direct_writes() const { return !direct_writes_.empty(); }
   // Returns the oldest runs of messages that bypassed the WAL, about one store job's worth. Requires: on_stored() was
   // called for the previously returned runs.
@@ -195,6 +210,9 @@ class WalTracker {
     broker::WalRecordWriter::DirectRun run;
   };
 
+  void add_confirms();
+  // Updates first_unstored_ and oversized_bytes_ for an entry of direct_writes_.
+  void note_unstored(const DirectWrite& direct);
   void release_confirms(std::vector<broker::AddressedEvent>& events);
 
   const StorageSettings settings_;
@@ -208,9 +226,12 @@ class WalTracker {
   // because an LSN counts the bytes of all batches.
   std::uint64_t next_lsn_ = 0;
   std::uint64_t synced_lsn_ = 0;
-  Ring<std::uint64_t> unsynced_lsns_;    // the end LSNs of the writes after synced_write_
-  Ring<PendingWrite> pending_writes_;    // the writes that are not durable
-  Ring<DirectWrite> direct_writes_;      // runs that bypassed the WAL and are not in the store yet
+  Ring<std::uint64_t> unsynced_lsns_;              // the end LSNs of the writes after synced_write_
+  Ring<PendingWrite> pending_writes_;              // the writes that are not durable
+  Ring<DirectWrite> direct_writes_;                // runs that bypassed the WAL and are not in the store yet
+  std::map<QueueId, WriteNumber> first_unstored_;  // the first write of each queue in direct_writes_
+  std::size_t oversized_bytes_ = 0;
+  std::size_t busy_bytes_ = settings_.direct_bytes;  // from this value of unsynced_bytes_ on, the disk counts as busy
   std::size_t taken_direct_writes_ = 0;  // how many leading entries of direct_writes_ are in the current store job
   std::size_t unsynced_bytes_ = 0;       // the size of pending_writes_, including messages that bypassed the WAL
   // Whether many bytes were waiting for the disk when the last write became durable. One commit often confirms
@@ -218,7 +239,10 @@ class WalTracker {
   bool was_busy_ = false;
   std::size_t direct_body_bytes_ = broker::WalRecordWriter::kNeverDirect;  // see share_bodies()
   std::vector<broker::AddressedEvent> confirms_;  // the confirms for the records being collected now
-  broker::PendingConfirms pending_confirms_;
+  std::vector<QueueId> queues_of_confirms_;       // parallel to confirms_
+  broker::PendingConfirms pending_confirms_;      // those that wait only for an fsync
+  // The confirms of queues that wait for the store, and later ones that must not overtake them. No list is empty.
+  std::map<QueueId, broker::PendingConfirms> held_confirms_;
   std::deque<Segment> segments_;  // the full segments, oldest first
   SegmentRanges current_ranges_;  // the queues with records in the current segment
   std::size_t current_files_ = 1;

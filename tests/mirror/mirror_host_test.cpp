@@ -105,7 +105,7 @@ TEST_CASE("while paging is behind, only a mirror that has caught up reports batc
   settings.durable = true;
   f.mirrors.add(f.definition, settings, {});
   f.receive(StartReplication{7}, f.definition.ref.epoch);
-  f.effects.durable_write = f.effects.next_write;
+  f.effects.durable.synced = f.effects.next_write;
   const auto send_batch = [&f](std::uint64_t number, bool completes) {
     broker::WalRecordWriter writer;
     writer.begin({});

@@ -54,6 +54,7 @@ void WalRecordWriter::select_queue(QueueId queue, Position next_position) {
 }
 
 void WalRecordWriter::begin_enqueue(QueueId queue, Position position) {
+  ++enqueue_count_;
   select_queue(queue, position);
   ++next_position_;
   TouchedQueue& touched = touched_.back();
@@ -140,6 +141,7 @@ void WalRecordWriter::enqueue_direct(QueueId queue, Position position, const Mes
   DirectRun run{queue, position, position, message->footprint_bytes()};
   select_queue(queue, position);
   ++next_position_;
+  ++enqueue_count_;
   tag(RecordTag::enqueue_direct);
   // The store writes a large body once for all queues.
   const bool is_shared = message->has_large_body() && message->is_body_shared();

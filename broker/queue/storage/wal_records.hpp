@@ -146,6 +146,7 @@ class WalRecordWriter {
     touched_.clear();
     direct_runs_.clear();
     stamps_.clear();
+    enqueue_count_ = 0;
     has_dropped_chunk_ = false;
   }
   bool begun() const { return out_.buffer().capacity() != 0; }
@@ -168,6 +169,8 @@ class WalRecordWriter {
   // The runs of messages that have bypassed the WAL since the last begin(). The batch is durable only once the store
   // has written those of these messages that are still in their queues.
   const std::vector<DirectRun>& direct_runs() const { return direct_runs_; }
+  // The number of messages that were enqueued since the last begin(), including those that bypassed the WAL.
+  std::uint64_t enqueue_count() const { return enqueue_count_; }
   // The stamp records since the last begin(), in order.
   const std::vector<std::pair<QueueId, CopyState>>& stamps() const { return stamps_; }
   // Whether the current batch contains a chunk_dropped record.
@@ -243,6 +246,7 @@ class WalRecordWriter {
   std::vector<ReferredMessage> referred_;
   std::vector<DirectRun> direct_runs_;
   std::vector<std::pair<QueueId, CopyState>> stamps_;
+  std::uint64_t enqueue_count_ = 0;
   bool has_dropped_chunk_ = false;
   bool writes_arrivals_ = false;
   std::size_t direct_after_bytes_ = kNeverDirect;

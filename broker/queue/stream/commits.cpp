@@ -21,8 +21,11 @@ void StreamCommits::end_batch(StreamLog& log, const Now& now, QueueEffects& effe
   retry_at_ = kNever;
   open_.push_back(bounds);
   log.record_offsets(is_established(), effects);
-  (log.is_recorded() ? effects.events_when_durable : effects.events)
-      .push_back({effects.streams->commit_session, StreamCommitted{log.ref().id, next_ticket_++}});
+  AddressedEvent request{effects.streams->commit_session, StreamCommitted{log.ref().id, next_ticket_++}};
+  if (log.is_recorded())
+    effects.send_when_durable(std::move(request));
+  else
+    effects.events.push_back(std::move(request));
 }
 
 void StreamCommits::on_reply(const StreamCommitted& reply, StreamLog& log, const Now& now) {

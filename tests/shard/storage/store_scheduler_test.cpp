@@ -46,7 +46,10 @@ struct SchedulerFixture : shard::testing::QueueHostFixture {
             wal_tracker.events_when_durable(),
             scheduler.erased_chunks(),
             outbound_replication,
-            loads};
+            loads,
+            wal_tracker.next_write(),
+            wal_tracker.durable_writes(),
+            &wal_tracker.queues_of_events()};
   }
   void run(QueueRef queue, broker::QueueCommand command) {
     wal_tracker.ensure_buffer();

@@ -33,6 +33,22 @@ AddressedEvent confirm(std::uint64_t sequence) {
   return {kPublisherSession, broker::PublishConfirmed{kChannel, sequence, sequence}};
 }
 
+// Backlogs bypass the WAL once 1,000 bytes wait for the disk.
+StorageSettings bypassing_settings() {
+  StorageSettings settings = enabled_settings();
+  settings.chunk_bytes = 0;
+  settings.direct_bytes = 1000;
+  return settings;
+}
+
+using Sequences = std::vector<std::uint64_t>;
+
+Sequences sequences_of(const std::vector<AddressedEvent>& events) {
+  Sequences sequences;
+  for (const AddressedEvent& one : events) sequences.push_back(std::get<broker::PublishConfirmed>(one.event).first);
+  return sequences;
+}
+
 struct TestTracker : WalTracker {
   explicit TestTracker(const StorageSettings& settings = enabled_settings(),
                        const Thresholds& thresholds = kDefaultThresholds)
@@ -44,13 +60,28 @@ struct TestTracker : WalTracker {
     records().enqueue(queue, position, message("k", body_bytes), kNever);
     return take_write()->size();
   }
-  // Returns the sequence numbers of the confirms that are released.
-  std::vector<std::uint64_t> take_released(WriteNumber write) {
+  void add_confirm(QueueId queue, std::uint64_t sequence) {
+    events_when_durable().push_back(confirm(sequence));
+    queues_of_events().push_back(queue);
+  }
+  // Writes one message of a backlog, whose confirm has the position as its number. Returns the size of the write.
+  std::size_t write_backlog(QueueId queue, Position position, std::size_t body_bytes = 2000) {
+    ensure_buffer();
+    allow_direct_writes(true);
+    records().enqueue_backlog(queue, position, message("k", body_bytes), kNever, broker::WalBypass::in_backlog);
+    add_confirm(queue, position);
+    return take_write()->size();
+  }
+  // These two return the sequence numbers of the confirms that are released by an fsync, and by a store commit.
+  Sequences take_released(WriteNumber write) {
     std::vector<AddressedEvent> events;
     on_durable(write, events);
-    std::vector<std::uint64_t> sequences;
-    for (const AddressedEvent& one : events) sequences.push_back(std::get<broker::PublishConfirmed>(one.event).first);
-    return sequences;
+    return sequences_of(events);
+  }
+  Sequences take_stored() {
+    std::vector<AddressedEvent> events;
+    on_stored(events);
+    return sequences_of(events);
   }
   std::map<std::uint64_t, std::pair<Position, Position>> oldest_segment_ranges() {
     std::map<std::uint64_t, std::pair<Position, Position>> spans;
@@ -58,8 +89,6 @@ struct TestTracker : WalTracker {
     return spans;
   }
 };
-
-using Sequences = std::vector<std::uint64_t>;
 
 }  // namespace
 
@@ -103,7 +132,7 @@ TEST_CASE("buffers are reused") {
 TEST_CASE("events wait for their own write and for earlier ones") {
   TestTracker tracker;
   for (std::uint64_t sequence = 1; sequence <= 3; ++sequence) {
-    tracker.events_when_durable().push_back(confirm(sequence));
+    tracker.add_confirm(kOne, sequence);
     tracker.write(kOne, sequence);
   }
   CHECK(tracker.take_released(0).empty());
@@ -219,33 +248,67 @@ TEST_CASE("a write of transient definitions, deliveries and acks needs no sync, 
   CHECK(tracker.needs_sync());
 }
 
-TEST_CASE("a backlog bypasses the WAL while the disk is busy, and later confirms wait for the store too") {
-  StorageSettings settings = enabled_settings();
-  settings.chunk_bytes = 0;
-  settings.direct_bytes = 1000;
-  TestTracker tracker(settings);
-  const auto write_backlog = [&](Position position) {
-    tracker.ensure_buffer();
-    tracker.allow_direct_writes(true);
-    tracker.records().enqueue_backlog(kOne, position, message("k", 2000), kNever, broker::WalBypass::in_backlog);
-    tracker.events_when_durable().push_back(confirm(position));
-    return tracker.take_write()->size();
-  };
-  CHECK(write_backlog(1) > 2000);
-  CHECK(write_backlog(2) < 100);
-  CHECK(write_backlog(3) < 100);
+TEST_CASE("a backlog bypasses the WAL while the disk is busy, and its confirms wait for the store") {
+  TestTracker tracker(bypassing_settings());
+  CHECK(tracker.write_backlog(kOne, 1) > 2000);
+  CHECK(tracker.write_backlog(kOne, 2) < 100);
+  CHECK(tracker.write_backlog(kOne, 3) < 100);
   CHECK(tracker.take_released(3) == Sequences{1});
   const auto runs = tracker.take_direct_runs();
   REQUIRE(runs.size() == 1);
   CHECK(std::pair(runs[0].first, runs[0].last) == std::pair<Position, Position>(2, 3));
-  CHECK(write_backlog(4) < 100);
+  CHECK(tracker.write_backlog(kOne, 4) < 100);
   CHECK(tracker.take_released(4).empty());
-  std::vector<AddressedEvent> events;
-  tracker.on_stored(events);
+  CHECK(tracker.take_stored() == Sequences{2, 3});
   CHECK(tracker.durable_write() == 3);
-  REQUIRE_FALSE(events.empty());
-  CHECK(std::get<broker::PublishConfirmed>(events.back().event).last == 3);
   CHECK(tracker.has_direct_writes());
+}
+
+TEST_CASE("a message that bypasses the WAL delays the later confirms of its own queue only") {
+  TestTracker tracker(bypassing_settings());
+  tracker.write_backlog(kOne, 1);
+  REQUIRE(tracker.write_backlog(kOne, 2) < 100);
+  tracker.add_confirm(kTwo, 30);
+  tracker.write(kTwo, 1);
+  tracker.add_confirm(kOne, 4);
+  tracker.write(kOne, 3);
+
+  CHECK(tracker.take_released(4) == Sequences{1, 30});
+  CHECK(tracker.durable_writes().of(kOne) == 1);
+  CHECK(tracker.durable_writes().of(kTwo) == 4);
+  tracker.take_direct_runs();
+  CHECK(tracker.take_stored() == Sequences{2, 4});
+  CHECK(tracker.durable_writes().of(kOne) == 4);
+}
+
+TEST_CASE("a confirm does not overtake an earlier one of its queue that the store has just released") {
+  TestTracker tracker(bypassing_settings());
+  tracker.write_backlog(kOne, 1);
+  REQUIRE(tracker.write_backlog(kOne, 2) < 100);
+  tracker.take_direct_runs();
+  CHECK(tracker.take_stored().empty());
+  tracker.add_confirm(kOne, 3);
+  tracker.write(kOne, 3);
+  CHECK(tracker.take_released(3) == Sequences{1, 2, 3});
+}
+
+TEST_CASE("a backlog stays in the WAL if the latency of the disk explains the waiting bytes") {
+  TestTracker tracker(bypassing_settings());
+  tracker.set_disk_latency(10'000);
+  tracker.write_backlog(kOne, 1);
+  CHECK(tracker.write_backlog(kOne, 2) > 2000);
+}
+
+TEST_CASE("one large message that awaits the store does not pause all publishers, but two do") {
+  StorageSettings settings = bypassing_settings();
+  settings.job_bytes = 10'000;
+  const Thresholds thresholds{.unsynced_bytes = 10'000};
+  TestTracker tracker(settings, thresholds);
+  tracker.write_backlog(kOne, 1);
+  REQUIRE(tracker.write_backlog(kOne, 2, 50'000) < 100);
+  CHECK_FALSE(tracker.is_full());
+  tracker.write_backlog(kOne, 3, 50'000);
+  CHECK(tracker.is_full());
 }
 
 TEST_CASE("the replacement of a chunk lasts until its write is synced") {

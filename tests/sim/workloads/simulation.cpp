@@ -59,6 +59,7 @@ StoragePlan Simulation::plan_storage(const Mix& mix, Rng& rng) {
   plan.segment_bytes = 8192 + 4096 * rng.below(3);
   plan.interrupt_each = 2;
   plan.disk.latency_max = 1 + below(rng, rng.one_in(3) ? 30 * kMilli : 3 * kMilli);
+  if (plan.node.direct_bytes != 0) plan.job_delay = below(rng, 4 * plan.disk.latency_max);
   return plan;
 }
 

@@ -32,7 +32,7 @@ void Storage::plan(EventKind kind, std::uint32_t shard, Micros more) {
 // `kind`: a sync of the WAL, or a job of the store.
 void Storage::plan_sync(EventKind kind, std::uint32_t shard) {
   meter_.begin(writer_of(kind, shard), 0, sim_.now);
-  plan(kind, shard, disk_.settings().sync_delay);
+  plan(kind, shard, disk_.settings().sync_delay + (kind == EventKind::job ? plan_.job_delay : 0));
 }
 
 // ---- effects ----

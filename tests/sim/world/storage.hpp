@@ -27,6 +27,8 @@ struct StoragePlan {
   shard::Thresholds ceilings;
   std::uint64_t segment_bytes = 8192;
   DiskSettings disk;
+  // How much longer a store job takes than a WAL sync. Confirms then overtake the messages that bypass the WAL.
+  Micros job_delay = 0;
   std::uint64_t interrupt_each = 0;  // one recovery in N is interrupted; 0: none
 };
 

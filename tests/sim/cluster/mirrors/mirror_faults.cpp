@@ -48,6 +48,8 @@ void World::plan_paging() {
   storage_plan_.node.segments_kept = 1;
   storage_plan_.node.direct_bytes = mirror_rng_.below(2) * mirror_rng_.below(1024);
   if (storage_plan_.node.direct_bytes > 512) storage_plan_.node.direct_body_bytes = broker::Message::kLargeBytes;
+  if (storage_plan_.node.direct_bytes != 0)
+    storage_plan_.job_delay = static_cast<Micros>(mirror_rng_.below(10 * kMilli));
   storage_plan_.segment_bytes = 16 << 10;
 }
 
