@@ -177,6 +177,8 @@ function pageView(page) {
     m("h1", name(page.title)),
     m(".banners[role=alert]", error && m("p.banner", text(error), state.error && state.isLoaded && " The data below may be out of date."),
       state.login && troubleView(state.login, state.unanswered, current.path === "cluster")),
+    // A problem may be the reason why the page cannot be loaded.
+    (state.isLoaded || state.error) && page.problems?.view(),
     state.isLoaded && page.view());
 }
 

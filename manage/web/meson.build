@@ -35,6 +35,7 @@ web_files = files(
   'pages/payload.js',
   'pages/placement.js',
   'pages/policies.js',
+  'pages/problems.js',
   'pages/queues.js',
   'pages/routing.js',
   'pages/selection.js',

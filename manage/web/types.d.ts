@@ -30,8 +30,8 @@ declare class Chart {
   destroy(): void;
 }
 
-/** load() runs before the first view(), and then periodically. */
-interface Page { title: string; load(): Promise<unknown>; view(): View }
+/** load() runs before the first view(), and then periodically. `problems`: those of the page's object, shown above the page. */
+interface Page { title: string; load(): Promise<unknown>; view(): View; problems?: { view(): View } }
 /**
  * `title`: empty for a column of controls, whose `heading` may be one, too. `sort`: the field by which it is sorted.
  * `optional`: hidden on narrow screens. `hidden`: until the user chooses it. `descending`: its first order; the default for numbers.
@@ -135,7 +135,9 @@ interface Config extends ConfigRow { content: string }
 interface HistoryEntry { entry: number; edit: "created" | "changed" | "removed"; time: string; user: string; address: string }
 interface Job { id: number; state: string; total: number; scanned: number; message: string }
 interface Remedy { text: string; commands: string[]; loss: string; node: string }
-interface Problem { rule: string; severity: string; text: string; remedies: Remedy[] }
+/** The API omits `vhost`, because the problem contains it. */
+interface ProblemObject { type: "queue" | "exchange" | "node" | "connection"; name: string; vhost?: string }
+interface Problem { rule: string; severity: string; text: string; vhost: string; remedies: Remedy[]; objects?: ProblemObject[] }
 interface Diagnosis { problems: Problem[]; omitted: Record<string, number> }
 interface Member {
   name: string; type: string; state: string; version: string; reaches: string[]; queues: number; mirrors: number;

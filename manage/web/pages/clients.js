@@ -8,6 +8,7 @@ import { deleteButton } from "../lib/forms.js";
 import { hasTag, inVhost, state } from "../lib/state.js";
 import { LocalTable } from "../lib/table.js";
 import { badge, facts, link, name, pairs, section, stateBadge, tiles } from "../lib/widgets.js";
+import { Problems } from "./problems.js";
 
 const NAME_FIELDS = "name,client_properties.connection_name,client_properties.product";
 const LIST_FIELDS = `${NAME_FIELDS},vhost,user,node,state,ssl,channels,recv_oct_details,send_oct_details`;
@@ -121,11 +122,15 @@ export function connectionPage(connectionName) {
   const target = () => path("connections", connectionName);
   const range = new Range(3600);
   const channelTable = new LocalTable("channels");
+  const problems = new Problems({ type: "connection", name: connectionName });
   /** @type {Connection} */ let connection;
   /** @type {Channel[]} */ let channels;
   return {
     title: `Connection ${connectionName}`,
-    load: async () => ([connection, channels] = await Promise.all([get(target(), range.query("data_rates")), get(`${target()}/channels`)])),
+    problems,
+    async load() {
+      [connection, channels] = await Promise.all([get(target(), range.query("data_rates")), get(`${target()}/channels`), problems.load(target())]);
+    },
     view: () => [
       section("Details", facts({
         Application: name(applicationOf(connection)),

@@ -10,46 +10,8 @@ import { clusterDrawing } from "./drawing.js";
 import { mirrorsOf, placeOf } from "./members.js";
 import { maintenanceButton } from "./nodes.js";
 import { movesView, sharesView } from "./placement.js";
+import { Problems, problemsView } from "./problems.js";
 import { copiesOf } from "./traits.js";
-
-const UNGROUPED_MAX = 2;
-const BRIEF_RULES_MAX = 5;
-
-/** @param {Remedy} remedy */
-function remedyView(remedy) {
-  return m("li", text(remedy.text),
-    remedy.loss && m("strong.loss", ` This destroys ${text(remedy.loss)}.`),
-    remedy.node && m("span.muted", ` Run on the host of ${text(remedy.node)}:`),
-    remedy.commands.length > 0 && m("pre", remedy.commands.join("\n")));
-}
-
-/** @param {Problem} problem @param {boolean} open @param {View} [prefix] */
-const problemView = (problem, open, prefix) =>
-  m("details.problem", { open }, m("summary", prefix, text(problem.text)), m("ul", problem.remedies.map(remedyView)));
-
-/**
- * Many problems of one rule mostly have one cause, so they take one line until the user opens it.
- * @param {Problem[]} problems of one rule; not empty @param {number} omitted further ones @param {boolean} isDetailed
- */
-function ruleView(problems, omitted, isDetailed) {
-  const [{ severity, text: first }] = problems;
-  const label = badge(severity, severity);
-  if (problems.length <= UNGROUPED_MAX && omitted === 0) return problems.map((one) => problemView(one, isDetailed && severity !== "notice", label));
-  return m("details.problem", m("summary", label, text(first), m("span.muted", ` And ${count(problems.length + omitted - 1)} more similar problems.`)),
-    problems.map((one) => problemView(one, false)),
-    omitted > 0 && m("p.muted", `${count(omitted)} more not shown.`));
-}
-
-/** @param {Diagnosis} diagnosis @param {boolean} isDetailed otherwise only the worst problems, with closed advice */
-export function problemsView({ problems, omitted }, isDetailed) {
-  const rules = [...new Set(problems.map((problem) => problem.rule))].slice(0, isDetailed ? Infinity : BRIEF_RULES_MAX);
-  const more = Object.entries(omitted).reduce((sum, [rule, number]) => sum + (rules.includes(rule) ? 0 : number),
-    problems.filter((problem) => !rules.includes(problem.rule)).length);
-  return section("Problems",
-    rules.length + more === 0 && m("p", badge("healthy", "good"), "No problems found."),
-    rules.map((rule) => m.fragment({ key: rule }, [ruleView(problems.filter((problem) => problem.rule === rule), omitted[rule] ?? 0, isDetailed)])),
-    more > 0 && m("p.muted", `And ${count(more)} more.`));
-}
 
 /** @param {Member} member @param {string} leader */
 function memberView(member, leader) {
@@ -118,13 +80,14 @@ class ChosenQueue {
 /** @returns {Page} */
 export function clusterPage() {
   const chosen = new ChosenQueue();
+  const problems = new Problems();
   /** @type {RemoteTable<Queue>} */
   const queues = new RemoteTable([
     { title: "Queue", sort: "name", cell: (queue) => link("queues", queue.vhost, queue.name) },
     { title: "Owner", sort: "node", cell: (queue) => name(queue.node) },
     { title: "Replicas", sort: "copies_missing", descending: true, optional: true, cell: copiesOf },
     { title: "Mirrors", optional: true, cell: mirrorsOf },
-    { title: "State", sort: "state", optional: true, cell: (queue) => stateBadge(queue.state) },
+    { title: "State", sort: "state", optional: true, cell: (queue) => problems.queueState(queue) },
     { title: "", numeric: true, cell: (queue) => chosen.button(queue) },
   ]);
   /** @type {ClusterReport} */ let report;
@@ -138,6 +101,7 @@ export function clusterPage() {
       const listed = queues.load(inVhost("queues")).then(() => true, () => false);
       const placed = get("placement").catch(() => null);
       [report, diagnosis, placement, hasQueues] = await Promise.all([get("cluster"), get("doctor"), placed, listed, chosen.load()]);
+      problems.diagnosis = diagnosis;
       report.nodes.sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
     },
     view: () => [

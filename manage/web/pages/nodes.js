@@ -8,6 +8,7 @@ import { hasTag } from "../lib/state.js";
 import { LocalTable, table } from "../lib/table.js";
 import { badge, facts, link, name, section, stateBadge } from "../lib/widgets.js";
 import { NodeLog } from "./log.js";
+import { Problems } from "./problems.js";
 
 /** @param {string} node @param {boolean} isDrained */
 export function maintenanceButton(node, isDrained) {
@@ -99,12 +100,15 @@ export function nodePage(nodeName) {
   const range = new Range();
   const log = hasTag("administrator") ? new NodeLog(nodeName) : null;
   const listenerTable = new LocalTable("listener");
+  const problems = new Problems({ type: "node", name: nodeName });
   /** @type {BrokerNode} */ let node;
   /** @type {Listener[]} */ let listeners;
   return {
     title: `Node ${nodeName}`,
+    problems,
     async load() {
-      [node, listeners] = await Promise.all([get(path("nodes", nodeName), range.query("node_stats")), loadListeners(), log?.load()]);
+      const target = path("nodes", nodeName);
+      [node, listeners] = await Promise.all([get(target, range.query("node_stats")), loadListeners(), log?.load(), problems.load(target)]);
     },
     view: () => [
       m(".card", nodesTable([node]), node.running && maintenanceButton(nodeName, node.being_drained)),

@@ -6,8 +6,8 @@ import { chart, getWithSamples, messageCharts, Range, rates } from "../lib/chart
 import { count, rate } from "../lib/format.js";
 import { hasTag } from "../lib/state.js";
 import { section, tiles } from "../lib/widgets.js";
-import { problemsView } from "./cluster.js";
 import { nodesTable } from "./nodes.js";
+import { problemsView } from "./problems.js";
 
 /** @param {Overview} overview */
 const furtherCharts = ({ message_stats: stats, churn_rates: churn }) => [

@@ -8,11 +8,12 @@ import { checkbox, deleteButton, form, required, select, vhostSelect } from "../
 import { KeyEditor, loadKnownKeys } from "../lib/keys.js";
 import { hasTag, inVhost, reasonOf, state, vhostsWith } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
-import { badge, facts, folded, link, name, pairs, section, stateBadge, tiles } from "../lib/widgets.js";
+import { badge, facts, folded, link, name, pairs, section, tiles } from "../lib/widgets.js";
 import { queueConsumersView } from "./clients.js";
 import { convertForm, membersView, mirrorActions, mirrorsOf } from "./members.js";
 import { MessageTools, publishForm } from "./messages.js";
 import { partitionsForm, partitionsView } from "./partitions.js";
+import { Problems } from "./problems.js";
 import { bindForm, bindingColumns } from "./routing.js";
 import { QueueSelection } from "./selection.js";
 import { copiesOf, queueFeatures } from "./traits.js";
@@ -38,8 +39,8 @@ function forecastOf({ time_to_full_s: toFull, time_to_empty_s: toEmpty }) {
   return toEmpty ? `empty in ${roughly(toEmpty)}` : null;
 }
 
-/** @type {Column<Queue>[]} */
-const COLUMNS = [
+/** @param {Problems} problems @returns {Column<Queue>[]} */
+const listColumns = (problems) => [
   { title: "Name", sort: "name", cell: (queue) => link("queues", queue.vhost, queue.name) },
   { title: "Virtual host", sort: "vhost", optional: true, cell: (queue) => name(queue.vhost) },
   { title: "Node", sort: "node", optional: true, cell: (queue) => name(queue.node) },
@@ -47,7 +48,7 @@ const COLUMNS = [
   { title: "Features", optional: true, cell: (queue) => m(".features", queueFeatures(queue)) },
   { title: "Replicas", sort: "copies_missing", descending: true, cell: copiesOf },
   { title: "Mirrors", hidden: true, cell: mirrorsOf },
-  { title: "State", sort: "state", cell: (queue) => stateBadge(queue.state) },
+  { title: "State", sort: "state", cell: (queue) => problems.queueState(queue) },
   { title: "Ready", sort: "messages_ready", numeric: true, cell: (queue) => count(queue.messages_ready) },
   { title: "Oldest", sort: "oldest_message_age_s", numeric: true, optional: true, cell: (queue) => [oldestOf(queue), m(".muted", forecastOf(queue))] },
   { title: "Unacked", sort: "messages_unacknowledged", numeric: true, optional: true, cell: (queue) => count(queue.messages_unacknowledged) },
@@ -91,13 +92,14 @@ function addForm(keys) {
 /** @returns {Page} */
 export function queuesPage() {
   const selection = new QueueSelection();
-  const columns = COLUMNS.map((column) => (column.title === "Virtual host" ? { ...column, hidden: state.vhosts.length === 1 } : column));
+  const problems = new Problems();
+  const columns = listColumns(problems).map((column) => (column.title === "Virtual host" ? { ...column, hidden: state.vhosts.length === 1 } : column));
   const queues = new RemoteTable([selection.column(), ...columns]);
   const keys = new KeyEditor("queue", "Arguments", "arguments");
   return {
     title: "Queues",
     async load() {
-      await Promise.all([queues.load(inVhost("queues")), loadKnownKeys()]);
+      await Promise.all([queues.load(inVhost("queues")), loadKnownKeys(), problems.load()]);
       await selection.load(queues.result.items);
     },
     view: () => [addForm(keys), m(".card", queues.view(selection.view()))],
@@ -140,6 +142,7 @@ export function queuePage(vhost, queueName) {
   const target = () => path("queues", vhost, queueName);
   const range = new Range(3600);
   const messages = new MessageTools(vhost, queueName);
+  const problems = new Problems({ type: "queue", vhost, name: queueName });
   const [consumerTable, unackedTable, bindingTable, memberTable] = ["consumers", "unacked", "bindings", "members"].map((id) => new LocalTable(id));
   /** @type {Queue} */ let queue;
   /** @type {Binding[]} */ let bindings;
@@ -149,10 +152,11 @@ export function queuePage(vhost, queueName) {
   /** @type {{name: string}[]} */ let nodes = [];
   return {
     title: `Queue ${queueName}`,
+    problems,
     async load() {
       // The job comes first: when it has ended, the counts must be final.
       await messages.load();
-      [queue, bindings] = await Promise.all([getWithSamples(target(), range), get(`${target()}/bindings`)]);
+      [queue, bindings] = await Promise.all([getWithSamples(target(), range), get(`${target()}/bindings`), problems.load(target())]);
       // A stream does not count its unacked messages.
       unacked = queue.messages_unacknowledged || (queue.type === "stream" && queue.consumers) ? await get(`${target()}/unacked`).catch(reasonOf) : [];
       partitions = queue.partitions ? await get(`${target()}/partitions`) : [];
@@ -160,7 +164,7 @@ export function queuePage(vhost, queueName) {
       if (nodes.length === 0 && hasTag("administrator")) nodes = await get("nodes", { columns: "name" });
     },
     view: () => [
-      m("p.summary", stateBadge(queue.state), badge(queue.type), copiesOf(queue, true), queueFeatures(queue)),
+      m("p.summary", problems.queueState(queue), badge(queue.type), copiesOf(queue, true), queueFeatures(queue)),
       tilesView(queue),
       partitions.length > 0 && partitionsView(partitions),
       messages.view(queue.type === "stream"),
