@@ -72,8 +72,8 @@ interface Queue extends Declared, Depth {
 }
 interface Unacked { age_ms: number; delivery_tag: number; consumer_tag: string; channel_name: string; connection_name: string; user: string }
 interface QueueMember { node: string; role: string; membership: string; state: string; partition?: number }
-/** Where a queue or a partition is. */
-interface Place { node: string; mirrors: string[]; synchronised_mirrors: string[] }
+/** Where a queue or a partition is. `has_leader`: its replicas are called leader and followers, not owner and mirrors. */
+interface Place { has_leader?: boolean; node: string; mirrors: string[]; synchronised_mirrors: string[] }
 interface Partition extends Place {
   partition: number; slots: string; slot_count: number;
   state: string; messages?: number; publish_rate?: number; deliver_rate?: number; consumer?: string; waits_for: string;
@@ -94,7 +94,7 @@ interface Channel extends Named {
 }
 interface Consumer {
   queue: Named; consumer_tag: string; ack_required: boolean; prefetch_count: number; active: boolean; next_offset?: number;
-  channel_details: { name: string; connection_name: string };
+  channel_details: { name: string; connection_name: string; user_provided_name?: string };
 }
 interface Overview {
   churn_rates: Churn; queue_totals: Depth; message_stats: MessageStats; object_totals: Record<string, number>;

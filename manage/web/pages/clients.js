@@ -62,11 +62,24 @@ const CHANNEL_COLUMNS = [
   { title: "Deliver/s", sort: "message_stats.deliver_get_details.rate", numeric: true, optional: true, cell: (channel) => count(channel.message_stats?.deliver_get_details?.rate) },
 ];
 
+/**
+ * The name that the client has given to a consumer's connection, or else the connection's address.
+ * @param {Consumer} consumer
+ */
+export const consumerName = ({ channel_details: channel }) => channel.user_provided_name || channel.connection_name;
+
+/** @param {string} connection its name in the API @param {string} label */
+export const connectionLink = (connection, label) => m("a", { href: address("connections", connection) }, name(label));
+
+/** @param {Consumer[]} consumers */
+const withNames = (consumers) => consumers.map((consumer) => ({ ...consumer, label: consumerName(consumer) }));
+
 /** @type {Column<Consumer>[]} */
 const CONSUMER_COLUMNS = [
+  { title: "Connection", sort: "label", cell: (consumer) => connectionLink(consumer.channel_details.connection_name, consumerName(consumer)) },
   { title: "Queue", sort: "queue.name", cell: ({ queue }) => link("queues", queue.vhost, queue.name) },
   { title: "Consumer tag", sort: "consumer_tag", optional: true, cell: (consumer) => name(consumer.consumer_tag) },
-  { title: "Channel", cell: ({ channel_details: channel }) => link("channels", channel.name) },
+  { title: "Channel", optional: true, cell: ({ channel_details: channel }) => link("channels", channel.name) },
   { title: "Mode", optional: true, cell: (consumer) => [badge(consumer.ack_required ? "manual ack" : "auto ack"), !consumer.active && badge("waiting")] },
   { title: "Prefetch", sort: "prefetch_count", numeric: true, optional: true, cell: (consumer) => consumer.prefetch_count || "unlimited" },
 ];
@@ -76,10 +89,10 @@ const OFFSET_COLUMN = { title: "Next offset", sort: "next_offset", numeric: true
 
 /**
  * Has the offset if one of the consumers reads a stream.
- * @param {Consumer[]} consumers @param {string} [omitted] the title of a column that is the same in all rows
+ * @param {Consumer[]} consumers @param {string[]} omitted the titles of columns that are the same in all rows
  */
-const consumerColumns = (consumers, omitted) =>
-  [...CONSUMER_COLUMNS.filter((column) => column.title !== omitted), ...(consumers.some((one) => "next_offset" in one) ? [OFFSET_COLUMN] : [])];
+const consumerColumns = (consumers, ...omitted) =>
+  [...CONSUMER_COLUMNS.filter((column) => !omitted.includes(column.title)), ...(consumers.some((one) => "next_offset" in one) ? [OFFSET_COLUMN] : [])];
 
 /**
  * The lag of a stream's consumer is the number of messages that it has not been sent yet.
@@ -91,7 +104,7 @@ export function queueConsumersView({ type, consumer_details: consumers = [], com
   /** @type {Column<Consumer & {lag?: number}>[]} */
   const columns = consumerColumns(consumers, "Queue").map((column) => (column.title === "Consumer tag" ? { ...column, optional: false } : column));
   if (type === "stream") columns.push({ title: "Lag", sort: "lag", numeric: true, cell: (consumer) => count(consumer.lag) });
-  return section("Consumers", list.view(columns, consumers.map((consumer) => ({ ...consumer, lag: lagOf(consumer.next_offset) }))));
+  return section("Consumers", list.view(columns, withNames(consumers).map((consumer) => ({ ...consumer, lag: lagOf(consumer.next_offset) }))));
 }
 
 /** @returns {Page} */
@@ -194,39 +207,35 @@ export function channelPage(channelName) {
       })),
       range.view(),
       channelCharts(channel.message_stats),
-      section("Consumers", consumerTable.view(consumerColumns(channel.consumer_details ?? [], "Channel"), channel.consumer_details ?? [])),
+      section("Consumers", consumerTable.view(consumerColumns(channel.consumer_details ?? [], "Connection", "Channel"), channel.consumer_details ?? [])),
     ],
   };
 }
 
-/**
- * A list of objects that belong to connections.
- * @template Row
- * @param {string} title @param {() => string} target @param {(rows: Row[]) => Column<Row>[]} columnsFor @param {(row: Row) => string} connectionOf
- * @returns {Page}
- */
-function listByApplication(title, target, columnsFor, connectionOf) {
+/** @returns {Page} */
+export function channelsPage() {
   const list = new LocalTable("");
-  /** @type {(Row & {application: string})[]} */ let named;
+  /** @type {Column<Channel & {application: string}>[]} */ const columns = [APPLICATION, ...CHANNEL_COLUMNS];
+  /** @type {(Channel & {application: string})[]} */ let named;
   return {
-    title,
+    title: "Channels",
     async load() {
-      /** @type {[Row[], Connection[]]} */
-      const [rows, connections] = await Promise.all([get(target()), get(ofVhost("connections"), { columns: NAME_FIELDS })]);
+      /** @type {[Channel[], Connection[]]} */
+      const [channels, connections] = await Promise.all([get(ofVhost("channels")), get(ofVhost("connections"), { columns: NAME_FIELDS })]);
       const names = new Map(connections.map((connection) => [connection.name, applicationOf(connection)]));
-      named = byApplication(rows.map((row) => ({ ...row, application: names.get(connectionOf(row)) ?? "" })));
+      named = byApplication(channels.map((channel) => ({ ...channel, application: names.get(channel.connection_details.name) ?? "" })));
     },
-    view() {
-      /** @type {Column<Row & {application: string}>[]} */ const columns = [APPLICATION, ...columnsFor(named)];
-      return m(".card", list.view(columns, named));
-    },
+    view: () => m(".card", list.view(columns, named)),
   };
 }
 
-export function channelsPage() {
-  return listByApplication("Channels", () => ofVhost("channels"), () => CHANNEL_COLUMNS, (channel) => channel.connection_details.name);
-}
-
+/** @returns {Page} */
 export function consumersPage() {
-  return listByApplication("Consumers", () => inVhost("consumers"), consumerColumns, (consumer) => consumer.channel_details.connection_name);
+  const list = new LocalTable("");
+  /** @type {Consumer[]} */ let consumers;
+  return {
+    title: "Consumers",
+    load: async () => (consumers = withNames(await get(inVhost("consumers"))).sort((one, other) => one.label.localeCompare(other.label))),
+    view: () => m(".card", list.view(consumerColumns(consumers), consumers)),
+  };
 }

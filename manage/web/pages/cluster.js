@@ -7,7 +7,7 @@ import { inVhost, reasonOf, refresh } from "../lib/state.js";
 import { RemoteTable, table } from "../lib/table.js";
 import { badge, link, name, section, stateBadge } from "../lib/widgets.js";
 import { clusterDrawing } from "./drawing.js";
-import { mirrorsOf, placeOf } from "./members.js";
+import { hasLeader, mirrorsOf, placeOf } from "./members.js";
 import { maintenanceButton } from "./nodes.js";
 import { movesView, sharesView } from "./placement.js";
 import { Problems, problemsView } from "./problems.js";
@@ -58,7 +58,8 @@ class ChosenQueue {
     try {
       const target = path("queues", vhost, queueName);
       /** @type {Queue | ""} */ const queue = queueName && (await get(target));
-      this.places = !queue ? [] : queue.partitions ? await get(`${target}/partitions`) : [placeOf(queue)];
+      /** @type {Place[]} */ const places = !queue ? [] : queue.partitions ? await get(`${target}/partitions`) : [placeOf(queue)];
+      this.places = places.map((place) => ({ ...place, has_leader: queue !== "" && hasLeader(queue) }));
       this.label = queueName && `Queue ${queueName} in ${vhost}`;
     } catch (error) {
       Object.assign(this, { places: [], label: `Queue ${queueName}: ${reasonOf(error)}` });
@@ -84,9 +85,9 @@ export function clusterPage() {
   /** @type {RemoteTable<Queue>} */
   const queues = new RemoteTable([
     { title: "Queue", sort: "name", cell: (queue) => link("queues", queue.vhost, queue.name) },
-    { title: "Owner", sort: "node", cell: (queue) => name(queue.node) },
+    { title: "Leader or owner", sort: "node", cell: (queue) => name(queue.node) },
     { title: "Replicas", sort: "copies_missing", descending: true, optional: true, cell: copiesOf },
-    { title: "Mirrors", optional: true, cell: mirrorsOf },
+    { title: "Followers or mirrors", optional: true, cell: mirrorsOf },
     { title: "State", sort: "state", optional: true, cell: (queue) => problems.queueState(queue) },
     { title: "", numeric: true, cell: (queue) => chosen.button(queue) },
   ]);
@@ -107,7 +108,7 @@ export function clusterPage() {
     view: () => [
       placement && movesView(placement),
       problemsView(diagnosis, true),
-      section("Nodes and links", m("p.muted", name(chosen.label || "Click Locate next to a queue below to show its owner and mirrors.")), clusterDrawing(report, chosen.places)),
+      section("Nodes and links", m("p.muted", name(chosen.label || "Click Locate next to a queue below to show its replicas.")), clusterDrawing(report, chosen.places)),
       featureLevelView(report),
       m(".columns.narrow", report.nodes.map((member) => memberView(member, report.leader))),
       placement && sharesView(placement, report.nodes),
@@ -115,7 +116,7 @@ export function clusterPage() {
       section(`Recent events on ${text(report.node)}`, m("ul.timeline[tabindex=0]",
         report.timeline.length === 0 && m("li.muted", "No events since the node started."),
         report.timeline.map((event) => m("li", m("time.muted", time(event.time)), text(event.text))))),
-      section("Queue owners and mirrors", hasQueues ? queues.view() : m("p.muted", "This node cannot list queues at the moment.")),
+      section("Queue replicas", hasQueues ? queues.view() : m("p.muted", "This node cannot list queues at the moment.")),
     ],
   };
 }

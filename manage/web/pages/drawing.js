@@ -49,10 +49,11 @@ function queueRoles(member, places) {
     const number = places.filter(has).length;
     return number === 0 ? [] : [places.length > 1 ? `${role} ×${number}` : role];
   };
+  const [owner, mirror] = places[0]?.has_leader ? ["queue leader", "follower"] : ["owner", "mirror"];
   const roles = [
-    ...counted("owner", (place) => place.node === member.name),
-    ...counted("mirror", (place) => place.synchronised_mirrors.includes(member.name)),
-    ...counted("mirror not in sync", (place) => place.mirrors.includes(member.name) && !place.synchronised_mirrors.includes(member.name)),
+    ...counted(owner, (place) => place.node === member.name),
+    ...counted(mirror, (place) => place.synchronised_mirrors.includes(member.name)),
+    ...counted(`${mirror} not in sync`, (place) => place.mirrors.includes(member.name) && !place.synchronised_mirrors.includes(member.name)),
   ];
   return roles.length > 0 || places.length === 0 || member.state !== "running" ? roles.join(", ") : "forwards";
 }
@@ -89,11 +90,12 @@ export function clusterDrawing({ nodes, leader }, places) {
   const [xs, ys] = [points.map(({ x }) => x), points.map(({ y }) => y)];
   const [width, height] = [Math.max(...xs) - Math.min(...xs) + BOX.width + 4, Math.max(...ys) - Math.min(...ys) + BOX.height + 4];
   const viewBox = `${Math.min(...xs) - BOX.width / 2 - 2} ${Math.min(...ys) - BOX.height / 2 - 2} ${width} ${height}`;
+  const [owner, mirror] = places[0]?.has_leader ? ["leader", "follower"] : ["owner", "mirror"];
   const marker = (/** @type {string} */ id) => m("marker[viewBox=0 0 8 8][refX=7][refY=4][markerWidth=5][markerHeight=5][orient=auto]", { id }, m("polygon[points=0,0 8,4 0,8]"));
   return [
     m("svg.drawing.cluster[aria-label=Cluster nodes and links]", { viewBox, width }, m("defs", ["replicates", "forwards"].map(marker)),
       links, arrows, nodes.map((member, i) => nodeBox(member, points[i], leader, places))),
     m("ul.legend", legendEntry("healthy", "Healthy link"), legendEntry("broken", "No heartbeats"), legendEntry("unknown", "Node down"),
-      places.length > 0 && [legendEntry("replicates", "Replicates to a mirror"), legendEntry("forwards", "Forwards to the owner")]),
+      places.length > 0 && [legendEntry("replicates", `Replicates to a ${mirror}`), legendEntry("forwards", `Forwards to the ${owner}`)]),
   ];
 }

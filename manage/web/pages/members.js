@@ -10,11 +10,23 @@ import { badge, folded, name, section } from "../lib/widgets.js";
 /** @type {Record<string, string>} */
 const TONES = { "in sync": "good", "catching up": "warning", down: "critical" };
 
+/** @type {Fields} The API uses the terms of classic mirrored queues for all types. */
+const ROLES = { owner: "leader", mirror: "follower" };
+
+/**
+ * Quorum queues and streams have a leader and followers. Classic queues have an owner and mirrors.
+ * @param {Queue} queue
+ */
+export const hasLeader = (queue) => queue.type === "quorum" || queue.type === "stream";
+
+/** @param {Queue} queue */
+export const rolesOf = (queue) => (hasLeader(queue) ? { owner: "Leader", mirrors: "Followers" } : { owner: "Owner", mirrors: "Mirrors" });
+
 /** @type {Column<QueueMember>[]} */
 const COLUMNS = [
   { title: "Partition", numeric: true, cell: (one) => one.partition },
   { title: "Node", cell: (one) => name(one.node) },
-  { title: "Role", cell: (one) => [text(one.role), " ", one.membership !== "member" && badge(one.membership, "notice")] },
+  { title: "Role", cell: (one) => [text(ROLES[one.role] ?? one.role), " ", one.membership !== "member" && badge(one.membership, "notice")] },
   { title: "State", cell: (one) => badge(one.state, TONES[one.state]) },
 ];
 
@@ -46,9 +58,10 @@ export function mirrorActions(queue, nodes) {
   const transfer = (/** @type {Fields} */ { node }) => post("transfer", { node }, `Queue transferred to ${node}.`);
   // An in-sync mirror comes first, because it takes over without copying.
   const targets = [...new Set([...ready, ...nodes])].filter((node) => node !== queue.node);
+  const [heading, label] = hasLeader(queue) ? ["Transfer leadership", "New leader"] : ["Transfer ownership", "New owner"];
   return [
     !queue.members && ready.length < mirrors.length && m("p.buttons", button("Synchronise", synchronise), button("Cancel synchronisation", cancel)),
-    !queue.partitions && !queue.exclusive && targets.length > 0 && [m("h3", "Transfer ownership"), form({ Transfer: transfer }, select("New owner", "node", targets))],
+    !queue.partitions && !queue.exclusive && targets.length > 0 && [m("h3", heading), form({ Transfer: transfer }, select(label, "node", targets))],
   ];
 }
 

@@ -6,6 +6,8 @@ import { form, input } from "../lib/forms.js";
 import { hasTag } from "../lib/state.js";
 import { table } from "../lib/table.js";
 import { badge, folded, name, section, swatch } from "../lib/widgets.js";
+import { consumerName } from "./clients.js";
+import { rolesOf } from "./members.js";
 import { hasLengthLimit, hasSingleConsumer } from "./traits.js";
 
 const SLOTS = 16384;
@@ -14,16 +16,25 @@ const PARTITIONS_MAX = 256;
 /** @param {Partition} one */
 const colour = (one) => `hsl(${(one.partition * 137) % 360} 45% 52%)`;
 
-/** @type {Column<Partition>[]} */
-const COLUMNS = [
+/**
+ * A partition reports only its consumer's tag, which several connections may use.
+ * @param {Queue} queue @param {Partition} partition
+ */
+function consumerOf({ consumer_details: all = [] }, { consumer: tag = "" }) {
+  const matching = all.filter((consumer) => consumer.consumer_tag === tag);
+  return matching.length === 1 ? consumerName(matching[0]) : tag;
+}
+
+/** @param {Queue} queue @returns {Column<Partition>[]} */
+const columnsOf = (queue) => [
   { title: "Partition", cell: (one) => [swatch(colour(one)), " ", one.partition, " ", one.state !== "running" && badge(one.state, one.state === "down" ? "critical" : "")] },
   { title: "Slots", numeric: true, optional: true, cell: (one) => count(one.slot_count) },
-  { title: "Node", cell: (one) => name(one.node) },
-  { title: "Mirrors", optional: true, cell: (one) => one.mirrors.map((node) => badge(node, one.synchronised_mirrors.includes(node) ? "good" : "warning")) },
+  { title: rolesOf(queue).owner, cell: (one) => name(one.node) },
+  { title: rolesOf(queue).mirrors, optional: true, cell: (one) => one.mirrors.map((node) => badge(node, one.synchronised_mirrors.includes(node) ? "good" : "warning")) },
   { title: "Messages", numeric: true, cell: (one) => count(one.messages) },
   { title: "Incoming", numeric: true, optional: true, cell: (one) => `${count(one.publish_rate)}/s` },
   { title: "Deliver", numeric: true, optional: true, cell: (one) => `${count(one.deliver_rate)}/s` },
-  { title: "Consumer", optional: true, cell: (one) => name(one.consumer ?? "") },
+  { title: "Consumer", optional: true, cell: (one) => name(consumerOf(queue, one)) },
   { title: "Waiting for", cell: (one) => name(one.waits_for) },
 ];
 
@@ -50,8 +61,8 @@ function slotMap(partitions) {
   ];
 }
 
-/** @param {Partition[]} partitions */
-export const partitionsView = (partitions) => section("Partitions", slotMap(partitions), table(COLUMNS, partitions));
+/** @param {Queue} queue @param {Partition[]} partitions */
+export const partitionsView = (queue, partitions) => section("Partitions", slotMap(partitions), table(columnsOf(queue), partitions));
 
 /**
  * Requires: the user may configure the queue.

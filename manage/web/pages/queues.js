@@ -9,8 +9,8 @@ import { KeyEditor, loadKnownKeys } from "../lib/keys.js";
 import { hasTag, inVhost, reasonOf, state, vhostsWith } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
 import { badge, facts, folded, link, name, pairs, section, tiles } from "../lib/widgets.js";
-import { queueConsumersView } from "./clients.js";
-import { convertForm, membersView, mirrorActions, mirrorsOf } from "./members.js";
+import { connectionLink, consumerName, queueConsumersView } from "./clients.js";
+import { convertForm, membersView, mirrorActions, mirrorsOf, rolesOf } from "./members.js";
 import { MessageTools, publishForm } from "./messages.js";
 import { partitionsForm, partitionsView } from "./partitions.js";
 import { Problems } from "./problems.js";
@@ -47,7 +47,7 @@ const listColumns = (problems) => [
   { title: "Type", sort: "type", optional: true, cell: (queue) => name(queue.type) },
   { title: "Features", optional: true, cell: (queue) => m(".features", queueFeatures(queue)) },
   { title: "Replicas", sort: "copies_missing", descending: true, cell: copiesOf },
-  { title: "Mirrors", hidden: true, cell: mirrorsOf },
+  { title: "Followers or mirrors", hidden: true, cell: mirrorsOf },
   { title: "State", sort: "state", cell: (queue) => problems.queueState(queue) },
   { title: "Ready", sort: "messages_ready", numeric: true, cell: (queue) => count(queue.messages_ready) },
   { title: "Oldest", sort: "oldest_message_age_s", numeric: true, optional: true, cell: (queue) => [oldestOf(queue), m(".muted", forecastOf(queue))] },
@@ -60,12 +60,13 @@ const listColumns = (problems) => [
   { title: "Deliver", sort: "message_stats.deliver_get_details.rate", numeric: true, optional: true, cell: (queue) => rate(queue.message_stats?.deliver_get_details) },
 ];
 
-/** @type {Column<Unacked>[]} */
+/** @type {Column<Unacked & {label: string}>[]} */
 const UNACKED_COLUMNS = [
   { title: "Age", sort: "age_ms", numeric: true, cell: (one) => duration(one.age_ms) },
   { title: "Delivery tag", numeric: true, optional: true, cell: (one) => count(one.delivery_tag) },
-  { title: "Consumer", sort: "consumer_tag", cell: (one) => name(one.consumer_tag || "basic.get") },
-  { title: "Channel", sort: "channel_name", cell: (one) => link("channels", one.channel_name) },
+  { title: "Connection", sort: "label", cell: (one) => connectionLink(one.connection_name, one.label) },
+  { title: "Consumer tag", sort: "consumer_tag", cell: (one) => name(one.consumer_tag || "basic.get") },
+  { title: "Channel", sort: "channel_name", optional: true, cell: (one) => link("channels", one.channel_name) },
   { title: "User", sort: "user", optional: true, cell: (one) => name(one.user) },
 ];
 
@@ -121,7 +122,9 @@ const tilesView = (queue) => tiles({
 function unackedView(queue, unacked, table) {
   if (typeof unacked === "string") return section("Unacked messages", m("p.muted", unacked));
   const isPart = unacked.length < (queue.messages_unacknowledged ?? 0);
-  return section("Unacked messages", table.view(UNACKED_COLUMNS, unacked),
+  const names = new Map(queue.consumer_details?.map((consumer) => [consumer.channel_details.connection_name, consumerName(consumer)]));
+  const rows = unacked.map((one) => ({ ...one, label: names.get(one.connection_name) ?? one.connection_name }));
+  return section("Unacked messages", table.view(UNACKED_COLUMNS, rows),
     isPart && m("p.muted", `Showing only the oldest unacked messages${hasTag("monitoring") ? "" : " on your own connections"}.`));
 }
 
@@ -129,7 +132,7 @@ function unackedView(queue, unacked, table) {
 function detailsView(queue, nodes) {
   return section("Details", facts({
     "Virtual host": name(queue.vhost),
-    ...(queue.partitions ? { Partitions: count(queue.partitions) } : { Owner: name(queue.node), Mirrors: mirrorsOf(queue) }),
+    ...(queue.partitions ? { Partitions: count(queue.partitions) } : { [rolesOf(queue).owner]: name(queue.node), [rolesOf(queue).mirrors]: mirrorsOf(queue) }),
     ...(queue.type === "stream" ? { "First offset": count(queue.first_offset), "Last offset": count(queue.committed_offset) } : {}),
     Arguments: pairs(queue.arguments),
     "Policy definition": pairs(queue.effective_policy_definition),
@@ -166,7 +169,7 @@ export function queuePage(vhost, queueName) {
     view: () => [
       m("p.summary", problems.queueState(queue), badge(queue.type), copiesOf(queue, true), queueFeatures(queue)),
       tilesView(queue),
-      partitions.length > 0 && partitionsView(partitions),
+      partitions.length > 0 && partitionsView(queue, partitions),
       messages.view(queue.type === "stream"),
       range.view(),
       messageCharts(queue, queue.message_stats),
