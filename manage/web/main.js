@@ -7,6 +7,7 @@ import { text } from "./lib/format.js";
 import { form, input } from "./lib/forms.js";
 import { beginSignOn, finishSignOn, forgetTokens, loginOffer, signOff } from "./lib/sign_on.js";
 import { hasTag, loadLogin, reasonOf, refresh, refreshIfWatched, showLoginForm, state } from "./lib/state.js";
+import { isSamePage } from "./lib/tabs.js";
 import { troubleView } from "./lib/trouble.js";
 import { name } from "./lib/widgets.js";
 import { channelPage, channelsPage, connectionPage, connectionsPage, consumersPage } from "./pages/clients.js";
@@ -185,7 +186,7 @@ function pageView(page) {
 const view = () => [state.page ? m(".frame", sidebar(), [pageView(state.page)]) : loginView(), noticesView()];
 
 document.documentElement.dataset.theme = localStorage.getItem(THEME) ?? (matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light");
-addEventListener("hashchange", navigate);
+addEventListener("hashchange", ({ oldURL, newURL }) => (isSamePage(oldURL, newURL) ? m.redraw() : navigate()));
 addEventListener("keydown", onKey);
 addEventListener("visibilitychange", refreshIfWatched);
 addEventListener("beforeunload", (event) => void (hasLongAction() && event.preventDefault()));

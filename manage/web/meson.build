@@ -15,6 +15,7 @@ web_files = files(
   'lib/sign_on.js',
   'lib/state.js',
   'lib/table.js',
+  'lib/tabs.js',
   'lib/trouble.js',
   'lib/widgets.js',
   'pages/clients.js',

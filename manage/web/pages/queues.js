@@ -8,6 +8,7 @@ import { checkbox, deleteButton, form, required, select, vhostSelect } from "../
 import { KeyEditor, loadKnownKeys } from "../lib/keys.js";
 import { hasTag, inVhost, reasonOf, state, vhostsWith } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
+import { tabs } from "../lib/tabs.js";
 import { badge, facts, folded, link, name, pairs, section, tiles } from "../lib/widgets.js";
 import { connectionLink, consumerName, queueConsumersView } from "./clients.js";
 import { convertForm, membersView, mirrorActions, mirrorsOf, rolesOf } from "./members.js";
@@ -128,17 +129,24 @@ function unackedView(queue, unacked, table) {
     isPart && m("p.muted", `Showing only the oldest unacked messages${hasTag("monitoring") ? "" : " on your own connections"}.`));
 }
 
+/** @param {Queue} queue */
+const placeFacts = (queue) => (queue.partitions
+  ? { Partitions: count(queue.partitions) }
+  : { [rolesOf(queue).owner]: name(queue.node), [rolesOf(queue).mirrors]: mirrorsOf(queue) });
+
+/** @param {Queue} queue */
+const detailsView = (queue) => section("Details", facts({
+  "Virtual host": name(queue.vhost),
+  ...placeFacts(queue),
+  ...(queue.type === "stream" ? { "First offset": count(queue.first_offset), "Last offset": count(queue.committed_offset) } : {}),
+}));
+
 /** @param {Queue} queue @param {string[]} nodes of the cluster */
-function detailsView(queue, nodes) {
-  return section("Details", facts({
-    "Virtual host": name(queue.vhost),
-    ...(queue.partitions ? { Partitions: count(queue.partitions) } : { [rolesOf(queue).owner]: name(queue.node), [rolesOf(queue).mirrors]: mirrorsOf(queue) }),
-    ...(queue.type === "stream" ? { "First offset": count(queue.first_offset), "Last offset": count(queue.committed_offset) } : {}),
-    Arguments: pairs(queue.arguments),
-    "Policy definition": pairs(queue.effective_policy_definition),
-  }), mirrorActions(queue, nodes),
+const replicasView = (queue, nodes) => section("Replicas", facts(placeFacts(queue)), mirrorActions(queue, nodes),
   hasTag("monitoring") && m("p", m("a", { href: withSettings(address("cluster"), { queue: queue.name, in: queue.vhost }) }, "Show in cluster diagram")));
-}
+
+/** @param {Queue} queue */
+const settingsView = (queue) => section("Settings", facts({ Arguments: pairs(queue.arguments), "Policy definition": pairs(queue.effective_policy_definition) }));
 
 /** @param {string} vhost @param {string} queueName @returns {Page} */
 export function queuePage(vhost, queueName) {
@@ -169,23 +177,32 @@ export function queuePage(vhost, queueName) {
     view: () => [
       m("p.summary", problems.queueState(queue), badge(queue.type), copiesOf(queue, true), queueFeatures(queue)),
       tilesView(queue),
-      partitions.length > 0 && partitionsView(queue, partitions),
-      messages.view(queue.type === "stream"),
-      range.view(),
-      messageCharts(queue, queue.message_stats),
-      detailsView(queue, nodes.map((node) => node.name)),
-      members.length > 0 && membersView(queue, members, memberTable, nodes.map((node) => node.name)),
-      queueConsumersView(queue, consumerTable),
-      unackedView(queue, unacked, unackedTable),
-      section("Bindings", bindingTable.view(bindingColumns(vhost, () => messages.rights.write), bindings)),
-      messages.rights.write && bindForm(vhost, { type: "queue", destination: queueName }),
-      messages.mayPublish && publishForm(vhost, "amq.default", queueName),
-      messages.rights.configure && partitionsForm(queue),
-      convertForm(queue),
-      m(".buttons",
-        messages.rights.read && queue.type !== "stream" &&
-          deleteButton("Purge messages", `Purge all ready messages from queue '${queueName}'?`, () => `${target()}/contents`),
-        messages.rights.configure && deleteButton("Delete queue", `Delete queue '${queueName}' and all its messages?`, target, address("queues"))),
+      tabs({
+        Summary: [range.view(), messageCharts(queue, queue.message_stats), detailsView(queue)],
+        Consumers: [queueConsumersView(queue, consumerTable), unackedView(queue, unacked, unackedTable)],
+        Messages: (messages.rights.read || messages.mayPublish) && [
+          messages.view(queue.type === "stream"),
+          messages.mayPublish && publishForm(vhost, "amq.default", queueName),
+          messages.rights.read && queue.type !== "stream" &&
+            m(".buttons", deleteButton("Purge messages", `Purge all ready messages from queue '${queueName}'?`, () => `${target()}/contents`)),
+        ],
+        Bindings: [
+          section("Bindings", bindingTable.view(bindingColumns(vhost, () => messages.rights.write), bindings)),
+          messages.rights.write && bindForm(vhost, { type: "queue", destination: queueName }),
+        ],
+        Partitions: partitions.length > 0 && partitionsView(queue, partitions),
+        Replicas: [
+          replicasView(queue, nodes.map((node) => node.name)),
+          members.length > 0 && membersView(queue, members, memberTable, nodes.map((node) => node.name)),
+        ],
+        Settings: [
+          settingsView(queue),
+          messages.rights.configure && partitionsForm(queue),
+          convertForm(queue),
+          messages.rights.configure &&
+            m(".buttons", deleteButton("Delete queue", `Delete queue '${queueName}' and all its messages?`, target, address("queues"))),
+        ],
+      }),
     ],
   };
 }
