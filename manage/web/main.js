@@ -10,6 +10,7 @@ import { hasTag, loadLogin, reasonOf, refresh, refreshIfWatched, showLoginForm, 
 import { isSamePage } from "./lib/tabs.js";
 import { troubleView } from "./lib/trouble.js";
 import { name } from "./lib/widgets.js";
+import { backupsPage } from "./pages/backups.js";
 import { channelPage, channelsPage, connectionPage, connectionsPage, consumersPage } from "./pages/clients.js";
 import { clusterPage } from "./pages/cluster.js";
 import { configPage, configsPage } from "./pages/configs.js";
@@ -45,6 +46,7 @@ const SECTIONS = [
   { path: "users", label: "Users", key: "u", list: usersPage, one: userPage, tag: "administrator" },
   { path: "vhosts", label: "Virtual hosts", key: "v", list: vhostsPage, one: vhostPage, tag: "administrator" },
   { path: "definitions", label: "Definitions", key: "d", list: definitionsPage, tag: "administrator" },
+  { path: "backups", label: "Backups", key: "b", list: backupsPage, tag: "administrator" },
   { path: "account", label: "", key: "a", list: accountPage },
 ];
 const THEME = "warren.theme";

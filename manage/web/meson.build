@@ -18,6 +18,7 @@ web_files = files(
   'lib/tabs.js',
   'lib/trouble.js',
   'lib/widgets.js',
+  'pages/backups.js',
   'pages/clients.js',
   'pages/cluster.js',
   'pages/configs.js',

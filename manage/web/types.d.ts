@@ -134,6 +134,10 @@ interface ConfigRow extends Named { group: string; type: string; bytes: number; 
 interface Config extends ConfigRow { content: string }
 interface HistoryEntry { entry: number; edit: "created" | "changed" | "removed"; time: string; user: string; address: string }
 interface Job { id: number; state: string; total: number; scanned: number; message: string }
+interface Backup {
+  node: string; path: string; kind: "cluster" | "node" | null; state: "complete" | "incomplete"; created_at: string | null; age_s: number | null;
+  bytes: number; restore_command: string | null; restore_queue_command: string | null;
+}
 interface Remedy { text: string; commands: string[]; loss: string; node: string }
 /** The API omits `vhost`, because the problem contains it. */
 interface ProblemObject { type: "queue" | "exchange" | "node" | "connection"; name: string; vhost?: string }
