@@ -54,6 +54,7 @@ const THEME = "warren.theme";
 let current = SECTIONS[0];
 let visits = 0; // gives each page new elements, so that none inherits the input of another
 let isResuming = true; // the browser may have the cookie of a login
+let isMenuOpen = false; // on a narrow screen; a wide one always shows the menu
 let lastKey = "";
 /** @type {LoginOffer} */ let offer;
 
@@ -67,6 +68,7 @@ function navigate() {
   const page = current.one?.length === names.length ? current.one(...names) : current.list();
   Object.assign(state, { page, isLoaded: false, error: "", unanswered: "" });
   document.title = `${text(page.title)} · ${text(state.login.cluster_name)} · Warren`;
+  isMenuOpen = false;
   visits += 1;
   scrollTo(0, 0);
   refresh();
@@ -145,9 +147,13 @@ function sidebar() {
   }
   const options = [...new Set(["", ...state.vhosts, state.vhost])]
     .map((value) => m("option", { value, selected: value === state.vhost }, text(value || "All vhosts")));
-  return m("header",
+  /** @param {KeyboardEvent} event */
+  const onkeydown = (event) => void (event.key === "Escape" && (isMenuOpen = false));
+  return m("header", { class: isMenuOpen ? "open" : "", onkeydown },
     m(".brand", "Warren"),
-    m("nav", permitted().filter((section) => section.label).map((section) =>
+    state.vhost && m("span.narrow-only", m("span.muted", "Virtual host "), name(state.vhost)),
+    m("button.narrow-only", { "aria-expanded": `${isMenuOpen}`, onclick: () => (isMenuOpen = !isMenuOpen) }, "Menu"),
+    m("nav", { onclick: () => (isMenuOpen = false) }, permitted().filter((section) => section.label).map((section) =>
       m("a", { href: address(section.path), "aria-current": section === current ? "page" : "false" }, section.label, m("kbd[aria-hidden=true]", `g ${section.key}`)))),
     m(".settings",
       m("select[aria-label=Virtual host]", { onchange }, options),

@@ -42,16 +42,16 @@ function forecastOf({ time_to_full_s: toFull, time_to_empty_s: toEmpty }) {
 
 /** @param {Problems} problems @returns {Column<Queue>[]} */
 const listColumns = (problems) => [
-  { title: "Name", sort: "name", cell: (queue) => link("queues", queue.vhost, queue.name) },
+  { title: "Name", sort: "name", cell: (queue) => m(".queue-name", link("queues", queue.vhost, queue.name)) },
   { title: "Virtual host", sort: "vhost", optional: true, cell: (queue) => name(queue.vhost) },
   { title: "Node", sort: "node", optional: true, cell: (queue) => name(queue.node) },
   { title: "Type", sort: "type", optional: true, cell: (queue) => name(queue.type) },
   { title: "Features", optional: true, cell: (queue) => m(".features", queueFeatures(queue)) },
-  { title: "Replicas", sort: "copies_missing", descending: true, cell: copiesOf },
+  { title: "Replicas", sort: "copies_missing", descending: true, optional: true, cell: copiesOf },
   { title: "Followers or mirrors", hidden: true, cell: mirrorsOf },
-  { title: "State", sort: "state", cell: (queue) => problems.queueState(queue) },
+  { title: "State", sort: "state", cell: (queue) => m(".queue-state", problems.queueState(queue), m(".narrow-only", copiesOf(queue))) },
   { title: "Ready", sort: "messages_ready", numeric: true, cell: (queue) => count(queue.messages_ready) },
-  { title: "Oldest", sort: "oldest_message_age_s", numeric: true, optional: true, cell: (queue) => [oldestOf(queue), m(".muted", forecastOf(queue))] },
+  { title: "Oldest", sort: "oldest_message_age_s", numeric: true, cell: (queue) => [oldestOf(queue), m(".muted.forecast", forecastOf(queue))] },
   { title: "Unacked", sort: "messages_unacknowledged", numeric: true, optional: true, cell: (queue) => count(queue.messages_unacknowledged) },
   { title: "Consumers", sort: "consumers", numeric: true, optional: true, cell: (queue) => count(queue.consumers) },
   { title: "Consumer capacity", sort: "consumer_capacity", numeric: true, hidden: true, cell: (queue) => percent(queue.consumer_capacity) },
