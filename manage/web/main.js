@@ -153,7 +153,7 @@ function sidebar() {
     m(".brand", "Warren"),
     state.vhost && m("span.narrow-only", m("span.muted", "Virtual host "), name(state.vhost)),
     m("button.narrow-only", { "aria-expanded": `${isMenuOpen}`, onclick: () => (isMenuOpen = !isMenuOpen) }, "Menu"),
-    m("nav", { onclick: () => (isMenuOpen = false) }, permitted().filter((section) => section.label).map((section) =>
+    m("nav", { onclick: () => void (isMenuOpen = false) }, permitted().filter((section) => section.label).map((section) =>
       m("a", { href: address(section.path), "aria-current": section === current ? "page" : "false" }, section.label, m("kbd[aria-hidden=true]", `g ${section.key}`)))),
     m(".settings",
       m("select[aria-label=Virtual host]", { onchange }, options),
@@ -171,7 +171,7 @@ function identityView() {
   };
   const fact = (/** @type {string} */ label, /** @type {unknown} */ value) => m("span", m("span.muted", `${label} `), name(value));
   return m(".identity", { style: { borderColor: `hsl(${hue} 60% 50%)` } },
-    m("strong", fact("Cluster", cluster)), fact("Node", node), fact("Version", version), fact("User", user),
+    m("strong", fact("Cluster", cluster)), [fact("Node", node), fact("Version", version), fact("User", user)].map((one) => m("span.optional", one)),
     m("a", { href: address("account") }, "Account"),
     m("button", { class: state.isPaused ? "warning" : "", onclick }, state.isPaused ? "Resume refreshing" : "Pause refreshing"));
 }
@@ -187,8 +187,7 @@ function pageView(page) {
     m(".banners[role=alert]", error && m("p.banner", text(error), state.error && state.isLoaded && " The data below may be out of date."),
       state.login && troubleView(state.login, state.unanswered, current.path === "cluster")),
     // A problem may be the reason why the page cannot be loaded.
-    (state.isLoaded || state.error) && page.problems?.view(),
-    state.isLoaded && page.view());
+    state.isLoaded ? page.view() : state.error && page.problems?.view());
 }
 
 const view = () => [state.page ? m(".frame", sidebar(), [pageView(state.page)]) : loginView(), noticesView()];

@@ -30,7 +30,7 @@ declare class Chart {
   destroy(): void;
 }
 
-/** load() runs before the first view(), and then periodically. `problems`: those of the page's object, shown above the page. */
+/** load() runs before the first view(), and then periodically. `problems`: those of the page's object, shown if load() fails. */
 interface Page { title: string; load(): Promise<unknown>; view(): View; problems?: { view(): View } }
 /**
  * `title`: empty for a column of controls, whose `heading` may be one, too. `sort`: the field by which it is sorted.

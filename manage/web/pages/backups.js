@@ -2,7 +2,7 @@
 import m from "mithril";
 import { get } from "../lib/api.js";
 import { bytes, seconds, text } from "../lib/format.js";
-import { badge, facts, name, section } from "../lib/widgets.js";
+import { badge, facts, folded, name, section } from "../lib/widgets.js";
 
 /** @type {Fields} */
 const KINDS = { cluster: "cluster backup", node: "node-only backup" };
@@ -40,17 +40,20 @@ function backupView(rows) {
       Directory: name(backup.path),
       "Stored on": nodesOf(rows, ", "),
       ...(isComplete ? {
-        [backup.kind === "node" ? "Restore the node" : "Restore the cluster"]: commandsView(rows, "restore_command"),
+        [backup.kind === "node" ? "Restore the node" : "Restore the cluster"]: [
+          commandsView(rows, "restore_command"), m(".muted", "Requires a stopped node with an empty data directory."),
+        ],
         "Restore one queue": commandsView(rows, "restore_queue_command"),
       } : {}),
     }),
     !isComplete && m("p.muted", "This backup cannot be restored. It is still being written, or was interrupted."));
 }
 
-const instructionsView = () => section("How to restore", m("ul",
+const instructionsView = () => folded("How to restore", m("ul",
   m("li", "Run the commands on the host that stores the backup."),
   m("li", m("code", "restore"), " requires a stopped node with an empty data directory. To restore a cluster, stop all nodes and move their data aside. ",
     "Restore the backup on one node only, start that node, and then start the others with empty data directories."),
+  m("li", "A node-only backup restores only the node that made it, under the same name."),
   m("li", m("code", "restore_queue"), " copies one queue into the running cluster. Replace ", m("code", "QUEUE"), " with the queue's name, and add ",
     m("code", "-p VHOST"), " if the queue is not in the default virtual host.")));
 

@@ -145,6 +145,7 @@ export function connectionPage(connectionName) {
       [connection, channels] = await Promise.all([get(target(), range.query("data_rates")), get(`${target()}/channels`), problems.load(target())]);
     },
     view: () => [
+      problems.view(),
       section("Details", facts({
         Application: name(applicationOf(connection)),
         State: [stateBadge(connection.state), connection.ssl && badge("TLS")],

@@ -11,6 +11,7 @@ import { LocalTable, RemoteTable } from "../lib/table.js";
 import { badge, facts, features, folded, link, name, pairs, section, tiles } from "../lib/widgets.js";
 import { DelayedMessages } from "./delayed.js";
 import { publishForm } from "./messages.js";
+import { Problems } from "./problems.js";
 import { bindForm, bindingColumns, diagram, exchangeName } from "./routing.js";
 
 /** @type {Column<Exchange>[]} */
@@ -62,6 +63,7 @@ export function exchangePage(vhost, source) {
   const range = new Range(3600);
   const bindingTable = new LocalTable("bindings");
   const delayed = new DelayedMessages(vhost, source);
+  const problems = new Problems({ type: "exchange", vhost, name: isDefault ? "" : source });
   const isDelayed = () => exchange.type === "x-delayed-message";
   /** @type {Exchange} */ let exchange;
   /** @type {Rights} */ let rights;
@@ -73,13 +75,15 @@ export function exchangePage(vhost, source) {
   };
   return {
     title: `Exchange ${source}`,
+    problems,
     async load() {
-      [exchange, rights] = await Promise.all([get(target(), range.query("msg_rates")), rightsOn(vhost, source, true)]);
+      [exchange, rights] = await Promise.all([get(target(), range.query("msg_rates")), rightsOn(vhost, source, true), problems.load()]);
       if (isDelayed()) await delayed.load();
       if (!isDefault) bindings = (await Promise.all(["destination", "source"].map((end) => get(`${target()}/bindings/${end}`)))).flat();
     },
     view: () => [
       tiles({ Type: exchange.type, "Message rate in": rate(exchange.message_stats?.publish_in_details), "Message rate out": rate(exchange.message_stats?.publish_out_details) }),
+      problems.view(),
       isDelayed() && delayed.view(),
       section("Routing",
         isDefault && m("p.muted", "The default exchange routes each message to the queue whose name is the routing key."),

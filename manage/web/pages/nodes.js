@@ -111,6 +111,7 @@ export function nodePage(nodeName) {
       [node, listeners] = await Promise.all([get(target, range.query("node_stats")), loadListeners(), log?.load(), problems.load(target)]);
     },
     view: () => [
+      problems.view(),
       m(".card", nodesTable([node]), node.running && maintenanceButton(nodeName, node.being_drained)),
       range.view(),
       m(".columns",

@@ -13,7 +13,7 @@ const WAIT_MS = 300; // a slower diagnosis does not delay the rest of the page
 const STALLED_S = 30; // equals kBacklogPatience_s
 
 /** @type {Fields} The badges of the rules that report a hanging consumer. */
-const HANGING = { consumers_stalled: "consumers stalled", consumer_not_acking: "not acking" };
+const HANGING = { consumers_stalled: "stalled", consumer_not_acking: "not acking" };
 
 /** @param {Problem} problem @param {ProblemObject} object */
 const isAbout = ({ vhost, objects = [] }, object) =>
@@ -111,7 +111,7 @@ export class Problems {
     if (queue.state !== "running") return stateBadge(queue.state);
     const problems = this.about({ type: "queue", vhost: queue.vhost, name: queue.name });
     const worst = problems.find((one) => one.severity !== "notice" || one.rule in HANGING); // they are sorted by severity
-    if (worst) return badge(HANGING[worst.rule] ?? worst.rule.replace(/^queue_/, "").replace(/_/g, " "), worst.severity === "critical" ? "critical" : "warning");
+    if (worst) return m("span.badge", { class: worst.severity === "critical" ? "critical" : "warning", title: text(worst.text) }, HANGING[worst.rule] ?? text(worst.severity));
     const mayMissSome = !hasTag("monitoring") || this.error || Object.keys(HANGING).some((rule) => this.diagnosis?.omitted[rule]);
     return (mayMissSome && missingAcksBadge(queue)) || stateBadge(queue.state);
   }

@@ -42,14 +42,18 @@ function forecastOf({ time_to_full_s: toFull, time_to_empty_s: toEmpty }) {
 
 /** @param {Problems} problems @returns {Column<Queue>[]} */
 const listColumns = (problems) => [
-  { title: "Name", sort: "name", cell: (queue) => m(".queue-name", link("queues", queue.vhost, queue.name)) },
+  {
+    title: "Name",
+    sort: "name",
+    cell: (queue) => m(".queue-name", link("queues", queue.vhost, queue.name), m(".narrow-only", problems.queueState(queue), copiesOf(queue))),
+  },
   { title: "Virtual host", sort: "vhost", optional: true, cell: (queue) => name(queue.vhost) },
   { title: "Node", sort: "node", optional: true, cell: (queue) => name(queue.node) },
   { title: "Type", sort: "type", optional: true, cell: (queue) => name(queue.type) },
   { title: "Features", optional: true, cell: (queue) => m(".features", queueFeatures(queue)) },
   { title: "Replicas", sort: "copies_missing", descending: true, optional: true, cell: copiesOf },
   { title: "Followers or mirrors", hidden: true, cell: mirrorsOf },
-  { title: "State", sort: "state", cell: (queue) => m(".queue-state", problems.queueState(queue), m(".narrow-only", copiesOf(queue))) },
+  { title: "State", sort: "state", optional: true, cell: (queue) => problems.queueState(queue) },
   { title: "Ready", sort: "messages_ready", numeric: true, cell: (queue) => count(queue.messages_ready) },
   { title: "Oldest", sort: "oldest_message_age_s", numeric: true, cell: (queue) => [oldestOf(queue), m(".muted.forecast", forecastOf(queue))] },
   { title: "Unacked", sort: "messages_unacknowledged", numeric: true, optional: true, cell: (queue) => count(queue.messages_unacknowledged) },
@@ -115,8 +119,6 @@ const tilesView = (queue) => tiles({
     : { Ready: count(queue.messages_ready), Oldest: oldestOf(queue), Forecast: forecastOf(queue) ?? seconds(null), Unacked: count(queue.messages_unacknowledged) }),
   "Message bytes": bytes(queue.message_bytes),
   Consumers: count(queue.consumers),
-  "Consumer capacity": percent(queue.consumer_capacity),
-  Memory: bytes(queue.memory),
 });
 
 /** @param {Queue} queue @param {Unacked[] | string} unacked or why they are not known @param {LocalTable} table */
@@ -138,6 +140,8 @@ const placeFacts = (queue) => (queue.partitions
 const detailsView = (queue) => section("Details", facts({
   "Virtual host": name(queue.vhost),
   ...placeFacts(queue),
+  "Consumer capacity": percent(queue.consumer_capacity),
+  Memory: bytes(queue.memory),
   ...(queue.type === "stream" ? { "First offset": count(queue.first_offset), "Last offset": count(queue.committed_offset) } : {}),
 }));
 
@@ -177,6 +181,7 @@ export function queuePage(vhost, queueName) {
     view: () => [
       m("p.summary", problems.queueState(queue), badge(queue.type), copiesOf(queue, true), queueFeatures(queue)),
       tilesView(queue),
+      problems.view(),
       tabs({
         Summary: [range.view(), messageCharts(queue, queue.message_stats), detailsView(queue)],
         Consumers: [queueConsumersView(queue, consumerTable), unackedView(queue, unacked, unackedTable)],
