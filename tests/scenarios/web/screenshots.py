@@ -62,11 +62,12 @@ def save_for_guide(a, c):
     browser.open("Exchanges", "shop")
     browser.submit("Explain route", routing_key="order.us.paid")
     save("routing", "would reach")
-    browser.open("Queues", "orders.dead")
+    browser.open("Queues", "orders.dead", "Messages")
     browser.submit("Browse", headers="tenant=acme")
     browser.find("//details[@class='message']/summary").click()
     browser.script("document.querySelector('.message').scrollIntoView()")
     save("messages", "x-death")
+    browser.tab("Replicas")
     browser.click("Show in cluster diagram")
     save("drawing", "Forwards to the owner")
     c.kill()
@@ -100,7 +101,7 @@ def save_pages(browser, folder, addresses, before=lambda: None):
             assert may_be_idle or browser.script(CHARTS_HAVE_DATA), f"a chart of {name} is empty"
             browser.resize(width, browser.script("return document.documentElement.scrollHeight"))
             browser.driver.save_screenshot(str(folder / f"{name}-{size}-{theme}.png"))
-            browser.click("Theme")
+            browser.script("document.querySelector('.settings button').click()")  # the theme, without opening the menu
 
 
 def save_all(cluster, folder, a, c):
@@ -115,7 +116,7 @@ def save_all(cluster, folder, a, c):
     addresses = {name: name for name in (page.lower().replace("virtual hosts", "vhosts") for page in PAGES)}
     addresses |= {
         "queue": f"queues/%2F/{busy}",
-        "dead-letters": "queues/%2F/orders.dead",
+        "dead-letters": "queues/%2F/orders.dead?tab=messages",
         "exchange": "exchanges/%2F/shop",
     }
     addresses |= {
@@ -123,7 +124,7 @@ def save_all(cluster, folder, a, c):
         "node": f"nodes/{a.name}",
         "user": "users/guest",
         "channel": f"channels/{urllib.parse.quote(channel)}",
-        "stream": "queues/%2F/clicks",
+        "stream": "queues/%2F/clicks?tab=consumers",
         "vhost": "vhosts/%2F",
         "account": "account",
     }

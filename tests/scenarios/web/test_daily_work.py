@@ -30,7 +30,7 @@ def test_an_operator_moves_queues_and_drains_a_node(cluster):
     policy(a, "nodes", [a.name, b.name], ha_sync_mode="manual")
     await_mirrors(a, "a", "b", "")
     browser = Browser(a).log_in()
-    browser.open("Queues", "m")
+    browser.open("Queues", "m", "Replicas")
     browser.click("Synchronise")
     await_mirrors(a, "a", "b")
     browser.submit("Transfer", node=b.name)
@@ -260,7 +260,7 @@ def test_messages_and_rates_are_readable(cluster):
     c.connect().channel().consume("work", consumer_tag="slow-worker")
     browser = Browser(a).log_in()
     browser.driver.execute_cdp_cmd("Emulation.setTimezoneOverride", {"timezoneId": "Asia/Kolkata"})
-    browser.open("Queues", "dead")
+    browser.open("Queues", "dead", "Messages")
     browser.submit("Browse")
     browser.see("3 shown")
     assert browser.script("return document.querySelectorAll('main *').length") < 1000, (
@@ -277,6 +277,7 @@ def test_messages_and_rates_are_readable(cluster):
     browser.see("/wBIaQ==")
     browser.open("Queues", "work")
     browser.see("Message bytes\n5 B", "Consumer capacity\n100%")
+    browser.tab("Consumers")
     browser.find("//section[h2='Unacked messages']//tr[td='slow-worker' and td[1][contains(., ' s')]]")
     browser.open("Overview")
 
@@ -321,9 +322,11 @@ def test_a_user_with_few_rights_sees_only_what_works(cluster):
     browser.submit("Add queue", name="own.1")
     assert buttons("Queues", "own.1") == {"Browse", "Purge matching", "Bind", "Purge messages", "Delete queue"}
     assert buttons("Queues", "foreign") == set()
+    browser.tab("Consumers")
     browser.see("on your own connections")
     assert buttons("Exchanges", "amq.topic") == {"Explain route", "Show bindings"}
     assert buttons("Queues", "shared") == {"Browse", "Purge matching", "Purge messages"}
+    browser.tab("Messages")
     browser.submit("Browse")
     browser.see("a secret")
     browser.open("Queues")

@@ -24,10 +24,10 @@ def test_a_queue_shows_its_settings_and_current_counts(cluster):
     browser = Browser(api.node).log_in()
     browser.open("Queues")
     badges = ["TTL 90 s", "limit 20", "limit 2 KiB", "DLX", "priorities 0–5", "single consumer"]
-    assert browser.texts("td .badge[title]") == badges
-    browser.open("Queues", "full")
+    assert browser.texts(".features .badge[title]") == badges
+    browser.open("Queues", "full", "Settings")
     assert "Partition the queue" not in browser.text()
-    browser.open("Queues", "plain")
+    browser.open("Queues", "plain", "Messages")
     # Only the loads that follow an action remain, so the next sample cannot correct a count.
     browser.click("Pause refreshing")
     for ready in ("1", "2", "3"):
@@ -35,6 +35,7 @@ def test_a_queue_shows_its_settings_and_current_counts(cluster):
         browser.await_texts(".tiles > :first-child dd", [ready])
     browser.click("Purge messages", confirm=True)
     browser.await_texts(".tiles > :first-child dd", ["0"])
+    browser.tab("Settings")
     browser.submit("Set partitions", confirm=True, count="3")
     browser.see("3 partitions")
     browser.submit("Set partitions", count="5")
@@ -54,10 +55,10 @@ def test_streams_channels_exchanges_vhosts_and_nodes_have_their_details(cluster)
     channel.expect_bodies(b"x", b"x", b"x")
     assert api.node.rows("list_consumers", "next_offset") == [{"next_offset": 4}]
     browser = Browser(api.node).log_in()
-    browser.open("Queues", "log")
+    browser.open("Queues", "log", "Consumers")
     row = browser.find("//section[h2='Consumers']//tbody/tr")
     assert row.text.split()[-2:] == ["4", "6"], "the next offset and the lag"
-    browser.find("//section[h2='Consumers']//td/a").click()
+    browser.find("//section[h2='Consumers']//td/a[contains(@href, 'channels')]").click()
     browser.loaded("Channel ")
     browser.see("indexer", "reader", "Unacked\n3", "Next offset")
     assert browser.serious_findings() == []

@@ -48,6 +48,10 @@ def test_every_page_shows_a_dead_node_and_an_alarm(cluster):
     browser.click("Troubleshoot")
     browser.see("Quorum queues and streams missing a replica: 4.")
     assert len(browser.texts(".problem")) == 1
+    browser.find(f"//*[@class='objects']//a[.='{c.name}']").click()
+    browser.loaded(f"Node {c.name}")
+    browser.see("Quorum queues and streams missing a replica: 4.")
+    browser.open("Cluster")
     a.ctl("set_policy", "lost", "^q", '{"dead-letter-exchange": "absent"}')
     wait_for(lambda: browser.refresh() or "And 3 more similar problems." in browser.text(), what="equal problems take one line")
     assert len(browser.texts(".card > .problem")) == 2
@@ -78,7 +82,7 @@ def test_an_action_that_drops_copies_or_messages_asks_first(cluster):
     assert api.publish("m") and api.publish("m")
     await_mirrors(a, "a", "bc")
     browser = Browser(a).log_in()
-    browser.open("Queues", "q")
+    browser.open("Queues", "q", "Settings")
     browser.submit("Convert to classic")
     assert "replicas on other nodes will be deleted" in browser.answer(False)
     browser.open("Policies")
@@ -88,7 +92,7 @@ def test_an_action_that_drops_copies_or_messages_asks_first(cluster):
     browser.submit("Add / update policy", name="harmless", pattern="^q", definition='{"dead-letter-exchange": "amq.topic"}')
     browser.see("Policy saved.")
     assert (api.get("queues/%2F/q")["type"], depth(a, "m"), len(api.get("policies"))) == ("quorum", 2, 2)
-    browser.open("Queues", "q")
+    browser.open("Queues", "q", "Settings")
     browser.submit("Convert to classic", confirm=True)
     browser.see("Converted to a classic queue.")
     browser.check_console()

@@ -32,6 +32,7 @@ PAGES = (
     "Users",
     "Virtual hosts",
     "Definitions",
+    "Backups",
 )
 AXE = CACHE / "axe/node_modules/axe-core/axe.min.js"
 BROKEN_WORDS = """
@@ -122,13 +123,25 @@ class Browser:
     def loaded(self, title):
         self.find(f"//main[@aria-busy='false']/h1[starts-with(., '{title}')]")
 
-    def open(self, page, link=None):
-        """Goes to a page of the menu, and from there to an object."""
-        self.click(page)
+    def menu(self, label):
+        """Clicks an entry of the menu, which must be opened first on a phone."""
+        if self.script("return document.querySelector('header [aria-expanded=false]')?.offsetParent != null"):
+            self.click("Menu")
+        self.click(label)
+
+    def tab(self, label):
+        self.find(f"//*[@role='tab'][.='{label}']").click()
+        self.await_texts("[role=tab][aria-selected=true]", [label])
+
+    def open(self, page, link=None, tab=None):
+        """Goes to a page of the menu, from there to an object, and to one of its tabs."""
+        self.menu(page)
         self.loaded(page)
         if link:
             self.click(link)
             self.loaded(f"{page[:-1]} ")
+        if tab:
+            self.tab(tab)
 
     def fill(self, button, **fields):
         """Fills in the form that has this button."""
