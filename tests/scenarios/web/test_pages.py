@@ -217,7 +217,7 @@ def test_hostile_names_are_harmless(cluster):
         check()
     for page, link in (("Connections", "->"), ("Channels", "->"), ("Virtual hosts", "<img"), ("Exchanges", "<img"), ("Queues", "<img")):
         browser.open(page)
-        browser.find(f"//td/a[contains(., '{link}')]").click()
+        browser.find(f"//td//a[contains(., '{link}')]").click()
         browser.loaded(f"{page[:-1]} ")
         check(SHOWN)
     browser.tab("Messages")
