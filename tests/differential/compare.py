@@ -5,6 +5,11 @@ import fnmatch
 import json
 import re
 
+from tests.support.paths import ROOT
+
+DOCUMENTED = ROOT / "docs/reference/differences.md"
+TOOLS_HEADING = "\n## Command-line tools\n"  # the tables before it describe the HTTP API
+
 # Fields whose values, and all values within them, depend on the machine, the moment or the product. Only their types
 # count.
 MEASURED = re.compile(
@@ -125,6 +130,14 @@ def read_deliberate(markdown):
         if line.startswith("|")
     ]
     return [Deliberate(*row) for row in rows if any(row)]
+
+
+def documented_for_api():
+    return read_deliberate(DOCUMENTED.read_text().partition(TOOLS_HEADING)[0])
+
+
+def documented_for_tools():
+    return read_deliberate(DOCUMENTED.read_text().partition(TOOLS_HEADING)[2])
 
 
 def unexplained(case, found, deliberate):

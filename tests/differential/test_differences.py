@@ -8,7 +8,7 @@ import pytest
 
 from tests.differential import commands
 from tests.differential.broker import Broker
-from tests.differential.compare import compare, read_deliberate, unexplained
+from tests.differential.compare import compare, documented_for_api, unexplained
 from tests.differential.examples import EXAMPLES, PLAIN_EXAMPLES
 from tests.differential.reference import Reference
 from tests.differential.special_cases import SPECIAL_CASES
@@ -17,7 +17,6 @@ from tests.support.fixtures import running_cluster
 from tests.support.operated import operated
 from tests.support.paths import ROOT
 
-DELIBERATE = ROOT / "docs/reference/differences.md"
 REFERENCE_PAGE = ROOT / "docs/reference/http-api.md"
 # The socket of the fixture stays in its handshake.
 SETTINGS = "handshake_timeout = 3600000\n"
@@ -106,7 +105,7 @@ def comparison(request):
         routes = routes_of_warren(brokers[warren])
         theirs, ours = threads.map(lambda node: observe_all(brokers[node], node, cases, questions), brokers)
         paths = commands.paths_of_rabbitmq(rabbitmq)
-    deliberate = read_deliberate(DELIBERATE.read_text())
+    deliberate = documented_for_api()
     differences = {name: unexplained(name, compare(theirs[name], ours[name]), deliberate) for name in theirs}
     return Comparison(differences, deliberate, routes, paths)
 

@@ -23,6 +23,7 @@ CONFORMANCE_JOBS = 6
 # If CI is set, pytest explains a failed comparison with a complete diff, which takes minutes for long lists of messages.
 PYTEST = f"env -u CI {sys.executable} -m pytest -p tests.runner.outcomes -q -rN"
 SHOVELS_REFERENCE = "tests/scenarios/shovels/test_reference_rabbitmq.py"  # needs RabbitMQ 3.13 and 4, which only --all installs
+DIFFERENTIAL = "tests/differential/test_differences.py tests/differential/ctl/test_sequences.py"
 KEYCLOAK = "tests/scenarios/logins/test_keycloak.py"
 OPENAPI_TOOLS = "tests/clients/test_openapi_tools.py"
 MEMORY_LIMIT = "tests/scenarios/bounds/test_memory_limit.py"  # writes about 25 GB
@@ -172,7 +173,7 @@ def remaining():
         calm(live("sequels", f"{PYTEST} -n {SCENARIO_JOBS} tests/docs/test_sequels.py", "install-sequels")),
         live("openapi-tools", f"{PYTEST} {OPENAPI_TOOLS}", "install-openapi-tools"),
         scenarios("helm", "install-helm"),
-        live("differential", f"{PYTEST} tests/differential/test_differences.py", "install-rabbitmq"),
+        Step("differential", f"{PYTEST} {DIFFERENTIAL}", "nodes", ("build", "install-rabbitmq"), 3600),
         Step("everyday-events", f"{PYTEST} tests/differential/everyday/test_events.py", "nodes", ("build", "install-rabbitmq"), 7200),
         live("shovels-reference", f"{PYTEST} -n 3 {SHOVELS_REFERENCE}", "install-rabbitmq"),
         live("package", "tests/package/debian_package.sh", "build-package"),

@@ -42,7 +42,7 @@ def started(request):
 )
 def test_clients_are_no_worse_off_than_on_rabbitmq(request, started, shape, event):
     # pytest knows these options only if its command line names this folder.
-    chosen, folder = request.config.getoption("broker", None), request.config.getoption("results", table.RESULTS)
+    chosen, folder = request.config.getoption("broker", None), request.config.getoption("results", None) or table.RESULTS
     if event.happen is cpu_quota:
         require_permission("create cgroups", "test", "-w", CPU_GROUPS)
     for broker in [chosen] if chosen else BROKERS:
