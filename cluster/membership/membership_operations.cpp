@@ -387,6 +387,13 @@ void MembershipOperations::on(const RemovedFromCluster& input, const MembershipV
     return;
   }
   if (change_) return;
+  if (waiting_.is_for_start && !waiting_.requests.empty()) {
+    effects.set_serving = false;
+    return reply_to_waiting(error_with(fmt::format("node {} was removed from its cluster, according to node {}; run "
+                                                   "'reset' or 'join_cluster' first",
+                                                   self_.name, input.according_to)),
+                            effects);
+  }
   if (may_have_left_)
     effects.has_left = !std::exchange(has_reported_leaving_, true);
   else if (view.controller().serves())

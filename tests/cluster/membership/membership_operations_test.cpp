@@ -366,6 +366,17 @@ TEST_CASE("a node ends when its cluster has removed it, unless it may have asked
   CHECK(fixture.step(RemovedFromCluster{"n2"}).removed_by.empty());
 }
 
+TEST_CASE("start_app fails on a node that was removed while it was stopped, and the node can still be reset") {
+  OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
+  fixture.stop_app();
+  fixture.request(cluster::StartApp{});
+  const MembershipEffects refused = fixture.step(RemovedFromCluster{"n2"});
+  CHECK(refused.removed_by.empty());
+  CHECK(refused.set_serving == false);
+  REQUIRE(refused.replies.size() == 1);
+  CHECK(std::holds_alternative<cluster::MembershipFailure>(refused.replies[0].reply));
+}
+
 TEST_CASE("the request to leave is stored, and forgotten when the cluster admits the next process") {
   OperationsFixture fixture({NodeKind::disc, NodeKind::disc});
   fixture.stop_app();
