@@ -46,7 +46,6 @@ JsonValue versions(const std::string& version) {
 }
 
 const char* maintenance(const MemberStatus& member) {
-  if (!member.running) return "unknown";
   return member.draining ? "marked for maintenance" : "not under maintenance";
 }
 
@@ -67,7 +66,7 @@ struct MembersByState {
     (member.kind == "ram" ? ram : member.kind == "witness" ? witnesses : disc).emplace_back(member.name);
     (member.running ? running : missing).emplace_back(member.name);
     if (!member.version.empty()) versions[member.name] = manage::versions(member.version);
-    maintenance[member.name] = manage::maintenance(member);
+    if (member.running) maintenance[member.name] = manage::maintenance(member);
     if (member.running)
       health[member.name] =
           JsonMap{{"health", member.health}, {"sync_latency_us", number_or_null(member.sync_latency_us)}};
