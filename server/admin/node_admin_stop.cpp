@@ -1,4 +1,5 @@
-// stop_app, which returns when the node has left the majorities of its queues.
+// stop_app, which returns when the cluster lists the node as down: its queues have moved, and it counts for no
+// majority.
 #include <chrono>
 #include <variant>
 
@@ -17,7 +18,7 @@ constexpr std::chrono::milliseconds kAwaitDownInterval{10};
 
 void NodeAdmin::on(cluster::StopApp& command, Requester& from) {
   auto on_stopped = [this, answer = std::move(from.answer)](manage::NodeReply reply) {
-    if (!std::holds_alternative<Done>(reply) || !catalog().counters().has_had_members) return answer(std::move(reply));
+    if (!std::holds_alternative<Done>(reply) || catalog().node_count() == 1) return answer(std::move(reply));
     answer_when_down(answer, read_clocks().instant_ms + kAwaitDown_ms);
   };
   step(cluster::OperatorRequest{hold({std::move(from.user), std::move(on_stopped)}), command});
