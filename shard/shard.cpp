@@ -240,6 +240,13 @@ void Shard::on(ResourceUsage& input) {
                             .is_paging = store_scheduler_.is_paging()});
 }
 
+void Shard::on(RunQuery& input) {
+  if (input.query.kind == manage::QueryKind::empty_queues && !replica_.queues_run())
+    queries_.list_empty_on_disk(input.query_id, catalog(), settings_);
+  else
+    queries_.start(input, catalog(), queues_, sessions_, now_);
+}
+
 void Shard::on(Shutdown&) {
   is_stopping_ = true;
   // An orderly stop shows the next process that no write is missing, so its elections wait less. That would be wrong

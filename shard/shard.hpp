@@ -106,7 +106,7 @@ class Shard final : private CatalogFollower {
   void deliver_chunk(const ChunkReply& reply);
   void on(RefuseClients& input) { follow(replica_.refuse_clients(input.on)); }
   void on(SetConsumerTimeout& input) { settings_.session.consumer_timeout_ms = input.timeout_ms; }
-  void on(RunQuery& input) { queries_.start(input, catalog(), queues_, sessions_, now_); }
+  void on(RunQuery& input);
   // Input from clients is for the sessions, and all other input for the control plane.
   template <class Input>
   void on(Input& input) {

@@ -1,6 +1,7 @@
 #include "shard/status/shard_queries.hpp"
 
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/work_budget.hpp"
@@ -139,6 +140,24 @@ void ShardQueries::start(const RunQuery& input, const broker::Catalog& catalog, 
     return start_listing({.query_id = input.query_id, .query = std::move(query), .started = now.instant_ms}, catalog,
                          queues, sessions);
   results_.push_back({input.query_id, rows_of(query, catalog, queues, sessions, now)});
+}
+
+void ShardQueries::list_empty_on_disk(std::uint64_t query_id, const broker::Catalog& catalog,
+                                      const ShardSettings& settings) {
+  manage::Rows& rows = results_.emplace_back(QueryResult{query_id, {}}).rows;
+  if (!settings.divergent.empty()) return;
+  std::set<QueueId> filled;
+  for (const broker::RecoveredQueue& queue : settings.queues)
+    if (!queue.chunks.empty() || !queue.messages.empty()) filled.insert(queue.meta.queue);
+  catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
+      const bool is_here =
+          queue.owner == settings.identity.self && queue.declared_on % settings.shards == settings.shard;
+      const bool is_only_replica = queue.mirrors.empty() && queue.retained->empty();
+      if (is_here && is_only_replica && !filled.contains(queue.ref.id))
+        rows.push_back({{}, {{manage::kEmptyQueue, queue.ref.id.value}}});
+    });
+  });
 }
 
 // ---- listings ----

@@ -18,6 +18,7 @@
 #include "shard/queues/verify_requests.hpp"
 #include "shard/sessions/session_host.hpp"
 #include "shard/shard_io.hpp"
+#include "shard/shard_settings.hpp"
 #include "shard/status/count_rows.hpp"
 
 namespace warren::shard {
@@ -33,6 +34,8 @@ class ShardQueries {
   // steps. The caller must call QueueHost::end_batch() afterward.
   void start(const RunQuery& query, const broker::Catalog& catalog, QueueHost& queues, SessionHost& sessions,
              const Now& now);
+  // Answers QueryKind::empty_queues while the queues have not started, from what recovery has left in `settings`.
+  void list_empty_on_disk(std::uint64_t query_id, const broker::Catalog& catalog, const ShardSettings& settings);
   // Continues a listing for about 0.3 ms, and returns the results of queries that have ended.
   void collect_results(const broker::Catalog& catalog, QueueHost& queues, const SessionHost& sessions, const Now& now,
                        std::vector<QueryResult>& results);
