@@ -246,8 +246,15 @@ void ShardThread::apply_effects(shard::ShardEffects& effects) {
   }
   for (shard::MoveSession& move : effects.moves) move_connection(std::move(move));
   for (broker::session::SessionRequest& asked : effects.backend_requests) ask_backend(std::move(asked));
+  if (effects.snapshot)
+    for (auto& promise : std::exchange(awaited_snapshots_, {})) promise.set_value(effects.snapshot);
   for (const LogLine& line : effects.log) log(line);
   set_wakeup(effects.wake_at_ms);
+}
+
+void ShardThread::take_snapshot(std::promise<raft::SnapshotBytes> promise) {
+  awaited_snapshots_.push_back(std::move(promise));
+  run_input(shard::TakeSnapshot{});
 }
 
 void ShardThread::ask_backend(broker::session::SessionRequest asked) {

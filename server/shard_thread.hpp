@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <memory>
 #include <thread>
 #include <unordered_map>
@@ -62,6 +63,8 @@ class ShardThread final : public SessionThread {
   void run_input(shard::ShardInput input) noexcept override;
   void on_closed(SessionId session) override;
   std::span<char> body_space(SessionId session) const override;
+  // Fulfils the promise with the response to shard::TakeSnapshot. Requires: this is the controller's shard.
+  void take_snapshot(std::promise<raft::SnapshotBytes> promise);
 
  private:
   void apply_effects(shard::ShardEffects& effects);
@@ -103,6 +106,7 @@ class ShardThread final : public SessionThread {
   std::vector<shard::ShardInput> pending_inputs_;  // received while another input is being processed
   std::vector<shard::ShardInput> running_inputs_;
   shard::ShardEffects effects_;
+  std::vector<std::promise<raft::SnapshotBytes>> awaited_snapshots_;
   PeerDriver* peer_driver_ = nullptr;
   LoginBackends* logins_ = nullptr;
   bool is_running_input_ = false;

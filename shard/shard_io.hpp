@@ -196,6 +196,10 @@ struct RefuseClients {
 // state.
 struct ForceRecovery {};
 
+// Asks for the definitions and the registry at one instant from now on. The shard reads them in steps, and responds
+// with ShardEffects::snapshot. One response answers all earlier requests.
+struct TakeSnapshot {};
+
 // The sockets on which the node listens at present, for its heartbeats.
 struct SetListeners {
   std::vector<cluster::ListenerInfo> listeners;
@@ -224,7 +228,8 @@ using ShardInputVariant =
                  BackendReplied, SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable,
                  WalSegmentStarted, WalHealth, DiskMeasured, StoreJobDone, ChunkReply, ControlReceived,
                  PeerBatchReceived, PeerReset, PortRefused, PeerConnected, RpcReceived, AdminProposal, SetServing,
-                 RefuseClients, ForceRecovery, SetListeners, SetConsumerTimeout, RunQuery, RegistryInputs>;
+                 RefuseClients, ForceRecovery, TakeSnapshot, SetListeners, SetConsumerTimeout, RunQuery,
+                 RegistryInputs>;
 using ShardInput = OutOfLine<ShardInputVariant>;
 
 // ---- effects ----
@@ -300,6 +305,7 @@ struct ShardEffects {
   std::vector<cluster::RpcReply> rpc_replies;
   std::vector<QueryResult> query_results;
   std::vector<registry::Output> registry_outputs;
+  raft::SnapshotBytes snapshot;        // an encoded cluster::ControllerSnapshot, in response to TakeSnapshot; or null
   std::optional<bool> serving;         // accept clients or not; from the controller shard
   std::optional<bool> refuse_clients;  // send RefuseClients to all other shards; from the controller shard
   LogLines log;
@@ -325,6 +331,7 @@ struct ShardEffects {
     rpc_replies.clear();
     query_results.clear();
     registry_outputs.clear();
+    snapshot.reset();
     serving.reset();
     refuse_clients.reset();
     wal_writes.clear();

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "broker/catalog/codec/definition_writes.hpp"
 #include "persist/cut_folder.hpp"
 #include "persist/store/file_store.hpp"
 #include "persist/wal/writer.hpp"
@@ -48,6 +49,15 @@ struct BackupNode {
     }
   }
 };
+
+// The definitions and the registry at one instant, as records for a store.
+struct CapturedDefinitions {
+  std::vector<broker::DefinitionWrite> catalog;
+  std::vector<broker::DefinitionWrite> registry;
+};
+
+// Blocks until the first shard has read them. Returns nullopt if it does not respond.
+std::optional<CapturedDefinitions> capture_definitions(const BackupNode& node);
 
 // Runs `work` on the thread of the context. It must own what it uses, because the caller may give up first.
 template <class Context, class Work>

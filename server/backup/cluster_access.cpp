@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/check.hpp"
 #include "base/records.hpp"
 #include "broker/catalog/assignment/members.hpp"
 #include "server/admin/node_admin.hpp"
@@ -34,23 +33,6 @@ std::optional<BackupMembers> ClusterAccess::members() const {
   ShardThread& first = *node_.shards.front();
   const auto read = [&first, name = node_.name] { return members_seen_by(first.shard(), name); };
   return node_.await(run_on(first.context(), read), BackupNode::Clock::now() + kFirstShardTimeout);
-}
-
-std::optional<CapturedDefinitions> ClusterAccess::definitions() const {
-  ShardThread& first = *node_.shards.front();
-  const auto read = [&first, name = node_.name] {
-    const shard::Shard& shard = first.shard();
-    CapturedDefinitions captured{members_seen_by(shard, name), broker::all_definition_writes(shard.catalog()), {}};
-    return std::pair(std::move(captured), shard.registry()->store().records());
-  };
-  auto state = node_.await(run_on(first.context(), read), BackupNode::Clock::now() + kFirstShardTimeout);
-  if (!state) return std::nullopt;
-  // The registry can be large, so it is encoded on this thread.
-  registry::RegistryStore copy;
-  for (const registry::SharedRecord& record : state->second)
-    WARREN_CHECK(copy.restore(registry::encode(record)), "a node can read its own registry");
-  state->first.registry = copy.all_writes();
-  return std::move(state->first);
 }
 
 // A proposal is applied after all earlier entries. This one names no queue and so changes nothing, and it needs no disc

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/catalog/codec/definition_writes.hpp"
+#include "server/backup/backup_node.hpp"
 #include "server/backup/part_server.hpp"
 
 namespace warren::server {
@@ -27,13 +27,6 @@ struct BackupMembers {
   std::string why_outdated;  // a clause: other nodes may have newer definitions or messages; empty: they do not
 };
 
-// The definitions and the registry at one instant.
-struct CapturedDefinitions {
-  BackupMembers members;
-  std::vector<broker::DefinitionWrite> catalog;
-  std::vector<broker::DefinitionWrite> registry;
-};
-
 // Its functions block, and return nullopt if the first shard does not respond. Requires: the references outlive it.
 class ClusterAccess {
  public:
@@ -44,7 +37,7 @@ class ClusterAccess {
       : node_(node), own_part_(own_part), admin_(admin), peers_(peers) {}
 
   std::optional<BackupMembers> members() const;
-  std::optional<CapturedDefinitions> definitions() const;
+  std::optional<CapturedDefinitions> definitions() const { return capture_definitions(node_); }
   // Returns whether this node has applied all that was committed before the call.
   bool catch_up(std::chrono::seconds timeout) const;
   // Sends the requests at once. Each gets a response, with an error if its node does not answer in time. Requires: the

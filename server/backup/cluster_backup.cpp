@@ -98,12 +98,14 @@ void BackupAttempt::cut() {
       why_outdated = "a majority of the cluster did not confirm that the definitions are current";
   }
   std::optional<CapturedDefinitions> captured = cluster_.definitions();
-  if (!captured) return obstacles_.add("the first worker thread is not responding");
+  // These include every owner that the definitions name, unless it has been removed since.
+  members = captured ? cluster_.members() : std::nullopt;
+  if (!members) return obstacles_.add("the first worker thread is not responding");
   definitions_ = shard::backup_definitions(std::move(captured->catalog));
   for (const QueueId id : skipped_.queue_ids()) definitions_.queues.erase(id);
   std::ranges::move(captured->registry, std::back_inserter(definitions_.writes));
-  for (const auto& [id, member] : captured->members.members) members_.members[id] = member;
-  check_owners(why_outdated.empty() ? captured->members.why_outdated : why_outdated, unmarked);
+  for (const auto& [id, member] : members->members) members_.members[id] = member;
+  check_owners(why_outdated.empty() ? members->why_outdated : why_outdated, unmarked);
   if (!obstacles_.empty()) return;
 
   // Nodes without queues end their parts in the same round, so that their stores do not wait for the copying.

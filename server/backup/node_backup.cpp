@@ -17,7 +17,6 @@ namespace {
 // A shard waits at most this long for other shards: far less than its peers wait for its heartbeats.
 constexpr std::chrono::milliseconds kCutTimeout{100};
 constexpr int kCutAttempts = 30;
-constexpr std::chrono::seconds kCatalogTimeout{30};
 
 // The WALs of all shards at one instant. With different instants, a dead letter could be in neither of its two queues.
 class WalCut {
@@ -87,10 +86,7 @@ std::string describe_node_backup(const BackupNode& node, const shard::BackupDefi
 }  // namespace
 
 Result<std::string, persist::IoError> write_node_backup(BackupNode& node, persist::BackupWriter& backup) {
-  ShardThread& first = *node.shards.front();
-  auto records =
-      node.await(run_on(first.context(), [&first] { return broker::all_definition_writes(first.shard().catalog()); }),
-                 BackupNode::Clock::now() + kCatalogTimeout);
+  std::optional<CapturedDefinitions> records = capture_definitions(node);
   if (!records) return persist::IoError{persist::IoErrorKind::failed, "a worker thread is not responding"};
   const auto hold = StoreHold::take(node);
   if (!hold) return persist::IoError{persist::IoErrorKind::failed, hold.error()};
@@ -98,7 +94,7 @@ Result<std::string, persist::IoError> write_node_backup(BackupNode& node, persis
   (*hold)->resume();
   if (outcome) outcome = copy_if_present(node, backup, "store/bodies");
   if (!outcome) return std::move(outcome.error());
-  return describe_node_backup(node, shard::backup_definitions(*std::move(records)));
+  return describe_node_backup(node, shard::backup_definitions(std::move(records->catalog)));
 }
 
 }  // namespace warren::server

@@ -41,7 +41,7 @@ struct PendingMessages;
 
 // The inputs that drivers give only to shard 0, and that concern only the control plane.
 using ControlInput = std::variant<ControlReceived, PortRefused, PeerConnected, RpcReceived, AdminProposal, SetServing,
-                                  SetListeners, ForceRecovery, RegistryInputs, DiskMeasured>;
+                                  SetListeners, ForceRecovery, TakeSnapshot, RegistryInputs, DiskMeasured>;
 
 // Makes the queues and sessions of a shard follow its copy of the catalog. Shard implements it.
 class CatalogFollower {

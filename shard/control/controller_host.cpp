@@ -57,15 +57,23 @@ void ControllerHost::on(const RpcReceived& request, Instant now) {
     controller_->on_members(std::move(members), now);
 }
 
+void ControllerHost::on(const TakeSnapshot&, Instant) {
+  is_snapshot_requested_ = true;
+  // The instant of such a snapshot has passed already.
+  if (slow_snapshot_ && slow_snapshot_->builder.has_read_all()) slow_snapshot_.reset();
+}
+
 void ControllerHost::tick(Instant now) {
   // First, while the controller has no committed items.
+  if (is_snapshot_requested_ && fatal_error_.empty()) take_due_snapshot(now);
   if (slow_snapshot_ && fatal_error_.empty()) continue_snapshot(now);
   controller_->tick(now);
   registry_.tick(now);
 }
 
 Instant ControllerHost::deadline(Instant now) const {
-  return slow_snapshot_ ? now : std::min(controller_->deadline(), std::max(now, registry_.deadline()));
+  if (slow_snapshot_ || is_snapshot_requested_) return now;
+  return std::min(controller_->deadline(), std::max(now, registry_.deadline()));
 }
 
 cluster::ControllerEffects ControllerHost::take_effects(Instant now) {
@@ -237,9 +245,8 @@ bool ControllerHost::new_member_needs_snapshot() const {
 
 // A new member has an empty log, so it starts with the latest snapshot. The entry that adds its node comes before.
 void ControllerHost::take_due_snapshot(Instant now) {
-  const bool is_needed = new_member_needs_snapshot();
-  controller_->hold_new_members(is_needed);
-  if (!is_needed && !controller_->wants_snapshot()) return;
+  controller_->hold_new_members(new_member_needs_snapshot());
+  if (!raft_needs_snapshot() && !is_snapshot_requested_) return;
   constexpr std::size_t kObjectsInOneStepMax = 5000;
   constexpr std::size_t kRegistryBytesInOneStepMax = 4096;
   if (catalog_.queue_count() + catalog_.exchange_count() + catalog_.binding_count() <= kObjectsInOneStepMax &&
@@ -250,6 +257,9 @@ void ControllerHost::take_due_snapshot(Instant now) {
 
 void ControllerHost::finish_snapshot(raft::Index index, raft::SnapshotBytes bytes, Instant now) {
   slow_snapshot_.reset();
+  if (std::exchange(is_snapshot_requested_, false)) requested_snapshot_ = bytes;
+  // Raft would shorten its log, so that a node that is only slightly behind would need the snapshot.
+  if (!raft_needs_snapshot()) return;
   if (index > unlogged_after_) unlogged_after_ = 0;
   controller_->on_snapshot_taken(index, std::move(bytes), now);
   controller_->hold_new_members(new_member_needs_snapshot());
@@ -400,6 +410,7 @@ void ControllerHost::collect_effects(Instant now, ShardEffects& effects) {
   membership_service_->check_leaving(controller_->status().configuration, now);
   for (cluster::RpcReply& reply : membership_service_->take_replies()) effects.rpc_replies.push_back(std::move(reply));
   registry_.collect_effects(effects);
+  if (requested_snapshot_) effects.snapshot = std::exchange(requested_snapshot_, nullptr);
   if (!std::exchange(announced_.has_peers, true)) effects.peers = controller_->peers();
 }
 

@@ -64,6 +64,7 @@ class ControllerHost {
   void on(const SetServing& input, Instant now) { controller_->set_serving(input.on, now); }
   void on(const SetListeners& input, Instant) { controller_->set_listeners(input.listeners); }
   void on(const ForceRecovery&, Instant now) { controller_->force_recovery(now); }
+  void on(const TakeSnapshot&, Instant);
 
   // Requires: all committed items are applied.
   void tick(Instant now);
@@ -117,8 +118,8 @@ class ControllerHost {
   // becomes a disc node.
   void on_generation_started();
   raft::SnapshotBytes snapshot() const;
-  // Takes a snapshot if Raft asks for one, or if a new node needs changes that bypassed the log. Requires: all
-  // committed items are applied.
+  // Takes a snapshot if Raft or the driver asks for one, or if a new node needs changes that bypassed the log.
+  // Requires: all committed items are applied.
   void take_due_snapshot(Instant now);
 
   // ---- divergent messages ----
@@ -163,6 +164,7 @@ class ControllerHost {
   // caught up, it keeps its previous manifest, which lists the queues whose messages are on its disk.
   bool stores_definitions() const { return settings_.storage.enabled && (keeps_definitions() || catalog_ready_); }
   bool new_member_needs_snapshot() const;
+  bool raft_needs_snapshot() const { return new_member_needs_snapshot() || controller_->wants_snapshot(); }
   // Does the next part of building a snapshot. A large catalog or registry takes several steps.
   void continue_snapshot(Instant now);
   void finish_snapshot(raft::Index index, raft::SnapshotBytes bytes, Instant now);
@@ -193,6 +195,8 @@ class ControllerHost {
   std::optional<std::vector<broker::DefinitionWrite>> pending_snapshot_;
   raft::Index pending_snapshot_index_ = 0;
   std::optional<SlowSnapshot> slow_snapshot_;
+  bool is_snapshot_requested_ = false;      // by the driver
+  raft::SnapshotBytes requested_snapshot_;  // from its completion until the end of the step
   // By key; the records stored for snapshots that are not applied yet.
   std::map<std::string, DivergentQueue> divergent_;
   std::set<std::string> unreplayed_;   // the keys of all DivergentQueue records on disk

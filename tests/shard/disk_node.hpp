@@ -51,6 +51,7 @@ class DiskNode {
   persist::MemoryFolder folder;
   persist::MemoryStore store;
   std::vector<std::string> log;  // without the lines about clients
+  raft::SnapshotBytes snapshot;  // the last response to TakeSnapshot
 
   Shard& shard(ShardIndex index) { return *shards_[index].shard; }
   std::size_t queue_count() const {
@@ -201,6 +202,7 @@ class DiskNode {
     if (effects.free_before_segment != 0) host.wal->recycle_before(effects.free_before_segment);
     for (StoreJob& job : effects.jobs) host.jobs.push_back(std::move(job));
     for (const broker::ChunkRequest& load : effects.loads) host.loads.push_back(load);
+    if (effects.snapshot) snapshot = effects.snapshot;
     for (SendToShard& post : effects.shard_batches) batches_.push_back(std::move(post));
     for (LogLine& line : effects.log)
       if (line.category != LogCategory::connection && line.category != LogCategory::channel)

@@ -196,6 +196,23 @@ TEST_CASE("a snapshot closes the connections that its commands would have closed
   CHECK(node.take_output(client) == expected);
 }
 
+TEST_CASE("a requested snapshot of many definitions takes several steps, and includes the changes made meanwhile") {
+  DiskNode node(1);
+  const SessionId client = node.connect(0);
+  for (int number = 0; number < 5000; ++number)
+    node.send(client, "exchange.declare type='direct' exchange='x" + std::to_string(number) + "'");
+  node.step(0, TakeSnapshot{});
+  node.advance(0);
+  REQUIRE(node.snapshot == nullptr);
+  node.send(client, "exchange.delete exchange='x4999'");
+  for (int step = 0; step < 1000 && node.snapshot == nullptr; ++step) node.advance(0);
+
+  REQUIRE(node.snapshot != nullptr);
+  cluster::ControllerSnapshot content;
+  REQUIRE(decode(*node.snapshot, content));
+  CHECK((content.catalog == broker::catalog_snapshot(node.shard(0).catalog())));
+}
+
 TEST_CASE("a forced recovery gives its own epochs and queue ids, on every shard and after a restart") {
   DiskNode node(2);
   const QueueId last = node.shard(0).catalog().counters().queue;

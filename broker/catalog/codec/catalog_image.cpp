@@ -216,6 +216,13 @@ void CatalogImage::apply(const DefinitionWrite& write) {
 
 void CatalogImage::reserve(QueueId queue) { reserved_ = std::max(reserved_, queue); }
 
+std::vector<DefinitionWrite> CatalogImage::writes() const {
+  std::vector<DefinitionWrite> writes;
+  writes.reserve(records_.size());
+  for (const auto& [key, value] : records_) writes.push_back({key, value, false});
+  return writes;
+}
+
 GenerationHistory CatalogImage::generations() const {
   CatalogCounters counters;
   const auto found = records_.find(counters_key());

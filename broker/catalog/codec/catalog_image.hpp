@@ -33,6 +33,8 @@ class CatalogImage {
   void reserve(QueueId queue);
 
   bool empty() const { return records_.empty(); }
+  // Returns the records in the order of their keys.
+  std::vector<DefinitionWrite> writes() const;
   // The generations of the catalog that restore() gives.
   GenerationHistory generations() const;
 
