@@ -18,6 +18,7 @@ void MirrorProgress::check_invariants(std::uint64_t last_index) const {
   // The other fields of a disconnected mirror keep their last values until start().
   if (state == State::disconnected) return;
   WARREN_CHECK(current_replication_id != 0, "a replication stream has an id");
+  WARREN_CHECK(state == State::caught_up || postponed.empty(), "batches are postponed only after catch-up");
   WARREN_CHECK(state == State::probing || positions.empty(), "reported positions are kept only while probing");
   WARREN_CHECK(state == State::catching_up || (missing.empty() && collected.empty() && !loading),
                "messages are missing or being read only during catch-up");

@@ -98,6 +98,7 @@ struct MirrorProgress {
     live_from = next_position;
     last_batch = durable_index = received_index = 0;
     unacked_batches.clear();
+    postponed.clear();
     positions.clear();
     missing = {};
     unacked_bytes = 0;
@@ -113,6 +114,7 @@ struct MirrorProgress {
   void charge(CatchUpBudget& budget) {
     const bool is_connected = state != State::disconnected;
     if (!is_connected) collected.clear();
+    if (!is_connected) postponed.clear();
     if (collected.empty() && !loading) read_bytes = 0;
     budget_share.set(budget, node, is_connected ? unacked_bytes + read_bytes : 0);
   }
@@ -217,6 +219,14 @@ struct MirrorProgress {
   // durable.
   std::uint64_t final_batch = 0;
   RateLimiter rate_limiter = {};  // throttles catch-up; survives a restart of replication
+
+  // A long batch that waits until a majority has received it, or a later batch that must not overtake one. It already
+  // counts as sent.
+  struct PostponedBatch {
+    ReplicationBatch batch;
+    Instant until = 0;  // when it is sent at the latest; 0: it only waits for earlier ones
+  };
+  Ring<PostponedBatch> postponed;  // oldest first; only in caught_up
 
  private:
   struct SentBatch {

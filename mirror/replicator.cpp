@@ -15,6 +15,8 @@ namespace {
 // A mirror whose disk is behind is asked again after this time.
 constexpr Instant kRestFor_ms = 1000;
 constexpr Instant kTimeoutCheckEach_ms = 500;
+// A member that should receive a long batch first may have failed. It delays the confirms by at most this time.
+constexpr Instant kPostponeAtMost_ms = 500;
 // Initial buffer for the records of a batch.
 constexpr std::size_t kInitialRecordBytes = 256;
 
@@ -149,7 +151,7 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
   if (quorum_.has_members() && records_.empty() && std::ranges::any_of(events_, needs_ownership))
     records().touch(queue_.id);
   if (!effects.overloaded.empty() && quorum_.has_members()) leave_overloaded_behind(effects);
-  hold_events(replicate(effects), now.instant_ms, effects);
+  hold_events(replicate(now.instant_ms, effects), now.instant_ms, effects);
   pending_confirms_.add(confirms_, next_write, batch_index_, now.instant_ms);
   for (MirrorProgress& progress : mirrors_) {
     if (progress.restart_at <= now.instant_ms) progress.restart_at = 0;
@@ -160,6 +162,7 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
       start_replication(progress, queue, effects);
     // A mirror in catch-up gets its older messages after the new changes of this step.
     if (progress.state == MirrorProgress::State::catching_up) catch_up(progress, queue, now, effects);
+    if (!progress.postponed.empty()) send_due(progress, now.instant_ms, effects.outbound_replication);
   }
   release_acked(effects);
   if (quorum_.has_members())
@@ -205,19 +208,52 @@ void Replicator::update_members(Instant now, ReplicatorEffects& effects) {
 }
 
 // Sends the records of the open batch to every connected mirror. Returns false if there are none.
-bool Replicator::replicate(ReplicatorEffects& effects) {
+bool Replicator::replicate(Instant now, ReplicatorEffects& effects) {
   if (records_.empty()) return false;
   ++batch_index_;
   if (std::ranges::any_of(mirrors_,
                           [](const MirrorProgress& one) { return one.state == MirrorProgress::State::catching_up; }))
     drop_removed();
   const broker::PeerRecordsRef records = records_.take_for_peers();
-  for (MirrorProgress& progress : mirrors_)
-    if (progress.state != MirrorProgress::State::disconnected) {
+  const bool is_long = quorum_.has_members() && records->whole_bytes() >= effects.long_batch_bytes;
+  const std::vector<NodeId> first = is_long ? first_receivers(effects) : std::vector<NodeId>();
+  for (MirrorProgress& progress : mirrors_) {
+    if (progress.state == MirrorProgress::State::disconnected) continue;
+    const bool waits = !first.empty() && progress.has_caught_up() && !contains(first, progress.node);
+    if (waits || !progress.postponed.empty())
+      progress.postponed.push_back({next_batch(progress, records, false), waits ? now + kPostponeAtMost_ms : 0});
+    else
       send(progress, records, false, effects);
-      progress.on_batch_sent(batch_index_, 0);
-    }
+    progress.on_batch_sent(batch_index_, 0);
+  }
   return true;
+}
+
+std::vector<NodeId> Replicator::first_receivers(const ReplicatorEffects& effects) const {
+  std::vector<NodeId> chosen;
+  const auto is_chosen = [&](const MirrorProgress& one) { return contains(chosen, one.node); };
+  for (const MirrorProgress& progress : mirrors_) {
+    const bool is_slow =
+        progress.is_lagging || contains(effects.overloaded, progress.node) || contains(effects.stalled, progress.node);
+    if (is_slow || !progress.is_member || !progress.has_caught_up() || !progress.postponed.empty()) continue;
+    chosen.push_back(progress.node);
+    if (quorum_.is_majority(mirrors_, is_chosen)) return chosen;
+  }
+  return {};
+}
+
+void Replicator::send_due(MirrorProgress& progress, Instant now, std::vector<OutboundReplication>& outbound) const {
+  if (!progress.has_caught_up()) return progress.postponed.clear();
+  const std::uint64_t received = received_batch();
+  while (!progress.postponed.empty()) {
+    const MirrorProgress::PostponedBatch& next = progress.postponed.front();
+    if (next.until > now && next.batch.index > received) return;
+    outbound.push_back({progress.node, {queue_, progress.postponed.pop_front().batch}});
+  }
+}
+
+void Replicator::send_postponed(std::vector<OutboundReplication>& outbound) {
+  for (MirrorProgress& progress : mirrors_) send_due(progress, kNever, outbound);
 }
 
 // Events keep their order, and each waits for the last batch that was sent. If this step has replicated nothing and no
@@ -245,12 +281,20 @@ void Replicator::drop_removed() {
     if (progress.state == MirrorProgress::State::catching_up) progress.missing = progress.missing.without(ranges);
 }
 
+ReplicationBatch Replicator::next_batch(const MirrorProgress& progress, broker::PeerRecordsRef records,
+                                        bool completes) const {
+  return {progress.current_replication_id,
+          progress.last_batch + 1,
+          std::move(records),
+          completes,
+          progress.missing.count(),
+          batch_index_};
+}
+
 void Replicator::send(MirrorProgress& progress, broker::PeerRecordsRef records, bool completes,
                       ReplicatorEffects& effects) {
   effects.outbound_replication.push_back(
-      {progress.node,
-       {queue_, ReplicationBatch{progress.current_replication_id, progress.last_batch + 1, std::move(records),
-                                 completes, progress.missing.count(), batch_index_}}});
+      {progress.node, {queue_, next_batch(progress, std::move(records), completes)}});
 }
 
 void Replicator::start_replication(MirrorProgress& progress, const broker::QueueMessages& queue,
@@ -370,6 +414,7 @@ Instant Replicator::deadline() const {
   Instant due = removal_due_at();
   for (const MirrorProgress& progress : mirrors_) {
     if (progress.state == MirrorProgress::State::catching_up) due = std::min(due, progress.rate_limiter.next());
+    if (!progress.postponed.empty()) due = std::min(due, progress.postponed.front().until);
     if (progress.restart_at != 0) due = std::min(due, progress.restart_at);
     if (quorum_.has_members() && !progress.is_lagging) due = std::min(due, progress.lagging_at);
   }

@@ -41,7 +41,8 @@ struct ReplicatorEffects {
   // Nodes whose backlog of unprocessed data far exceeds the flow control window. A member on such a node is
   // disconnected if the remaining members form a majority.
   std::span<const NodeId> overloaded = {};
-  bool sends_arrivals = false;  // the cluster supports the feature kArrivalTimes
+  bool sends_arrivals = false;              // the cluster supports the feature kArrivalTimes
+  std::size_t long_batch_bytes = SIZE_MAX;  // a batch of this size goes to a majority of the members first
 };
 
 // Replicates a queue's changes to its mirrors, and ensures that a client learns nothing from the owner that the next
@@ -62,6 +63,9 @@ struct ReplicatorEffects {
 //   controller has committed its removal. So whenever the catalog lists it as in sync, it holds every confirmed
 //   message.
 // - A queue with members waits for any majority instead (Quorum). No time limit releases its deliveries.
+//
+// A long batch delays everything behind it on the connection to a node. So it goes to a majority first, and to the
+// other members afterwards: meanwhile, other queues reach their majorities over the connections that are free.
 class Replicator {
  public:
   // `last_replication_id` is shared by all queues of the shard and outlives this object. `catch_up_max_bytes_per_s`
@@ -115,6 +119,9 @@ class Replicator {
                  const Now& now, ReplicatorEffects effects);
   // Releases the confirms that were waiting only for the local disk. Call it after each WAL fsync.
   void on_wal_durable(std::uint64_t durable_write, ReplicatorEffects effects);
+
+  // Sends all postponed batches now, so that a request that follows does not overtake them.
+  void send_postponed(std::vector<OutboundReplication>& outbound);
 
   // Handle the replies of a mirror. Each returns whether end_batch() should be called soon.
   bool on(NodeId from, MirrorPositions& reported, const broker::QueueMessages& queue);
@@ -174,7 +181,12 @@ class Replicator {
 
   MirrorProgress* find(NodeId node);
   MirrorProgress* find_replicating(NodeId node, ReplicationId replication_id);
-  bool replicate(ReplicatorEffects& effects);
+  bool replicate(Instant now, ReplicatorEffects& effects);
+  // Returns the fewest mirrors that complete a majority and can receive a batch without delay; empty if there are too
+  // few of them.
+  std::vector<NodeId> first_receivers(const ReplicatorEffects& effects) const;
+  void send_due(MirrorProgress& progress, Instant now, std::vector<OutboundReplication>& outbound) const;
+  ReplicationBatch next_batch(const MirrorProgress& progress, broker::PeerRecordsRef records, bool completes) const;
   void hold_events(bool replicated, Instant now, ReplicatorEffects& effects);
   void drop_removed();
   void start_replication(MirrorProgress& progress, const broker::QueueMessages& queue, ReplicatorEffects& effects);

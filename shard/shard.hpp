@@ -203,7 +203,8 @@ class Shard final : private CatalogFollower {
             shard_sender_.windows().stalled(),
             shard_sender_.windows().overloaded(),
             flow_.is_disk_behind(),
-            settings_.thresholds.deferred_bytes};
+            settings_.thresholds.deferred_bytes,
+            settings_.thresholds.long_batch_bytes()};
   }
   RepairEffects repair_effects() {
     return {pending_.outbound_replication, store_scheduler_.chunk_requests(), pending_.log};

@@ -69,6 +69,9 @@ struct Thresholds {
   // The histories of all x-recent-history exchanges. Every shard has the same messages, so this is for the whole node.
   std::size_t history_bytes = kUnlimitedBytes;
 
+  // A replication batch of this size occupies a connection for so long that it goes to a majority first.
+  std::size_t long_batch_bytes() const { return unsynced_bytes / 2; }
+
   // The memory that the shard's messages take if every place where they can wait is at its threshold.
   std::size_t message_bytes() const;
 };

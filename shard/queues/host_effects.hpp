@@ -38,6 +38,7 @@ struct HostEffects {
   std::span<const NodeId> overloaded = {};           // see ReplicatorEffects
   bool is_disk_behind = false;                       // see MirrorEffects
   std::size_t deferred_bytes_max = SIZE_MAX;         // see MirrorHostEffects
+  std::size_t long_batch_bytes = SIZE_MAX;           // see ReplicatorEffects
 
   mirror::MirrorHostEffects of_mirrors() const {
     return {.wal = wal,
@@ -57,7 +58,8 @@ struct HostEffects {
             .catch_up_budget = catch_up_budget,
             .stalled = stalled,
             .overloaded = overloaded,
-            .sends_arrivals = wal.writes_arrivals()};
+            .sends_arrivals = wal.writes_arrivals(),
+            .long_batch_bytes = long_batch_bytes};
   }
   mirror::ElectionEffects of_election() const { return {outbound_replication, proposals}; }
   DeletionEffects of_deletions() const { return {session_events, proposals}; }

@@ -222,6 +222,7 @@ void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority
       // Transient messages alone cause no write.
       if (write != 0) hosted.take_stamp(batch, effects.wal);
     }
+    if (hosted.verification != nullptr) hosted.replicator->send_postponed(effects.outbound_replication);
     const bool awaits_wal = hosted.replicator->has_pending() || hosted.replicator->awaits_stamp();
     if (awaits_wal && !std::exchange(hosted.is_pending, true)) pending_.push_back(hosted.ref.id);
   }

@@ -24,6 +24,7 @@ namespace {
 
 constexpr NodeId kFast{2};
 constexpr NodeId kSlow{3};
+constexpr std::size_t kLongBatchBytes = 100'000;
 constexpr QueueRef kQueue{QueueId(7), Epoch(1)};
 
 // Replication starts with start(). Messages that are published to `source` before are older than the mirrors.
@@ -46,8 +47,9 @@ struct TwoMirrors {
     }
   }
   void end_batch() {
-    replicator.end_batch(source.queue.messages(), 0, 0, source.now,
-                         {outbound, proposals, events, loads, catch_up_budget, stalled, overloaded});
+    replicator.end_batch(
+        source.queue.messages(), 0, 0, source.now,
+        {outbound, proposals, events, loads, catch_up_budget, stalled, overloaded, false, kLongBatchBytes});
     replicator.check_invariants(&definition);
   }
   void advance(Instant ms) {
@@ -64,6 +66,12 @@ struct TwoMirrors {
   void reply(broker::QueueEvent event = broker::InspectReply{}, SessionRef to = kConsumerSession) {
     replicator.records().touch(kQueue.id);
     replicator.events().push_back({to, std::move(event)});
+    end_batch();
+  }
+
+  void replicate_long_batch() {
+    replicator.records().enqueue(kQueue.id, 1, broker::testing::message("k", kLongBatchBytes), kNever);
+    outbound.clear();
     end_batch();
   }
 
@@ -283,6 +291,31 @@ TEST_CASE_FIXTURE(TwoMirrors, "confirms and events of a queue with members wait 
   CHECK(events.empty());
   ack(kFast);
   CHECK(events.size() == 2);
+}
+
+TEST_CASE_FIXTURE(TwoMirrors, "a long batch goes to a majority first, and later ones do not overtake it") {
+  start_caught_up(QueueType::quorum, {kFast, kSlow});
+  replicate_long_batch();
+  confirm();
+  CHECK(count_sent<ReplicationBatch>(kFast) == 2);
+  CHECK(count_sent<ReplicationBatch>(kSlow) == 0);
+  outbound.clear();
+
+  SUBCASE("the majority receives it") { ack(kFast, progress(kFast).last_sent() - 1); }
+  SUBCASE("the first member does not respond") { advance(500); }
+  SUBCASE("a verification begins") { replicator.send_postponed(outbound); }
+  REQUIRE(count_sent<ReplicationBatch>(kSlow) == 2);
+  CHECK(std::get<ReplicationBatch>(outbound.back().message.content).number == progress(kSlow).last_sent());
+}
+
+TEST_CASE_FIXTURE(TwoMirrors, "a long batch is not postponed for a mirror that the confirms need") {
+  SUBCASE("of a classic queue") { start_caught_up(QueueType::classic, {kFast, kSlow}); }
+  SUBCASE("because the other member is stalled") {
+    start_caught_up(QueueType::quorum, {kFast, kSlow});
+    stalled = {kFast};
+  }
+  replicate_long_batch();
+  CHECK(count_sent<ReplicationBatch>(kSlow) == 1);
 }
 
 TEST_CASE_FIXTURE(TwoMirrors, "a member leaves the in-sync set when it has lacked a batch for five seconds") {
