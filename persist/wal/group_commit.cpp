@@ -35,9 +35,9 @@ bool GroupCommit::has_paid_off(std::int64_t now_us) const {
 }
 
 void GroupCommit::on_sync_began(std::int64_t now_us) {
-  if (pause_.ends_us == 0) {
-    if (syncs_to_skip_ != 0) --syncs_to_skip_;
-  } else if (has_paid_off(now_us)) {
+  if (syncs_to_skip_ != 0) {
+    --syncs_to_skip_;
+  } else if (pause_.ends_us == 0 || has_paid_off(now_us)) {
     backoff_ /= 2;
   } else {
     syncs_to_skip_ = std::exchange(backoff_, std::min(2 * backoff_ + 1, kBackoffMax));

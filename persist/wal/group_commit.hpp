@@ -29,12 +29,16 @@ class GroupCommit {
   // `bytes`: how much the fsync had to write. `took_us`: its duration.
   void on_sync_ended(std::int64_t now_us, std::uint64_t bytes, std::int64_t took_us);
 
-  // The part of an fsync's duration that does not depend on the amount of data; an estimate, and never negative.
-  std::int64_t latency_us() const { return latency_us_; }
+  // The latency of the disk if publishers wait for their confirms before they send more, so that it limits their
+  // throughput. Otherwise 0.
+  std::int64_t limiting_latency_us() const { return backoff_ < kSelfPacedBackoff ? latency_us_ : 0; }
   // Whether a slow disk is serving several items per fsync. Writes must then be collected while an fsync runs.
   bool is_grouping() const { return latency_us_ >= kSlowDisk_us && (syncing_items_ > 1 || pending_items_ > 1); }
 
  private:
+  // From this backoff on, the publishers evidently send at their own pace.
+  static constexpr std::uint32_t kSelfPacedBackoff = 15;
+
   struct Pause {
     std::int64_t began_us = 0;
     std::int64_t ends_us = 0;         // 0: there is no pause
@@ -48,7 +52,7 @@ class GroupCommit {
   std::uint64_t expected_items_ = 0;  // for the next fsync, if every confirmed item is followed by a new one
   std::int64_t ended_us_ = 0;         // of the last fsync
   std::int64_t last_sample_us_ = 0;   // the latency of the last fsync alone
-  std::int64_t latency_us_ = 0;
+  std::int64_t latency_us_ = 0;       // the part of an fsync's duration that does not depend on the amount of data
   Pause pause_;
   std::uint32_t syncs_to_skip_ = 0;  // that begin without a pause
   std::uint32_t backoff_ = 0;        // the value of syncs_to_skip_ after the next pause that does not pay off

@@ -152,7 +152,7 @@ void ShardDisk::finish_sync(persist::SyncTask task, persist::IoResult outcome, s
   sync_time_ = took;
   group_commit_.on_sync_ended(clock_us(), bytes, took.count());
   wal_.finish_sync(std::move(task), std::move(outcome));
-  shard::WalDurable durable{.latency_us = group_commit_.latency_us()};
+  shard::WalDurable durable{.latency_us = group_commit_.limiting_latency_us()};
   while (!pending_writes_.empty() && pending_writes_.front().end_lsn <= wal_.durable_lsn()) {
     durable.write = pending_writes_.pop_front().write;
     durable.buffers.push_back(wal_.new_buffer());

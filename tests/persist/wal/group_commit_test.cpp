@@ -37,6 +37,7 @@ class Model {
     return static_cast<double>(waited_us_) / static_cast<double>(confirmed_ * latency_us_);
   }
   std::int64_t paused_us() const { return paused_us_; }
+  std::int64_t limiting_latency_us() const { return group_commit_.limiting_latency_us(); }
 
  private:
   static constexpr std::int64_t kSyncs = 1000;
@@ -96,6 +97,7 @@ TEST_CASE("a publisher with many confirms in flight waits for one fsync instead 
     Model model(latency_us);
     model.add_window(100, 200);
     CHECK(model.run() < 1.1);
+    CHECK(model.limiting_latency_us() == latency_us);
   }
 }
 
@@ -130,6 +132,7 @@ TEST_CASE("pauses that do not pay off become rare") {
   }
   model.run();
   CHECK(model.paused_us() < 20 * kLatency_us);
+  CHECK(model.limiting_latency_us() == 0);
 }
 
 TEST_CASE("the time for writing the data does not count as latency, nor does a single slow fsync") {
@@ -137,7 +140,7 @@ TEST_CASE("the time for writing the data does not count as latency, nor does a s
   const auto sync = [&](std::uint64_t bytes, std::int64_t took_us) {
     group_commit.on_sync_began(0);
     group_commit.on_sync_ended(took_us, bytes, took_us);
-    return group_commit.latency_us();
+    return group_commit.limiting_latency_us();
   };
   CHECK(sync(8 << 20, 20'000) == 0);
   CHECK(sync(8 << 20, 20'000) == 0);
