@@ -123,6 +123,9 @@ PolicyKeyError check_definition(const PolicyDefinition& policy) {
     if (definition.find(kPartitionsKey) != nullptr)
       return "delayed retries would break the per-key order of a partitioned queue";
   }
+  const bool has_delay = definition.find(kRetryMinKey) != nullptr || definition.find(kRetryMaxKey) != nullptr;
+  if (has_delay && definition.find(kRetryTypeKey) == nullptr)
+    return "delayed-retry-min and delayed-retry-max require delayed-retry-type";
   amqp::Table unknown;
   for (const auto& entry : definition.entries)
     if (!is_recognised(entry.first, policy.kind)) unknown.entries.push_back(entry);
