@@ -39,7 +39,10 @@ std::string lost_queues_text(const JsonList& queues) {
       break;
     }
     text += fmt::format("  queue '{}' in vhost '{}'", field(*map, "name"), field(*map, "vhost"));
-    if (map->if_contains("messages") != nullptr) text += fmt::format(" with {} messages", field(*map, "messages"));
+    if (map->if_contains("messages") != nullptr) {
+      const std::string count(field(*map, "messages"));
+      text += fmt::format(" with {} message{}", count, count == "1" ? "" : "s");
+    }
     text += '\n';
   }
   return text + "Nothing was changed. Use --accept-loss to confirm the loss.\n";
@@ -54,7 +57,7 @@ bool on_one_line(const manage::AdminError& failure) {
 std::string error_text(const manage::AdminError& failure) {
   std::string text = fmt::format("Error:{}{}\n", on_one_line(failure) ? ' ' : '\n', failure.message);
   const auto* queues = failure.kind == "would_lose" ? failure.details.if_array() : nullptr;
-  return queues == nullptr ? text : text + lost_queues_text(*queues);
+  return queues == nullptr || queues->empty() ? text : text + lost_queues_text(*queues);
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 // Commands that change the members of a cluster, or that also work on a node whose process is not running.
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "tools/ctl/command.hpp"
@@ -21,7 +20,6 @@ constexpr std::int64_t kArrivalWait_ms = 60'000;
 std::string CommandRun::completed_member() const {
   const std::string member(text_of(invocation_.arguments, "member"));
   if (member.empty() || member.find_first_of("@:") != std::string::npos) return member;
-  if (environment_.local_nodes && std::ranges::count(environment_.local_nodes(), member) != 0) return member;
   CommonOptions options = invocation_.common;
   options.node = member;
   return environment_.open(options)->name();
@@ -63,15 +61,18 @@ int CommandRun::await_arrival() {
 }
 
 int CommandRun::run_even_if_stopped() {
-  const manage::OperationRequest request{std::string(invocation_.operation->name), invocation_.arguments};
+  manage::OperationRequest request{std::string(invocation_.operation->name), invocation_.arguments};
+  // In a cluster whose nodes were named without a host, such a name is complete.
+  if (request.arguments.contains("member") && client_.name().find('@') != std::string::npos)
+    request.arguments["member"] = completed_member();
   const std::string named(text_of(invocation_.arguments, "data_dir"));
   const bool may_be_stopped = invocation_.common.url.empty() && (is("force_boot") || flag("offline"));
   if (!may_be_stopped && !named.empty())
     return print_error("Error: --data-dir requires --offline, and cannot be used with --url", manage::kUsage);
-  if (!may_be_stopped || !environment_.data_directories) return request_and_print();
+  if (!may_be_stopped || !environment_.data_directories) return request_and_print(request.arguments);
   if (named.empty()) {
     const auto pong = client_.send_request({"ping", {}}, remaining_ms());
-    if (pong || pong.error().kind != ConnectError::Kind::unreachable) return request_and_print();
+    if (pong || pong.error().kind != ConnectError::Kind::unreachable) return request_and_print(request.arguments);
   }
   const bool is_named =
       !invocation_.common.node.empty() || (named.empty() && client_.name() != manage::default_node_name());

@@ -157,6 +157,8 @@ AdminResult evaluate(std::string_view expression, const RunCommand& run_command)
   std::string message =
       "Warren does not run on Erlang. eval supports only these expressions, with Text as <<\"text\">>:";
   for (const KnownExpression& one : kKnownExpressions) message += fmt::format("\n  {}.", one.form);
+  if (read.form.find("consumer_timeout") != std::string::npos)
+    message += "\nThe command set_consumer_timeout takes a number of milliseconds, or undefined.";
   return manage::AdminError{std::move(message), manage::kUnavailable, "unknown_expression", {}};
 }
 

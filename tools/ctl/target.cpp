@@ -18,7 +18,8 @@ std::string target_options(const CommonOptions& options) {
   const bool is_guest = url->user == usual.user && url->password == usual.password;
   const std::string login = is_guest ? "" : encode_percent(url->user) + ":PASSWORD@";
   const std::string host = url->host.find(':') == std::string::npos ? url->host : '[' + url->host + ']';
-  return fmt::format("--url {} ", manage::shell_word(fmt::format("http://{}{}:{}", login, host, url->port)));
+  return fmt::format("--url {} ",
+                     manage::shell_word(fmt::format("http://{}{}:{}{}", login, host, url->port, url->prefix)));
 }
 
 void readdress(JsonValue& value, const std::string& from, const std::string& to) {

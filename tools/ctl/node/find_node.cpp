@@ -32,7 +32,7 @@ std::string with_host(const std::string& named, bool long_names, const std::vect
   const std::string host = default_name.substr(default_name.find('@') + 1);
   const std::string as_long = fmt::format("{}@{}", named, host);
   const std::string as_short = fmt::format("{}@{}", named, host.substr(0, host.find('.')));
-  for (const std::string& name : {long_names ? as_long : as_short, as_long, as_short})
+  for (const std::string& name : {long_names ? as_long : as_short, as_long, as_short, named})
     if (!find_run_directory(name, directories).empty()) return name;
   if (named == "rabbit" && !find_run_directory(default_name, directories).empty()) return default_name;
   return long_names ? as_long : as_short;

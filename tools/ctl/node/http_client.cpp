@@ -125,8 +125,12 @@ std::optional<NodeUrl> node_at(const Url& url) {
 
 Result<NodeUrl, std::string> read_url(const std::string& text) {
   const Result<Url, UrlError> url = parse_url(text, /*not_in_login=*/"");
-  if (url && url->scheme == "http" && (url->path.empty() || url->path == "/") && !url->query) {
-    if (std::optional<NodeUrl> node = node_at(*url)) return *std::move(node);
+  if (url && url->scheme == "http" && !url->query) {
+    if (std::optional<NodeUrl> node = node_at(*url)) {
+      // The path is the node's management.path_prefix.
+      node->prefix = url->path.substr(0, url->path.find_last_not_of('/') + 1);
+      return *std::move(node);
+    }
   }
   // Without what may be a password.
   const std::size_t login_end = text.rfind('@');

@@ -69,6 +69,9 @@ Result<std::string, manage::AdminError> find_data_directory(const std::string& n
       names.emplace(std::filesystem::weakly_canonical(directory, ignored).string(), name);
   }
   if (names.size() == 1) return names.begin()->first;
+  if (const std::string other = possible.size() == 1 ? read_saved_identity(possible.front()).name : "";
+      names.empty() && !other.empty())
+    return stopped_node_error(fmt::format("{} belongs to node {}, not to node {}", possible.front(), other, node));
   if (names.empty())
     return stopped_node_error(fmt::format(
         "the node is not running, and no data directory of {} was found. Run the command on the node's host, as root "

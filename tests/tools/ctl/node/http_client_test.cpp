@@ -27,9 +27,14 @@ TEST_CASE("the password in a URL needs an escape only for a percent sign") {
   CHECK(url->host == "broker");
 }
 
+TEST_CASE("the path of a URL is the prefix of the node's routes") {
+  CHECK(read_url("http://broker/")->prefix.empty());
+  CHECK(read_url("http://broker/mq/")->prefix == "/mq");
+}
+
 TEST_CASE("an invalid URL is reported without its password") {
   for (const char* text : {"", "broker", "https://broker", "http://", "http://broker:0", "http://broker:70000",
-                           "http://a:%4@broker", "http://:x@broker", "http://broker/api"}) {
+                           "http://a:%4@broker", "http://:x@broker", "http://broker/?a"}) {
     CAPTURE(text);
     const auto url = read_url(text);
     REQUIRE_FALSE(url.ok());
