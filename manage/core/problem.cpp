@@ -25,7 +25,8 @@ std::string advice_text(const JsonMap& remedy) {
   std::string text = fmt::format("  - {}\n", printable_text(text_of(remedy, "text")));
   if (const auto loss = text_of(remedy, "loss"); !loss.empty())
     text += fmt::format("    THIS DESTROYS {}.\n", printable_text(loss));
-  if (const auto node = text_of(remedy, "node"); !node.empty()) text += fmt::format("    On the host of {}:\n", node);
+  if (const auto node = text_of(remedy, "node"); !node.empty() && !list_of(remedy, "commands").empty())
+    text += fmt::format("    On the host of {}:\n", node);
   return text;
 }
 
