@@ -20,6 +20,14 @@ constexpr std::int64_t kReassignmentUnits = 500'000;
 constexpr std::int64_t kMirroredQueueUnits = 4000;
 
 std::vector<QueueRecord*> queues_to_reassign(const Topology& topology, const VhostDefinition& vhost) {
+  // Where ids are dense, trying the next ones gives the same result as a scan of all queues for each part.
+  constexpr std::uint64_t kTriedIdsMax = 4 * limits::kReassignedPerCommandMax;
+  std::vector<QueueRecord*> next;
+  for (std::uint64_t tried = 0; tried < kTriedIdsMax && topology.record_count() > kTriedIdsMax; ++tried) {
+    QueueRecord* queue = topology.queue(QueueId(vhost.reassign_from.value + tried));
+    if (queue != nullptr && queue->definition.vhost == vhost.id) next.push_back(queue);
+    if (next.size() == limits::kReassignedPerCommandMax) return next;
+  }
   return topology.oldest_queues(limits::kReassignedPerCommandMax, [&](const QueueRecord& queue) {
     return queue.definition.vhost == vhost.id && queue.definition.ref.id >= vhost.reassign_from;
   });
