@@ -113,6 +113,8 @@ void Proposals::complete_applied(const ClusterView& view, Instant now, StepEffec
   for (const LocalProposal& own : pending_.all()) {
     // They are applied nearly in this order, but one that was lost must not delay the later ones.
     if (!own.applied && now < own.created_at + kApplyWaitAtMost_ms) break;
+    // They are sent in this order, except that one with a part may be skipped. Thousands may not be sent yet.
+    if (!own.was_sent && !own.part) break;
     if (own.is_done() && is_applied_everywhere(own, view, now)) done.push_back(own.seq);
   }
   for (const ProposalSeq seq : done) complete_if_done(seq, view, now, effects);

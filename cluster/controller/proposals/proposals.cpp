@@ -24,6 +24,8 @@ constexpr Instant kResendAfter_ms = 1000;
 constexpr Instant kAppliedWithin_ms = 5000;
 // Proposals of one node that are sent and not applied. The leader applies all that it commits in one step.
 constexpr std::size_t kSentMax = 128;
+// So many pending proposals are too expensive to examine at each update.
+constexpr std::size_t kLongBacklog = 8 * kSentMax;
 // After this node was paused or cut off, clients have this long to use its queues again before any of them expires.
 constexpr Instant kExpiryPause_ms = 5000;
 
@@ -337,7 +339,9 @@ void Proposals::step(const NodesChanged&, const ClusterView& view, Instant now, 
 void Proposals::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
   if (view.has_peers && view.has_registered() && (!view.self()->running || !view.is_majority_reachable()))
     on_isolated(now);
-  reject_unreachable(view, now, effects);
+  // A node that returns causes a proposal for each mirrored queue. While those are being applied, none is overdue.
+  const bool is_backlog_moving = pending_.size() > kLongBacklog && now < last_applied_at_ + kResendAfter_ms;
+  if (!is_backlog_moving) reject_unreachable(view, now, effects);
   check_pending_removals(view, now, effects);
   complete_applied(view, now, effects);
   continue_reassignment(view, now);
