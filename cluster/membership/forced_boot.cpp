@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "cluster/membership/removal_loss.hpp"
+
 namespace warren::cluster {
 
 void ForcedBoot::step(const MembershipView& view, Instant now, ForcedBootEffects& effects) {
@@ -13,7 +15,19 @@ void ForcedBoot::step(const MembershipView& view, Instant now, ForcedBootEffects
     effects.log.push_back(
         {"controller: starting without the other nodes, as requested with force_boot", LogLevel::warning});
   }
-  if (has_forced_ || view.controller().status().leader) effects.removals = std::exchange(removals_, {});
+  if (!has_forced_ && !view.is_app_running()) return;
+  for (const broker::RemoveNode& removal : std::exchange(removals_, {})) {
+    // The tool has checked the definitions on this node's disk, but a cluster that kept running has newer ones.
+    const bool is_checked = has_forced_ || view.find_running_peer() == nullptr;
+    if (const auto loss = is_checked ? std::nullopt : loss_by_removal(view.catalog(), removal.node))
+      effects.log.push_back(
+          {"controller: forget_cluster_node --offline has no effect, because the cluster has kept "
+           "running and node " +
+               loss->node + " may hold messages. Repeat it without --offline",
+           LogLevel::error});
+    else
+      effects.removals.push_back(removal);
+  }
 }
 
 bool ForcedBoot::must_force(const MembershipView& view, Instant now, LogLines& log) {

@@ -53,3 +53,15 @@ def test_stopped_node_forgets_another_at_its_next_start(cluster):
     a.ctl("forget_cluster_node", "--offline", b.name, exit_code=69, output="queue 'b'")
     a.ctl("forget_cluster_node", "--offline", "--accept-loss", b.name)
     assert (a.start().members("disk_nodes"), a.queues()) == ("a", ["a"])
+
+
+def test_offline_forget_spares_queues_that_the_stopped_node_did_not_know(cluster):
+    """The cluster has kept running, so the check of the stopped node's definitions says nothing."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    a.stop()
+    b.declare(queue="later", durable=True)
+    b.kill()
+    a.ctl("forget_cluster_node", "--offline", b.name)
+    a.start()
+    wait_for(lambda: "--offline has no effect" in a.log(), what="the removal is refused")
+    assert (c.members("disk_nodes"), c.queues()) == ("abc", ["later"])
