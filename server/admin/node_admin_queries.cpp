@@ -91,19 +91,27 @@ void NodeAdmin::query_node(const broker::NodeDefinition& node, const manage::Sha
                             });
 }
 
+// The queues are examined one after another, so a single pass could miss a dead letter that moves between them.
 void NodeAdmin::find_empty_queues(NodeId node) {
-  const manage::ShardQuery query{manage::QueryKind::empty_queues, {}, {}};
-  const auto on_done = [this](const manage::Rows& rows) {
-    cluster::EmptyQueuesFound found;
-    for (const manage::Row& row : rows)
-      found.queues.emplace(static_cast<std::uint64_t>(integer_of(row.cells, manage::kEmptyQueue).value_or(0)));
-    step(found);
+  const auto list = [this, node](std::function<void(const manage::Rows&)> done) {
+    const manage::ShardQuery query{manage::QueryKind::empty_queues, {}, {}};
+    if (node == identity_.self) return run_local(query, std::move(done));
+    if (catalog().node(node) == nullptr || view().controller().detector().is_unreachable(node)) return done({});
+    const std::uint64_t number = ++last_id_;
+    pending_listings_[number] = {[done](const manage::Rows& rows, const auto&) { done(rows); }, {}, 1};
+    query_node(*catalog().node(node), query, number);
   };
-  if (node == identity_.self) return run_local(query, on_done);
-  if (view().controller().detector().is_unreachable(node)) return on_done({});
-  const std::uint64_t number = ++last_id_;
-  pending_listings_[number] = {[on_done](const manage::Rows& rows, const auto&) { on_done(rows); }, {}, 1};
-  query_node(*catalog().node(node), query, number);
+  list([this, list](const manage::Rows& first) {
+    std::set<std::string> before;
+    for (const manage::Row& row : first) before.insert(to_json(row.cells));
+    list([this, before = std::move(before)](const manage::Rows& second) {
+      cluster::EmptyQueuesFound found;
+      for (const manage::Row& row : second)
+        if (before.contains(to_json(row.cells)))
+          found.queues.emplace(static_cast<std::uint64_t>(integer_of(row.cells, manage::kEmptyQueue).value_or(0)));
+      step(found);
+    });
+  });
 }
 
 void NodeAdmin::collect_status(std::function<void(manage::ProcessStatus)> done) {

@@ -62,7 +62,10 @@ void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catal
 }
 
 void add_if_empty(QueueId id, const QueueHost& queues, manage::Rows& rows) {
-  if (queues.is_known_empty(id)) rows.push_back({{}, {{manage::kEmptyQueue, id.value}}});
+  if (!queues.is_known_empty(id)) return;
+  // Two equal rows show that the queue has also been empty in between.
+  rows.push_back(
+      {{}, {{manage::kEmptyQueue, id.value}, {"next_position", queues.messages_of(id)->meta().next_position}}});
 }
 
 void examine_copy(const broker::Catalog& catalog, QueueId id, const QueueHost& queues, std::string_view node,
