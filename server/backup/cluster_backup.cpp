@@ -232,10 +232,10 @@ persist::IoResult write_store(BackupAttempt& attempt, const persist::BackupWrite
   return attempt.copy_to(**store, backup);
 }
 
-persist::IoError lacking(const BackupNode& node, const shard::Obstacles& obstacles) {
+persist::IoError lacking(const BackupNode& node, const shard::Obstacles& obstacles, bool skips_unavailable) {
   if (node.is_cancelled) return {persist::IoErrorKind::failed, "the node is shutting down"};
-  return {persist::IoErrorKind::failed, "the backup would be incomplete:" + obstacles.text() +
-                                            "\nUse --skip-unavailable to omit the messages that cannot be read."};
+  const char* advice = skips_unavailable ? "" : "\nUse --skip-unavailable to omit the messages that cannot be read.";
+  return {persist::IoErrorKind::failed, "the backup would be incomplete:" + obstacles.text() + advice};
 }
 
 }  // namespace
@@ -254,7 +254,7 @@ Result<ClusterBackupSummary, persist::IoError> write_cluster_backup(const Backup
     // A lasting obstacle does not end the wait of the other queues, or one that is only moving would be left out.
     const bool is_final = BackupNode::Clock::now() >= deadline || (obstacles.is_lasting() && !skips_unavailable);
     const bool may_skip = skips_unavailable && !obstacles.queue_ids().empty();
-    if (node.is_cancelled || (is_final && !may_skip)) return lacking(node, obstacles);
+    if (node.is_cancelled || (is_final && !may_skip)) return lacking(node, obstacles, skips_unavailable);
     if (is_final) skipped.merge(obstacles);
     attempt.reset();
     std::this_thread::sleep_for(std::chrono::milliseconds(random_identity() % kAttemptPauseMax_ms));
@@ -262,7 +262,7 @@ Result<ClusterBackupSummary, persist::IoError> write_cluster_backup(const Backup
   const auto path = backup.create_store_folder();
   if (!path) return path.error();
   if (persist::IoResult written = write_store(*attempt, backup, *path); !written) return std::move(written.error());
-  if (!attempt->obstacles().empty()) return lacking(node, attempt->obstacles());
+  if (!attempt->obstacles().empty()) return lacking(node, attempt->obstacles(), skips_unavailable);
   if (persist::IoResult added = backup.add_store(); !added) return std::move(added.error());
   return attempt->summary();
 }
