@@ -312,7 +312,11 @@ void World::drain_queues() {
   std::vector<std::size_t> queues;
   for (std::size_t number = 0; number < checks_.entities().size(); ++number) {
     const Entity& entity = checks_.entities()[number];
-    if (entity.of_client && ClusterChecks::exists_in(leader()->shard->catalog(), entity)) queues.push_back(number);
+    const broker::Catalog& catalog = leader()->shard->catalog();
+    if (!entity.of_client || !ClusterChecks::exists_in(catalog, entity)) continue;
+    // An operator has let the owner join again without its data. Such a queue can only be deleted (decision 36).
+    if (catalog.node(catalog.find_queue(catalog.find_vhost("/")->id, entity.name)->owner) != nullptr)
+      queues.push_back(number);
   }
   // Disconnect all clients, so that their unacked messages are requeued.
   for (const auto& client : clients_)

@@ -213,6 +213,12 @@ broker::PolicyDefinition Features::make_policy(std::size_t queues, const std::ve
   for (std::uint64_t count = rng_.below(3) + (mirrors ? 0 : 1); count > 0; --count)
     if (const std::string_view key = pick(keys, rng_); !conflicts(policy.definition, key))
       policy.definition.set(key, make_value(key, queues - 1));
+  if (std::ranges::any_of(policy.definition.entries,
+                          [](const auto& entry) { return entry.first.starts_with("delayed-retry"); })) {
+    for (const std::string_view key : {"delayed-retry-type", "delayed-retry-min"})
+      policy.definition.set(key, make_value(key, 0));
+    policy.definition.erase("partitions");
+  }
   if (const auto error = broker::check_new_policy(policy)) sim_.fail(kUsesAllTables, "{}", error->text);
   return policy;
 }
