@@ -112,7 +112,9 @@ def succeeds(api, route_id, *request):
 
 def populated(cluster):
     """Starts a node that has an object of each kind. Returns the client of its administrator."""
-    api = with_registry(cluster)
+    backups = cluster.folder / "backups"
+    api = with_registry(cluster, f"backup.directory = {backups}")
+    api.node.ctl("backup", backups / "first")
     for request in CREATIONS:
         succeeds(api, *request)
     register(api.node, 1, "x", groupName="x")

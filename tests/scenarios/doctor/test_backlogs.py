@@ -71,5 +71,5 @@ def test_doctor_reports_backlogs_but_no_retry_queue_or_stream(cluster):
     assert wait_for(findings, within=60, what="doctor has three findings") == expected
     wait_for(lambda: "Connection 'billing'" in find(a, "consumers_stalled")[0]["text"], what="the connection is named")
     assert [one["type"] for one in find(a, "consumers_stalled")[0]["objects"]] == ["queue", "connection"]
-    assert len(b.rows("browse_queue", "unread", "--older-than", "5s")) == 3, "the filter uses the times of arrival"
-    assert b.rows("browse_queue", "unread", "--newer-than", "5s") == []
+    assert len(b.rows("browse_queue", "unread", "--older-than", "5s")["messages"]) == 3, "the filter uses the times of arrival"
+    assert b.rows("browse_queue", "unread", "--newer-than", "5s")["messages"] == []

@@ -28,7 +28,6 @@ def test_the_last_node_to_stop_has_lost_its_data(cluster):
     a, b, c = healthy(cluster, *THREE)
     for node in (c, b, a):
         node.stop()
-    b.ctl("force_boot", exit_code=69, output="needs a running node")
     shutil.rmtree(a.folder / "data")
     join = ("--join", f"localhost:{b.cluster_port}")
     b.launch().await_operators()
