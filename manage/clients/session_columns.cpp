@@ -278,8 +278,8 @@ std::optional<std::uint64_t> consumer_next_offset(const ConsumerListing& listing
 
 // The name that the client has given to its connection; null if there is none.
 JsonValue consumer_connection_name(const ConsumerListing& listing) {
-  const SessionListing connection{listing.catalog, listing.session};
-  return provided_name(select_columns(connection_columns(), {"client_properties"}, connection)["client_properties"]);
+  const std::string& name = listing.session.session_state().provided_name;
+  return name.empty() ? JsonValue() : JsonValue(name);
 }
 
 constexpr Column<ConsumerListing> kConsumerColumns[] = {
@@ -315,8 +315,7 @@ constexpr Column<ConsumerListing> kConsumerColumns[] = {
     {{"peer_host", "channel_details.peer_host"}, peer_host<ConsumerListing>},
     {{"peer_port", "channel_details.peer_port"}, peer_port<ConsumerListing>},
     {{"connection_name", "channel_details.connection_name"}, connection_name<ConsumerListing>},
-    {api_only(unless_null(json_column({"user_provided_name", "channel_details.user_provided_name"}))),
-     consumer_connection_name},
+    {unless_null(json_column({"user_provided_name", "channel_details.user_provided_name"})), consumer_connection_name},
     {{"user", "channel_details.user"}, user<ConsumerListing>},
     {unless_null({"auth_backend", "channel_details.auth_backend"}), auth_backend<ConsumerListing>},
     {{"node", "channel_details.node"}, node<ConsumerListing>},
