@@ -10,6 +10,11 @@ from tests.support.ports import free_port
 from tests.support.waiting import WITHIN, wait_for
 
 
+def runtime_files(cluster):
+    """The record of a node's data directory is meant to stay, for commands on the stopped node."""
+    return [path for path in (cluster.folder / "run").iterdir() if path.suffix != ".data"]
+
+
 def has_open(node, path):
     for descriptor in pathlib.Path(f"/proc/{node.process.pid}/fd").iterdir():
         # The node may have closed it meanwhile.
@@ -30,7 +35,7 @@ def test_node_ends_right_after_a_reset(cluster):
         else:
             a.process.send_signal(ending)
         assert a.process.wait(WITHIN) == 0, f"the exit code after {ending}"
-        assert list((cluster.folder / "run").iterdir()) == [], "the files in the run directory"
+        assert runtime_files(cluster) == [], "the files in the run directory"
     a.start()
 
 
@@ -50,7 +55,7 @@ def test_node_that_ends_while_it_publishes_its_address_leaves_no_file(cluster):
         # The address stays in the pipe: the node reads it before it removes the file.
         pipe.read(filler)
         assert a.process.wait(WITHIN) == 0
-    assert list((cluster.folder / "run").iterdir()) == [], "the files in the run directory"
+    assert runtime_files(cluster) == [], "the files in the run directory"
 
 
 def test_second_process_of_a_node_leaves_the_pid_file_of_the_first(cluster):

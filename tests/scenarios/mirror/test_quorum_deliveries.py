@@ -46,8 +46,8 @@ def test_counts_and_consumers_outlast_the_owner(cluster):
 def test_policy_delays_the_retries_of_an_existing_queue(cluster):
     """The delayed-retry keys of a policy apply to a quorum queue that exists already."""
     (a,) = declared_quorum(cluster.form("disc"))
-    a.ctl("set_policy", "retry", "^m$", '{"delayed-retry-type": "all"}', exit_code=70, output="requires delayed-retry-min")
-    a.ctl("set_policy", "retry", "^m$", '{"delayed-retry-min": 5}', exit_code=70, output="require delayed-retry-type")
+    a.ctl("set_policy", "retry", "^m$", '{"delayed-retry-type": "all"}', exit_code=69, output="requires delayed-retry-min")
+    a.ctl("set_policy", "retry", "^m$", '{"delayed-retry-min": 5}', exit_code=69, output="require delayed-retry-type")
     a.ctl("set_policy", "retry", "^m$", '{"delayed-retry-type": "all", "delayed-retry-min": 1000}')
     fill(a, [b"task"])
     consumer = a.channel()
