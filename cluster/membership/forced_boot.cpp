@@ -15,7 +15,8 @@ void ForcedBoot::step(const MembershipView& view, Instant now, ForcedBootEffects
     effects.log.push_back(
         {"controller: starting without the other nodes, as requested with force_boot", LogLevel::warning});
   }
-  if (!has_forced_ && !view.is_app_running()) return;
+  const bool has_found_cluster = view.controller().status().leader && view.is_app_running();
+  if (!has_forced_ && !has_found_cluster) return;
   for (const broker::RemoveNode& removal : std::exchange(removals_, {})) {
     // The tool has checked the definitions on this node's disk, but a cluster that kept running has newer ones.
     const bool is_checked = has_forced_ || view.find_running_peer() == nullptr;

@@ -154,6 +154,7 @@ TEST_CASE("a running node stops to join, and serves again afterwards") {
   CHECK(stop.set_serving == false);
   CHECK(stop.calls.empty());
   CHECK(fixture.step(ServingChanged{true}).calls.empty());
+  fixture.stop_app();
   const MembershipEffects join = fixture.step(ServingChanged{false});
   SUBCASE("when it has joined") { CHECK(fixture.respond(join, join_response(4)).store->identity.serves); }
   SUBCASE("when it was rejected") {
