@@ -268,9 +268,6 @@ check_connection_limit
 )"},
     {"diagnostics", "Troubleshooting", R"(
 doctor
-queue_problems
-node_problems
-connection_problems
 cluster_report
 report --file report.txt
 alarms
@@ -292,6 +289,9 @@ tls_versions
 resolve_hostname host2 --address-family ipv4
 )",
      R"(
+queue_problems
+node_problems
+connection_problems
 get_node_memory
 reset_statistics
 )"},
