@@ -42,6 +42,8 @@ TEST_CASE("policies accept the offered values of each key, which applies to some
       broker::PolicyDefinition policy;
       policy.name = "p";
       policy.definition = {{{"ha-mode", "exactly"}, {"ha-params", 2}}};
+      if (text_of(row, "name").starts_with("delayed-retry"))
+        policy.definition = {{{"delayed-retry-type", "all"}, {"delayed-retry-min", 1}}};
       if (text_of(row, "name") != "ha-mode") policy.definition.set(text_of(row, "name"), one);
       CHECK_FALSE(broker::check_policy(policy).has_value());
     }

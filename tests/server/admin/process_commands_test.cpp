@@ -61,7 +61,7 @@ TEST_CASE("log levels change until the process ends, and unknown ones are reject
   boost::asio::io_context context;
   const std::vector<std::unique_ptr<ShardThread>> threads;
   AmqpListeners listeners(context, settings, threads);
-  ProcessCommands commands(settings, log, listeners);
+  ProcessCommands commands(settings, log, listeners, threads);
   CHECK(std::holds_alternative<Done>(commands.run(manage::SetLogLevel{"connection", "debug"})));
   CHECK(log.settings().categories.at("connection") == LogLevel::debug);
   CHECK(log.settings().level == LogLevel::info);

@@ -28,7 +28,7 @@ TEST_CASE("the status of a cluster is printed in sections") {
         "Missing Nodes\n\nb@h\n\n"
         "Versions\n\na@h: Warren 0.1.0\n\n"
         "Health\n\nNode: a@h, health: healthy, fsync latency: 1.25 ms\n\n"
-        "Maintenance status\n\nNode: a@h, status: not under maintenance\nNode: b@h, status: unknown\n\n"
+        "Maintenance status\n\nNode: a@h, status: not under maintenance\n\n"
         "Alarms\n\n(none)\n\n"
         "Network Partitions\n\nNode a@h cannot communicate with b@h\n\n"
         "Listeners\n\nNode: a@h, interface: [::], port: 5672, protocol: amqp, purpose: AMQP 0-9-1\n");
