@@ -22,7 +22,8 @@ from tests.support.paths import ROOT
 from tests.support.sick_disk import SickDisks
 
 KIB, MIB = 1 << 10, 1 << 20
-BASE_LOAD = "--persistent --durable --body 1024 --confirms 100 --acks 1 --prefetch 100 --backlog 2000"
+CONFIRMS_IN_FLIGHT = 100
+BASE_LOAD = f"--persistent --durable --body 1024 --confirms {CONFIRMS_IN_FLIGHT} --acks 1 --prefetch 100 --backlog 2000"
 WARRENS = {"Warren, 1 shard": 1, "Warren, 4 shards": 4}
 PEER_VERSIONS = ("3.13.7", "4.2.5")
 # A rate is measured over at least this many messages.
@@ -110,10 +111,16 @@ def measure(brokers, layout, sweeps, disks, options):
                 yield sweep, value, {name: statistics.median(figures) for name, figures in rates.items()}
 
 
+def disk_limit(added_ms):
+    """Returns the messages per second if each fsync took only the added time, and confirmed all messages in flight."""
+    return CONFIRMS_IN_FLIGHT * 1000 / added_ms
+
+
 def print_point(layout, sweep, value, rates):
     peers = [rate for name, rate in rates.items() if name not in WARRENS]
     ratios = [f"{rates[name] / max(peers):.2f}" for name in WARRENS] if peers else []
-    print_row(layout.name, f"{sweep.parameter} {sweep.label(value)}", *map(show, rates.values()), *ratios)
+    limit = f" (disk limit: {show(disk_limit(value))})" if sweep.delays_syncs and value else ""
+    print_row(layout.name, f"{sweep.parameter} {sweep.label(value)}{limit}", *map(show, rates.values()), *ratios)
 
 
 def draw(curves, path):
@@ -127,6 +134,10 @@ def draw(curves, path):
             for broker, rates in curves[layout, sweep].items():
                 style = "o-" if broker in WARRENS else "s--"
                 plot.plot([sweep.label(value) for value in sweep.values], rates, style, label=broker, markersize=4)
+            if sweep.delays_syncs:
+                delays = [value for value in sweep.values if value]
+                plot.plot([*map(sweep.label, delays)], [*map(disk_limit, delays)], "k:", label="disk limit")
+                plot.legend()
             plot.set(title=layout.name, xlabel=sweep.parameter, ylabel="deliveries per second", yscale="log")
             plot.grid(axis="y", which="both", alpha=0.3)
     rows[0][0].legend()
