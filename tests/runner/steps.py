@@ -168,6 +168,8 @@ def remaining():
         calm(Step("memory-limit", f"{PYTEST} {MEMORY_LIMIT}", "nodes", ("build",), 3600)),
         calm(live("tenant-asan", f"WARREN_BUILD=build/asan {PYTEST} {TENANT_FUZZER} --fuzz-seconds 600 --seed {first_fresh_seed()}", "build-simulators-asan")),
         Step("ports-long", f"{PYTEST} {PORT_FUZZER} --fuzz-seconds 1200 --seed {first_fresh_seed()}", "nodes", ("build", "install-logins"), 1800),
+        calm(Step("counts", f"tools/install strace valgrind && {sys.executable} -m tests.bench.figures.counts", "nodes", ("build", "build-tools"), 1200)),
+        calm(Step("worst-case", f"{sys.executable} -m tests.bench.worst_case.operations", "nodes", ("build",), 3600)),
         live("keycloak", f"{PYTEST} {KEYCLOAK}", "install-keycloak", "install-web"),
         live("logins-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/logins -k 'service or directory'", "lanes-tsan", "install-logins", "install-web"),
         calm(live("sequels", f"{PYTEST} -n {SCENARIO_JOBS} tests/docs/test_sequels.py", "install-sequels")),

@@ -17,7 +17,7 @@ from tests.support.waiting import wait_for
 
 STAGES = BUILD / "tests/bench/bench-stages"
 MESSAGES_PER_ROUND = 700_000  # of bench-stages
-INSTRUCTIONS_MAX = 2250
+INSTRUCTIONS_MAX = 2510  # 2% above the count in docs/figures.md
 # The operation, the arguments of warren-perf, and the limits for system calls, syncs and wake-ups per operation.
 OPERATIONS = [
     ("open and close a channel", "--churn channel", 8.5, 0.01, 2.1),

@@ -1,5 +1,5 @@
 """Runs every command and route, and the most expensive known inputs, on a node with many queues. Prints how much
-processor time another client waits meanwhile, and fails if that is ever more than the limit."""
+processor time another client waits meanwhile, and fails if that is ever more than the limit for the row."""
 
 import argparse
 import json
@@ -14,7 +14,7 @@ from tests.bench.worst_case.cluster_events import (
     mirrored_backlog,
     mirrored_queues,
 )
-from tests.bench.worst_case.measuring import LIMIT_MS, Observed, Table
+from tests.bench.worst_case.measuring import Observed, Table
 from tests.bench.worst_case.requests_table import NOT_RUN, VHOST, all_requests
 from tests.support.cluster import Cluster
 
@@ -198,8 +198,9 @@ def main():
     print()
     for reason, names in NOT_RUN.items():
         print(f"Not in the table ({reason}): {names}")
-    print(f"The longest wait is {table.worst:.0f} ms, and the limit is {LIMIT_MS} ms.")
-    sys.exit(table.worst > LIMIT_MS)
+    for row in table.exceeded:
+        print(f"EXCEEDED: {row}")
+    sys.exit(bool(table.exceeded))
 
 
 if __name__ == "__main__":
