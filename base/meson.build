@@ -6,6 +6,7 @@ base_sources = files(
   'regex.cpp',
   'pool.cpp',
   'secure_rng.cpp',
+  'sha256.cpp',
   'shared_bytes.cpp',
   'table_hash.cpp',
 )

@@ -48,6 +48,7 @@ PURE_LIBRARIES = {
     "base/password": "openssl/",
     "base/regex": "pcre2.h",
     "base/secure_rng": "openssl/",
+    "base/sha256": "openssl/",
     "base/text/json": "boost/json/",
     "base/text/url": "boost/url/",
 }
