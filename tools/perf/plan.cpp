@@ -111,6 +111,7 @@ void add_message_options(CLI::App& app, Plan& plan) {
                  "body size in bytes (default: 16); smaller bodies disable integrity and latency checks")
       ->check(between(0, limits::kBodyBytesCeiling));
   app.add_flag("--persistent", plan.persistent, "publish persistent messages (delivery mode 2)");
+  app.add_flag("--message-ids", plan.has_message_ids, "give each message a unique message_id of 36 characters");
   app.add_flag("--mandatory", plan.mandatory, "set the mandatory flag, so that unroutable messages are returned");
   app.add_option("--confirms", plan.confirms,
                  "use publisher confirms, with at most this many unconfirmed messages per publisher")

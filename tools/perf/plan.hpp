@@ -46,6 +46,7 @@ struct Plan {
 
   std::size_t body_bytes = 16;
   bool persistent = false;
+  bool has_message_ids = false;
   bool mandatory = false;
   std::uint64_t confirms = 0;  // publishes in flight per publisher; 0: no confirms
   std::uint64_t rate = 0;      // messages per second, all publishers together; 0: as many as the broker takes

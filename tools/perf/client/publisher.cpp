@@ -14,11 +14,17 @@ constexpr std::size_t kPublisherReadBytes = 64 << 10;
 constexpr std::size_t kEncodedBytesMax = 64 << 10;
 constexpr std::uint64_t kNoLimit = std::numeric_limits<std::uint64_t>::max();
 constexpr double kNanosecondsPerSecond = 1e9;
+constexpr std::size_t kMessageIdBytes = 36;  // like a UUID
 
 // The first publishers send one more message if the count does not divide evenly.
 std::uint64_t quota(const Plan& plan, std::size_t index) {
   if (plan.count == 0) return kNoLimit;
   return plan.count / plan.publishers + (index < plan.count % plan.publishers ? 1 : 0);
+}
+
+// Writes the number as 16 hexadecimal digits.
+void write_hexadecimal(char* to, std::uint64_t number) {
+  for (int digit = 0; digit < 16; ++digit, number >>= 4) to[digit] = "0123456789abcdef"[number & 15];
 }
 
 }  // namespace
@@ -29,6 +35,7 @@ Publisher::Publisher(const Plan& plan, const Topology& topology, std::size_t ind
       keys_(topology.keys_of_publisher(index)),
       first_stream_(static_cast<std::uint32_t>(index * topology.keys())),
       stamped_(plan.body_bytes >= kStampBytes),
+      has_message_ids_(plan.has_message_ids),
       quota_(quota(plan, index)),
       missing_(keys_.size()) {
   connection_.open_channel(kChannel);
@@ -61,6 +68,7 @@ void Publisher::append_message(const Plan& plan, const Topology& topology, std::
   properties.headers = topology.headers(key);
   properties.has_headers = !properties.headers.empty();
   if (plan.persistent) properties.delivery_mode = amqp::kPersistent;
+  if (has_message_ids_) properties.message_id = std::string(kMessageIdBytes, '0');
   ByteBuffer raw;
   amqp::encode_properties(properties, raw);
   amqp::append_content_header_frame(encoded_, kChannel, body.size(), raw.view());
@@ -109,6 +117,12 @@ void Publisher::prepare(std::uint64_t messages, std::uint64_t now_ns) {
     if (stamped_)
       write_stamp(encoded_.data() + offsets_[first + i].stamp,
                   {intended, stream(keys_[message % keys_.size()]), message / keys_.size()});
+    if (has_message_ids_) {
+      // The ID is the last property, so only the end of its frame and the head of the next one precede the stamp.
+      char* const id = encoded_.data() + offsets_[first + i].stamp - amqp::kFrameHeadBytes - 1 - kMessageIdBytes;
+      write_hexadecimal(id, start_ns_ ^ std::uint64_t{first_stream_} << 40);
+      write_hexadecimal(id + 16, message);
+    }
     if (window_) window_->sent(intended);
   }
   sent_ += messages;

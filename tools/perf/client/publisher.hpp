@@ -16,7 +16,8 @@
 
 namespace warren::perf {
 
-// All messages are encoded in advance, in one buffer that is sent repeatedly. Only their stamps are rewritten.
+// All messages are encoded in advance, in one buffer that is sent repeatedly. Only their stamps and message IDs are
+// rewritten.
 class Publisher {
  public:
   // Requires: everything passed by reference outlives it.
@@ -62,6 +63,7 @@ class Publisher {
   std::vector<std::size_t> keys_;
   std::uint32_t first_stream_;
   bool stamped_;
+  bool has_message_ids_;
   std::uint64_t quota_;
   double interval_ns_ = 0;  // 0: no rate
   double offset_ns_ = 0;    // relative to the other publishers
