@@ -69,6 +69,10 @@ inline constexpr Feature kRetryPolicies = {"retry_policies", 3, "policies can se
 inline constexpr Feature kGradualRemovals = {
     "gradual_removals", 3, "forget_cluster_node releases the retained replicas of many queues in several steps"};
 
+// Without it, deduplication cannot be turned on, and has no effect on queues that were declared with it earlier.
+inline constexpr Feature kDeduplication = {
+    "deduplication", 3, "queues can drop publishes whose deduplication key they have already accepted"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "all features of the first release of Warren"},
@@ -83,6 +87,7 @@ inline constexpr Feature kFeatures[] = {
     kCurrentDefinitions,
     kRetryPolicies,
     kGradualRemovals,
+    kDeduplication,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

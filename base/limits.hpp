@@ -21,6 +21,9 @@ inline constexpr std::size_t kExternalNameBytesMax = 255;
 // If the node accepts OAuth 2 tokens, a client may send one before its login.
 inline constexpr std::size_t kTokenBytesMax = 64 << 10;
 
+// The deduplication keys of one queue. Sum: Thresholds::key_bytes.
+inline constexpr std::int64_t kDeduplicationKeysMax = 10'000'000;
+
 // Policies. Their names are part of store keys too. Sum: DefinitionLimits::vhost_bytes.
 inline constexpr std::size_t kPolicyNameBytesMax = 128;
 inline constexpr std::size_t kPolicyBytesMax = 64 << 10;  // per definition

@@ -2,7 +2,8 @@
 //
 // There is no log to replay. A position names the same message on every node (docs/internals/failover.md), so the owner
 // compares two sets. If it has 5..9 and the mirror reports 3..6, the mirror must remove 3..4 and get 7..9. Catch-up
-// sends paged-out messages chunk by chunk, then those in memory, and at last the state of the queue.
+// sends paged-out messages chunk by chunk, then those in memory, then the missing deduplication keys, and at last the
+// state of the queue.
 #include <algorithm>
 #include <functional>
 #include <iterator>
@@ -24,6 +25,7 @@ namespace {
 // Catch-up bytes in flight to one mirror while no publisher waits: enough to fill a commit of its store.
 constexpr std::size_t kCatchUpWindowBytes = 8 << 20;
 constexpr std::size_t kCatchUpBatchBytes = 256 << 10;  // in one batch
+constexpr std::size_t kKeysPerBatch = 8192;
 // Messages collected from memory in one scan.
 constexpr std::size_t kCollectedBytesMax = 8 << 20;
 // Catch-up rate while clients use the queue, because catch-up competes with them for CPU and disks.
@@ -64,6 +66,27 @@ broker::PeerRecordsRef encode_state(const broker::QueueMessages& queue, const No
 
 }  // namespace
 
+bool Replicator::on(NodeId from, const MirrorKeys& reported) {
+  MirrorProgress* progress = find_replicating(from, reported.replication_id);
+  if (progress != nullptr && progress->state == MirrorProgress::State::probing &&
+      progress->key_positions.size() < kReportedRangesMax)
+    std::ranges::copy(reported.ranges, std::back_inserter(progress->key_positions));
+  return false;
+}
+
+// The mirror forgets the keys that this queue lacks. If it kept the key of a message that never arrived here, it would
+// drop the publisher's retry after another failover. `surplus` covers such keys even if the report was cut off.
+void Replicator::compare_keys(MirrorProgress& progress, const broker::QueueMessages& queue,
+                              const PositionSet& surplus) {
+  std::vector<PositionRange> reported = std::exchange(progress.key_positions, {});
+  const PositionSet ours = queue.keys() == nullptr ? PositionSet() : queue.keys()->positions();
+  progress.missing_keys = ours.below(progress.live_from).without(PositionSet::from_ranges(reported));
+  if (reported.empty()) return;
+  std::ranges::copy(surplus.ranges(), std::back_inserter(reported));
+  const PositionSet unknown = PositionSet::from_ranges(std::move(reported)).without(ours);
+  for (const PositionRange& range : unknown.ranges()) records().keys_forgotten(queue_.id, range);
+}
+
 bool Replicator::on(NodeId from, MirrorPositions& reported, const broker::QueueMessages& queue) {
   MirrorProgress* progress = find_replicating(from, reported.replication_id);
   if (progress == nullptr || progress->state != MirrorProgress::State::probing) return false;
@@ -75,6 +98,7 @@ bool Replicator::on(NodeId from, MirrorPositions& reported, const broker::QueueM
   // The mirror's surplus was acked here while it was away, or was accepted by a former owner and never reached this
   // one. The removals join the open batch, which goes to all mirrors; those without the messages ignore them.
   const PositionSet surplus = theirs.without(ours);
+  compare_keys(*progress, queue, surplus);
   for (const PositionRange& range : surplus.ranges()) records().removed(queue_.id, range.first, range.last);
   progress->missing = ours.without(theirs);
   progress->missing_at_start = progress->missing.count();
@@ -107,6 +131,10 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
       continue;
     }
     progress.charge(effects.catch_up_budget);
+    if (progress.missing.empty() && !progress.missing_keys.empty()) {
+      send_missing_keys(progress, queue, now, effects);
+      continue;
+    }
     if (!progress.missing.empty() && !effects.catch_up_budget.may_read(queue_.id, progress.node)) return;
     // A message may be paged out to a chunk that the search has already passed, and is then found neither in the later
     // chunks nor in memory. Catch-up therefore ends only after a search that began at the first chunk and found nothing
@@ -117,7 +145,10 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
     std::size_t bytes_max = std::min(kCollectedBytesMax, effects.catch_up_budget.read_bytes_max());
     if (rate != 0) bytes_max = std::min<std::uint64_t>(bytes_max, std::max<std::uint64_t>(rate, kCatchUpBatchBytes));
     collect_missing(progress, queue, bytes_max, queue.stored_time(now));
-    if (progress.collected.empty() && looks_at_all) return finish_catch_up(progress, queue, now, effects);
+    if (!progress.collected.empty() || !looks_at_all) continue;
+    // The search has found none of the positions that may be left, so they cannot be sent.
+    progress.missing_keys = progress.missing_keys.without(std::exchange(progress.missing, {}));
+    if (progress.missing_keys.empty()) return finish_catch_up(progress, queue, now, effects);
   }
 }
 
@@ -137,8 +168,6 @@ std::uint64_t Replicator::catch_up_rate(const MirrorProgress& progress, Instant 
 
 void Replicator::finish_catch_up(MirrorProgress& progress, const broker::QueueMessages& queue, const Now& now,
                                  ReplicatorEffects& effects) {
-  // The search has found none of the positions that may be left, so they cannot be sent.
-  progress.missing = {};
   progress.state = MirrorProgress::State::finishing;
   send(progress, encode_state(queue, now, effects.sends_arrivals), true, effects);
   progress.on_batch_sent(batch_index_, 0);
@@ -184,9 +213,32 @@ void Replicator::send_collected(MirrorProgress& progress, const Now& now, Replic
   progress.missing_sent += sent.size();
   progress.missing = progress.missing.without(PositionSet::from_ranges(std::move(sent)));
   const std::size_t bytes = writer.bytes() + referred_bytes;
+  send_catch_up(progress, writer.take_for_peers(), bytes, effects);
+}
+
+// Keys follow the messages, so a mirror never has the key of a message that it still lacks. Keys that have left the
+// table since the catch-up began are skipped.
+void Replicator::send_missing_keys(MirrorProgress& progress, const broker::QueueMessages& queue, const Now& now,
+                                   ReplicatorEffects& effects) {
+  std::vector<broker::DeduplicationKey> keys;
+  for (const PositionRange& range : progress.missing_keys.ranges())
+    if (keys.size() < kKeysPerBatch) queue.keys()->collect(range, kKeysPerBatch, keys);
+  const bool is_last = keys.size() < kKeysPerBatch;
+  progress.missing_keys =
+      is_last ? PositionSet() : progress.missing_keys.within(PositionSet::all_from(keys.back().position + 1));
+  if (keys.empty()) return;
+  broker::WalRecordWriter writer;
+  writer.begin({});
+  writer.keys(queue_.id, keys, broker::time_left_at(now));
+  const std::size_t bytes = writer.bytes();
+  send_catch_up(progress, writer.take_for_peers(), bytes, effects);
+}
+
+void Replicator::send_catch_up(MirrorProgress& progress, broker::PeerRecordsRef records, std::size_t bytes,
+                               ReplicatorEffects& effects) {
   progress.unacked_bytes += bytes;
   progress.rate_limiter.consume(bytes);
-  send(progress, writer.take_for_peers(), false, effects);
+  send(progress, std::move(records), false, effects);
   effects.outbound_replication.back().is_catch_up = true;
   progress.on_batch_sent(batch_index_, bytes);
 }

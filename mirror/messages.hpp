@@ -3,6 +3,7 @@
 //
 //   owner                      mirror
 //   StartReplication    ->                        begins a new replication id, and asks for the mirror's positions
+//                       <-     MirrorKeys         positions of the deduplication keys that the mirror has, if any
 //                       <-     MirrorPositions    positions of the messages that the mirror has
 //   ReplicationBatch    ->                        new changes, or messages that the mirror lacks
 //                       <-     ReplicationAck     the last batch that was received, and the last one that is durable
@@ -73,6 +74,13 @@ struct MirrorPositions {
   ReplicationId replication_id = 0;
   std::vector<broker::PositionRange> ranges = {};
   bool last = true;  // no further part follows
+};
+
+// The positions of the mirror's deduplication keys, which the owner compares like those of the messages. Sent before
+// MirrorPositions, in parts of at most kRangesPerPart ranges, and only if the mirror has keys.
+struct MirrorKeys {
+  ReplicationId replication_id = 0;
+  std::vector<broker::PositionRange> ranges = {};
 };
 
 // A mirror's cumulative acknowledgement of batches. It carries two batch numbers because a publisher confirm requires
@@ -150,7 +158,7 @@ struct DigestResponse {
 
 using ReplicationBody = std::variant<StartReplication, ReplicationBatch, MirrorPositions, ReplicationAck,
                                      ReplicationGap, PositionsRequest, PositionsResponse, DigestRequest, DigestResponse,
-                                     StampRequest, StampResponse, RepairRequest, RepairResponse>;
+                                     StampRequest, StampResponse, RepairRequest, RepairResponse, MirrorKeys>;
 
 struct ReplicationMessage {
   QueueRef queue;  // with the epoch of the sender

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
+#include <span>
 
 #include "broker/queue/storage/message_codec.hpp"
 
@@ -58,6 +59,7 @@ broker::QueueContents Mirror::take_contents() {
   broker::QueueContents contents;
   contents.next_position = next_position_;
   contents.copy = copy_;
+  contents.replicated_end = has_caught_up_ ? next_position_ : 0;
   contents.arrivals = std::exchange(arrivals_, {});
   contents.messages.reserve(messages_.size());
   for (auto& [position, queued] : messages_) {
@@ -101,6 +103,7 @@ void Mirror::on(const StartReplication& start, MirrorEffects& effects) {
   unacked_batches_.clear();
   // The WAL write of the current batch, or the last one before it.
   positions_write_ = effects.wal.empty() ? std::max<std::uint64_t>(effects.next_write, 1) - 1 : effects.next_write;
+  report_keys(effects);
   const broker::PositionSet ranges = positions();
   const std::vector<PositionRange>& all = ranges.ranges();
   std::size_t at = 0;
@@ -112,6 +115,16 @@ void Mirror::on(const StartReplication& start, MirrorEffects& effects) {
     piece.last = at == all.size();
     effects.replies.push_back({ref_, std::move(piece)});
   } while (at < all.size());
+}
+
+void Mirror::report_keys(MirrorEffects& effects) const {
+  if (keys() == nullptr) return;
+  const broker::PositionSet positions = keys()->positions();
+  for (std::span<const PositionRange> rest = positions.ranges(); !rest.empty();) {
+    const auto part = rest.first(std::min(rest.size(), kRangesPerPart));
+    effects.replies.push_back({ref_, MirrorKeys{replication_id_, {part.begin(), part.end()}}});
+    rest = rest.subspan(part.size());
+  }
 }
 
 void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& effects) {
@@ -228,6 +241,15 @@ bool Mirror::apply(const broker::PeerRecords& records, const Now& now, MirrorEff
         if (!arrivals_.merge(record->value, now.wall_s)) return false;
         if (durable_) effects.wal.arrivals(ref_.id, arrivals_);
         break;
+      case broker::RecordTag::keys:
+        if (!add_keys(record->value, now, effects)) return false;
+        break;
+      case broker::RecordTag::keys_forgotten:
+        if (keys() != nullptr) keys()->forget({record->first, record->last});
+        break;
+      case broker::RecordTag::keys_expired:
+        if (keys() != nullptr) keys()->expire_through(record->last);
+        break;
       case broker::RecordTag::offsets:
         if (!storage().track_offsets().merge(record->value)) return false;
         // A new owner of a stream gives offsets to the messages that it finds. So the ack also waits for the removals
@@ -277,6 +299,21 @@ bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffe
   else
     effects.wal.enqueue_new(ref_.id, position, entry->second.message, deadline, kBypass);
   wrote_wal_ = true;
+  return true;
+}
+
+bool Mirror::add_keys(std::string_view encoded, const Now& now, MirrorEffects& effects) {
+  std::vector<broker::DeduplicationKey> added;
+  if (!broker::decode_keys(encoded, broker::time_left_at(now), added)) return false;
+  broker::KeyTable& table = storage().track_keys(durable_);
+  // A catch-up may add keys at positions that were just forgotten, so the WAL must have these changes in order.
+  table.flush(ref_.id, effects.wal, nullptr);
+  table.add(added);
+  std::erase_if(added, [](const broker::DeduplicationKey& key) { return !key.is_persistent; });
+  if (durable_ && !added.empty()) {
+    effects.wal.keys(ref_.id, added, now);
+    wrote_wal_ = true;
+  }
   return true;
 }
 

@@ -122,12 +122,14 @@ class Mirror final : public broker::QueueMessages {
   const broker::ChunkIndex* chunks() const override { return storage_ == nullptr ? nullptr : &storage_->chunks(); }
   broker::QueueMeta meta() const override;
   const broker::SenderTable* senders() const override { return storage_ == nullptr ? nullptr : storage_->senders(); }
+  broker::KeyTable* keys() const override { return storage_ == nullptr ? nullptr : storage_->keys(); }
   Now stored_time(const Now& now) const override { return storage_ == nullptr ? now : storage_->stored_time(now); }
   void record_clock(const Now& now, broker::WalRecordWriter& wal) override {
     storage().record_clock(ref_.id, now, wal);
   }
   broker::MemoryUse memory() const override {
-    return {in_memory_.bytes, 0, in_memory_.large_body_bytes, in_memory_.messages};
+    return {in_memory_.bytes, 0, in_memory_.large_body_bytes, in_memory_.messages,
+            storage_ == nullptr ? 0 : storage_->key_bytes()};
   }
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<broker::ChunkWrite>& writes) override;
@@ -159,6 +161,8 @@ class Mirror final : public broker::QueueMessages {
   // must then apply the deferred batches and this one.
   bool defer(const ReplicationBatch& batch);
   bool enqueue(const broker::WalRecord& record, const Now& now, MirrorEffects& effects);
+  bool add_keys(std::string_view encoded, const Now& now, MirrorEffects& effects);
+  void report_keys(MirrorEffects& effects) const;
   // Records a new message's arrival time from the mirror's own clock, so that the owner need not send it. The last
   // batch of a catch-up carries the owner's arrival times.
   void mark_arrival(Position position, const Now& now);

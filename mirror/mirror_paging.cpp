@@ -87,6 +87,7 @@ void Mirror::drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& e
   messages_.clear();
   in_memory_ = {};
   if (storage_ == nullptr) return;
+  storage_->drop_keys(ref_.id, wal);
   storage_->chunks().clear();
   storage_->chunks().take_erased(ref_.id, erased_chunks);
   storage_.reset();

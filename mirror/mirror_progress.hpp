@@ -101,6 +101,8 @@ struct MirrorProgress {
     postponed.clear();
     positions.clear();
     missing = {};
+    key_positions.clear();
+    missing_keys = {};
     unacked_bytes = 0;
     missing_at_start = 0;
     missing_sent = 0;
@@ -200,10 +202,12 @@ struct MirrorProgress {
   // catch-up concerns only lower positions.
   Position live_from = 0;
   std::vector<broker::PositionRange> positions = {};  // the parts of MirrorPositions so far; only in probing
-  broker::PositionSet missing = {};    // positions still to send, all below live_from; only in catching_up
-  std::uint64_t missing_at_start = 0;  // missing.count() when catching_up began
-  std::uint64_t missing_sent = 0;      // catch-up messages sent; at most missing_at_start - missing.count()
-  Instant first_sent_at = 0;           // when the first catch-up message was sent; valid only if missing_sent != 0
+  broker::PositionSet missing = {};  // positions still to send, all below live_from; only in catching_up
+  std::vector<broker::PositionRange> key_positions = {};  // the parts of MirrorKeys so far; only in probing
+  broker::PositionSet missing_keys = {};  // the deduplication keys still to send, once `missing` is empty
+  std::uint64_t missing_at_start = 0;     // missing.count() when catching_up began
+  std::uint64_t missing_sent = 0;         // catch-up messages sent; at most missing_at_start - missing.count()
+  Instant first_sent_at = 0;              // when the first catch-up message was sent; valid only if missing_sent != 0
   // The sum of catch_up_bytes in unacked_batches. No batch of catch-up is begun while it fills the window, so a mirror
   // with a slow disk slows its catch-up down instead of filling its memory.
   std::size_t unacked_bytes = 0;

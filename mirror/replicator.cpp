@@ -17,6 +17,7 @@ constexpr Instant kRestFor_ms = 1000;
 constexpr Instant kTimeoutCheckEach_ms = 500;
 // A member that should receive a long batch first may have failed. It delays the confirms by at most this time.
 constexpr Instant kPostponeAtMost_ms = 500;
+constexpr std::size_t kBatchEndsMax = 256;
 // Initial buffer for the records of a batch.
 constexpr std::size_t kInitialRecordBytes = 256;
 
@@ -165,12 +166,24 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
     if (!progress.postponed.empty()) send_due(progress, now.instant_ms, effects.outbound_replication);
   }
   release_acked(effects);
+  if (const broker::KeyTable* keys = queue.keys(); keys != nullptr && !keys->empty())
+    track_replicated_end(keys->newest().position + 1);
   if (quorum_.has_members())
     update_members(now.instant_ms, effects);
   else
     propose_joins(effects);
   propose_removals(now.instant_ms, effects);
   for (MirrorProgress& progress : mirrors_) progress.charge(effects.catch_up_budget);
+}
+
+// Merging the latest entries keeps the list short while the mirrors are silent, and only makes the result lower.
+void Replicator::track_replicated_end(Position next_position) {
+  if (batch_ends_.size() == kBatchEndsMax)
+    batch_ends_.back() = {batch_index_, next_position};
+  else if (batch_ends_.empty() || batch_ends_.back().next_position < next_position)
+    batch_ends_.push_back({batch_index_, next_position});
+  while (!batch_ends_.empty() && batch_ends_.front().index <= durable_batch())
+    replicated_end_ = std::max(replicated_end_, batch_ends_.pop_front().next_position);
 }
 
 // The batches for a frozen member would pile up in this node's memory, because confirms do not wait for it and so

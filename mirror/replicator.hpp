@@ -125,6 +125,7 @@ class Replicator {
 
   // Handle the replies of a mirror. Each returns whether end_batch() should be called soon.
   bool on(NodeId from, MirrorPositions& reported, const broker::QueueMessages& queue);
+  bool on(NodeId from, const MirrorKeys& reported);
   bool on(NodeId from, const ReplicationAck& ack);
   bool on(NodeId from, const ReplicationGap& gap, Instant now);
   // Receives a chunk that was read from the store for a mirror's catch-up. Returns the number of messages that the
@@ -162,6 +163,8 @@ class Replicator {
   const std::vector<MirrorProgress>& mirrors() const { return mirrors_; }
   // The index of the last batch of changes that the owner has replicated.
   std::uint64_t last_batch_index() const { return batch_index_; }
+  // A position below which all mirrors have every message on disk. Tracked only for a queue with deduplication keys.
+  Position replicated_end() const { return replicated_end_; }
   // The number of catch-up messages sent so far to the mirror that is furthest along; none if no mirror is catching up.
   std::optional<std::uint64_t> catch_up_progress() const;
   // Whether `node` hosts an in-sync mirror with every batch on its disk, so that a transfer to it loses nothing.
@@ -195,6 +198,13 @@ class Replicator {
   }
   void catch_up(MirrorProgress& progress, const broker::QueueMessages& queue, const Now& now,
                 ReplicatorEffects& effects);
+  void compare_keys(MirrorProgress& progress, const broker::QueueMessages& queue, const broker::PositionSet& surplus);
+  void send_missing_keys(MirrorProgress& progress, const broker::QueueMessages& queue, const Now& now,
+                         ReplicatorEffects& effects);
+  // Sends a batch of catch-up that counts as `bytes` against the window and the rate limit.
+  void send_catch_up(MirrorProgress& progress, broker::PeerRecordsRef records, std::size_t bytes,
+                     ReplicatorEffects& effects);
+  void track_replicated_end(Position next_position);
   void finish_catch_up(MirrorProgress& progress, const broker::QueueMessages& queue, const Now& now,
                        ReplicatorEffects& effects);
   void collect_missing(MirrorProgress& progress, const broker::QueueMessages& queue, std::size_t bytes_max,
@@ -242,6 +252,12 @@ class Replicator {
   // The index of the last batch for which a confirm was released. That batch is durable on a majority of the members
   // or, for a classic queue, on every mirror that has caught up and may become the owner.
   std::uint64_t confirmed_index_;
+  struct BatchEnd {
+    std::uint64_t index = 0;
+    Position next_position = 0;  // one past the last deduplication key after that batch
+  };
+  Ring<BatchEnd> batch_ends_;  // of the batches that some mirror lacks on its disk; ascending
+  Position replicated_end_ = 0;
   Instant removals_proposed_at_ = 0;   // when propose_removals() was last due
   Instant last_used_at_ = -1'000'000;  // when the queue last sent something to clients
   const std::uint64_t catch_up_max_bytes_per_s_;

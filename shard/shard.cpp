@@ -324,9 +324,10 @@ void Shard::collect_effects(ShardEffects& effects) {
   effects.wake_at_ms = deadline();
 }
 
-// The next job may erase a chunk, and a crash would lose its messages if the WAL did not have them by then. A WAL that
-// cannot write is not awaited, because it may need the space that only the store can free.
-bool Shard::must_store_wait() const { return wal_tracker_.is_replacing_chunk() && !flow_.alarms().causes.wal; }
+// The next job may erase a chunk. A crash would then lose its messages, or leave their deduplication keys behind, if
+// the WAL had not recorded the change by then. A WAL that cannot write is not awaited, because it may need the space
+// that only the store can free.
+bool Shard::must_store_wait() const { return wal_tracker_.holds_up_store() && !flow_.alarms().causes.wal; }
 
 void Shard::collect_storage_effects(ShardEffects& effects) {
   if (!settings_.storage.enabled) return;

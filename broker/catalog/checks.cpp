@@ -6,11 +6,15 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/exchange/types.hpp"
 #include "broker/exchange/types/delayed_exchange.hpp"
+#include "broker/queue/deduplication_arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/settings.hpp"
 
 namespace warren::broker {
 namespace {
+
+constexpr std::string_view kDeduplicateInQueues =
+    "exchanges do not support deduplication; set x-message-deduplication and x-cache-ttl on the bound queues instead";
 
 using amqp::ReplyCode;
 
@@ -84,6 +88,8 @@ ClientError vhost_deleted() { return {ReplyCode::not_found, "the vhost no longer
 
 CheckError check_exchange_type(std::string_view type) {
   if (find_exchange_type(type) != nullptr) return {};
+  if (type == kDeduplicationSwitch)
+    return precondition_failed("unknown exchange type " + quoted(type) + ": " + std::string(kDeduplicateInQueues));
   const bool is_atom = std::ranges::find(kErlangAtoms, type) != std::end(kErlangAtoms);
   return precondition_failed((is_atom ? "invalid exchange type " : "unknown exchange type ") + quoted(type));
 }
@@ -117,6 +123,12 @@ CheckError check_new_exchange(const ExchangeDefinition& wanted, std::string_view
   if (CheckError error = check_exchange_name_not_reserved(wanted.name)) return error;
   if (CheckError error = check_alternate_exchange(wanted, vhost)) return error;
   return check_exchange_arguments(wanted);
+}
+
+CheckError check_no_deduplication(const ExchangeDefinition& wanted, std::string_view vhost) {
+  if (!asks_for_deduplication(wanted.arguments)) return {};
+  return precondition_failed("invalid arg " + quoted(kDeduplicationSwitch) + " for " +
+                             describe_exchange(wanted.name, vhost) + ": " + std::string(kDeduplicateInQueues));
 }
 
 CheckError check_exchange_equivalence(const ExchangeDefinition& existing, const ExchangeDefinition& wanted,
@@ -209,6 +221,10 @@ CheckError check_bind(const Catalog& catalog, const Bind& bind) {
   if (CheckError error = check_binding_names(bind)) return error;
   if (CheckError error = check_binding_endpoints(catalog, bind)) return error;
   return check_binding_arguments(catalog, bind);
+}
+
+CheckError check_queue_features(const Catalog& catalog, const QueueDefinition& wanted) {
+  return asks_for_deduplication(wanted.arguments) ? check_feature(catalog, kDeduplication) : CheckError();
 }
 
 CheckError check_feature(const Catalog& catalog, const Feature& feature) {

@@ -48,6 +48,8 @@ CheckError check_alternate_exchange(const ExchangeDefinition& wanted, std::strin
 CheckError check_exchange_arguments(const ExchangeDefinition& wanted);
 // The five checks above in their order, for an exchange that does not exist.
 CheckError check_new_exchange(const ExchangeDefinition& wanted, std::string_view vhost);
+// The exchange does not ask for deduplication. Checked only before a proposal, because version 0.5.0 accepts it.
+CheckError check_no_deduplication(const ExchangeDefinition& wanted, std::string_view vhost);
 // The existing exchange has the wanted properties. Arguments other than alternate-exchange are not compared.
 CheckError check_exchange_equivalence(const ExchangeDefinition& existing, const ExchangeDefinition& wanted,
                                       std::string_view vhost);
@@ -98,5 +100,7 @@ CheckError check_bind(const Catalog& catalog, const Bind& bind);
 // Fails until the catalog has committed the feature's level, and names the members that must be upgraded. Call it
 // before anything is proposed, sent or stored that a member of a lower level would misread.
 CheckError check_feature(const Catalog& catalog, const Feature& feature);
+// The cluster supports the features that the queue's arguments ask for. Checked only before a proposal.
+CheckError check_queue_features(const Catalog& catalog, const QueueDefinition& wanted);
 
 }  // namespace warren::broker

@@ -94,7 +94,9 @@ struct QueueHostCounts {
   std::uint64_t dead_confirmed = 0;
   std::uint64_t disk_reads = 0;
   std::uint64_t disk_writes = 0;
-  std::uint64_t deleted = 0;  // queues
+  std::uint64_t deleted = 0;       // queues
+  std::uint64_t duplicates = 0;    // publishes that deduplication has dropped
+  std::uint64_t evicted_keys = 0;  // deduplication keys that were forgotten early, for lack of memory
 };
 
 }  // namespace warren::broker

@@ -4,6 +4,7 @@
 #include <array>
 #include <span>
 
+#include "broker/definitions/deduplication_names.hpp"
 #include "broker/definitions/mirror_keys.hpp"
 
 namespace warren::broker {
@@ -44,7 +45,8 @@ bool is_supported_by(QueueType type, std::string_view key) {
   switch (type) {
     case QueueType::classic: return !is_in(kNotForClassic) && !is_in(kRetryKeys);
     case QueueType::quorum: return !is_in(kNotForQuorum) && !is_mirror_key(key);
-    case QueueType::stream: return !is_in(kNotForStreams) && !is_in(kRetryKeys) && !is_mirror_key(key);
+    case QueueType::stream:
+      return !is_in(kNotForStreams) && !is_in(kRetryKeys) && !is_in(kDeduplicationNames) && !is_mirror_key(key);
     default: return true;
   }
 }

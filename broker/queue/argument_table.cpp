@@ -4,6 +4,7 @@
 #include <initializer_list>
 
 #include "base/limits.hpp"
+#include "broker/definitions/deduplication_names.hpp"
 #include "broker/definitions/slot_map.hpp"
 #include "broker/queue/queue_types.hpp"
 
@@ -134,12 +135,15 @@ ArgumentError check_retry_type(const Value& value, const Table& all) {
                                                 : ArgumentError();
 }
 
+// See deduplication_arguments.hpp.
+ArgumentError checked_before_proposal(const Value&, const Table&) { return {}; }
+
 // ---- effects; they require that the check has passed ----
 
 void no_effect(const Value&, QueueSettings&) {}
 // The argument decides where the queue is, which is no setting of the queue.
 void applied_by_catalog(const Value&, QueueSettings&) {}
-// The effect depends on the policy, so add_quorum_rules() has it.
+// The effect depends on the policy, so add_quorum_rules() or deduplication_of() applies it.
 void applied_with_policy(const Value&, QueueSettings&) {}
 
 void set_expires(const Value& value, QueueSettings& settings) { settings.expires_ms = amqp::as_integer(value); }
@@ -340,6 +344,38 @@ constexpr ArgumentSpec kRows[] = {
      .help = {"integer", "The maximum message priority in a quorum queue, up to 255; 0 disables priorities."},
      .accepted_by = kQuorum,
      .may_be_omitted = true},
+    {.name = kDeduplicationSwitch,
+     .check = checked_before_proposal,
+     .apply = applied_with_policy,
+     .help = {"boolean",
+              "Drops a publish whose key belongs to a message in the queue, or to one in the window that x-cache-ttl "
+              "or x-cache-size sets."},
+     .accepted_by = kClassic | kQuorum,
+     .ignored_by = kStream},
+    {.name = kCacheTtl,
+     .check = checked_before_proposal,
+     .apply = applied_with_policy,
+     .help = {"integer", "Remembers each deduplication key for this many milliseconds, even after the ack."},
+     .accepted_by = kClassic | kQuorum,
+     .ignored_by = kStream},
+    {.name = kCacheSize,
+     .check = checked_before_proposal,
+     .apply = applied_with_policy,
+     .help = {"integer", "Remembers this many of the latest deduplication keys, even after the ack."},
+     .accepted_by = kClassic | kQuorum,
+     .ignored_by = kStream},
+    {.name = kDeduplicationHeader,
+     .check = checked_before_proposal,
+     .apply = applied_with_policy,
+     .help = {"text", "The header that contains the deduplication key (default: x-deduplication-header)."},
+     .accepted_by = kClassic | kQuorum,
+     .ignored_by = kStream},
+    {.name = kDeduplicationProperty,
+     .check = checked_before_proposal,
+     .apply = applied_with_policy,
+     .help = {"message-id", "Uses the message_id property as the deduplication key."},
+     .accepted_by = kClassic | kQuorum,
+     .ignored_by = kStream},
 };
 
 // stream/stream_type.cpp has their rows.

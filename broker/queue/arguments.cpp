@@ -7,6 +7,7 @@
 
 #include "base/limits.hpp"
 #include "broker/queue/argument_table.hpp"
+#include "broker/queue/deduplication_arguments.hpp"
 #include "broker/queue/delayed/delayed_queue.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/storage/contents.hpp"
@@ -162,6 +163,8 @@ std::optional<ClientError> check_new_queue(const QueueDefinition& wanted, std::s
   if (auto settings = check_arguments(wanted.name, vhost, wanted.arguments, wanted.type); !settings)
     return settings.error();
   if (std::optional<ClientError> error = check_dead_letter_names(wanted, vhost)) return error;
+  if (const auto error = check_deduplication_of(wanted))
+    return precondition_failed(invalid(error->name, resource(wanted.name, vhost)) + ": " + error->reason);
   if (!wanted.has_members() || (effectively_durable(wanted) && !wanted.auto_delete)) return {};
   const std::string property = wanted.auto_delete   ? "auto-delete"
                                : wanted.exclusive() ? "exclusive-owner"
@@ -186,6 +189,8 @@ QueueSettings settings_of(const QueueDefinition& definition, const Table* policy
     add_policy(*policy, definition.arguments, settings);
   if (settings.quorum) add_quorum_rules(policy == nullptr ? Table() : *policy, definition.arguments, settings);
   add_dead_letter_rule(policy, definition.arguments, settings);
+  if (definition.type != QueueType::stream && !definition.is_partition())
+    settings.deduplication = deduplication_of(definition, policy);
   // As in RabbitMQ. But a conversion must not make a queue drop the messages that it has confirmed.
   if (settings.quorum && settings.overflow == Overflow::reject_publish_dlx && !definition.group->is_converted)
     settings.overflow = Overflow::drop_head;

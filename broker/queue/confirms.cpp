@@ -25,18 +25,19 @@ void BatchConfirms::add_to_older_or_new(const Enqueue& publish, Answer answer) {
   runs_.push_back(Run{publish.publisher, publish.channel, publish.sequence, publish.sequence, answer});
 }
 
+void BatchConfirms::accept_repeat(const Enqueue& publish, QueueId queue, bool is_durable, QueueEffects& effects) {
+  // An empty record makes sure that there is a write to wait for.
+  if (is_durable) effects.wal.touch(queue);
+  accept(publish, is_durable || effects.replication != nullptr);
+}
+
 bool BatchConfirms::admit(Enqueue& publish, SenderTable& senders, QueueRef queue, bool is_durable,
                           QueueEffects& effects) {
   using enum SenderTable::Verdict;
   switch (senders.admit(publish, queue.epoch)) {
     case is_new: return true;
     case may_be_new: publish.redelivered = true; return true;
-    case is_accepted:
-      // A repeat of a publish that the queue has. The first copy may be neither synced nor replicated yet, so the
-      // confirm waits like that of a new message. An empty record makes sure that there is a write to wait for.
-      if (is_durable) effects.wal.touch(queue.id);
-      accept(publish, is_durable || effects.replication != nullptr);
-      break;
+    case is_accepted: accept_repeat(publish, queue.id, is_durable, effects); break;
     case is_doubtful: reject(publish); break;
     case is_early: effects.events.push_back({publish.publisher, ResendRequested{producer_of(publish.channel)}}); break;
   }

@@ -67,6 +67,9 @@ class BatchConfirms {
   }
   // Adds a nack for the publish. A nack never waits for the WAL or mirrors, because there is no message to lose.
   void reject(const Enqueue& publish) { add(publish, Answer::reject); }
+  // Adds a confirm for a publish whose message the queue has accepted earlier. That message may be neither fsynced nor
+  // replicated yet, so the confirm waits for all of the queue's records so far.
+  void accept_repeat(const Enqueue& publish, QueueId queue, bool is_durable, QueueEffects& effects);
   // Deduplicates a publish that the resender has numbered, using the sender table. Returns true if the publish is new:
   // the caller enqueues it, and calls accept() or reject(). Otherwise it is answered here, and must not be enqueued.
   bool admit(Enqueue& publish, SenderTable& senders, QueueRef queue, bool is_durable, QueueEffects& effects);

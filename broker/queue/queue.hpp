@@ -24,6 +24,13 @@ struct QueueConsumer;
 class Partition;
 class StreamLog;
 
+// The counters begin at zero on a new owner.
+struct DeduplicationStats {
+  std::uint64_t duplicates = 0;  // publishes that were dropped
+  std::uint64_t keys = 0;        // the keys that the queue remembers now
+  KeyTable::Evictions evictions = {};
+};
+
 struct QueueStats {
   std::uint64_t ready = 0;
   std::uint64_t unacked = 0;
@@ -32,7 +39,8 @@ struct QueueStats {
   std::uint64_t footprint_bytes = 0;  // memory use, including messages; a shared message counts in each queue
   // Part of `unacked`: messages that no client has, and that wait until their dead letters are confirmed.
   std::uint64_t unconfirmed_dead = 0;
-  std::int64_t overdue_ms = 0;  // delayed queue only: how long its first message has been due
+  std::int64_t overdue_ms = 0;                           // delayed queue only: how long its first message has been due
+  std::optional<DeduplicationStats> deduplication = {};  // none: the queue does not deduplicate
 };
 
 // Statistics on a queue's messages: how many are in memory, how large the unacked ones are, and how many are

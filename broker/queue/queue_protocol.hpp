@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "amqp/table.hpp"
+#include "base/features.hpp"
 #include "base/hash.hpp"
 #include "base/ids.hpp"
 #include "base/limits.hpp"
@@ -47,13 +48,25 @@ using ProducerId = std::uint32_t;
 constexpr ChannelRef channel_of(ProducerId producer) { return {producer, 0}; }
 constexpr ProducerId producer_of(ChannelRef channel) { return channel.serial; }
 
+// Where a publish comes from. The values are sent between nodes.
+enum class PublishOrigin : std::uint8_t {
+  client,     // also a shovel or federation link, a dead letter, or a delayed message that is due
+  migration,  // moved from another broker: never a duplicate, and rejected rather than displace a newer message
+  broker,     // moved, restored or replayed by Warren: never a duplicate. Only with the feature kDeduplication
+};
+
+// Returns the origin of a message that Warren itself puts into a queue, at the cluster's feature level.
+constexpr PublishOrigin broker_origin(FeatureLevel level) {
+  return level >= kDeduplication.level ? PublishOrigin::broker : PublishOrigin::client;
+}
+
 struct Enqueue {
   MessageRef message;
   SessionRef publisher;
   ChannelRef channel;
   std::uint64_t sequence = 0;  // 0: no confirm is wanted
   bool redelivered = false;    // a client may already have received the message from another queue
-  bool is_migrated = false;    // migrated from another broker; rejected rather than displace a newer message
+  PublishOrigin origin = PublishOrigin::client;
   // The message must not bypass the WAL, because a removal that depends on it does not wait for its confirm: an ack in
   // the same transaction, or the removal of a dead letter from its source queue.
   bool needs_wal = false;

@@ -42,6 +42,18 @@ struct QuorumSettings {
   DelayedRetry retry = {};
 };
 
+// How a queue recognises publishes that it has already accepted.
+struct DeduplicationSettings {
+  std::optional<std::string> header = {};     // the header that contains the key; none: the message_id property does
+  std::optional<std::int64_t> ttl_ms = {};    // the length of the window; at least 1
+  std::optional<std::int64_t> keys_max = {};  // the number of keys in the window; at least 1
+  // Identifies the queue by its name. After a split brain, the id of a queue may pass to another one.
+  std::uint64_t scope = 0;
+
+  // Whether a key is remembered for a window. Otherwise it is remembered while its message is in the queue.
+  bool has_window() const { return ttl_ms || keys_max; }
+};
+
 // What a partition knows about its place in the partitioned queue.
 struct PartitionRole {
   std::string queue_name;
@@ -68,8 +80,9 @@ struct QueueSettings {
   bool auto_delete = false;  // from the declaration, not from arguments
   bool durable = false;      // durable and not exclusive: persistent messages survive a restart
   bool has_members = false;  // replicated to a fixed set of members, by majority; see QueueDefinition
-  std::shared_ptr<const PartitionRole> partition = {};  // null: the queue is not partitioned
-  std::optional<QuorumSettings> quorum = {};            // none: not a quorum queue
+  std::shared_ptr<const PartitionRole> partition = {};      // null: the queue is not partitioned
+  std::optional<QuorumSettings> quorum = {};                // none: not a quorum queue
+  std::optional<DeduplicationSettings> deduplication = {};  // none: every publish is enqueued
 
   // The number of priority levels.
   std::size_t levels() const { return max_priority ? std::size_t{*max_priority} + 1 : 1; }

@@ -325,6 +325,7 @@ class ImportReader::Reader {
     const ObjectKey key{vhost, exchange.name};
     if (type_of_exchange(key) != nullptr) return;
     fail_if(object, broker::check_new_exchange(exchange, vhost));
+    fail_if(object, broker::check_no_deduplication(exchange, vhost));
     exchanges_[key] = broker::routing_type_of(exchange);
     add(ImportStage::exchanges, broker::DeclareExchange{std::move(exchange)}, std::move(vhost));
   }
@@ -353,7 +354,7 @@ class ImportReader::Reader {
       if (queue.partitioning->count == 0) object.fail("the number of partitions must be from 1 to 256");
     }
     if (object.has("partitions") || queue.arguments.find(broker::kPartitionsArgument) != nullptr)
-      fail_if(object, broker::check_partitionable(queue, vhost));
+      fail_if(object, broker::check_partitionable(queue, vhost, kFeatureLevel));
     add(ImportStage::queues, broker::DeclareQueue{std::move(queue)}, std::move(vhost));
   }
 

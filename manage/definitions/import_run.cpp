@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "broker/catalog/checks.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/session/checks/placement.hpp"
@@ -72,7 +73,9 @@ bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) 
     queue.type =
         broker::session::wanted_type(queue, broker::default_type_of(vhost->metadata, placement_.defaults.type));
     // The file was checked without the node's default type.
-    if (const auto error = broker::check_new_queue(queue, vhost->name)) {
+    broker::CheckError error = broker::check_new_queue(queue, vhost->name);
+    if (!error) error = broker::check_queue_features(catalog, queue);
+    if (error) {
       fail(error->text);
       return false;
     }

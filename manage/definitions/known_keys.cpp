@@ -27,6 +27,7 @@ using broker::kNotNeeded;
 
 constexpr broker::QueueType kDeclaredTypes[] = {broker::QueueType::classic, broker::QueueType::quorum,
                                                 broker::QueueType::stream};
+constexpr std::string_view kValueTypes[] = {"integer", "text", "boolean", "json"};
 constexpr std::string_view kFederated = "exchange classic quorum";
 
 // The arguments of queues have their help in their own rows (broker/queue/argument_table.cpp).
@@ -84,7 +85,7 @@ JsonList& types_in(JsonList& rows, std::string_view name) {
   for (JsonValue& row : rows)
     if (text_of(row.get_object(), "name") == name) return row.get_object()["types"].get_array();
   const KeyHelp help = help_for(name);
-  const bool has_choices = help.value.find(' ') != std::string_view::npos;
+  const bool has_choices = std::ranges::count(kValueTypes, help.value) == 0;
   rows.emplace_back(JsonMap{{"name", name},
                             {"meaning", help.meaning},
                             {"value", has_choices ? "text" : help.value},
@@ -117,7 +118,7 @@ JsonList policy_key_rows(broker::PolicyKind kind) {
   JsonList rows;
   for (const std::string_view key : broker::policy_keys(kind)) {
     const std::string_view types = help_for(key).types;
-    const JsonList all = types.empty() ? types_in(arguments, "x-" + std::string(key)) : words_of(types);
+    const JsonList all = types.empty() ? types_in(arguments, "x-" + std::string(without_prefix(key))) : words_of(types);
     JsonList& supported = types_in(rows, key);
     for (const JsonValue& type : all)
       if (is_supported_by(broker::queue_type_named(type.get_string()), key)) supported.push_back(type);

@@ -9,6 +9,7 @@
 
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/counts/history.hpp"
+#include "broker/queue/arguments.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
@@ -191,8 +192,12 @@ RequestStep set_partitions(const JsonMap& arguments, const AdminContext& context
   if (count == 0)
     return AdminResult(
         invalid_argument(fmt::format("the number of partitions must be between 1 and {}", broker::kPartitionsMax)));
-  if (auto error = broker::check_partitionable(**queue, vhost_in(arguments)))
+  if (auto error = broker::check_partitionable(**queue, vhost_in(arguments), context.catalog.feature_level()))
     return AdminResult(invalid_argument(error->text));
+  const auto policy = context.catalog.policy_of((*queue)->ref.id);
+  if (broker::settings_of(**queue, policy == nullptr ? nullptr : &policy->settings).deduplication)
+    return AdminResult(
+        invalid_argument("the queue's policy turns on deduplication, which partitioned queues do not support"));
   return propose(broker::SetPartitions{(*queue)->ref.id, count});
 }
 

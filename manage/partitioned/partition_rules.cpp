@@ -27,7 +27,7 @@ class PartitionRules {
   void examine_policy() {
     const auto policy = examined_.catalog.policy_of(queue_.ref.id);
     if (policy == nullptr || queue_.is_hidden()) return;
-    const broker::CheckError obstacle = broker::check_partitionable(queue_, vhost_);
+    const broker::CheckError obstacle = broker::check_partitionable(queue_, vhost_, examined_.catalog.feature_level());
     if (obstacle && !queue_.exclusive() && policy->settings.find(broker::kPartitionsKey) != nullptr)
       add("partition_policy_without_effect", Severity::notice,
           fmt::format("The policy key 'partitions' has no effect, because {}.", obstacle->text),

@@ -103,7 +103,8 @@ persist::IoResult CutReader::read_wal(persist::Folder& wals, std::uint32_t shard
 // The records of other queues are applied too, because a message that went to several queues is in only one record.
 bool CutReader::apply(const broker::WalRecord& record, bool is_after_mark, bool is_stored) {
   using broker::RecordTag;
-  if (record.tag == RecordTag::definition) return true;
+  // A backup contains no deduplication keys.
+  if (record.tag == RecordTag::definition || record.tag == RecordTag::keys) return true;
   const auto found = wanted_.find(record.queue);
   if (found == wanted_.end()) return contents_.apply(record, is_stored);
   const WantedQueue& queue = found->second;

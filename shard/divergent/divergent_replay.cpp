@@ -183,6 +183,7 @@ Instant DivergentReplay::publish(QueueReplay& replay, const broker::QueueDefinit
   while (replay.publisher.unconfirmed() < replay.window) {
     std::optional<ConfirmedPublisher::Publish> next = take_next(replay, loads);
     if (!next) break;
+    next->origin = broker::broker_origin(catalog_.feature_level());
     replay.publisher.publish(self_, queue, *std::move(next), now, commands);
   }
   return replay.publisher.unconfirmed() == 0 ? kNever : replay.publisher.oldest_sent_at() + kConfirmTimeout_ms;

@@ -46,6 +46,7 @@ Thresholds divide_memory(const Thresholds& ceilings, const NodeMemory& memory) {
   fit(result.dead_aside_bytes, fixed_share / 32, 2 * kMiB);
   fit(result.dead_backlog_bytes, fixed_share / 64, 2 * kMiB);
   fit(result.vhost_channel_bytes, fixed_share / 4, 16 * kMiB);
+  fit(result.key_bytes, fixed_share / 4, kMiB);
   fit(result.history_bytes, watermark / 16, 0);
   return result;
 }

@@ -19,6 +19,8 @@ struct Thresholds {
 
   std::size_t ready_bytes = 32 << 20;           // ready messages in memory; above it, queue tails are paged out
   std::size_t unacked_bytes = kUnlimitedBytes;  // unacked messages in memory; above it, they are paged out
+  // Deduplication keys; above it, the oldest are forgotten. No alarm frees these, so message_bytes() omits them.
+  std::size_t key_bytes = kUnlimitedBytes;
 
   // ---- publishes on their way to a queue or the disk ----
 

@@ -9,8 +9,8 @@ namespace warren::shard {
 void ConfirmedPublisher::publish(SessionRef session, const broker::QueueDefinition& queue, Publish publish, Instant now,
                                  std::vector<broker::AddressedCommand>& commands) {
   ++last_sequence_;
-  commands.push_back(
-      {queue.ref, broker::Enqueue{publish.message, session, channel_, last_sequence_, publish.redelivered}});
+  commands.push_back({queue.ref, broker::Enqueue{publish.message, session, channel_, last_sequence_,
+                                                 publish.redelivered, publish.origin}});
   sent_.emplace(
       last_sequence_,
       SentPublish{.publish = std::move(publish), .queue = queue.ref.id, .sent_at = now, .owner = queue.owner});

@@ -24,6 +24,7 @@ class ConfirmedPublisher {
     broker::MessageRef message;
     bool redelivered = false;
     std::uint64_t tag = 0;  // opaque; lets the caller identify the publish
+    broker::PublishOrigin origin = broker::PublishOrigin::client;
   };
   enum class Outcome : std::uint8_t {
     confirmed,

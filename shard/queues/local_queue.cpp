@@ -47,6 +47,7 @@ bool LocalQueue::on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, co
   if (replicator == nullptr) return false;
   if (auto* positions = std::get_if<mirror::MirrorPositions>(&reply))
     return replicator->on(from, *positions, paged.messages);
+  if (const auto* keys = std::get_if<mirror::MirrorKeys>(&reply)) return replicator->on(from, *keys);
   if (const auto* ack = std::get_if<mirror::ReplicationAck>(&reply)) return replicator->on(from, *ack);
   if (const auto* gap = std::get_if<mirror::ReplicationGap>(&reply)) return replicator->on(from, *gap, now.instant_ms);
   if (verification == nullptr) return false;

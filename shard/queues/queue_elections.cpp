@@ -194,6 +194,7 @@ std::vector<broker::AddressedCommand> QueueElections::step_release(LocalQueue& h
        hosted.release()->step(owner, now.instant_ms, effects.outbound_replication, effects.proposals)) {
     broker::Enqueue publish;
     publish.message = std::move(queued.message);
+    publish.origin = broker::PublishOrigin::broker;
     publishes.push_back({hosted.ref, std::move(publish)});
   }
   if (publishes.empty()) return {};

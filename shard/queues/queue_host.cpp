@@ -111,6 +111,7 @@ void QueueHost::create(const broker::QueueDefinition& definition, const Now& now
   hosted->lacks_settings = defers_policy;
   hosted->seen_changes = sweep_.change_count();
   if (defers_policy) sweep_.add(definition.ref.id);
+  if (contents) broker::check_keys(*contents, definition.history->contested);
   if (contents) hosted->load(*std::move(contents), definition.history->contested);
   hosted->queue->await_consumers(hosted->paged.messages.consumer_nodes(), now);
   paging_.lists().update(hosted->paged);
@@ -283,6 +284,7 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffe
           .replication = commit.mirror_records,
           .dead_letters_full = hosted.dead_letters != nullptr && dead_letters_.is_full(hosted.dead_letters->vhost),
           .dead_letters_held = dead_letters_.is_held(hosted),
+          .may_deduplicate = catalog_.feature_level() >= kDeduplication.level,
           .majority = hosted.candidate() != nullptr ? broker::Majority::lost : majority,
           .phase = phase_of(hosted, majority),
           .wait_limit_ms = gate_.wait_limit_ms(),
@@ -364,6 +366,8 @@ void QueueHost::mark_dirty(LocalQueue& hosted) {
 }
 
 void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
+  if (paging_.lists().keys.total() > thresholds_.key_bytes) [[unlikely]]
+    evict_keys(now);
   if (dirty_.empty() && streams_.can_continue())
     if (LocalQueue* hosted = find(streams_.interrupted.take())) mark_dirty(*hosted);
   for (const QueueId id : catch_up_budget_.take_turns())

@@ -385,6 +385,8 @@ class QueueHost {
   void apply_merge_batch(QueueId id, const Now& now, HostEffects effects);
   void step_release(const OpenQueue& hosted, const Now& now, HostEffects effects);
   void finish_replication(LocalQueue& hosted, broker::Majority majority, const Now& now, HostEffects effects);
+  // Shortens deduplication windows until the keys fit their threshold.
+  void evict_keys(const Now& now);
   void check_preferred_owner(LocalQueue& hosted, const Now& now);
   // The messages of the queue or mirror here; null: neither is.
   broker::PagedMessages* find_paged(QueueId id);

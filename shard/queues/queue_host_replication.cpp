@@ -111,6 +111,7 @@ broker::QueueContents QueueHost::take_contents(QueueId id, HostEffects effects) 
   if (hosted.replicator != nullptr) hosted.replicator->reject_pending(effects.session_events);
   broker::QueueContents contents = hosted.queue->take_contents();
   contents.copy = hosted.copy;
+  contents.replicated_end = hosted.replicator == nullptr ? contents.next_position : hosted.replicator->replicated_end();
   // An owner that has got no numbered publish knows that, like its mirrors (mirror/catch_up). Without a table, it would
   // flag all repeats if the queue came back before the next catch-up. A replica that was loaded from disk knows nothing
   // about the publishes that an earlier process accepted in this epoch.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "shard/queues/key_eviction.hpp"
 #include "shard/queues/queue_host.hpp"
 
 namespace warren::shard {
@@ -10,6 +11,7 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   const QueueId id = recovered.meta.queue;
   const ServedQueue served(catalog_, id);
   for (const broker::ChunkMeta& meta : recovered.chunks) paging_.bodies().restore(meta);
+  paging_.key_blocks().restore(id, recovered.keys.blocks);
   if (!has_any(id)) {
     const broker::QueueDefinition& queue = *catalog_.queue(id);
     mirrors_.add(queue, hosted_settings(catalog_, storage_, queue, catalog_.policy_of(id).get()), {});
@@ -17,6 +19,7 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   broker::PagedMessages& paged = *find_paged(id);
   broker::QueueContents contents = broker::load_contents(std::move(recovered), paged.messages.levels(), now);
   if (LocalQueue* hosted = find(id)) {
+    broker::check_keys(contents, catalog_.queue(id)->history->contested);
     // Without an election, the queue has taken the stamp of its epoch already.
     if (hosted->candidate() == nullptr) contents.copy = hosted->copy;
     hosted->load(std::move(contents), catalog_.queue(id)->history->contested);
@@ -55,6 +58,17 @@ HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
   return divergent_.add(std::move(queue), settings, std::move(divergent));
 }
 
+void QueueHost::evict_keys(const Now& now) {
+  for (const KeyEviction& eviction : plan_key_evictions(paging_.lists().keys, thresholds_.key_bytes, catalog_)) {
+    eviction.replica->messages.keys()->evict(eviction.count, now);
+    paging_.lists().update(*eviction.replica);
+    LocalQueue* hosted = find(eviction.replica->messages.ref().id);
+    if (hosted == nullptr) continue;
+    statistics_.host_counts().evicted_keys += eviction.count;
+    mark_dirty(*hosted);
+  }
+}
+
 cluster::QueueSizes QueueHost::measure_sizes() {
   for (const QueueId id : std::exchange(resized_, {})) {
     LocalQueue* hosted = find(id);
@@ -73,12 +87,18 @@ bool QueueHost::flush_range(QueueId id, const SegmentRange& span, std::size_t by
                             StoreJob& job) {
   bool is_here = false;
   bool is_complete = true;
+  const broker::PagedMessages* replica = find_paged(id);
+  const broker::KeyTable* keys = replica == nullptr ? nullptr : replica->messages.keys();
+  // A key reaches the store only together with its message, or after it.
+  broker::PositionRange positions{span.first, span.last};
+  if (keys != nullptr) positions.cover(KeyBlocks::written_positions(span.keys, *keys));
   // The store keeps the metadata of the last one.
   for_each_paged(id, [&](broker::PagedMessages& paged) {
     is_here = true;
-    is_complete &= paging_.flush_range(paged.messages, span, bytes_max, now, job);
+    is_complete &= paging_.flush_range(paged.messages, {positions.first, positions.last}, bytes_max, now, job);
   });
   if (!is_here) job.erased_queues.push_back(id);
+  if (is_complete) paging_.key_blocks().update(id, keys, span.keys, now, job);
   // Not the present stamp: the WAL may still lose the later messages that it covers.
   if (is_here && is_complete && span.copy) job.copy_states.push_back({id, *span.copy});
   return is_complete;
@@ -153,6 +173,9 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
     }
     statistics_.end_call(hosted->traffic, *hosted->queue);
   }
+  // A publisher may still retry one of the lost messages.
+  if (broker::KeyTable* keys = hosted->paged.messages.keys(); keys != nullptr && lost != 0)
+    keys->forget({read.load.first, read.load.first + broker::kChunkSpanMax - 1});
   mark_dirty(*hosted);
   return lost;
 }

@@ -11,6 +11,7 @@
 #include "broker/queue/storage/paging_list.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
 #include "shard/flow/thresholds.hpp"
+#include "shard/storage/key_blocks.hpp"
 #include "shard/storage/shared_bodies.hpp"
 #include "shard/storage/storage_settings.hpp"
 #include "shard/storage/store_jobs.hpp"
@@ -71,6 +72,7 @@ class QueuePaging {
                     StoreJob& job);
   // The bodies that several queues share in the store.
   SharedBodies& bodies() { return bodies_; }
+  KeyBlocks& key_blocks() { return key_blocks_; }
 
  private:
   using PageOut = decltype(&broker::QueueMessages::page_out);
@@ -95,6 +97,7 @@ class QueuePaging {
   const StorageSettings& settings_;
   const Thresholds& thresholds_;
   SharedBodies bodies_;
+  KeyBlocks key_blocks_;
   broker::PagingLists lists_;
   // Upper bound for all large bodies in the process.
   std::size_t large_body_bytes_ = std::numeric_limits<std::size_t>::max();

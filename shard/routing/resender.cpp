@@ -65,7 +65,7 @@ std::optional<ShardAddress> Resender::number(broker::Enqueue& publish, const bro
                            .sequence = publish.sequence,
                            .first_sent_in = producer.is_held ? Epoch() : queue.ref.epoch,
                            .redelivered = publish.redelivered,
-                           .is_migrated = publish.is_migrated,
+                           .origin = publish.origin,
                            .needs_wal = publish.needs_wal});
   publish = numbered(*id, producer, producer.kept.size() - 1);
   return producer.is_held ? std::nullopt : std::optional(producer.owner);
@@ -77,7 +77,7 @@ broker::Enqueue Resender::numbered(ProducerId id, const Producer& producer, std:
           .channel = broker::channel_of(id),
           .sequence = producer.first + index,
           .redelivered = producer.kept[index].redelivered,
-          .is_migrated = producer.kept[index].is_migrated,
+          .origin = producer.kept[index].origin,
           .needs_wal = producer.kept[index].needs_wal,
           .starts = index == 0,
           .is_awaited = producer.kept[index].sequence != 0};

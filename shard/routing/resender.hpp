@@ -98,7 +98,7 @@ class Resender {
     std::uint64_t sequence = 0;  // the publisher's confirm sequence number; 0: no confirm was requested
     Epoch first_sent_in;         // none: it has only been held
     bool redelivered = false;
-    bool is_migrated = false;
+    broker::PublishOrigin origin = broker::PublishOrigin::client;
     bool needs_wal = false;
     bool is_answered = false;
   };

@@ -86,18 +86,21 @@ bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
     // must not be used again, because later records may remove it.
     case broker::RecordTag::enqueue_direct:
       queue.meta.next_position = std::max(queue.meta.next_position, record.first + 1);
-      queue.has_hole |= !is_stored;
+      if (!is_stored) broker::append_position(record.first, queue.holes);
       has_holes_ |= !is_stored;
       break;
     case broker::RecordTag::stamp:
       // A copy that is marked as damaged claims nothing.
-      if (!queue.has_hole || record.copy.trust == broker::Trust::damaged) queue.copy = record.copy;
-      has_void_stamps_ |= queue.has_hole;
+      if (queue.holes.empty() || record.copy.trust == broker::Trust::damaged) queue.copy = record.copy;
+      has_void_stamps_ |= !queue.holes.empty();
       break;
     case broker::RecordTag::offsets:
       if (!queue.meta.offsets) queue.meta.offsets.emplace();
       return queue.meta.offsets->merge(record.value);
     case broker::RecordTag::arrivals: return queue.meta.arrivals.merge(record.value);
+    case broker::RecordTag::keys:
+    case broker::RecordTag::keys_forgotten:
+    case broker::RecordTag::keys_expired: return keys_of(queue).apply(record);
     // These four concern no stored contents of a queue.
     case broker::RecordTag::senders:
     case broker::RecordTag::consumer_nodes:
@@ -164,6 +167,11 @@ void RecoveredQueues::remove_range(Queue& queue, Position first, Position last) 
   });
 }
 
+KeyReplay& RecoveredQueues::keys_of(Queue& queue) {
+  if (queue.keys == nullptr) queue.keys = std::make_unique<KeyReplay>();
+  return *queue.keys;
+}
+
 broker::RecoveredQueue RecoveredQueues::finish(QueueId id, Queue& queue) {
   std::erase_if(queue.messages, [](const StoredMessage& one) { return !one.message; });
   if (!queue.out_of_order.empty()) {
@@ -174,7 +182,13 @@ broker::RecoveredQueue RecoveredQueues::finish(QueueId id, Queue& queue) {
   }
   queue.meta.queue = id;
   queue.meta.delivery_counts = queue.counts.snapshot();
-  return {std::move(queue.meta), std::move(queue.chunks), std::move(queue.messages), queue.copy};
+  broker::RecoveredKeys keys;
+  if (queue.keys != nullptr) {
+    const broker::PositionSet lost =
+        distrusts_keys_ ? broker::PositionSet::all_from(1) : broker::PositionSet::from_ranges(std::move(queue.holes));
+    keys = std::exchange(queue.keys, nullptr)->finish(lost, has_dropped_keys_);
+  }
+  return {std::move(queue.meta), std::move(queue.chunks), std::move(queue.messages), queue.copy, std::move(keys)};
 }
 
 }  // namespace warren::shard

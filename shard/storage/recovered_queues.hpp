@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string_view>
 #include <vector>
 
@@ -10,6 +11,8 @@
 #include "broker/queue/storage/delivery_counts.hpp"
 #include "broker/queue/storage/types.hpp"
 #include "broker/queue/storage/wal_records.hpp"
+#include "shard/storage/key_replay.hpp"
+#include "shard/storage/store_jobs.hpp"
 
 namespace warren::shard {
 
@@ -24,10 +27,16 @@ class RecoveredQueues {
   void add(broker::ChunkMeta meta);
   void add(broker::QueueMeta meta);
   void add(QueueId id, const broker::CopyState& state) { queue(id).copy = state; }
+  // See KeyReplay::add_block(). May also be called after the records.
+  bool add(const KeyBlockId& block, std::string_view encoded) {
+    return keys_of(queue(block.queue)).add_block(block.first, encoded);
+  }
+  // Makes take() drop all deduplication keys, because it is unknown which messages damage has destroyed.
+  void distrust_keys() { distrusts_keys_ = true; }
   // Must be called after the last chunk is added.
   void sort_chunks();
   // Replays one WAL record of a queue. `is_stored`: the messages of the record's batch that bypassed the WAL have
-  // reached the store. Returns false if stream offsets or arrival times in the record cannot be decoded.
+  // reached the store. Returns false if stream offsets, arrival times or keys in the record cannot be decoded.
   bool apply(const broker::WalRecord& record, bool is_stored = true);
   // Whether some messages bypassed the WAL and never reached the store. This is not damage: the process ended between
   // the two writes, and no confirm or ack was sent for these messages.
@@ -35,6 +44,8 @@ class RecoveredQueues {
   // Whether a stamp, which shows how recent a replica is, was ignored because it covers messages that never reached the
   // disk (see has_holes()). The replica would otherwise claim a batch that it holds only in part.
   bool has_void_stamps() const { return has_void_stamps_; }
+  // Whether take() has dropped deduplication keys whose messages may be lost. The disk still contains these keys.
+  bool has_dropped_keys() const { return has_dropped_keys_; }
 
   template <class Visit>
   void for_each_id(Visit&& visit) const {
@@ -57,7 +68,10 @@ class RecoveredQueues {
     std::map<Position, broker::StoredMessage> out_of_order;
     broker::DeliveryCounts counts;
     broker::CopyState copy;
-    bool has_hole = false;  // see has_holes(); no batch after the hole was acknowledged, so later stamps are ignored
+    // The messages that never reached the store; see has_holes(). No batch after a hole was acknowledged, so later
+    // stamps are ignored.
+    std::vector<broker::PositionRange> holes;
+    std::unique_ptr<KeyReplay> keys;  // null: the queue has no deduplication keys
   };
 
   Queue& queue(QueueId id);
@@ -65,11 +79,14 @@ class RecoveredQueues {
   static void enqueue(Queue& queue, const broker::WalRecord& record);
   static void remove_range(Queue& queue, Position first, Position last);
   static void drop_chunk(Queue& queue, const broker::WalRecord& record);
-  static broker::RecoveredQueue finish(QueueId id, Queue& queue);
+  static KeyReplay& keys_of(Queue& queue);
+  broker::RecoveredQueue finish(QueueId id, Queue& queue);
 
   std::map<QueueId, Queue> queues_;
   bool has_holes_ = false;
   bool has_void_stamps_ = false;
+  bool distrusts_keys_ = false;
+  bool has_dropped_keys_ = false;
   Queue* cached_queue_ = nullptr;
   QueueId cached_id_;
 };

@@ -16,6 +16,7 @@
 #include "persist/wal/format.hpp"
 #include "persist/wal/reader.hpp"
 #include "shard/shard_settings.hpp"
+#include "shard/storage/key_blocks.hpp"
 #include "shard/storage/log_entries.hpp"
 #include "shard/storage/recovered_queues.hpp"
 #include "shard/storage/run_store_job.hpp"
@@ -60,6 +61,7 @@ class Recovery {
 
  private:
   persist::IoResult read_store();
+  persist::IoResult read_key_blocks();
   persist::IoResult read_shard_wal(std::uint32_t shard);
   void read_wal_batch(std::uint32_t shard, broker::WalRecordReader reader, bool is_stored, bool& valid);
   bool read_meta(std::string_view key, std::string_view value);
@@ -178,6 +180,27 @@ persist::IoResult Recovery::read_store() {
   return outcome;
 }
 
+// Without a damaged block, the queue only accepts some duplicates. So such a block does not make a replica damaged.
+persist::IoResult Recovery::read_key_blocks() {
+  std::vector<KeyBlockId> blocks;
+  persist::IoResult outcome = store_.scan_keys(StoreTable::bodies, kKeyBlockPrefix, [&](std::string_view key) {
+    const std::optional<KeyBlockId> block = decode_key_block_key(key);
+    if (block) blocks.push_back(*block);
+    return block.has_value();
+  });
+  if (!outcome) return outcome;
+  ByteBuffer value;
+  for (const KeyBlockId& block : blocks) {
+    const auto found = store_.get(StoreTable::bodies, key_block_key(block), value);
+    if (!found && found.error().kind != persist::IoErrorKind::corrupt) return found.error();
+    if (!found)
+      log_.push_back(fmt::format("recovery: queue {} has lost deduplication keys to corruption", block.queue.value));
+    if (!contents_.add(block, found && *found ? value.view() : std::string_view()))
+      return undecodable_error("a block of deduplication keys in the store");
+  }
+  return Done{};
+}
+
 persist::IoResult Recovery::read_shard_wal(std::uint32_t shard) {
   const auto found = checkpoints_.find(shard);
   persist::WalStart start = found == checkpoints_.end()
@@ -282,6 +305,8 @@ DiskContents Recovery::take_contents() {
 
 persist::IoResult Recovery::read() {
   if (persist::IoResult outcome = read_records(); !outcome) return outcome;
+  if (persist::IoResult outcome = read_key_blocks(); !outcome) return outcome;
+  if (!undamaged_) contents_.distrust_keys();
   if (may_lack_definitions_) give_up_raft_log();
   recovered_shards_.resize(shards_);
   std::optional<std::vector<DivergentQueue>> divergent = read_divergent_queues(raft_state_);
@@ -305,7 +330,7 @@ persist::IoResult Recovery::read() {
   if (persist::IoResult outcome = find_unused_bodies(); !outcome) return outcome;
   erase_garbage();
   if (!undamaged_ || identity_.is_restored) mark_copies_damaged();
-  has_conclusions_ |= contents_.has_void_stamps();
+  has_conclusions_ |= contents_.has_void_stamps() || contents_.has_dropped_keys();
   return needs_checkpoint() ? Done{} : reset_progress();
 }
 
@@ -389,6 +414,7 @@ void Recovery::assign_to_shard(broker::RecoveredQueue queue) {
   if (definition == nullptr || !definition->survives_restart()) {
     // The queue was deleted, or does not survive a restart.
     for (const broker::ChunkMeta& meta : queue.chunks) garbage_.erased_chunks.push_back(meta.key);
+    for (const Position block : queue.keys.blocks) garbage_.erased_key_blocks.push_back({id, block});
     garbage_.erased_queues.push_back(id);
     return;
   }
@@ -402,6 +428,7 @@ void Recovery::assign_to_shard(broker::RecoveredQueue queue) {
   else if (seen != wal_of_queue_.end())
     part.wal.ranges[id] = {};
   if (seen != wal_of_queue_.end() && queue.copy != broker::CopyState{}) part.wal.ranges[id].copy = queue.copy;
+  if (queue.keys.in_wal.first != 0) part.wal.ranges[id].keys = queue.keys.in_wal;
   for (const broker::ChunkMeta& meta : queue.chunks) add_body_references(meta.bodies, shard);
   part.queues.push_back(std::move(queue));
 }
@@ -544,6 +571,8 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
   broker::QueueMessages& messages = queue->messages();
   std::vector<broker::ChunkMeta> chunks = recovered.chunks;
   if (recovered.copy != broker::CopyState{}) job.copy_states.push_back({recovered.meta.queue, recovered.copy});
+  KeyBlocks key_blocks;
+  key_blocks.restore(recovered.meta.queue, recovered.keys.blocks);
   messages.load(broker::load_contents(std::move(recovered), messages.levels(), now_));
   const std::size_t first = job.writes.size();
   while (!messages.flush_to_chunks(1, ~Position{0}, ~std::size_t{0}, settings_.chunk_bytes, now_, job.writes)) {}
@@ -564,6 +593,7 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
     bodies.set_bodies(job.chunk_metas.back());
   }
   job.queue_metas.push_back(messages.meta());
+  key_blocks.update(messages.ref().id, messages.keys(), broker::PositionSet::all_from(1).ranges().front(), now_, job);
 }
 
 }  // namespace

@@ -46,6 +46,13 @@ void add_to_batch(const StoreJob& job, persist::StoreBatch& batch) {
   for (const std::vector<broker::ChunkWrite>* writes : {&job.writes, &job.rewrites})
     for (const broker::ChunkWrite& write : *writes)
       batch.puts.push_back({StoreTable::bodies, chunk_key(write.key), encode(write.messages)});
+  for (const KeyBlockId& block : job.erased_key_blocks)
+    batch.erases.push_back({StoreTable::bodies, key_block_key(block)});
+  for (const KeyBlockWrite& write : job.key_blocks) {
+    ByteBuffer value;
+    value.append(write.keys);
+    batch.puts.push_back({StoreTable::bodies, key_block_key(write.id), std::move(value)});
+  }
   for (const StoredCopyState& stored : job.copy_states)
     batch.puts.push_back({StoreTable::queues, copy_state_key(stored.queue), encode(stored.state)});
   for (const broker::ChunkMeta& meta : job.chunk_metas)

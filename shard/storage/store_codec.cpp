@@ -28,6 +28,7 @@ void append_big(std::string& to, Number number) {
 constexpr std::size_t kQueueKeyBytes = 8;
 constexpr std::size_t kChunkKeyBytes = 17;
 constexpr std::size_t kBodyKeyBytes = 9;
+constexpr std::size_t kKeyBlockKeyBytes = 17;
 constexpr char kCopyStateSuffix = 's';
 
 // Ids are ascending and unique.
@@ -106,6 +107,19 @@ std::string body_key(BodyId body) {
   std::string key(kBodyPrefix);
   append_big(key, body.value);
   return key;
+}
+
+std::string key_block_key(const KeyBlockId& block) {
+  std::string key(kKeyBlockPrefix);
+  append_big(key, block.queue.value);
+  append_big(key, block.first);
+  return key;
+}
+
+std::optional<KeyBlockId> decode_key_block_key(std::string_view key) {
+  if (key.size() != kKeyBlockKeyBytes || !key.starts_with(kKeyBlockPrefix)) return std::nullopt;
+  const char* const numbers = key.data() + kKeyBlockPrefix.size();
+  return KeyBlockId{QueueId(load_big<std::uint64_t>(numbers)), load_big<Position>(numbers + kQueueKeyBytes)};
 }
 
 std::string definitions_seq_key() { return std::string(1, static_cast<char>(RaftStateTag::definitions_seq)); }

@@ -11,6 +11,7 @@
 //   bodies  the same key                              per message: position minus the previous one, deadline plus one
 //   or
 //                                                     zero, redelivered (0 or 1), message_codec.hpp
+//           254, queue (8), first position (8)        deduplication keys (broker/queue/storage/deduplication_key.hpp)
 //           255, body id (8)                          a shared body
 #pragma once
 
@@ -44,6 +45,9 @@ std::string chunk_key(const broker::ChunkKey& key);
 // Body keys are greater than all chunk keys.
 std::string body_key(BodyId body);
 inline constexpr std::string_view kBodyPrefix = "\xff";
+// The keys of the blocks of deduplication keys are between those of the chunks and those of the bodies.
+std::string key_block_key(const KeyBlockId& block);
+inline constexpr std::string_view kKeyBlockPrefix = "\xfe";
 
 // The key of the sequence number that ends each WAL write containing definitions. The store keeps the number of the
 // last such write that it includes. Recovery compares them, because the store may be ahead of a WAL that has lost its
@@ -69,6 +73,7 @@ std::optional<broker::QueueMeta> decode_queue_meta(std::string_view key, std::st
 std::optional<broker::ChunkMeta> decode_chunk_meta(std::string_view key, std::string_view value);
 std::optional<broker::ChunkKey> decode_chunk_key(std::string_view key);
 std::optional<BodyId> decode_body_key(std::string_view key);
+std::optional<KeyBlockId> decode_key_block_key(std::string_view key);
 
 // Returns the error for a record that passed its checksum but cannot be decoded. Such a record is not damaged, so
 // skipping it would lose valid data.

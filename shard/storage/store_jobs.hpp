@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -44,6 +45,17 @@ struct BodyWrite {
   broker::MessageRef message;
 };
 
+// Identifies a block of deduplication keys (see KeyBlocks).
+struct KeyBlockId {
+  QueueId queue;
+  Position first = 0;
+};
+
+struct KeyBlockWrite {
+  KeyBlockId id;
+  std::string keys;  // the output of broker::encode_keys(), with wall-clock times
+};
+
 // One transaction of the store. The jobs of a shard run one after the other.
 struct StoreJob {
   std::vector<broker::ChunkKey> erased_chunks;  // erased before the job's writes
@@ -53,6 +65,8 @@ struct StoreJob {
   std::vector<broker::ChunkMeta> chunk_metas;  // one per entry of `writes`, plus those of changed chunks
   std::vector<broker::QueueMeta> queue_metas;
   std::vector<QueueId> erased_queues;
+  std::vector<KeyBlockId> erased_key_blocks;  // erased before the job's writes
+  std::vector<KeyBlockWrite> key_blocks;
   std::vector<broker::DefinitionWrite> definitions;
   std::vector<Checkpoint> checkpoints;  // for one shard only, except during recovery
   std::vector<WalProgress> progress;    // for one shard only, except during recovery
@@ -69,7 +83,8 @@ struct StoreJob {
   bool empty() const {
     return writes.empty() && chunk_metas.empty() && erased_chunks.empty() && queue_metas.empty() &&
            erased_queues.empty() && definitions.empty() && checkpoints.empty() && bodies.empty() &&
-           erased_bodies.empty() && progress.empty() && copy_states.empty() && rewrites.empty() && !damaged_through;
+           erased_bodies.empty() && progress.empty() && copy_states.empty() && rewrites.empty() && !damaged_through &&
+           erased_key_blocks.empty() && key_blocks.empty();
   }
 };
 

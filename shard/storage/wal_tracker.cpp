@@ -55,8 +55,8 @@ void WalTracker::ensure_buffer() {
 
 bool WalTracker::needs_sync() const {
   if (has_durable_definitions_ || !confirms_.empty()) return true;
-  // Replication waits for writes with a stamp, and the store for those that replace a chunk.
-  if (!records_.stamps().empty() || records_.has_dropped_chunk()) return true;
+  // Replication waits for writes with a stamp, and the store for those that must precede its next job.
+  if (!records_.stamps().empty() || records_.must_precede_store()) return true;
   const auto enqueues = [](const broker::WalRecordWriter::TouchedQueue& queue) { return queue.first != 0; };
   return !records_.direct_runs().empty() || std::ranges::any_of(records_.touched(), enqueues);
 }
@@ -76,9 +76,12 @@ std::optional<SplicedBytes> WalTracker::take_write() {
   has_definitions_seq_ = true;
   has_durable_definitions_ = false;
   ++last_write_;
-  if (records_.has_dropped_chunk()) last_chunk_replacement_ = last_write_;
-  for (const broker::WalRecordWriter::TouchedQueue& touched : records_.touched())
-    widen(current_ranges_[touched.queue], touched.first, touched.last);
+  if (records_.must_precede_store()) last_before_store_ = last_write_;
+  for (const broker::WalRecordWriter::TouchedQueue& touched : records_.touched()) {
+    SegmentRange& span = current_ranges_[touched.queue];
+    widen(span, touched.first, touched.last);
+    span.keys.cover(touched.keys);
+  }
   for (const auto& [queue, state] : records_.stamps()) current_ranges_[queue].copy = state;
   std::size_t bytes = records_.bytes();
   for (const broker::WalRecordWriter::DirectRun& run : records_.direct_runs()) {

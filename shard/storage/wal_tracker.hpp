@@ -33,6 +33,7 @@ struct SegmentRange {
   Position first = 0;  // 0: the segment contains no enqueue for this queue
   Position last = 0;
   std::optional<broker::CopyState> copy = {};  // the replica state in the queue's last stamp record in the segment
+  broker::PositionRange keys = {};             // covers the deduplication keys that the segment adds or forgets
 };
 using SegmentRanges = FlatMap<QueueId, SegmentRange>;
 
@@ -118,8 +119,8 @@ class WalTracker {
   }
   // The same for each queue. Valid until the next call of a function that is not const.
   broker::DurableWrites durable_writes() const { return {synced_write_, &first_unstored_}; }
-  // Whether a WAL write in which a mirror replaces a stale chunk with individual messages still awaits its fsync.
-  bool is_replacing_chunk() const { return synced_write_ < last_chunk_replacement_; }
+  // Whether a WAL write that must precede the next store job still awaits its fsync (see must_precede_store()).
+  bool holds_up_store() const { return synced_write_ < last_before_store_; }
   // Whether the bytes that are written but not yet durable exceed their limit, so that publishers must wait.
   bool is_full() const { return unsynced_bytes_ - oversized_bytes() > thresholds_.unsynced_bytes; }
   std::size_t unsynced_bytes() const { return unsynced_bytes_; }
@@ -221,7 +222,7 @@ class WalTracker {
   std::vector<ByteBuffer> buffers_;
   WriteNumber last_write_ = 0;
   WriteNumber synced_write_ = 0;
-  WriteNumber last_chunk_replacement_ = 0;  // the last write whose messages replace a chunk
+  WriteNumber last_before_store_ = 0;  // the last write that must precede the next store job
   // The LSN at which the next write starts. The tracker computes LSNs independently of the WAL writer; both agree
   // because an LSN counts the bytes of all batches.
   std::uint64_t next_lsn_ = 0;

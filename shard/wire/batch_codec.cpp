@@ -182,6 +182,7 @@ bool read_item(BatchReader& reader, std::vector<mirror::ReplicationMessage>& ite
     case WireTag::replication_batch_referring: reader.expect_referred_messages(); [[fallthrough]];
     case WireTag::replication_batch: return read_as<mirror::ReplicationBatch>(reader, queue, items);
     case WireTag::mirror_positions: return read_as<mirror::MirrorPositions>(reader, queue, items);
+    case WireTag::mirror_keys: return read_as<mirror::MirrorKeys>(reader, queue, items);
     case WireTag::replication_ack: return read_as<mirror::ReplicationAck>(reader, queue, items);
     case WireTag::replication_gap: return read_as<mirror::ReplicationGap>(reader, queue, items);
     case WireTag::positions_request: return read_as<mirror::PositionsRequest>(reader, queue, items);

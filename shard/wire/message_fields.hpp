@@ -60,6 +60,7 @@ enum class WireTag : std::uint8_t {
   repair_response = 108,
   replication_batch_referring = 109,  // only with kSharedBodies
   enqueue_of_transaction = 110,       // only with kSharedBodies
+  mirror_keys = 111,                  // only with kDeduplication
   direct_reply = 64,
   reply_consumer_check = 65,
   reply_consumer_status = 66,
@@ -79,7 +80,7 @@ void message_fields(Of<broker::Enqueue> auto& item, auto& visit) {
   visit.channel(item.channel);
   visit.number(item.sequence);
   visit.flag(item.redelivered);
-  visit.flag(item.is_migrated);
+  visit.choice(item.origin, broker::PublishOrigin::broker);
   if (!item.is_numbered()) return;
   visit.flag(item.starts);
   visit.flag(item.is_awaited);
@@ -337,6 +338,12 @@ constexpr WireTag tag_of(const mirror::MirrorPositions&) { return WireTag::mirro
 void message_fields(Of<mirror::MirrorPositions> auto& item, auto& visit) {
   visit.number(item.replication_id);
   visit.flag(item.last);
+  visit.ranges(item.ranges);
+}
+
+constexpr WireTag tag_of(const mirror::MirrorKeys&) { return WireTag::mirror_keys; }
+void message_fields(Of<mirror::MirrorKeys> auto& item, auto& visit) {
+  visit.number(item.replication_id);
   visit.ranges(item.ranges);
 }
 

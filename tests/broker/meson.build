@@ -93,6 +93,8 @@ broker_tests = files(
   'queue/quorum/takeover_test.cpp',
   'queue/removal_recorder_test.cpp',
   'queue/storage/arrival_times_test.cpp',
+  'queue/storage/key_table_test.cpp',
+  'queue/fifo/deduplicator_test.cpp',
   'queue/storage/body_elsewhere_test.cpp',
   'queue/storage/chunk_index_test.cpp',
   'queue/storage/contents_test.cpp',

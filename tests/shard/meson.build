@@ -61,6 +61,7 @@ shard_tests = files(
   'storage/log_entries_test.cpp',
   'storage/queue_manifest_test.cpp',
   'storage/recovered_queues_test.cpp',
+  'storage/key_blocks_test.cpp',
   'storage/recovery_test.cpp',
   'storage/run_store_job_test.cpp',
   'storage/scrubber_test.cpp',

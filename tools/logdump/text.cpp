@@ -77,6 +77,16 @@ std::string record_text(const broker::WalRecord& record, std::size_t quote_max) 
       return fmt::format("{} received the messages from {} onward at {} s since 1970", queue, times.last().first,
                          times.last().time_s);
     }
+    case RecordTag::keys: {
+      std::vector<broker::DeduplicationKey> keys;
+      if (!broker::decode_keys(record.value, {}, keys) || keys.empty())
+        return queue + ": undecodable deduplication keys";
+      return fmt::format("{} has {} deduplication keys at {} to {}", queue, keys.size(), keys.front().position,
+                         keys.back().position);
+    }
+    case RecordTag::keys_forgotten:
+      return fmt::format("{} forgot the deduplication keys at {} to {}", queue, record.first, record.last);
+    case RecordTag::keys_expired: return fmt::format("{} expired the deduplication keys up to {}", queue, record.last);
     case RecordTag::clock:
       return fmt::format("{} clock: {} ms at {} ms since 1970", queue, record.clock.own_ms, record.clock.wall_ms);
     case RecordTag::stamp: return fmt::format("{} {}", queue, copy_state_text(record.copy));

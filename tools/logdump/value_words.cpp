@@ -247,6 +247,13 @@ bool print_value(persist::StoreTable table, std::string_view key, std::string_vi
     case persist::StoreTable::bodies: break;
   }
   if (const auto chunk = shard::decode_chunk_key(key)) return print_messages(*chunk, value, quote_max, print);
+  if (const auto block = shard::decode_key_block_key(key)) {
+    std::vector<broker::DeduplicationKey> keys;
+    if (!broker::decode_keys(value, {}, keys)) return false;
+    print(
+        fmt::format("bodies: queue {}, {} deduplication keys from {}", block->queue.value, keys.size(), block->first));
+    return true;
+  }
   const auto body = shard::decode_body_key(key);
   if (!body) return false;
   print(fmt::format("bodies: body {:#x}, {} bytes {}", body->value, value.size(), quoted(value, quote_max)));

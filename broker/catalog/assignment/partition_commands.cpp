@@ -36,7 +36,8 @@ CheckError Catalog::PartitionCommands::execute(const SetPartitions& command) {
   if (queue == nullptr || queue->definition.is_hidden()) return queue_deleted();
   if (command.count == 0 || command.count > kPartitionsMax)
     return precondition_failed(fmt::format("the number of partitions must be from 1 to {}", kPartitionsMax));
-  if (CheckError error = check_partitionable(queue->definition, catalog_.vhost(queue->definition.vhost)->name))
+  if (CheckError error = check_partitionable(queue->definition, catalog_.vhost(queue->definition.vhost)->name,
+                                             catalog_.feature_level()))
     return error;
   const QueueDefinition& definition = queue->definition;
   const std::size_t added = command.count - std::min<std::size_t>(command.count, existing_partitions(definition));
@@ -50,7 +51,8 @@ void Catalog::PartitionCommands::on_declared(QueueRecord& queue, std::size_t cou
   const PartitionNumber of_policy = count_of_policy(queue);
   if (count == 0) count = partition_count(queue.definition.arguments.find(kPartitionsArgument));
   if (count == 0) count = of_policy;
-  if (count == 0 || count > kPartitionsMax || check_partitionable(queue.definition, {})) return;
+  if (count == 0 || count > kPartitionsMax || check_partitionable(queue.definition, {}, catalog_.feature_level()))
+    return;
   resize(queue, count, true);
   queue.definition.partitioning.edit().policy_count = of_policy;
 }
@@ -60,7 +62,9 @@ PartitionNumber Catalog::PartitionCommands::count_of_policy(const QueueRecord& q
   if (!catalog_.policies_of(definition.vhost).sets_partitions()) return 0;
   const EffectivePolicy* policy = catalog_.policy_of(queue);
   if (policy == nullptr || definition.arguments.find(kPartitionsArgument) != nullptr) return 0;
-  return check_partitionable(definition, {}) ? 0 : partition_count(policy->settings.find(kPartitionsKey));
+  return check_partitionable(definition, {}, catalog_.feature_level())
+             ? 0
+             : partition_count(policy->settings.find(kPartitionsKey));
 }
 
 void Catalog::PartitionCommands::apply_policy(QueueRecord& queue, bool is_vhost_full) {

@@ -6,18 +6,22 @@
 #include <vector>
 
 #include "base/hash.hpp"
+#include "broker/queue/deduplication_arguments.hpp"
 
 namespace warren::broker {
 namespace {
 
 // These need one view of all consumers of the queue.
-std::string_view obstacle_of(const QueueDefinition& queue) {
+std::string_view obstacle_of(const QueueDefinition& queue, FeatureLevel level) {
   if (queue.type == QueueType::stream) return "it is a stream";
   if (queue.exclusive()) return "it is exclusive";
   if (queue.auto_delete) return "it is auto-delete";
   if (queue.arguments.find("x-expires") != nullptr) return "it was declared with x-expires";
   const amqp::Value* single = queue.arguments.find("x-single-active-consumer");
   if (single != nullptr && *single == amqp::Value(true)) return "it was declared with x-single-active-consumer";
+  // Earlier versions have partitioned such queues.
+  if (level >= kDeduplication.level && !queue.is_partition() && asks_for_deduplication(queue.arguments))
+    return "it was declared with x-message-deduplication";
   // Every partition has a copy of them.
   if (amqp::encoded_size(queue.arguments) > 1024) return "its arguments are larger than 1024 bytes";
   return {};
@@ -25,8 +29,8 @@ std::string_view obstacle_of(const QueueDefinition& queue) {
 
 }  // namespace
 
-CheckError check_partitionable(const QueueDefinition& queue, std::string_view vhost) {
-  const std::string_view obstacle = obstacle_of(queue);
+CheckError check_partitionable(const QueueDefinition& queue, std::string_view vhost, FeatureLevel level) {
+  const std::string_view obstacle = obstacle_of(queue, level);
   if (obstacle.empty()) return {};
   return precondition_failed(describe_queue(queue.name, vhost) + " cannot have partitions: " + std::string(obstacle));
 }

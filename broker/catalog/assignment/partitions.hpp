@@ -11,8 +11,8 @@
 
 namespace warren::broker {
 
-// Returns why the queue cannot have partitions.
-CheckError check_partitionable(const QueueDefinition& queue, std::string_view vhost);
+// Returns why the queue cannot have partitions. `level`: the cluster's feature level.
+CheckError check_partitionable(const QueueDefinition& queue, std::string_view vhost, FeatureLevel level);
 
 // Calls visit(const QueueDefinition&) by number, also for retired partitions. For an ordinary queue or a hidden
 // partition it visits only that.

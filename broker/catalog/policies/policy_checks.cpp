@@ -10,6 +10,7 @@
 #include "broker/definitions/mirror_keys.hpp"
 #include "broker/definitions/slot_map.hpp"
 #include "broker/exchange/types/delayed_exchange.hpp"
+#include "broker/queue/deduplication_arguments.hpp"
 
 namespace warren::broker {
 namespace {
@@ -102,7 +103,20 @@ const KeyRow* row_of(std::string_view key, PolicyKind kind) {
 
 bool is_recognised(std::string_view key, PolicyKind kind) {
   if (row_of(key, kind) != nullptr) return true;
+  if (std::ranges::count(kDeduplicationNames, key) != 0) return kind == PolicyKind::user;
   return kind == PolicyKind::user ? is_mirror_key(key) : is_operator_mirror_key(key);
+}
+
+PolicyKeyError check_deduplication_keys(const PolicyDefinition& policy) {
+  if (const auto invalid = check_deduplication_values(policy.definition))
+    return std::string(invalid->name) + ": " + invalid->reason;
+  if (!asks_for_deduplication(policy.definition)) return {};
+  if (policy.apply_to == ApplyTo::exchanges || policy.apply_to == ApplyTo::streams)
+    return "exchanges and streams do not support deduplication; apply the policy to classic or quorum queues";
+  if (policy.definition.find(kPartitionsKey) != nullptr)
+    return "partitioned queues do not support deduplication: cannot specify partitions and x-message-deduplication "
+           "together";
+  return {};
 }
 
 // RabbitMQ reports invalid values before unknown keys.
@@ -126,6 +140,7 @@ PolicyKeyError check_definition(const PolicyDefinition& policy) {
   const bool has_delay = definition.find(kRetryMinKey) != nullptr || definition.find(kRetryMaxKey) != nullptr;
   if (has_delay && definition.find(kRetryTypeKey) == nullptr)
     return "delayed-retry-min and delayed-retry-max require delayed-retry-type";
+  if (PolicyKeyError error = check_deduplication_keys(policy)) return error;
   amqp::Table unknown;
   for (const auto& entry : definition.entries)
     if (!is_recognised(entry.first, policy.kind)) unknown.entries.push_back(entry);
@@ -156,6 +171,7 @@ std::string_view federation_key(const PolicyDefinition& policy) {
 std::vector<std::string_view> policy_keys(PolicyKind kind) {
   std::vector<std::string_view> keys(mirror_keys().begin(), mirror_keys().end());
   for (const KeyRow& row : kPolicyKeys) keys.push_back(row.key);
+  keys.insert(keys.end(), std::begin(kDeduplicationNames), std::end(kDeduplicationNames));
   std::erase_if(keys, [kind](std::string_view key) { return !is_recognised(key, kind); });
   return keys;
 }

@@ -10,6 +10,7 @@
 #include "broker/catalog/assignment/partition_commands.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
+#include "broker/definitions/deduplication_names.hpp"
 
 namespace warren::broker {
 namespace {
@@ -59,6 +60,9 @@ CheckError Catalog::PolicyCommands::execute(const SetPolicy& command) {
   for (const std::string_view key : kRetryKeys)
     if (command.policy.definition.find(key) != nullptr)
       if (CheckError error = check_feature(catalog_, kRetryPolicies)) return error;
+  for (const std::string_view key : kDeduplicationNames)
+    if (command.policy.definition.find(key) != nullptr)
+      if (CheckError error = check_feature(catalog_, kDeduplication)) return error;
   PolicyList& policies = vhost->policies;
   const bool known = policies.find(command.policy.kind, command.policy.name) != nullptr;
   if (!known && policies.size() >= limits::kPoliciesMax)

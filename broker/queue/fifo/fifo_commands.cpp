@@ -19,6 +19,12 @@ void FifoQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
       !confirms_.admit(enqueue, messages_.track_senders(), messages_.ref(), messages_.is_durable(), effects))
     return;
   if (!every_rule(&DeliveryRule::admit, enqueue)) return nack(enqueue);
+  std::optional<DeduplicationKey> key;
+  if (deduplicator_ != nullptr) [[unlikely]] {
+    const Deduplicator::Verdict verdict = deduplicate(enqueue, now, effects);
+    if (verdict.is_duplicate) return;
+    key = verdict.key;
+  }
   const Admission admission = limits_ == nullptr ? Admission::accepted : check_limits(enqueue, now, effects);
   if (admission == Admission::rejected) return;
   const bool is_dead_lettered = admission == Admission::dead_lettered;
@@ -26,15 +32,18 @@ void FifoQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   const Instant deadline = message_deadline(*enqueue.message, ttl_ms, now.instant_ms);
   if (consumers_ != nullptr) consumers_->begin_deliveries(now.instant_ms);
   QueueConsumer* const consumer = is_dead_lettered ? nullptr : find_waiting_consumer(effects);
-  // A no-ack delivery is final, so the message needs neither the WAL nor a mirror, unless a majority must agree.
-  const bool is_final = consumer != nullptr && consumer->no_ack && effects.majority == Majority::not_needed;
+  // A no-ack delivery is final, so the message needs neither the WAL nor a mirror, unless a majority must agree or
+  // its key must be remembered.
+  const bool is_final = consumer != nullptr && consumer->no_ack && effects.majority == Majority::not_needed && !key;
   const bool is_recorded = (messages_.needs_wal(*enqueue.message) || messages_.is_mirrored()) && !is_final;
   confirms_.accept(enqueue, is_recorded);
   QueuedMessage queued = messages_.accept(std::move(enqueue.message), enqueue.redelivered, deadline, now);
   effects.count(&MessageCounts::publish);
   if (is_recorded && messages_.needs_wal(*queued.message)) effects.count_disk_write();
   if (is_recorded) messages_.record_enqueued(queued, wal_bypass_for(enqueue), now, effects);
-  if (consumer != nullptr) return deliver(*consumer, std::move(queued), effects, is_recorded);
+  if (key && !is_dead_lettered) [[unlikely]]
+    add_key(*key, queued.position, now, effects);
+  if (consumer != nullptr) return deliver(*consumer, std::move(queued), effects, is_recorded || key);
   if (is_dead_lettered) return discard(std::move(queued), DeathReason::maxlen, effects);
   const bool head_is_cold = !messages_.ready().empty() && !messages_.ready().available();
   messages_.ready().push(std::move(queued));
@@ -54,8 +63,8 @@ FifoQueue::Admission FifoQueue::check_limits(Enqueue& enqueue, const Now& now, Q
   for (DeliveryRule* rule : rules())
     if (rule->prepare_limits(*limits_, *enqueue.message)) blocked_by_ = Blocker::requeue_in_batch;
   discard_expired_if_room(now.instant_ms, effects);
-  if (!limits_->admit(*enqueue.message, enqueue.is_migrated, messages_.ready().size(),
-                      messages_.ready().body_bytes())) {
+  const bool is_migrated = enqueue.origin == PublishOrigin::migration;
+  if (!limits_->admit(*enqueue.message, is_migrated, messages_.ready().size(), messages_.ready().body_bytes())) {
     nack(enqueue);
     return Admission::rejected;
   }
@@ -92,6 +101,37 @@ QueueConsumer* FifoQueue::find_waiting_consumer(QueueEffects& effects) {
   if (!messages_.ready().empty() || blocked_by_ != Blocker::none || consumers_ == nullptr) return nullptr;
   if (!every_rule(&DeliveryRule::may_skip_line, *consumers_)) return nullptr;
   return consumers_->next(effects.deferred_consumers, messages_.ref().id);
+}
+
+// ---- deduplication ----
+
+void FifoQueue::update_deduplicator(const QueueSettings& settings) {
+  if (!settings.deduplication) return deduplicator_.reset();
+  if (deduplicator_ != nullptr) return deduplicator_->apply_settings(*settings.deduplication);
+  deduplicator_ = std::make_unique<Deduplicator>(*settings.deduplication);
+}
+
+Deduplicator::Verdict FifoQueue::deduplicate(const Enqueue& enqueue, const Now& now, QueueEffects& effects) {
+  if (!effects.may_deduplicate) return {};
+  // A key without a window must not outlast the TTL of its message.
+  discard_expired_if_room(now.instant_ms, effects);
+  const Deduplicator::Verdict verdict = deduplicator_->check(enqueue, messages_.keys(), now.instant_ms);
+  if (!verdict.is_duplicate) return verdict;
+  if (effects.host_counts != nullptr) ++effects.host_counts->duplicates;
+  confirms_.accept_repeat(enqueue, messages_.ref().id, messages_.needs_wal(*enqueue.message), effects);
+  return verdict;
+}
+
+void FifoQueue::add_key(DeduplicationKey key, Position position, const Now& now, QueueEffects& effects) {
+  key.position = position;
+  messages_.add_key(key, now, effects);
+  deduplicator_->trim(*messages_.keys(), now);
+}
+
+void FifoQueue::trim_keys(const Now& now, const QueueEffects& effects) {
+  if (is_at_rest(effects.phase)) return;
+  if (deduplicator_ == nullptr) return messages_.keys()->forget({1, messages_.next_position()});
+  deduplicator_->trim(*messages_.keys(), now);
 }
 
 // ---- consumers ----

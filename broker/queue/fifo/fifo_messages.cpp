@@ -27,6 +27,12 @@ void FifoMessages::record_enqueued(const QueuedMessage& queued, WalBypass bypass
   if (queued.redelivered != 0) record_delivered(queued);
 }
 
+void FifoMessages::add_key(const DeduplicationKey& key, const Now& now, QueueEffects& effects) {
+  storage().track_keys(durable_).add({&key, 1});
+  if (durable_ && key.is_persistent) effects.wal.keys(ref_.id, {&key, 1}, now);
+  if (mirrored_) effects.replication->keys(ref_.id, {&key, 1}, time_left_at(now));
+}
+
 void FifoMessages::remove_ready(DroppedMessages* dropped) {
   memory_bytes_ -= ready_.in_memory().bytes;
   if (storage_ != nullptr)
@@ -64,6 +70,7 @@ void FifoMessages::clear(QueueEffects& effects) {
   rejected_.reset();
   memory_bytes_ = 0;
   if (storage_ == nullptr) return;
+  storage_->drop_keys(ref_.id, effects.wal);
   storage_->chunks().clear();
   storage_->chunks().take_erased(ref_.id, effects.erased_chunks);
   storage_.reset();
@@ -99,6 +106,8 @@ void FifoMessages::fit_arrivals(const Now& now, QueueEffects& effects) {
 
 void FifoMessages::add_dead(QueuedMessage queued, DeathReason reason, bool needs_confirm) {
   if (dead_ == nullptr) dead_ = std::make_unique<DeadMessages>();
+  // For publishers the message has left the queue, although it stays until its dead letter is confirmed.
+  if (keys() != nullptr) keys()->on_removed(queued.position, queued.position);
   const Level level = level_of(queued);
   if (queued.position + 1 == next_position_ && !ready_.empty()) dead_->add_boundary(queued.position);
   dead_->add({.queued = std::move(queued), .level = level, .reason = reason, .needs_confirm = needs_confirm});
@@ -124,6 +133,7 @@ void FifoMessages::add_rejected(QueuedMessage queued) {
 void FifoMessages::add_rejected_paged(Level level, Position position) {
   if (rejected_ == nullptr) rejected_ = std::make_unique<RejectedMessages>();
   rejected_->waiting.push_back({level, position});
+  if (keys() != nullptr) keys()->on_removed(position, position);
 }
 
 // ---- contents ----
@@ -196,7 +206,8 @@ QueueMeta FifoMessages::meta() const {
 MemoryUse FifoMessages::memory() const {
   const MessageTotals in_memory = ready_.in_memory();
   const std::size_t ready = in_memory.bytes + (dead_ == nullptr ? 0 : dead_->hot_bytes());
-  return {ready, memory_bytes_ - ready, in_memory.large_body_bytes, mirrored_ ? in_memory.messages : 0};
+  return {ready, memory_bytes_ - ready, in_memory.large_body_bytes, mirrored_ ? in_memory.messages : 0,
+          storage_ == nullptr ? 0 : storage_->key_bytes()};
 }
 
 std::size_t FifoMessages::heap_bytes() const {

@@ -64,6 +64,9 @@ class FifoMessages final : public QueueMessages {
   // Records a new message in the WAL and for the mirrors. Requires: the message needs the WAL, or the queue is
   // mirrored.
   void record_enqueued(const QueuedMessage& queued, WalBypass bypass, const Now& now, QueueEffects& effects);
+  // Remembers and records the deduplication key of a new message. Requires: record_enqueued() was called if the message
+  // needs the WAL or the queue is mirrored, and the message will not be removed with forget().
+  void add_key(const DeduplicationKey& key, const Now& now, QueueEffects& effects);
   void record_delivered(const QueuedMessage& queued) {
     const bool in_wal = needs_wal(*queued.message);
     if (in_wal || mirrored_) storage().on_delivered(level_of(queued), queued.position, in_wal);
@@ -172,6 +175,7 @@ class FifoMessages final : public QueueMessages {
     return storage_ == nullptr ? std::span<const NodeId>() : storage_->consumer_nodes();
   }
   const SenderTable* senders() const override { return storage_ == nullptr ? nullptr : storage_->senders(); }
+  KeyTable* keys() const override { return storage_ == nullptr ? nullptr : storage_->keys(); }
   // The memory in use. Requeued messages count as ready. Rejected messages that wait to be dead-lettered, and dead
   // messages that were sent, count as unacked.
   MemoryUse memory() const override;

@@ -29,6 +29,7 @@ FifoQueue::FifoQueue(QueueRef ref, const QueueSettings& settings, const Now& now
       first_handle_serial_(first_serial(ref.id, now)) {
   update_rules(settings, ref.epoch > Epoch(1), now);
   track_use(settings);
+  update_deduplicator(settings);
 }
 
 void FifoQueue::update_rules(const QueueSettings& settings, bool follows_owner, const Now& now) {
@@ -75,6 +76,8 @@ void FifoQueue::end_batch(const Now& now, QueueEffects& effects) {
   dead_lettering_.send(messages_, now.instant_ms, effects);
   for (DeliveryRule* rule : rules()) rule->end_batch(consumers_.get(), now, effects);
   if (use_ != nullptr) end_use_batch(now, effects);
+  if (messages_.keys() != nullptr) [[unlikely]]
+    trim_keys(now, effects);
   confirms_.flush(effects);
   messages_.flush(now, effects);
   messages_.set_consumed(consumers() != 0);
@@ -92,6 +95,7 @@ void FifoQueue::apply_settings(const QueueSettings& settings, const Now& now, Qu
   if (limits != nullptr && limits_ != nullptr) limits->continue_from(*limits_);
   limits_ = std::move(limits);
   track_use(settings);
+  update_deduplicator(settings);
   dead_lettering_ = DeadLettering(settings);
   update_rules(settings, false, now);
   messages_.end_evictions();
@@ -105,6 +109,8 @@ Instant FifoQueue::next_deadline() const {
   Instant next = messages_.has_too_many_dead() ? kNever : messages_.ready().next_deadline();
   if (use_ != nullptr) next = std::min({next, use_->next_check(), deletion_due()});
   if (messages_.dead() != nullptr) next = std::min(next, messages_.dead()->retry_at());
+  if (deduplicator_ != nullptr && messages_.keys() != nullptr)
+    next = std::min(next, deduplicator_->deadline(*messages_.keys()));
   for (const DeliveryRule* rule : rules()) next = std::min(next, rule->deadline());
   return next;
 }
@@ -315,6 +321,9 @@ QueueStats FifoQueue::stats() const {
   if (rules_ != nullptr) stats.footprint_bytes += rules_->footprint_bytes();
   if (use_ != nullptr) stats.footprint_bytes += sizeof(QueueUse);
   if (consumers_ != nullptr) stats.footprint_bytes += sizeof(Consumers) + consumers_->heap_bytes();
+  if (const KeyTable* keys = messages_.keys(); deduplicator_ != nullptr)
+    stats.deduplication = {deduplicator_->duplicates(), keys == nullptr ? 0 : keys->size(),
+                           keys == nullptr ? KeyTable::Evictions() : keys->evictions()};
   return stats;
 }
 
@@ -369,6 +378,7 @@ void FifoQueue::check_invariants() const {
   messages_.unacked().for_each([&](const UnackedMessage& one) { without_client += hold_reason(one) ? 1 : 0; });
   WARREN_CHECK(without_client == held_back(), "a message that no client has is ready or held back");
   if (rules_ != nullptr) rules_->held_back().check_invariants();
+  if (messages_.keys() != nullptr) messages_.keys()->check_invariants();
   for (const DeliveryRule* rule : rules()) rule->check_invariants();
 }
 

@@ -22,6 +22,7 @@
 #include "broker/queue/delivery_rules.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/queue/fifo/dead_lettering.hpp"
+#include "broker/queue/fifo/deduplicator.hpp"
 #include "broker/queue/fifo/delivery_order.hpp"
 #include "broker/queue/fifo/fifo_messages.hpp"
 #include "broker/queue/fifo/queue_limits.hpp"
@@ -108,6 +109,15 @@ class FifoQueue final : public Queue {
   // Returns a consumer to which a new message can be delivered immediately, or null if the message must be queued.
   QueueConsumer* find_waiting_consumer(QueueEffects& effects);
   void nack(const Enqueue& enqueue);
+
+  // ---- deduplication ----
+
+  void update_deduplicator(const QueueSettings& settings);
+  // Confirms the publish if it is a duplicate. Requires: the queue deduplicates.
+  Deduplicator::Verdict deduplicate(const Enqueue& enqueue, const Now& now, QueueEffects& effects);
+  void add_key(DeduplicationKey key, Position position, const Now& now, QueueEffects& effects);
+  // Removes the keys that the present settings do not need. Requires: the queue has a key table.
+  void trim_keys(const Now& now, const QueueEffects& effects);
 
   // ---- deliveries ----
 
@@ -202,10 +212,11 @@ class FifoQueue final : public Queue {
   std::unique_ptr<Consumers> consumers_;  // null before the first consumer
   DeliveryOrder delivery_order_;
   BatchConfirms confirms_;
-  std::vector<Get> pending_gets_;         // waiting basic.get requests, oldest first; see must_get_wait()
-  std::unique_ptr<QueueLimits> limits_;   // null: no limits
-  std::unique_ptr<DeliveryRules> rules_;  // null: no rules
-  std::unique_ptr<QueueUse> use_;         // null: the queue has neither auto-delete nor an expiry
+  std::vector<Get> pending_gets_;               // waiting basic.get requests, oldest first; see must_get_wait()
+  std::unique_ptr<QueueLimits> limits_;         // null: no limits
+  std::unique_ptr<DeliveryRules> rules_;        // null: no rules
+  std::unique_ptr<QueueUse> use_;               // null: the queue has neither auto-delete nor an expiry
+  std::unique_ptr<Deduplicator> deduplicator_;  // null: every publish is enqueued
   std::uint32_t first_handle_serial_;
 };
 

@@ -44,6 +44,10 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
                recovered.messages.empty() ? contents.next_position : recovered.messages.front().position);
   for (const CountRun& run : recovered.meta.delivery_counts)
     if (run.last >= oldest) storage.on_counted(run, false);
+  // The wall clock may have been set back since a key was stored.
+  for (DeduplicationKey& key : recovered.keys.keys)
+    key.accepted_at = std::min(to_instant(key.accepted_at, now), now.instant_ms);
+  if (!recovered.keys.keys.empty()) storage.track_keys(true).add(recovered.keys.keys);
   contents.messages.reserve(recovered.messages.size());
   for (const StoredMessage& one : recovered.messages) {
     const Level level = level_of(*one.message, levels);
@@ -63,6 +67,24 @@ void mark_redelivered(QueueContents& contents, std::size_t levels, Epoch last) {
     if (queued.position < end) queued.redelivered = 1;
   for (std::size_t level = 0; level < levels && contents.storage != nullptr; ++level)
     contents.storage->on_delivered(static_cast<Level>(level), end - 1, false);
+}
+
+// If the other side of a split brain wins, it removes the messages of contested epochs that it has never received.
+// Their publishers have had no confirm, and their retries must be accepted as new messages, which are republished.
+void check_keys(QueueContents& contents, Epoch contested) {
+  KeyTable* const keys = contents.storage == nullptr ? nullptr : contents.storage->keys();
+  if (keys == nullptr || keys->empty()) return;
+  std::vector<PositionRange> ranges;
+  append_live_positions(
+      contents.storage->chunks(), [](Level, Position) { return true; }, ranges);
+  for (const QueuedMessage& queued : contents.messages) append_position(queued.position, ranges);
+  const PositionSet messages = PositionSet::from_ranges(std::move(ranges));
+  keys->keep_only_for(messages);
+  // A replica with a later stamp has passed this point before, or has caught up with one that has.
+  if (!contested || contents.copy.stamp.epoch > contested) return;
+  const PositionSet doubtful =
+      messages.below(first_position(Epoch(contested.value + 1))).without(messages.below(contents.replicated_end));
+  for (const PositionRange& range : doubtful.ranges()) keys->forget(range);
 }
 
 std::size_t write_chunk(ChunkIndex& chunks, const ChunkKey& level, std::vector<StoredMessage>& messages, std::size_t at,

@@ -51,6 +51,8 @@ struct QueueContents {
   // How recent this replica is; only mirrors and the queue's host maintain it.
   CopyState copy = {};
   ArrivalTimes arrivals = {};  // maintained only by FIFO queues and mirrors
+  // The queue's other replicas are known to have received every message below this position.
+  Position replicated_end = 0;
 };
 
 // Converts a queue that was recovered from disk into QueueContents. `levels`: its number of priority levels.
@@ -58,6 +60,10 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
 
 // Flags all messages that were published in the epochs up to and including `last` as redelivered.
 void mark_redelivered(QueueContents& contents, std::size_t levels, Epoch last);
+
+// Removes the deduplication keys that a new owner must not use: those without a window whose messages are gone, and
+// those whose messages the end of a split brain could remove. For `contested`, see EpochHistory.
+void check_keys(QueueContents& contents, Epoch contested);
 
 // Appends the positions of the messages left in all chunks for which wanted(level, first position) is true.
 template <class Wanted>

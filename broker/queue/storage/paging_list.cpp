@@ -43,6 +43,7 @@ void PagingLists::update(PagedMessages& paged) {
   ready_large_body_bytes += memory.ready_large_body_bytes;
   set_optional(unacked, paged, paged.unacked, memory.unacked_bytes);
   set_optional(replicated, paged, paged.replicated, memory.replicated_messages);
+  set_optional(keys, paged, paged.keys, memory.key_bytes);
 }
 
 void PagingLists::remove(PagedMessages& paged) {
@@ -50,6 +51,7 @@ void PagingLists::remove(PagedMessages& paged) {
   ready_large_body_bytes -= std::exchange(paged.ready_large_body_bytes, 0);
   set_optional(unacked, paged, paged.unacked, 0);
   set_optional(replicated, paged, paged.replicated, 0);
+  set_optional(keys, paged, paged.keys, 0);
 }
 
 }  // namespace warren::broker

@@ -14,7 +14,7 @@ namespace warren::broker {
 
 struct PagedMessages;
 
-// Groups queues by size, so that paging finds one of the largest. Every operation takes constant time. Each entry is a
+// Groups queues by size, so that paging finds one of the largest. Every change takes constant time. Each entry is a
 // member of its queue, which must remove it with set(entry, 0) before it is destroyed. All sizes in one list use the
 // same unit: bytes or messages.
 class PagingList {
@@ -36,6 +36,12 @@ class PagingList {
   Entry* largest();
   // Removes a queue that cannot free any memory now. The next set() lists it again.
   void skip(Entry& entry) { move(entry, 0); }
+  // Calls visit(const Entry&) for each listed queue.
+  template <class Visit>
+  void for_each(const Visit& visit) const {
+    for (const auto& entries : classes_)
+      for (const Entry& entry : entries) visit(entry);
+  }
 
  private:
   static constexpr unsigned kClasses = 65;  // a size's class is its bit width
@@ -58,6 +64,7 @@ struct PagedMessages {
   std::size_t ready_large_body_bytes = 0;              // as of the last PagingLists::update()
   std::unique_ptr<PagingList::Entry> unacked = {};     // null before the first unacked message
   std::unique_ptr<PagingList::Entry> replicated = {};  // null before the first replicated message
+  std::unique_ptr<PagingList::Entry> keys = {};        // null before the first deduplication key
 };
 
 // The queues and mirrors of one shard, listed by each kind of memory use (see MemoryUse), to choose what to page out.
@@ -65,6 +72,7 @@ struct PagingLists {
   PagingList ready;                        // in bytes
   PagingList unacked;                      // in bytes
   PagingList replicated;                   // in messages
+  PagingList keys;                         // deduplication keys, in bytes; these are evicted rather than paged out
   std::size_t ready_large_body_bytes = 0;  // summed over all queues; at most ready.total()
 
   // Refreshes a queue's sizes in all lists. Must be called whenever its messages may have changed.

@@ -1,6 +1,7 @@
 // A set of positions, stored as ranges, because most positions are consecutive.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -13,6 +14,13 @@ namespace warren::broker {
 struct PositionRange {
   Position first = 0;
   Position last = 0;
+
+  // Widens this range so that it includes `other`. A range whose `first` is 0 counts as empty.
+  void cover(const PositionRange& other) {
+    if (other.first == 0) return;
+    first = first == 0 ? other.first : std::min(first, other.first);
+    last = std::max(last, other.last);
+  }
   friend constexpr bool operator==(const PositionRange&, const PositionRange&) = default;
 };
 

@@ -25,6 +25,7 @@ struct MemoryUse {
   // The number of ready messages in memory if this is a mirror or a mirrored queue, and otherwise 0. These messages
   // must be handed over when the queue's owner changes.
   std::size_t replicated_messages = 0;
+  std::size_t key_bytes = 0;  // deduplication keys
 };
 
 // The interface through which storage and replication access the messages of a queue or mirror. Every message has a
@@ -52,6 +53,8 @@ class QueueMessages {
   virtual std::span<const NodeId> consumer_nodes() const { return {}; }
   // The table that detects duplicate publishes after a failover, or null if there is none. See QueueStorage::senders().
   virtual const SenderTable* senders() const = 0;
+  // The deduplication keys, or null if there have never been any. The next batch of the queue records a change.
+  virtual KeyTable* keys() const { return nullptr; }
 
   // The current time on the clock that this queue's deadlines use on disk. Pass it to to_wall() and to_instant().
   virtual Now stored_time(const Now& now) const { return now; }

@@ -39,7 +39,15 @@ QueueMeta QueueStorage::meta(QueueId queue, Position next_position) const {
   return meta;
 }
 
+void QueueStorage::drop_keys(QueueId queue, WalRecordWriter& wal) {
+  if (keys_ == nullptr) return;
+  keys_->forget({1, ~Position{0}});
+  keys_->flush(queue, wal, nullptr);
+}
+
 void QueueStorage::flush(QueueId queue, WalRecordWriter& wal, WalRecordWriter* replication) {
+  if (keys_ != nullptr) [[unlikely]]
+    keys_->flush(queue, wal, replication);
   // Counts precede the removals that end them.
   if (counted_ != nullptr) [[unlikely]] {
     for (const CountRun& run : std::exchange(counted_->for_wal, {})) wal.delivery_count(queue, run);

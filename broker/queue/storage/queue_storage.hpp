@@ -11,6 +11,7 @@
 #include "base/ids.hpp"
 #include "broker/queue/storage/chunk_index.hpp"
 #include "broker/queue/storage/delivery_counts.hpp"
+#include "broker/queue/storage/key_table.hpp"
 #include "broker/queue/storage/types.hpp"
 #include "broker/queue/storage/wal_records.hpp"
 
@@ -80,6 +81,15 @@ class QueueStorage {
     return *senders_;
   }
   void forget_senders() { senders_.reset(); }
+  // The queue's deduplication keys, or null if this replica has never had one.
+  KeyTable* keys() const { return keys_.get(); }
+  // Returns the key table, and creates an empty one if there is none.
+  KeyTable& track_keys(bool is_durable) {
+    if (keys_ == nullptr) keys_ = std::make_unique<KeyTable>(is_durable);
+    return *keys_;
+  }
+  // Forgets all deduplication keys, and records that in the WAL. Must be called before the replica is deleted.
+  void drop_keys(QueueId queue, WalRecordWriter& wal);
   // The nodes whose consumers keep a queue with auto-delete or x-expires alive. The list is replicated, so that a new
   // owner knows which nodes to wait for (QueueUse). It is not persisted: a restart deletes no durable auto-delete
   // queue.
@@ -98,7 +108,8 @@ class QueueStorage {
   }
   // Returns the queue metadata that the store persists in addition to the chunks.
   QueueMeta meta(QueueId queue, Position next_position) const;
-  std::size_t heap_bytes() const { return sizeof(QueueStorage) + chunks_.heap_bytes(); }
+  std::size_t heap_bytes() const { return sizeof(QueueStorage) + chunks_.heap_bytes() + key_bytes(); }
+  std::size_t key_bytes() const { return keys_ == nullptr ? 0 : keys_->heap_bytes(); }
 
  private:
   struct Run {
@@ -114,6 +125,8 @@ class QueueStorage {
   void record_removed(Position first, Position last, bool in_wal) {
     if (counted_ != nullptr) [[unlikely]]
       counted_->counts.erase(first, last);
+    if (keys_ != nullptr) [[unlikely]]
+      keys_->on_removed(first, last);
     if (in_wal) append_run(removed_, first, last);
     if (mirrored_) append_run(removed_for_mirrors_, first, last);
   }
@@ -135,6 +148,7 @@ class QueueStorage {
   std::vector<Run> removed_for_mirrors_;
   std::unique_ptr<OffsetMap> offsets_;
   std::unique_ptr<SenderTable> senders_;
+  std::unique_ptr<KeyTable> keys_;
   std::unique_ptr<DelayClock> clock_;  // null: deadlines are stored by the wall clock
   std::vector<NodeId> consumer_nodes_;
   bool have_consumer_nodes_changed_ = false;  // whether consumer_nodes_ changed since the last flush()

@@ -12,7 +12,9 @@
 #include "base/time.hpp"
 #include "broker/message.hpp"
 #include "broker/queue/storage/arrival_times.hpp"
+#include "broker/queue/storage/deduplication_key.hpp"
 #include "broker/queue/storage/delay_clock.hpp"
+#include "broker/queue/storage/position_set.hpp"
 #include "broker/queue/storage/stamp.hpp"
 #include "broker/queue/stream/offset_map.hpp"
 
@@ -133,12 +135,20 @@ struct QueueMeta {
   ArrivalTimes arrivals = {};                  // persisted only with the feature kArrivalTimes
 };
 
+// The deduplication keys of a queue, as recovery found them.
+struct RecoveredKeys {
+  std::vector<DeduplicationKey> keys = {};  // strictly ascending by position; `accepted_at` is a WallMs
+  std::vector<Position> blocks = {};        // the first position of each block of keys in the store
+  PositionRange in_wal = {};                // covers the keys that the WAL adds or forgets; `first` is 0 if none
+};
+
 // A queue as recovery found it in the store and the WAL.
 struct RecoveredQueue {
   QueueMeta meta;
   std::vector<ChunkMeta> chunks = {};        // ascending by level and first position
   std::vector<StoredMessage> messages = {};  // the messages that are in no chunk, sorted by position
   CopyState copy = {};                       // how recent this replica is; never Trust::verified
+  RecoveredKeys keys = {};
 };
 
 }  // namespace warren::broker

@@ -193,6 +193,31 @@ void WalRecordWriter::arrival(QueueId queue, ArrivalTimes::Mark mark) {
   out().data()[size_at] = static_cast<char>(out().size() - size_at - 1);
 }
 
+void WalRecordWriter::keys(QueueId queue, std::span<const DeduplicationKey> keys, const Now& clock) {
+  select_queue(queue, 0);
+  touched_.back().keys.cover({keys.front().position, keys.back().position});
+  encoded_keys_.clear();
+  encode_keys(keys, clock, encoded_keys_);
+  tag(RecordTag::keys);
+  append_varint(out(), encoded_keys_.size());
+  out().append(encoded_keys_.view());
+}
+
+void WalRecordWriter::keys_forgotten(QueueId queue, PositionRange range) {
+  select_queue(queue, 0);
+  touched_.back().keys.cover(range);
+  must_precede_store_ = true;
+  tag(RecordTag::keys_forgotten);
+  append_varint(out(), range.first);
+  append_varint(out(), range.last - range.first);
+}
+
+void WalRecordWriter::keys_expired(QueueId queue, Position last) {
+  select_queue(queue, 0);
+  tag(RecordTag::keys_expired);
+  append_varint(out(), last);
+}
+
 void WalRecordWriter::removed(QueueId queue, Position first, Position last) {
   WARREN_CHECK(first <= last, "a removed range is not empty");
   select_queue(queue, 0);
@@ -225,7 +250,7 @@ void WalRecordWriter::delivery_count(QueueId queue, const CountRun& run) {
 void WalRecordWriter::chunk_dropped(QueueId queue, Level level, Position first, Position last) {
   WARREN_CHECK(first <= last, "a chunk is not empty");
   select_queue(queue, 0);
-  has_dropped_chunk_ = true;
+  must_precede_store_ = true;
   tag(RecordTag::chunk_dropped);
   *out().extend(1) = static_cast<char>(level);
   append_varint(out(), first);
@@ -301,7 +326,11 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
     case RecordTag::enqueue_earlier: return read_enqueue_earlier(at);
     case RecordTag::chunk_dropped: record_.level = reader_.octet(); return read_range();
     case RecordTag::delivery_count: record_.count = static_cast<std::uint32_t>(reader_.varint()); return read_range();
+    case RecordTag::keys_forgotten:
     case RecordTag::removed: return read_range();
+    case RecordTag::keys_expired:
+      record_.first = record_.last = reader_.varint();
+      return static_cast<bool>(record_.queue);
     case RecordTag::delivered:
       record_.level = reader_.octet();
       record_.first = record_.last = reader_.varint();
@@ -321,6 +350,7 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
       for (NodeId& node : record_.consumer_nodes) node = NodeId(static_cast<std::uint32_t>(reader_.varint()));
       return static_cast<bool>(record_.queue);
     }
+    case RecordTag::keys:
     case RecordTag::arrivals:
     case RecordTag::offsets: record_.value = reader_.bytes(reader_.varint()); return static_cast<bool>(record_.queue);
     case RecordTag::definition:

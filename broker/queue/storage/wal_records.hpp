@@ -22,6 +22,9 @@
 //  18 enqueue_earlier  deadline as above, distance in log offsets from this record's tag back to an enqueue's message
 //                    in an earlier batch (earlier_messages.hpp; only on disk, and with the feature kSharedBodies)
 //  19 arrivals       size, marks of ArrivalTimes (only with the feature kArrivalTimes)
+//  20 keys           size, deduplication keys (deduplication_key.hpp); this and the next two only with kDeduplication
+//  21 keys_forgotten first position, number of further positions: the keys of these messages must not be used
+//  22 keys_expired   position: the keys up to this one have expired
 //
 // Replication records for other nodes use the same format, but a deadline is the remaining time (time_left_at), because
 // clocks differ between nodes. In memory, these records reference large messages instead of copying them (PeerRecords).
@@ -43,6 +46,7 @@
 #include "base/spliced_bytes.hpp"
 #include "base/time.hpp"
 #include "broker/message.hpp"
+#include "broker/queue/storage/deduplication_key.hpp"
 #include "broker/queue/storage/earlier_messages.hpp"
 #include "broker/queue/storage/message_codec.hpp"
 #include "broker/queue/storage/position_set.hpp"
@@ -69,6 +73,9 @@ enum class RecordTag : std::uint8_t {
   enqueue_same_body = 17,
   enqueue_earlier = 18,
   arrivals = 19,
+  keys = 20,
+  keys_forgotten = 21,
+  keys_expired = 22,
 };
 
 // The clock to pass to to_wall() and to_instant() for records sent between nodes, in which a deadline is the remaining
@@ -110,6 +117,7 @@ class WalRecordWriter {
     QueueId queue;
     Position first = 0;
     Position last = 0;
+    PositionRange keys = {};  // covers the deduplication keys that they add or forget; `first` is 0 if there are none
   };
 
   // A run of messages of one queue that bypass the WAL and are written directly to the store.
@@ -147,7 +155,7 @@ class WalRecordWriter {
     direct_runs_.clear();
     stamps_.clear();
     enqueue_count_ = 0;
-    has_dropped_chunk_ = false;
+    must_precede_store_ = false;
   }
   bool begun() const { return out_.buffer().capacity() != 0; }
   bool empty() const { return out_.buffer().size() == begin_; }
@@ -173,8 +181,9 @@ class WalRecordWriter {
   std::uint64_t enqueue_count() const { return enqueue_count_; }
   // The stamp records since the last begin(), in order.
   const std::vector<std::pair<QueueId, CopyState>>& stamps() const { return stamps_; }
-  // Whether the current batch contains a chunk_dropped record.
-  bool has_dropped_chunk() const { return has_dropped_chunk_; }
+  // Whether the current batch must be fsynced before the store erases more messages: it contains the replacement of a
+  // chunk, or forgets the deduplication keys of such messages.
+  bool must_precede_store() const { return must_precede_store_; }
   // Makes enqueue_backlog() bypass the WAL once it has been given this many consecutive bytes for the same queue.
   void set_direct_after(std::size_t bytes) { direct_after_bytes_ = bytes; }
   // Lets enqueue_new() and enqueue_backlog() bypass the WAL for messages with a large body of at least this size.
@@ -209,6 +218,11 @@ class WalRecordWriter {
   // Writes all arrival time marks of a queue, relative to `origin_s` (see ArrivalTimes::encode()).
   void arrivals(QueueId queue, const ArrivalTimes& times, WallSeconds origin_s = 0);
   void arrival(QueueId queue, ArrivalTimes::Mark mark);
+  // Writes deduplication keys; see encode_keys(). Requires: there is at least one, and this batch or an earlier one has
+  // the records of their messages.
+  void keys(QueueId queue, std::span<const DeduplicationKey> keys, const Now& clock);
+  void keys_forgotten(QueueId queue, PositionRange range);
+  void keys_expired(QueueId queue, Position last);
   // Ensures that the batch contains a record for this queue, so that a publisher confirm has a write to wait for.
   void touch(QueueId queue) { select_queue(queue, 0); }
 
@@ -244,10 +258,11 @@ class WalRecordWriter {
   // Large bodies in this batch that other queues may enqueue too, keyed by Message::body_address().
   FlatMap<std::uintptr_t, LargeMessage> shared_large_;
   std::vector<ReferredMessage> referred_;
+  ByteBuffer encoded_keys_;  // reused by keys()
   std::vector<DirectRun> direct_runs_;
   std::vector<std::pair<QueueId, CopyState>> stamps_;
   std::uint64_t enqueue_count_ = 0;
-  bool has_dropped_chunk_ = false;
+  bool must_precede_store_ = false;
   bool writes_arrivals_ = false;
   std::size_t direct_after_bytes_ = kNeverDirect;
   std::size_t direct_body_bytes_ = kNeverDirect;
@@ -279,8 +294,8 @@ class RecordedMessage {
 struct WalRecord {
   RecordTag tag = RecordTag::queue;
   QueueId queue;
-  // Enqueue: the message's position; removed, chunk_dropped: the start of the range; delivered: the last delivered
-  // position.
+  // Enqueue: the message's position; removed, chunk_dropped, keys_forgotten: the start of the range; delivered,
+  // keys_expired: the last position concerned.
   Position first = 0;
   Position last = 0;
   std::uint32_t count = 0;  // set in delivery_count records
@@ -292,7 +307,7 @@ struct WalRecord {
   bool is_earlier_found = false;  // for enqueue_earlier: whether EarlierMessages::find() found the message
   bool erased = false;
   std::string_view key;
-  std::string_view value;  // the payload of definition, senders, offsets and arrivals records
+  std::string_view value;  // the payload of definition, senders, offsets, arrivals and keys records
   std::vector<NodeId> consumer_nodes;
 
   bool has_message() const {

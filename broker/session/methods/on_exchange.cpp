@@ -62,6 +62,7 @@ MethodError on(MethodContext& ctx, const amqp::ExchangeDeclare& method) {
     const Exchange* existing = ctx.step.catalog.find_exchange(session.vhost, wanted.name);
     if (existing == nullptr) {
       if (MethodError failure = check_creation(ctx, wanted)) return failure;
+      if (MethodError failure = check_no_deduplication(wanted, session.vhost_name)) return failure;
       ctx.propose(DeclareExchange{std::move(wanted)});
       return {};
     }

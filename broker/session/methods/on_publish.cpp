@@ -256,7 +256,7 @@ MethodError publish_migrated(MethodContext& ctx, IncomingPublish& publish) {
   enqueue(ctx, std::move(message), targets.queues, expect_confirms(ctx, ctx.channel.unconfirmed, targets));
   if (targets.queues.empty()) return {};
   Enqueue& sent = std::get<Enqueue>(ctx.step.queue_commands.back().command);
-  sent.is_migrated = true;
+  sent.origin = PublishOrigin::migration;
   sent.redelivered = publish.method.ticket == kRedeliveredTicket;
   return {};
 }

@@ -317,9 +317,9 @@ TEST_CASE("the replacement of a chunk lasts until its write is synced") {
   tracker.records().chunk_dropped(kOne, 0, 1, 2);
   tracker.write(kOne, 1);
   tracker.write(kOne, 3);
-  CHECK(tracker.is_replacing_chunk());
+  CHECK(tracker.holds_up_store());
   tracker.take_released(1);
-  CHECK_FALSE(tracker.is_replacing_chunk());
+  CHECK_FALSE(tracker.holds_up_store());
 }
 
 }  // namespace warren::wal_tracker_test

@@ -32,14 +32,22 @@ MakeValue word_of(std::vector<std::string_view> words) {
   return [words](Rng& rng) { return amqp::Value(pick(words, rng)); };
 }
 
-// By policy key, which is also the name of the argument without "x-".
+std::string_view without_prefix(std::string_view name) {
+  return name.substr(name.starts_with(kArgumentPrefix) ? kArgumentPrefix.size() : 0);
+}
+
+// By the name of the argument or policy key, without "x-".
 const std::map<std::string_view, MakeValue>& value_makers() {
   static const std::map<std::string_view, MakeValue> makers{
       {"alternate-exchange", word_of({"amq.fanout", "missing"})},
+      {"cache-size", limit_between(1, 20)},
+      {"cache-ttl", limit_between(1, 1500)},
       {"consumer-timeout", limit_between(1000, 3000)},
       {"dead-letter-exchange", word_of({"", "", "", "", "amq.fanout", "missing"})},
       {"dead-letter-routing-key", word_of({"q"})},  // make_value() appends a number
       {"dead-letter-strategy", word_of({"at-least-once", "at-least-once", "at-most-once"})},
+      {"deduplication-header", word_of({"x-deduplication-header", "missing"})},
+      {"deduplication-property", word_of({"message-id"})},
       {"default-delivery-limit", number_between(1, 20)},
       {"delayed-retry-max", number_between(1, 500)},
       {"delayed-retry-min", number_between(1, 200)},
@@ -63,6 +71,7 @@ const std::map<std::string_view, MakeValue>& value_makers() {
       {"max-length", limit_between(1, 12)},
       {"max-length-bytes", limit_between(kBodyBytesMax, 10 * kBodyBytesMax)},
       {"max-priority", number_between(0, 5)},
+      {"message-deduplication", [](Rng& rng) { return amqp::Value(!rng.one_in(8)); }},
       {"message-ttl", limit_between(0, 1500)},
       {"overflow", word_of({"drop-head", "reject-publish", "reject-publish", "reject-publish-dlx"})},
       {"partitions", number_between(1, 4)},
@@ -110,6 +119,7 @@ bool conflicts(const amqp::Table& definition, std::string_view key) {
   return std::ranges::any_of(definition.entries, [key](const auto& entry) {
     const std::string_view other = entry.first;
     return (key.starts_with("federation") && other.starts_with("federation")) ||
+           (key.starts_with("x-deduplication") && other.starts_with("x-deduplication")) ||
            (key == "partitions" && other == "expires") || (key == "expires" && other == "partitions");
   });
 }
@@ -131,7 +141,7 @@ Features::Features(SimContext& sim, std::uint64_t seed)
 
 void Features::check_tables() {
   const auto require_value = [this](std::string_view key) {
-    if (!value_makers().contains(key)) sim_.fail(kUsesAllTables, "it has no value for '{}'", key);
+    if (!value_makers().contains(without_prefix(key))) sim_.fail(kUsesAllTables, "it has no value for '{}'", key);
   };
   for (const broker::QueueType type : kDeclarableTypes)
     for (const broker::ArgumentSpec& argument : broker::queue_type_info(type).arguments)
@@ -157,7 +167,7 @@ std::vector<std::string_view> Features::subset(const std::vector<std::string_vie
 
 amqp::Value Features::make_value(std::string_view key, std::size_t queue) {
   if (key == "dead-letter-routing-key") return std::string_view(queue_name(rng_.below(queue + 1)));
-  return value_makers().at(key)(rng_);
+  return value_makers().at(without_prefix(key))(rng_);
 }
 
 broker::QueueDefinition Features::make_queue(std::size_t number) {
@@ -189,8 +199,9 @@ void Features::complete_arguments(broker::QueueDefinition& queue, std::size_t nu
   if (is_set("x-dead-letter-exchange") && !rng_.one_in(4)) require("x-dead-letter-routing-key");
   if (is_set("x-delayed-retry-type")) require("x-delayed-retry-min");
   if (queue.auto_delete || queue.exclusive() || is_set("x-expires") || is_set("x-single-active-consumer") ||
-      is_set("x-delayed-retry-type"))
+      is_set("x-delayed-retry-type") || is_set("x-message-deduplication"))
     arguments.erase("x-partitions");
+  if (is_set("x-deduplication-property")) arguments.erase("x-deduplication-header");
 }
 
 broker::PolicyDefinition Features::make_policy(std::size_t queues, const std::vector<std::string>& nodes) {
@@ -218,6 +229,10 @@ broker::PolicyDefinition Features::make_policy(std::size_t queues, const std::ve
     for (const std::string_view key : {"delayed-retry-type", "delayed-retry-min"})
       policy.definition.set(key, make_value(key, 0));
     policy.definition.erase("partitions");
+  }
+  if (policy.definition.find("x-message-deduplication") != nullptr) {
+    policy.definition.erase("partitions");
+    policy.apply_to = ApplyTo::queues;
   }
   if (const auto error = broker::check_new_policy(policy)) sim_.fail(kUsesAllTables, "{}", error->text);
   return policy;

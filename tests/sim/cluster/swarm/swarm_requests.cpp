@@ -242,6 +242,10 @@ amqp::Properties SwarmChannel::choose_properties(MessageHistory& message) {
   if (uses("x-partition-key")) properties.headers.set("x-partition-key", static_cast<std::int64_t>(rng.below(8)));
   if (message.exchange && !rng.one_in(4))
     properties.headers.set("x-delay", static_cast<std::int64_t>(rng.below(kDelayMax_ms)));
+  // Every key is new, so deduplication must not drop any message, even if it returns as a dead letter.
+  properties.message_id = std::to_string(shared_.history.messages.size());
+  if (shared_.features.has("x-deduplication-header"))
+    properties.headers.set("x-deduplication-header", std::string_view(*properties.message_id));
   properties.has_headers = !properties.headers.empty();
   return properties;
 }

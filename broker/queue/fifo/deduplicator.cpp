@@ -1,0 +1,91 @@
+#include "broker/queue/fifo/deduplicator.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "amqp/properties.hpp"
+#include "base/limits.hpp"
+#include "base/sha256.hpp"
+
+namespace warren::broker {
+namespace {
+
+// check() is exact, so expired keys may wait this long to be removed together.
+constexpr Instant kTrimDelay_ms = 1000;
+// With this prefix, a UUID still fits into one block of SHA-256.
+constexpr std::ptrdiff_t kPrefixBytes = 16;
+
+KeyDigest digest_of_key(std::string_view prefix, std::string_view type, std::string_view key) {
+  const Sha256 hash = sha256({prefix, type, key});
+  KeyDigest digest;
+  std::copy_n(hash.begin(), digest.size(), digest.begin());
+  return digest;
+}
+
+// A client may send the same number with another width when it retries, so integers compare by value.
+std::optional<KeyDigest> digest_of_value(std::string_view prefix, amqp::Value value) {
+  if (value.get<amqp::Void>() != nullptr) return {};
+  if (const auto* bytes = value.get<amqp::ByteArray>())
+    return bytes->bytes.empty() ? std::nullopt : std::optional(digest_of_key(prefix, "s", bytes->bytes));
+  if (const std::optional<std::int64_t> number = amqp::as_integer(value)) value = *number;
+  amqp::Table table;
+  table.set("", std::move(value));
+  ByteBuffer encoded;
+  amqp::encode_table(table, encoded);
+  return digest_of_key(prefix, "v", encoded.view());
+}
+
+}  // namespace
+
+void Deduplicator::apply_settings(const DeduplicationSettings& settings) {
+  settings_ = settings;
+  const std::string_view mode = settings.has_window() ? "/window/" : "/queue/";
+  const Sha256 hash = sha256({std::to_string(settings.scope), mode, settings.header.value_or("")});
+  prefix_.assign(hash.begin(), hash.begin() + kPrefixBytes);
+}
+
+std::optional<KeyDigest> Deduplicator::digest_of(const Message& message) const {
+  amqp::PropertiesView properties;
+  if (!amqp::scan_properties(message.properties(), properties)) return {};
+  const std::optional<std::string_view> text =
+      settings_.header ? amqp::find_text_in_table(properties.headers, *settings_.header) : properties.message_id;
+  if (text) return text->empty() ? std::nullopt : std::optional(digest_of_key(prefix_, "s", *text));
+  std::optional<amqp::Value> value = amqp::find_in_table(properties.headers, *settings_.header);
+  return value ? digest_of_value(prefix_, *std::move(value)) : std::nullopt;
+}
+
+Instant Deduplicator::window_start(Instant now) const {
+  return settings_.ttl_ms ? now - *settings_.ttl_ms : std::numeric_limits<Instant>::min();
+}
+
+Deduplicator::Verdict Deduplicator::check(const Enqueue& publish, KeyTable* keys, Instant now) {
+  const MessageTraits& traits = publish.message->traits();
+  // No publisher will retry a message that the broker moves, and it must not start a window either.
+  const bool is_moved = publish.origin != PublishOrigin::client || traits.dead_lettered;
+  if (is_moved && settings_.has_window()) return {};
+  const std::optional<KeyDigest> digest = digest_of(*publish.message);
+  if (!digest) return {};
+  if (!is_moved && keys != nullptr && keys->contains(*digest, traits.persistent, window_start(now))) {
+    ++duplicates_;
+    return {.is_duplicate = true};
+  }
+  return {.key = DeduplicationKey{.accepted_at = now,
+                                  .digest = *digest,
+                                  .is_persistent = traits.persistent,
+                                  .has_window = settings_.has_window()}};
+}
+
+void Deduplicator::trim(KeyTable& keys, const Now& now) const {
+  const auto keys_max = static_cast<std::size_t>(settings_.keys_max.value_or(INT64_MAX));
+  while (!keys.empty() && (keys.size() > keys_max || keys.oldest().accepted_at <= window_start(now.instant_ms) ||
+                           keys.oldest().has_window != settings_.has_window()))
+    keys.expire_oldest();
+  if (keys.size() > limits::kDeduplicationKeysMax) keys.evict(keys.size() - limits::kDeduplicationKeysMax, now);
+}
+
+Instant Deduplicator::deadline(const KeyTable& keys) const {
+  return keys.empty() || !settings_.ttl_ms ? kNever : keys.oldest().accepted_at + *settings_.ttl_ms + kTrimDelay_ms;
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,50 @@
+// Decides which publishes a queue drops as duplicates, and how long it remembers their keys (decision 86).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/time.hpp"
+#include "broker/queue/queue_protocol.hpp"
+#include "broker/queue/settings.hpp"
+#include "broker/queue/storage/key_table.hpp"
+
+namespace warren::broker {
+
+// The owner's deduplication rules. The keys themselves are part of the queue's contents, which outlive this object.
+class Deduplicator {
+ public:
+  explicit Deduplicator(const DeduplicationSettings& settings) { apply_settings(settings); }
+
+  // Existing keys stay valid if only the limits of the window change.
+  void apply_settings(const DeduplicationSettings& settings);
+
+  struct Verdict {
+    bool is_duplicate = false;
+    // The key to remember if the queue accepts the message. Its position is not set yet.
+    std::optional<DeduplicationKey> key = {};
+  };
+  // Classifies a publish, and counts it if it is a duplicate. `keys`: null if the queue has never had a key.
+  Verdict check(const Enqueue& publish, KeyTable* keys, Instant now);
+  // Expires the keys that are outside the window, or that belong to the other mode.
+  void trim(KeyTable& keys, const Now& now) const;
+  // When trim() should be called again, or kNever.
+  Instant deadline(const KeyTable& keys) const;
+
+  // The number of duplicates since this node became the queue's owner.
+  std::uint64_t duplicates() const { return duplicates_; }
+
+ private:
+  // Returns none if the message has no key, or an empty one.
+  std::optional<KeyDigest> digest_of(const Message& message) const;
+  // Keys that were accepted at this time or earlier are outside the window.
+  Instant window_start(Instant now) const;
+
+  DeduplicationSettings settings_;
+  // Hashed before each key, so that keys from another queue, mode or source never match.
+  std::string prefix_;
+  std::uint64_t duplicates_ = 0;
+};
+
+}  // namespace warren::broker

@@ -1,0 +1,34 @@
+// The deduplication key of one message, and its encoding in the WAL, in the store and between nodes.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
+
+namespace warren::broker {
+
+// The first 160 bits of a key's SHA-256 hash. Finding two keys with the same digest takes about 2^80 attempts.
+using KeyDigest = std::array<std::uint8_t, 20>;
+
+struct DeduplicationKey {
+  Position position = 0;    // of the message that was accepted with the key
+  Instant accepted_at = 0;  // on this node's clock
+  KeyDigest digest = {};
+  bool is_persistent = false;  // the message is persistent, so a durable queue stores the key
+  bool has_window = false;     // the key lasts for the queue's window; otherwise until its message leaves the queue
+  friend bool operator==(const DeduplicationKey&, const DeduplicationKey&) = default;
+};
+
+// Appends for each key: its position minus the previous one, its time minus the previous one (zigzag), an octet of
+// flags and the digest. Times are converted with to_wall(`clock`). Requires: the positions are strictly ascending.
+void encode_keys(std::span<const DeduplicationKey> keys, const Now& clock, ByteBuffer& out);
+// Appends the decoded keys. Returns false if the bytes are invalid.
+bool decode_keys(std::string_view encoded, const Now& clock, std::vector<DeduplicationKey>& keys);
+
+}  // namespace warren::broker

@@ -1,0 +1,188 @@
+#include "broker/queue/storage/key_table.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <cstring>
+#include <utility>
+
+#include "base/check.hpp"
+#include "base/table_hash.hpp"
+
+namespace warren::broker {
+namespace {
+
+constexpr std::size_t kBucketsMin = 16;
+// Gaps in the middle are erased once they exceed this share of the entries, because that moves every entry.
+constexpr std::size_t kEntriesPerGapMin = 4;
+
+}  // namespace
+
+// Positions are distinct, so the index is at most the distance from the first position. Usually it is exactly that.
+std::size_t KeyTable::lower_bound(Position position) const {
+  if (empty() || position <= oldest().position) return 0;
+  const std::size_t end = std::min<Position>(position - oldest().position, entries_.size());
+  if (entries_[end - 1].key.position < position) return end;
+  const auto found = std::partition_point(entries_.begin(), entries_.begin() + static_cast<std::ptrdiff_t>(end),
+                                          [position](const Entry& entry) { return entry.key.position < position; });
+  return static_cast<std::size_t>(found - entries_.begin());
+}
+
+PositionSet KeyTable::positions() const {
+  PositionSet set;
+  for (const Entry& entry : entries_)
+    if (!entry.is_gap) set.append(entry.key.position, entry.key.position);
+  return set;
+}
+
+void KeyTable::collect(PositionRange range, std::size_t count_max, std::vector<DeduplicationKey>& keys) const {
+  auto at = entries_.begin() + static_cast<std::ptrdiff_t>(lower_bound(range.first));
+  for (; at != entries_.end() && at->key.position <= range.last && keys.size() < count_max; ++at)
+    if (!at->is_gap) keys.push_back(at->key);
+}
+
+// ---- the index ----
+
+// Multiply-shift hashing (Dietzfelbinger et al. 1997).
+KeyTable::Number& KeyTable::bucket_of(const KeyDigest& digest) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, digest.data(), sizeof word);
+  return buckets_[word * multiplier_ >> (64 - std::countr_zero(buckets_.size()))];
+}
+
+void KeyTable::build_index() {
+  multiplier_ = table_hash("deduplication") | 1;
+  first_number_ = 1;
+  buckets_ = std::vector<Number>(std::max(kBucketsMin, std::bit_ceil(entries_.size())));
+  Number number = first_number_;
+  for (Entry& entry : entries_) entry.previous = std::exchange(bucket_of(entry.key.digest), number++);
+}
+
+bool KeyTable::contains(const KeyDigest& digest, bool must_be_persistent, Instant time) {
+  const bool is_too_small = buckets_.empty() || entries_.size() > buckets_.size() + buckets_.size() / 4;
+  if (is_too_small || buckets_.size() > std::max(kBucketsMin, 4 * entries_.size())) build_index();
+  std::size_t end = entries_.size();
+  for (Number at = bucket_of(digest) - first_number_; at < end; at = entries_[at].previous - first_number_) {
+    const DeduplicationKey& key = entries_[at].key;
+    if (key.digest == digest && !entries_[at].is_gap && key.accepted_at > time &&
+        (key.is_persistent || !must_be_persistent))
+      return true;
+    end = at;
+  }
+  return false;
+}
+
+// ---- changes ----
+
+void KeyTable::append(const DeduplicationKey& key) {
+  const auto number = static_cast<Number>(first_number_ + entries_.size());
+  entries_.push_back({key, buckets_.empty() ? 0 : std::exchange(bucket_of(key.digest), number)});
+  without_window_ += key.has_window ? 0 : 1;
+}
+
+// Only a catch-up adds keys before the end. The entries behind them are mostly those that have arrived since it began.
+void KeyTable::add(std::span<const DeduplicationKey> keys) {
+  if (keys.empty()) return;
+  std::vector<DeduplicationKey> later;
+  if (!empty() && keys.front().position <= newest().position) {
+    collect({keys.front().position, newest().position}, entries_.size(), later);
+    const std::size_t kept = lower_bound(keys.front().position);
+    for (std::size_t at = kept; at < entries_.size(); ++at) make_gap(entries_[at]);
+    gaps_ -= entries_.size() - kept;
+    entries_.resize(kept);
+    buckets_ = std::vector<Number>();
+  }
+  auto next = later.begin();
+  for (const DeduplicationKey& key : keys) {
+    for (; next != later.end() && next->position <= key.position; ++next)
+      if (next->position != key.position) append(*next);
+    append(key);
+  }
+  for (; next != later.end(); ++next) append(*next);
+}
+
+void KeyTable::make_gap(Entry& entry) {
+  if (std::exchange(entry.is_gap, true)) return;
+  ++gaps_;
+  without_window_ -= entry.key.has_window ? 0 : 1;
+}
+
+void KeyTable::erase_gaps() {
+  for (; !empty() && entries_.front().is_gap; ++first_number_, --gaps_) entries_.pop_front();
+  // Gaps at the end leave newest first, so each one is at the head of its chain.
+  for (; !empty() && entries_.back().is_gap; --gaps_) {
+    if (!buckets_.empty()) bucket_of(newest().digest) = entries_.back().previous;
+    entries_.pop_back();
+  }
+  if (empty() && buckets_.size() > kBucketsMin) buckets_ = std::vector<Number>();
+  if (gaps_ * kEntriesPerGapMin <= entries_.size()) return;
+  std::erase_if(entries_, [](const Entry& entry) { return entry.is_gap; });
+  gaps_ = 0;
+  buckets_ = std::vector<Number>();
+}
+
+void KeyTable::expire_oldest() {
+  expired_through_ = std::max(expired_through_, oldest().position);
+  has_stored_changes_ |= oldest().is_persistent;
+  make_gap(entries_.front());
+  erase_gaps();
+}
+
+void KeyTable::expire_through(Position last) {
+  while (!empty() && oldest().position <= last) expire_oldest();
+}
+
+void KeyTable::evict(std::size_t count, const Now& now) {
+  for (; count > 0; --count) {
+    evictions_ = {evictions_.keys + 1, now.wall_s, now.instant_ms - oldest().accepted_at};
+    expire_oldest();
+  }
+}
+
+// The recorded range ends at the newest key, so that it cannot cover a key that is added before the next flush().
+void KeyTable::forget(PositionRange range) {
+  if (empty() || range.first > newest().position) return;
+  range.last = std::min(range.last, newest().position);
+  forgotten_.push_back(range);
+  has_stored_changes_ = true;
+  for (std::size_t at = lower_bound(range.first); at < entries_.size() && entries_[at].key.position <= range.last; ++at)
+    make_gap(entries_[at]);
+  erase_gaps();
+}
+
+void KeyTable::end_with_messages(Position first, Position last) {
+  for (std::size_t at = lower_bound(first); at < entries_.size() && entries_[at].key.position <= last; ++at)
+    if (!entries_[at].key.has_window) make_gap(entries_[at]);
+  erase_gaps();
+}
+
+void KeyTable::keep_only_for(const PositionSet& messages) {
+  for (Entry& entry : entries_)
+    if (!entry.key.has_window && !messages.contains(entry.key.position)) make_gap(entry);
+  erase_gaps();
+}
+
+void KeyTable::flush(QueueId queue, WalRecordWriter& wal, WalRecordWriter* replication) {
+  const bool is_for_wal = std::exchange(has_stored_changes_, false) && is_durable_;
+  for (WalRecordWriter* records : {is_for_wal ? &wal : nullptr, replication}) {
+    if (records == nullptr) continue;
+    for (const PositionRange& range : forgotten_) records->keys_forgotten(queue, range);
+    if (expired_through_ != 0) records->keys_expired(queue, expired_through_);
+  }
+  expired_through_ = 0;
+  forgotten_ = std::vector<PositionRange>();
+}
+
+void KeyTable::check_invariants() const {
+  Position last = 0;
+  std::size_t gaps = 0;
+  std::size_t without_window = 0;
+  for (const Entry& entry : entries_) {
+    WARREN_CHECK(std::exchange(last, entry.key.position) < entry.key.position, "keys are in order of their positions");
+    gaps += entry.is_gap ? 1 : 0;
+    without_window += !entry.is_gap && !entry.key.has_window ? 1 : 0;
+  }
+  WARREN_CHECK(gaps == gaps_ && without_window == without_window_, "the entries of a key table are counted");
+  WARREN_CHECK(empty() || (!entries_.front().is_gap && !entries_.back().is_gap), "a key table has no gap at its ends");
+}
+
+}  // namespace warren::broker

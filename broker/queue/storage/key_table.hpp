@@ -1,0 +1,110 @@
+// The deduplication keys that one replica of a queue remembers (decision 86).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <span>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "broker/queue/storage/deduplication_key.hpp"
+#include "broker/queue/storage/position_set.hpp"
+#include "broker/queue/storage/wal_records.hpp"
+
+namespace warren::broker {
+
+// Keeps keys in the order of their messages' positions, so the oldest key is always at the front. The table decides
+// nothing: the owner's Deduplicator does, and a mirror applies the owner's records.
+//
+// A key must never outlive a message that was lost, because the publisher's retry would then be dropped. Keys leave in
+// three ways:
+// - They *expire*, oldest first. It is harmless if an expired key returns after a restart.
+// - They are *forgotten* when their messages may be lost. Such a key must not return.
+// - A key without a window ends with its message. That needs no record, because each replica sees the removal.
+class KeyTable {
+ public:
+  // The most memory that a key takes, with its share of the index.
+  static constexpr std::size_t kKeyBytes = 60;
+
+  // `is_durable`: the WAL gets the changes that concern persistent messages.
+  explicit KeyTable(bool is_durable) : is_durable_(is_durable) {}
+
+  bool empty() const { return entries_.empty(); }
+  std::size_t size() const { return entries_.size() - gaps_; }
+  std::size_t heap_bytes() const { return entries_.size() * kKeyBytes; }
+  // Both require that the table is not empty.
+  const DeduplicationKey& oldest() const { return entries_.front().key; }
+  const DeduplicationKey& newest() const { return entries_.back().key; }
+  PositionSet positions() const;
+  // Appends the keys in `range` to `keys`, in order, until that list contains `count_max` keys.
+  void collect(PositionRange range, std::size_t count_max, std::vector<DeduplicationKey>& keys) const;
+
+  // Whether a key with this digest was accepted after `time`. `must_be_persistent`: ignore those of transient messages.
+  // The first call builds the index, so a mirror never has one.
+  bool contains(const KeyDigest& digest, bool must_be_persistent, Instant time);
+
+  // Adds keys, and replaces those at the same positions. Writes no record. Requires: the positions are strictly
+  // ascending.
+  void add(std::span<const DeduplicationKey> keys);
+  // Requires: the table is not empty.
+  void expire_oldest();
+  void expire_through(Position last);
+  // Expires the `count` oldest keys before their time, to free memory. Requires: count <= size().
+  void evict(std::size_t count, const Now& now);
+  void forget(PositionRange range);
+  // The messages at first..last have left the queue.
+  void on_removed(Position first, Position last) {
+    if (without_window_ != 0) end_with_messages(first, last);
+  }
+  // Ends the keys without a window whose messages are not in `messages`.
+  void keep_only_for(const PositionSet& messages);
+  // Writes the records of the keys that have expired or were forgotten since the last call. `replication` may be null.
+  void flush(QueueId queue, WalRecordWriter& wal, WalRecordWriter* replication);
+
+  struct Evictions {
+    std::uint64_t keys = 0;
+    WallSeconds last_at_s = 0;   // when the last key was evicted
+    std::int64_t window_ms = 0;  // how long that key had been remembered
+  };
+  const Evictions& evictions() const { return evictions_; }
+
+  void check_invariants() const;
+
+ private:
+  // The index numbers the entries consecutively. The numbers wrap around, which can only lengthen a search.
+  using Number = std::uint32_t;
+  struct Entry {
+    DeduplicationKey key;
+    Number previous = 0;  // the next older entry in the same bucket; valid only if it is older than this one
+    bool is_gap = false;  // the key has left, and the entry waits to be erased
+  };
+  using Entries = std::deque<Entry>;
+
+  // Returns the index of the first entry whose position is at least `position`.
+  std::size_t lower_bound(Position position) const;
+  void append(const DeduplicationKey& key);
+  void end_with_messages(Position first, Position last);
+  void make_gap(Entry& entry);
+  void erase_gaps();
+  void build_index();
+  Number& bucket_of(const KeyDigest& digest);
+
+  Entries entries_;                 // strictly ascending by position; the first and the last one are no gaps
+  std::size_t gaps_ = 0;            // the number of entries that are gaps
+  std::size_t without_window_ = 0;  // the number of keys that end with their messages
+  // For each bucket, the number of its newest entry. A chain ends at a number that is not in the table, so removing the
+  // oldest entry needs no update (as in the hash chains of zlib). Empty: there is no index.
+  std::vector<Number> buckets_;
+  Number first_number_ = 1;       // the number of the first entry
+  std::uint64_t multiplier_ = 1;  // odd and secret, so that no client can fill one bucket
+  // What the next flush() records.
+  Position expired_through_ = 0;  // 0: no key has expired
+  std::vector<PositionRange> forgotten_;
+  bool has_stored_changes_ = false;  // one of these keys may be on disk
+  const bool is_durable_;
+  Evictions evictions_;
+};
+
+}  // namespace warren::broker
