@@ -102,18 +102,20 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
   if (disks_) nodes = 3 + rng_.below(2) * rng_.below(3);
   if (mix == Mix::overload) nodes = rng_.one_in(3) ? 2 : 3;
   if (mix == Mix::everyday) nodes = 2 + rng_.below(2);
+  if (mix == Mix::retries) nodes = rng_.one_in(4) ? 2 : 3;
   if (nodes == 0)
     nodes = two           ? 2
             : needs_three ? 3 + rng_.below(4)
                           : 2 + rng_.below(quorum_ || links_ || swarm_ || mix == Mix::pauses ? 4 : 6);
   if (elastic_ && !two) ++nodes;
   create_members(nodes);
-  const bool is_scripted = mix == Mix::overload || mix == Mix::everyday;
+  const bool is_scripted = mix == Mix::overload || mix == Mix::everyday || mix == Mix::retries;
   if (mix != Mix::membership && !is_scripted && !is_elastic && !is_for_counting) plan_upgrade();
   if (elastic_) elastic_->choose_zones();
   if (mix == Mix::pauses) pauses_.emplace(*this, rng_.next());
   if (mix == Mix::overload) overload_.emplace(*this, rng_.next());
   if (mix == Mix::everyday) everyday_.emplace(*this, rng_.next());
+  if (mix == Mix::retries) retries_.emplace(*this, rng_.next());
   if (is_for_counting || pauses_ || is_scripted) return;
   if (mix == Mix::partitions) {
     plan_partitions();
@@ -177,7 +179,8 @@ void World::form_by_operator() {
   run_until(sim_.now + 300 * kMilli);
   for (const auto& member : members_) {
     const bool is_needed = scenario_ == Scenario::split || scenario_ == Scenario::failovers || pauses_ || overload_ ||
-                           everyday_ || ((mix_ == Mix::partitions || swarm_ || disks_) && member->index < 3);
+                           everyday_ || retries_ ||
+                           ((mix_ == Mix::partitions || swarm_ || disks_) && member->index < 3);
     if (member->member || (!is_needed && rng_.one_in(5))) continue;
     propose(founder, broker::AddNode{member->identity.name, member->identity.kind, "h", 1, 0, kFeatureLevel},
             {.joiner = member->index});

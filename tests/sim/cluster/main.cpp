@@ -20,7 +20,7 @@ const std::map<std::string_view, Mix> kMixes{
     {"partitions", Mix::partitions}, {"registry", Mix::registry},     {"quorum", Mix::quorum},
     {"shovels", Mix::shovels},       {"swarm", Mix::swarm},           {"disks", Mix::disks},
     {"elastic", Mix::elastic},       {"pauses", Mix::pauses},         {"overload", Mix::overload},
-    {"everyday", Mix::everyday},
+    {"everyday", Mix::everyday},     {"retries", Mix::retries},
 };
 
 struct Options {
@@ -66,7 +66,7 @@ int main(int count, char** arguments) {
     fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix MIX] [--story]\n");
     fmt::print(
         "MIX: mirrors, failovers, membership, partitions, registry, quorum, disks, shovels, swarm, elastic, "
-        "pauses, overload or everyday\n");
+        "pauses, overload, everyday or retries\n");
     fmt::print("--count-messages NODES: counts the messages between that many nodes, at least three\n");
     return 64;
   }

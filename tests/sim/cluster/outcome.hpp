@@ -27,7 +27,8 @@ enum class Mix : std::uint8_t {
   elastic,
   pauses,
   overload,
-  everyday
+  everyday,
+  retries
 };
 
 struct Outcome {

@@ -32,6 +32,8 @@ Outcome World::run() {
     overload_->run();
   else if (everyday_)
     everyday_->run();
+  else if (retries_)
+    retries_->run();
   else if (pauses_)
     pauses_->run();
   else

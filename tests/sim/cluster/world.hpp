@@ -34,6 +34,7 @@
 #include "tests/sim/cluster/pauses/pause_work.hpp"
 #include "tests/sim/cluster/quorum/quorum_work.hpp"
 #include "tests/sim/cluster/registry/registry_work.hpp"
+#include "tests/sim/cluster/retries/retry_work.hpp"
 #include "tests/sim/cluster/streams/stream_work.hpp"
 #include "tests/sim/cluster/swarm/swarm_work.hpp"
 #include "tests/sim/cluster/world_events.hpp"
@@ -61,6 +62,7 @@ class World {
   friend class QuorumWork;
   friend class StampChecks;
   friend class RegistryWork;
+  friend class RetryWork;
   friend class Script;
   friend class StreamWork;
   friend class SwarmWork;
@@ -373,6 +375,7 @@ class World {
   std::optional<EverydayWork> everyday_;
   std::optional<OverloadWork> overload_;
   std::optional<PauseWork> pauses_;
+  std::optional<RetryWork> retries_;
   std::optional<StreamWork> streams_;
   std::optional<SwarmWork> swarm_;
   std::multimap<Micros, ScheduledEvent> schedule_;
