@@ -17,7 +17,8 @@ constexpr std::uint64_t broker::ChurnCounts::*kChurn[] = {
 
 constexpr std::uint64_t broker::QueueHostCounts::*kQueues[] = {
     &broker::QueueHostCounts::dead_confirmed, &broker::QueueHostCounts::disk_reads,
-    &broker::QueueHostCounts::disk_writes, &broker::QueueHostCounts::deleted};
+    &broker::QueueHostCounts::disk_writes,    &broker::QueueHostCounts::deleted,
+    &broker::QueueHostCounts::duplicates,     &broker::QueueHostCounts::evicted_keys};
 
 }  // namespace
 

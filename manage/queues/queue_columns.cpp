@@ -251,6 +251,13 @@ std::optional<std::int64_t> delivery_limit(const QueueListing& listing) {
   return quorum->delivery_limit;
 }
 
+// Null if the queue does not deduplicate.
+template <std::uint64_t (*kGet)(const broker::DeduplicationStats&)>
+std::optional<std::uint64_t> deduplication(const QueueListing& listing) {
+  if (listing.stats == nullptr || !listing.stats->deduplication) return {};
+  return kGet(*listing.stats->deduplication);
+}
+
 // The field is left out if the cell is an empty text.
 constexpr ColumnSpec unless_empty(const char* name) {
   return unless_null({name, name, [](const JsonValue& cell) { return cell == JsonValue("") ? JsonValue() : cell; }});
@@ -411,6 +418,9 @@ constexpr QueueColumn kQueueColumns[] = {
     {.spec = texts_column(unless_empty("online")), .value = online_cell, .source = CellSource::catalog},
     {.spec = unless_null("messages_dlx"), .value = unconfirmed_dead, .merge = PartitionMerge::sum},
     {.spec = unless_null("delivery_limit"), .value = delivery_limit},
+    {.spec = unless_null("duplicates_dropped"), .value = deduplication<duplicates_of>},
+    {.spec = unless_null("deduplication_keys"), .value = deduplication<keys_of>},
+    {.spec = unless_null("deduplication_keys_evicted"), .value = deduplication<evicted_keys_of>},
     {.spec = unless_null("first_offset"), .value = first_offset_cell},
     {.spec = unless_null("committed_offset"), .value = committed_offset_cell},
     {.spec = unless_null("segments"), .value = segments_cell},

@@ -1,5 +1,5 @@
-// The metrics of the counters in `message_stats` of a queue. A metric that shows a column is defined in the row of that
-// column, in queue_columns.cpp.
+// The metrics of the counters in `message_stats` of a queue, and those of deduplication. A metric that shows a column
+// is defined in the row of that column, in queue_columns.cpp.
 #include "manage/core/metric_table.hpp"
 
 namespace warren::manage {
@@ -10,6 +10,13 @@ using broker::MessageCounts;
 template <auto Member>
 double queue_count(const QueueListing& queue) {
   return queue.traffic == nullptr ? 0 : counter_in(&queue.traffic->counts, Member);
+}
+
+// Only a queue that deduplicates has a sample.
+template <std::uint64_t (*kGet)(const broker::DeduplicationStats&)>
+double deduplication_value(const QueueListing& queue) {
+  const bool has_value = queue.stats != nullptr && queue.stats->deduplication;
+  return has_value ? static_cast<double>(kGet(*queue.stats->deduplication)) : kNoSample;
 }
 
 }  // namespace
@@ -38,6 +45,13 @@ std::span<const Metric> queue_traffic_metrics() {
        object, queue_count<&MessageCounts::get_empty>, message_counter<&MessageCounts::get_empty>},
       {"channel_queue_exchange_metrics", "queue_messages_published_total", counter, "Messages routed to the queue",
        object, queue_count<&MessageCounts::publish>, message_counter<&MessageCounts::routed>},
+      {"queue_deduplication_metrics", "queue_duplicates_dropped_total", counter, "Publishes dropped as duplicates",
+       object, deduplication_value<duplicates_of>, queue_host_counter<&broker::QueueHostCounts::duplicates>},
+      {"queue_deduplication_metrics", "queue_deduplication_keys", gauge, "Deduplication keys that the queue remembers",
+       object, deduplication_value<keys_of>},
+      {"queue_deduplication_metrics", "queue_deduplication_keys_evicted_total", counter,
+       "Deduplication keys forgotten early because of the memory limit", object, deduplication_value<evicted_keys_of>,
+       queue_host_counter<&broker::QueueHostCounts::evicted_keys>},
   };
   return kRows;
 }

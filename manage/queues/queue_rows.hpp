@@ -52,6 +52,11 @@ struct QueueListing {
   std::vector<CatchUpProgress> catch_ups = {};             // for the column kCatchUps
 };
 
+// The values that both listings and metrics show.
+inline std::uint64_t duplicates_of(const broker::DeduplicationStats& stats) { return stats.duplicates; }
+inline std::uint64_t keys_of(const broker::DeduplicationStats& stats) { return stats.keys; }
+inline std::uint64_t evicted_keys_of(const broker::DeduplicationStats& stats) { return stats.evictions.keys; }
+
 // In the row of one exclusive queue in the HTTP API: its connection.
 inline constexpr std::string_view kOwnerDetails = "owner_pid_details";
 

@@ -9,6 +9,7 @@
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/definitions/mirror_keys.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/queue/deduplication_arguments.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/rules.hpp"
@@ -19,6 +20,7 @@ namespace {
 constexpr std::uint64_t kBacklogMin = 1000;
 constexpr broker::StatsInterval kRecentIntervals = 6;
 constexpr std::uint64_t kLoopRequeuesMin = 10;
+constexpr WallSeconds kEvictionsReportedFor_s = 3600;
 
 class QueueRules {
  public:
@@ -109,6 +111,26 @@ class QueueRules {
       });
   }
 
+  void examine_deduplication() {
+    if (const std::string obstacle = deduplication_obstacle(); !obstacle.empty())
+      return add("deduplication_without_effect", Severity::warning, [&] {
+        return Problem{fmt::format("does not deduplicate messages as it was asked to, because {}.", obstacle),
+                       {{"Use a classic or quorum queue without partitions, on a fully upgraded cluster. To change an "
+                         "argument, delete the queue and declare it again."}}};
+      });
+    if (!stats_.deduplication || stats_.deduplication->evictions.keys == 0) return;
+    const broker::KeyTable::Evictions& evictions = stats_.deduplication->evictions;
+    if (examined_.now_s - evictions.last_at_s < kEvictionsReportedFor_s)
+      add("deduplication_window_shortened", Severity::warning, [&] {
+        return Problem{
+            fmt::format("remembers deduplication keys for only {}, and has forgotten {} early to stay within "
+                        "its memory limit. A later retry is enqueued again.",
+                        duration_text(evictions.window_ms / 1000), counted(evictions.keys, "key")),
+            {{"Lower x-cache-ttl or x-cache-size on the queues with the most deduplication_keys, or raise "
+              "the memory high watermark."}}};
+      });
+  }
+
   void examine_dead_letter_target() {
     if (!settings_.dead_letter) return;
     const std::string& name = settings_.dead_letter->exchange;
@@ -148,6 +170,16 @@ class QueueRules {
   Remedy purge() const {
     return {
         "If the messages are not needed, remove them.", {command("purge_queue")}, "the ready messages of the queue"};
+  }
+
+  // Returns why a request for deduplication has no effect, or an empty string. A partitioned queue reports this once.
+  std::string deduplication_obstacle() const {
+    if (queue_.is_hidden()) return {};
+    if (const auto invalid = broker::check_deduplication_values(queue_.arguments))
+      return fmt::format("its argument {} is invalid: {}", invalid->name, invalid->reason);
+    if (!broker::asks_for_deduplication(queue_.arguments, policy_ ? &policy_->settings : nullptr)) return {};
+    if (!settings_.deduplication) return queue_.is_partition() ? "it is partitioned" : "it is a stream";
+    return catalog_.feature_level() < kDeduplication.level ? "not all nodes have been upgraded" : "";
   }
 
   bool has_second_node() const {
@@ -278,6 +310,7 @@ void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
   else
     rules.examine_consumers();
   rules.examine_losses();
+  rules.examine_deduplication();
   if (!examined.definition.is_hidden()) rules.examine_dead_letter_target();
   find_partition_problems(examined, problems);
 }

@@ -143,6 +143,11 @@ const detailsView = (queue) => section("Details", facts({
   "Consumer capacity": percent(queue.consumer_capacity),
   Memory: bytes(queue.memory),
   ...(queue.type === "stream" ? { "First offset": count(queue.first_offset), "Last offset": count(queue.committed_offset) } : {}),
+  ...(queue.duplicates_dropped === undefined ? {} : {
+    "Duplicates dropped": count(queue.duplicates_dropped),
+    "Deduplication keys": count(queue.deduplication_keys),
+    "Keys forgotten early": count(queue.deduplication_keys_evicted),
+  }),
 }));
 
 /** @param {Queue} queue @param {string[]} nodes of the cluster */

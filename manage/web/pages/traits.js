@@ -24,6 +24,13 @@ export const hasLengthLimit = (queue) => ["max-length", "max-length-bytes"].some
 /** @param {Queue} queue */
 export const hasSingleConsumer = (queue) => queue.arguments?.["x-single-active-consumer"] === true;
 
+/**
+ * The argument takes precedence over the policy, whose key has the same name.
+ * @param {Queue} queue
+ */
+const deduplicates = (queue) => !queue.partitions && queue.type !== "stream" &&
+  (queue.arguments?.["x-message-deduplication"] ?? queue.effective_policy_definition?.["x-message-deduplication"]) === true;
+
 /** @param {string} label @param {string} meaning */
 const trait = (label, meaning) => m("span.badge", { title: text(meaning) }, text(label));
 
@@ -44,6 +51,7 @@ function settingBadges(queue) {
     limit("max-length-bytes", (size) => `limit ${bytes(size)}`, "maximum total size of messages"),
     exchange !== undefined && trait("DLX", `Dead-lettered messages are republished to exchange '${text(exchange || "amq.default")}'`),
     Boolean(limitOf(queue, "max-priority")) && limit("max-priority", (highest) => `priorities 0–${highest}`, "higher-priority messages are delivered first"),
+    deduplicates(queue) && trait("deduplication", "Publishes with a known key are confirmed and dropped"),
     hasSingleConsumer(queue) && trait("single consumer", "Single active consumer: only one consumer at a time receives messages"),
     Boolean(queue.partitions) && trait(`${queue.partitions} ${queue.partitions === 1 ? "partition" : "partitions"}`, "Messages with the same key stay in order"),
   ];
