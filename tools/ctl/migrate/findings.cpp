@@ -16,6 +16,11 @@ bool has_setting(const JsonMap& queue, const std::string& key) {
   return map_of(queue, "arguments").contains("x-" + key) || map_of(queue, "effective_policy_definition").contains(key);
 }
 
+bool deduplicates(const JsonMap& queue) {
+  const auto is_on = [&](std::string_view table) { return flag_of(map_of(queue, table), "x-message-deduplication"); };
+  return is_on("arguments") || is_on("effective_policy_definition");
+}
+
 // Adds one finding for all objects that match.
 template <class Matches>
 void find_objects(const JsonList& objects, const Matches& matches, Finding finding, Findings& findings) {
@@ -71,6 +76,9 @@ void examine_queues(const Survey& survey, Findings& findings) {
   find([](const JsonMap& one) { return declared_type(one) == "stream"; },
        {"Copied streams get new offsets and timestamps, and stored consumer offsets are not copied",
         "The x-source-offset header contains the original offset."});
+  find(deduplicates,
+       {"Deduplication keys are not copied, and Warren confirms a duplicate instead of nacking it",
+        "Change publishers that rely on the nack. Until a message has moved, its duplicate is accepted."});
   find([](const JsonMap& one) { return flag_of(one, "auto_delete"); },
        {"RabbitMQ deletes an auto-delete queue when its last consumer leaves",
         "Keep one consumer there until the publishers have moved and the queue is empty; otherwise its messages are "
@@ -104,6 +112,10 @@ void examine_exchanges(const JsonMap& definitions, Findings& findings) {
   };
   find("x-delayed-message", {"Messages in a delayed exchange are moved only when they are due",
                              "--finish fails until the longest delay has passed."});
+  find("x-message-deduplication", {"Warren deduplicates in queues, and does not support deduplication exchanges",
+                                   "Replace each one with a fanout exchange, and set x-message-deduplication, "
+                                   "x-cache-ttl and x-cache-size on its queues.",
+                                   true});
   find("x-consistent-hash", {"A consistent-hash exchange keeps routing each key to the same queue only if the queues "
                              "were bound in order of weight and name",
                              "RabbitMQ does not export the binding order. If it was different, move the publishers "
@@ -116,6 +128,7 @@ void examine_plugins(const Survey& survey, Findings& findings) {
     for (const JsonValue& plugin : list_of(fields_of(node), "enabled_plugins"))
       if (plugin.is_string()) plugins.insert(plugin.get_string());
   for (const std::string_view plugin : manage::kBuiltInPlugins) plugins.erase(plugin);
+  plugins.erase("rabbitmq_message_deduplication");  // examine_queues() and examine_exchanges() report the differences
   if (!plugins.empty())
     findings.push_back({fmt::format("Warren does not support these plugins: {}", fmt::join(plugins, ", ")),
                         "Clients and authentication methods that depend on them must be changed or stay on RabbitMQ."});
@@ -224,6 +237,10 @@ Findings findings_of_return(const Survey& survey, const JsonMap& present, const 
         {"A partitioned queue becomes one queue",
          "On RabbitMQ, per-key ordering is preserved only with a single consumer."},
         findings);
+    find_objects(list_of(present, "queues"), deduplicates,
+                 {"RabbitMQ deduplicates only with a plugin, and not in mirrored or quorum queues",
+                  "Make the consumers of these queues tolerate duplicates."},
+                 findings);
   }
   find_objects(
       list_of(copied, "users"), [](const JsonMap&) { return true; },

@@ -33,6 +33,16 @@ TEST_CASE(
   CHECK(findings[0].is_serious);
 }
 
+TEST_CASE("the exchanges of the deduplication plugin are a problem, and its queues only differ") {
+  Survey survey;
+  survey.definitions = surveyed(R"({"exchanges":[{"vhost":"v","name":"x","type":"x-message-deduplication"}]})");
+  survey.queues.emplace_back(surveyed(R"({"vhost":"v","name":"q","arguments":{"x-message-deduplication":true}})"));
+  const std::vector<Finding> findings = findings_of(survey, false);
+  REQUIRE(findings.size() == 2);
+  CHECK((findings[0].text.ends_with("'q' in 'v'") && !findings[0].is_serious));
+  CHECK((findings[1].text.ends_with("'x' in 'v'") && findings[1].is_serious));
+}
+
 TEST_CASE("a migration over HTTPS uses no listener without TLS") {
   const auto overview = surveyed(
       R"({"node":"r@a","listeners":[{"node":"r@a","protocol":"amqp","port":1},{"node":"r@b","protocol":"amqp","port":2}]})");
