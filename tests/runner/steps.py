@@ -122,7 +122,7 @@ def continuous():
         live("baselines", f"{PYTEST} -n 2 tests/scenarios/upgrade/test_baselines.py"),
         Step("site", f"{PYTEST} tests/docs/test_site.py", "compute", ("install-site",)),
         live("examples", f"{PYTEST} -n 3 tests/examples", "install-examples"),
-        scenarios("doctor"),
+        scenarios("doctor", "build-tools"),
         scenarios("bounds", jobs=2, options=f"--ignore {MEMORY_LIMIT} --ignore {PORT_FUZZER}"),
         live("ports", f"{PYTEST} {PORT_FUZZER} --fuzz-seconds 15", "install-logins"),
         scenarios("administration", "install-web"),

@@ -126,6 +126,7 @@ class Publisher(Worker):
 
     exchange = ""
     headers = None
+    has_message_ids = False  # the body is also the message_id
 
     def __init__(self, history, nodes, queue, number, window=20, rate=400.0):
         super().__init__(history, nodes)
@@ -154,7 +155,8 @@ class Publisher(Worker):
                 tag += 1
                 waiting[tag] = body
                 self.history.add_publish(body)
-                client.send(client.content(1, self.exchange, self.queue, body, properties))
+                key = {"message_id": body.decode()} if self.has_message_ids else {}
+                client.send(client.content(1, self.exchange, self.queue, body, properties | key))
             for event in client.receive(0.02):
                 self.on_confirm(event, waiting, retries)
         client.close_socket()

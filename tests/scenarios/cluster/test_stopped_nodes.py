@@ -56,7 +56,7 @@ def test_stopped_node_forgets_another_at_its_next_start(cluster):
 
 
 def test_offline_forget_spares_queues_that_the_stopped_node_did_not_know(cluster):
-    """The cluster has kept running, so the check of the stopped node's definitions says nothing."""
+    """forget_cluster_node --offline does not remove a node with durable queues from a cluster that has kept running."""
     a, b, c = cluster.form("disc", "disc", "disc")
     a.stop()
     b.declare(queue="later", durable=True)
