@@ -34,6 +34,7 @@ nav:
           - guides/routing.md
           - guides/confirms-and-acks.md
           - guides/retries.md
+          - guides/deduplication.md
           - guides/ttl-and-priorities.md
           - guides/policies.md
           - guides/reconnecting.md

@@ -75,6 +75,23 @@ def test_failed_task_is_retried_after_pauses_then_parked_and_redriven(node):
     await_queues(node, "messages", {"files": 0, "files.parked": 0})
 
 
+def test_retried_orders_are_enqueued_once_while_their_nodes_are_killed(cluster):
+    pytest.importorskip("pika")
+    nodes = cluster.form("disc", "disc", "disc")
+
+    def orders(*arguments):
+        command = [sys.executable, EXAMPLES / "safe-retries/orders.py", *arguments]
+        return Example(cluster, cluster.folder, command, AMQP_URLS=urls_of(*nodes))
+
+    sender = orders("send", "3000")
+    for node in nodes[:2]:
+        sender.await_lines(min(len(sender.lines) + 10, 3000))
+        node.kill()
+        node.start()
+    sender.finish()
+    assert orders("count").finish() == ["3000 orders, 0 duplicates"]
+
+
 def test_two_workers_share_the_accounts_and_keep_the_order_of_each(node):
     accounts = starter(node, "order-per-key/accounts.py")
     workers = [accounts("work"), accounts("work")]
