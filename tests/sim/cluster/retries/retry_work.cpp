@@ -115,12 +115,15 @@ void RetryWork::cause_fault() {
   const broker::QueueDefinition* queue = vhost == nullptr ? nullptr : catalog.find_queue(vhost->id, ledger.queue());
   Member* owner = queue == nullptr ? nullptr : world_.running(queue->owner);
   Member& victim = owner == nullptr || rng_.one_in(3) ? *at : *owner;
-  switch (rng_.below(10)) {
+  switch (rng_.below(12)) {
     case 0: return world_.freeze(victim, world_.random(kRetryFaultMax));
     case 1: return victim.leaving ? void() : world_.stop(victim);
     case 2:
-      // One replica receives messages that the other one lacks.
-      world_.network_.cut_both(victim.index, (victim.index + 1) % world_.members_.size());
+    case 5:
+    case 6:
+      // The victim accepts messages that one or both of the other replicas lack.
+      for (MemberIndex step = 1, last = 1 + rng_.below(world_.members_.size() - 1); step <= last; ++step)
+        world_.network_.cut_both(victim.index, (victim.index + step) % world_.members_.size());
       world_.schedule(world_.random(kRetryFaultMax), 0, HealNetwork{});
       world_.run_until(world_.sim_.now + world_.random(500 * kMilli));
       return crash(victim);
