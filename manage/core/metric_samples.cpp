@@ -50,7 +50,7 @@ AggregatedSample::AggregatedSample(MetricSource its_source, MetricLabels its_lab
 // fmax() and fmin() pass over kNoSample.
 void AggregatedSample::add(double of_object) {
   if (!is_extreme(labels))
-    value += of_object;
+    value += std::isnan(of_object) ? 0 : of_object;
   else
     value = labels == MetricLabels::maximum ? std::fmax(value, of_object) : std::fmin(value, of_object);
 }
