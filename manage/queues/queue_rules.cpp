@@ -112,12 +112,8 @@ class QueueRules {
   }
 
   void examine_deduplication() {
-    if (const std::string obstacle = deduplication_obstacle(); !obstacle.empty())
-      return add("deduplication_without_effect", Severity::warning, [&] {
-        return Problem{fmt::format("does not deduplicate messages as it was asked to, because {}.", obstacle),
-                       {{"Use a classic or quorum queue without partitions, on a fully upgraded cluster. To change an "
-                         "argument, delete the queue and declare it again."}}};
-      });
+    if (const std::optional<Problem> obstacle = deduplication_obstacle())
+      return add("deduplication_without_effect", Severity::warning, [&] { return *obstacle; });
     if (!stats_.deduplication || stats_.deduplication->evictions.keys == 0) return;
     const broker::KeyTable::Evictions& evictions = stats_.deduplication->evictions;
     if (examined_.now_s - evictions.last_at_s < kEvictionsReportedFor_s)
@@ -172,14 +168,29 @@ class QueueRules {
         "If the messages are not needed, remove them.", {command("purge_queue")}, "the ready messages of the queue"};
   }
 
-  // Returns why a request for deduplication has no effect, or an empty string. A partitioned queue reports this once.
-  std::string deduplication_obstacle() const {
-    if (queue_.is_hidden()) return {};
-    if (const auto invalid = broker::check_deduplication_values(queue_.arguments))
-      return fmt::format("its argument {} is invalid: {}", invalid->name, invalid->reason);
-    if (!broker::asks_for_deduplication(queue_.arguments, policy_ ? &policy_->settings : nullptr)) return {};
-    if (!settings_.deduplication) return queue_.is_partition() ? "it is partitioned" : "it is a stream";
-    return catalog_.feature_level() < kDeduplication.level ? "not all nodes have been upgraded" : "";
+  // Returns why the queue's deduplication settings have no effect. A partitioned queue reports this once.
+  std::optional<Problem> deduplication_obstacle() const {
+    const auto because = [](std::string_view reason, std::string fix) {
+      return Problem{fmt::format("does not deduplicate messages, because {}.", reason), {{std::move(fix)}}};
+    };
+    const amqp::Table* policy = policy_ ? &policy_->settings : nullptr;
+    const auto is_set = [&](std::string_view name) {
+      return queue_.arguments.find(name) != nullptr || (policy != nullptr && policy->find(name) != nullptr);
+    };
+    if (queue_.is_hidden() || std::ranges::none_of(broker::kDeduplicationNames, is_set)) return {};
+    if (!is_set(broker::kDeduplicationSwitch))
+      return because("it has deduplication settings but not x-message-deduplication",
+                     "Set x-message-deduplication to true in the queue's policy.");
+    if (const auto invalid = broker::check_deduplication_values(queue_.arguments); invalid && !settings_.deduplication)
+      return because(fmt::format("its argument {} is invalid: {}", invalid->name, invalid->reason),
+                     "Delete the queue, and declare it again with a valid value.");
+    if (!broker::asks_for_deduplication(queue_.arguments, policy)) return {};
+    if (!settings_.deduplication)
+      return because("streams and partitioned queues do not support deduplication",
+                     "Use a classic or quorum queue without partitions, or do not ask for deduplication.");
+    if (catalog_.feature_level() < kDeduplication.level)
+      return because("not all nodes have been upgraded", "Upgrade the remaining nodes.");
+    return {};
   }
 
   bool has_second_node() const {

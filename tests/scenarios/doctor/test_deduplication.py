@@ -24,6 +24,9 @@ def test_large_queue_gives_way_at_the_memory_limit_and_doctor_reports_it(cluster
     assert large["deduplication_keys"] + large["deduplication_keys_evicted"] == 700_000
     assert large["deduplication_keys_evicted"] > 0
     assert (small["deduplication_keys"], small["duplicates_dropped"]) == (1, 1)
+    node.declare(queue="forgetful", arguments={"x-cache-ttl": 1000})
+    assert "'forgetful'" in find(node, "deduplication_without_effect")[0]["text"]
+    assert metric(node, "rabbitmq_queue_deduplication_keys") == large["deduplication_keys"] + 1
     assert metric(node, "rabbitmq_queue_duplicates_dropped_total") == 1
     assert metric(node, "rabbitmq_queue_deduplication_keys_evicted_total") == large["deduplication_keys_evicted"]
     (problem,) = find(node, "deduplication_window_shortened")
