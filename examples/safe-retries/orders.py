@@ -39,6 +39,8 @@ def with_failover(action):
                 channel.queue_declare(QUEUE, durable=True, arguments=ARGUMENTS)
                 return action(channel)
         except BROKER_ERRORS as error:
+            if getattr(error, "reply_code", None) in (403, 406):  # no node would accept this request
+                raise
             print(f"{node.host}:{node.port}: {error!r}; trying the next node", file=sys.stderr)
             time.sleep(1)
 
