@@ -151,6 +151,8 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
     if (read.load.is<broker::ForDigest>()) mirrors_.on_chunk_loaded(read.load, read.messages, effects.of_mirrors());
     return 0;
   }
+  const broker::ChunkIndex* chunks = hosted->paged.messages.chunks();
+  const Position last_of_chunk = chunks == nullptr ? 0 : chunks->last_of(read.load.level, read.load.first);
   std::uint32_t lost = 0;
   if (read.load.is<broker::ForDigest>()) {
     if (hosted->verification == nullptr) return 0;
@@ -175,7 +177,7 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
   }
   // A publisher may still retry one of the lost messages.
   if (broker::KeyTable* keys = hosted->paged.messages.keys(); keys != nullptr && lost != 0)
-    keys->forget({read.load.first, read.load.first + broker::kChunkSpanMax - 1});
+    keys->forget({read.load.first, last_of_chunk == 0 ? read.load.first + broker::kChunkSpanMax - 1 : last_of_chunk});
   mark_dirty(*hosted);
   return lost;
 }
