@@ -163,7 +163,8 @@ class Replicator {
   const std::vector<MirrorProgress>& mirrors() const { return mirrors_; }
   // The index of the last batch of changes that the owner has replicated.
   std::uint64_t last_batch_index() const { return batch_index_; }
-  // A position below which all mirrors have every message on disk. Tracked only for a queue with deduplication keys.
+  // A position below which every message is on enough mirrors to be confirmed. Tracked only for a queue with
+  // deduplication keys.
   Position replicated_end() const { return replicated_end_; }
   // The number of catch-up messages sent so far to the mirror that is furthest along; none if no mirror is catching up.
   std::optional<std::uint64_t> catch_up_progress() const;
@@ -256,7 +257,7 @@ class Replicator {
     std::uint64_t index = 0;
     Position next_position = 0;  // one past the last deduplication key after that batch
   };
-  Ring<BatchEnd> batch_ends_;  // of the batches that some mirror lacks on its disk; ascending
+  Ring<BatchEnd> batch_ends_;  // of the batches that are not durable on enough mirrors; ascending
   Position replicated_end_ = 0;
   Instant removals_proposed_at_ = 0;   // when propose_removals() was last due
   Instant last_used_at_ = -1'000'000;  // when the queue last sent something to clients

@@ -51,7 +51,7 @@ struct QueueContents {
   // How recent this replica is; only mirrors and the queue's host maintain it.
   CopyState copy = {};
   ArrivalTimes arrivals = {};  // maintained only by FIFO queues and mirrors
-  // The queue's other replicas are known to have received every message below this position.
+  // Every message below this position is known to be on enough replicas to be confirmed.
   Position replicated_end = 0;
 };
 
