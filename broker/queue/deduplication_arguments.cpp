@@ -14,7 +14,7 @@ namespace {
 std::optional<std::string> violated_rule(std::string_view name, const amqp::Value& value) {
   const std::int64_t number = amqp::as_integer(value).value_or(0);
   const std::string_view text = value.text() == nullptr ? std::string_view() : *value.text();
-  if (name == kDeduplicationSwitch && value.get<bool>() == nullptr) return "true or false";
+  if (name == kDeduplicationSwitch && value.get<bool>() == nullptr) return "a boolean";
   if (name == kCacheTtl && (number < 1 || number > limits::kExpiryMsMax))
     return fmt::format("an integer from 1 to {} (milliseconds)", limits::kExpiryMsMax);
   if (name == kCacheSize && (number < 1 || number > limits::kDeduplicationKeysMax))
@@ -59,8 +59,9 @@ std::optional<InvalidDeduplication> check_deduplication_values(const amqp::Table
   for (const std::string_view name : kDeduplicationNames) {
     const amqp::Value* value = table.find(name);
     if (const auto rule = value == nullptr ? std::nullopt : violated_rule(name, *value))
-      return InvalidDeduplication{name, fmt::format("the value must be {}, but is '{}' ({})", *rule,
-                                                    amqp::print(*value), amqp::type_name(*value))};
+      return InvalidDeduplication{
+          name, fmt::format("the value must be {}, but is {}'{}'", *rule, value->text() == nullptr ? "" : "the string ",
+                            amqp::print(*value))};
   }
   if (table.find(kDeduplicationHeader) != nullptr && table.find(kDeduplicationProperty) != nullptr)
     return InvalidDeduplication{kDeduplicationProperty, "the key can come from a property or a header, but not both"};

@@ -145,7 +145,11 @@ PolicyKeyError check_definition(const PolicyDefinition& policy) {
   for (const auto& entry : definition.entries)
     if (!is_recognised(entry.first, policy.kind)) unknown.entries.push_back(entry);
   if (unknown.empty()) return {};
-  return erlang_term(unknown) + " are not recognised policy settings";
+  const bool lacks_prefix = std::ranges::any_of(kDeduplicationNames, [&](std::string_view name) {
+    return unknown.find(name.substr(std::string_view("x-").size())) != nullptr;
+  });
+  return erlang_term(unknown) + " are not recognised policy settings" +
+         (lacks_prefix ? "; the keys for deduplication begin with 'x-'" : "");
 }
 
 PolicyKeyError check_fields(const PolicyDefinition& policy) {

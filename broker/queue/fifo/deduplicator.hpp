@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/time.hpp"
+#include "broker/queue/fifo/unacked_messages.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/settings.hpp"
 #include "broker/queue/storage/key_table.hpp"
@@ -26,7 +27,7 @@ class Deduplicator {
     std::optional<DeduplicationKey> key = {};
   };
   // Classifies a publish, and counts it if it is a duplicate. `keys`: null if the queue has never had a key.
-  Verdict check(const Enqueue& publish, KeyTable* keys, Instant now);
+  Verdict check(const Enqueue& publish, KeyTable* keys, const UnackedMessages& unacked, Instant now);
   // Expires the keys that are outside the window, or that belong to the other mode.
   void trim(KeyTable& keys, const Now& now) const;
   // When trim() should be called again, or kNever.

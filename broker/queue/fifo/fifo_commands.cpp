@@ -115,7 +115,8 @@ Deduplicator::Verdict FifoQueue::deduplicate(const Enqueue& enqueue, const Now& 
   if (!effects.may_deduplicate) return {};
   // A key without a window must not outlast the TTL of its message.
   discard_expired_if_room(now.instant_ms, effects);
-  const Deduplicator::Verdict verdict = deduplicator_->check(enqueue, messages_.keys(), now.instant_ms);
+  const Deduplicator::Verdict verdict =
+      deduplicator_->check(enqueue, messages_.keys(), messages_.unacked(), now.instant_ms);
   if (!verdict.is_duplicate) return verdict;
   if (effects.host_counts != nullptr) ++effects.host_counts->duplicates;
   confirms_.accept_repeat(enqueue, messages_.ref().id, messages_.needs_wal(*enqueue.message), effects);

@@ -15,6 +15,8 @@ constexpr std::size_t kBucketsMin = 16;
 // Gaps in the middle are erased once they exceed this share of the entries, because that moves every entry.
 constexpr std::size_t kEntriesPerGapMin = 4;
 
+std::uint16_t filter_bit(const KeyDigest& digest) { return static_cast<std::uint16_t>(1u << digest.back() % 16); }
+
 }  // namespace
 
 // Positions are distinct, so the index is at most the distance from the first position. Usually it is exactly that.
@@ -43,39 +45,50 @@ void KeyTable::collect(PositionRange range, std::size_t count_max, std::vector<D
 // ---- the index ----
 
 // Multiply-shift hashing (Dietzfelbinger et al. 1997).
-KeyTable::Number& KeyTable::bucket_of(const KeyDigest& digest) {
+KeyTable::Bucket& KeyTable::bucket_of(const KeyDigest& digest) {
   std::uint64_t word = 0;
   std::memcpy(&word, digest.data(), sizeof word);
   return buckets_[word * multiplier_ >> (64 - std::countr_zero(buckets_.size()))];
 }
 
+void KeyTable::link(Entry& entry, Number number) {
+  Bucket& bucket = bucket_of(entry.key.digest);
+  const bool has_chain =
+      static_cast<Number>(bucket.newest - first_number_) < static_cast<Number>(number - first_number_);
+  entry.previous = bucket.newest;
+  bucket = {number, static_cast<std::uint16_t>((has_chain ? bucket.filter : 0) | filter_bit(entry.key.digest))};
+}
+
 void KeyTable::build_index() {
   multiplier_ = table_hash("deduplication") | 1;
   first_number_ = 1;
-  buckets_ = std::vector<Number>(std::max(kBucketsMin, std::bit_ceil(entries_.size())));
+  buckets_ = std::vector<Bucket>(std::max(kBucketsMin, std::bit_ceil(entries_.size())));
   Number number = first_number_;
-  for (Entry& entry : entries_) entry.previous = std::exchange(bucket_of(entry.key.digest), number++);
+  for (Entry& entry : entries_) link(entry, number++);
 }
 
-bool KeyTable::contains(const KeyDigest& digest, bool must_be_persistent, Instant time) {
+const DeduplicationKey* KeyTable::find(const KeyDigest& digest, bool must_be_persistent, Instant time) {
   const bool is_too_small = buckets_.empty() || entries_.size() > buckets_.size() + buckets_.size() / 4;
   if (is_too_small || buckets_.size() > std::max(kBucketsMin, 4 * entries_.size())) build_index();
+  const Bucket bucket = bucket_of(digest);
+  if ((bucket.filter & filter_bit(digest)) == 0) return nullptr;
   std::size_t end = entries_.size();
-  for (Number at = bucket_of(digest) - first_number_; at < end; at = entries_[at].previous - first_number_) {
+  for (Number at = bucket.newest - first_number_; at < end; at = entries_[at].previous - first_number_) {
     const DeduplicationKey& key = entries_[at].key;
     if (key.digest == digest && !entries_[at].is_gap && key.accepted_at > time &&
         (key.is_persistent || !must_be_persistent))
-      return true;
+      return &key;
     end = at;
   }
-  return false;
+  return nullptr;
 }
 
 // ---- changes ----
 
 void KeyTable::append(const DeduplicationKey& key) {
   const auto number = static_cast<Number>(first_number_ + entries_.size());
-  entries_.push_back({key, buckets_.empty() ? 0 : std::exchange(bucket_of(key.digest), number)});
+  entries_.push_back({key});
+  if (!buckets_.empty()) link(entries_.back(), number);
   without_window_ += key.has_window ? 0 : 1;
 }
 
@@ -89,7 +102,7 @@ void KeyTable::add(std::span<const DeduplicationKey> keys) {
     for (std::size_t at = kept; at < entries_.size(); ++at) make_gap(entries_[at]);
     gaps_ -= entries_.size() - kept;
     entries_.resize(kept);
-    buckets_ = std::vector<Number>();
+    buckets_ = std::vector<Bucket>();
   }
   auto next = later.begin();
   for (const DeduplicationKey& key : keys) {
@@ -110,14 +123,14 @@ void KeyTable::erase_gaps() {
   for (; !empty() && entries_.front().is_gap; ++first_number_, --gaps_) entries_.pop_front();
   // Gaps at the end leave newest first, so each one is at the head of its chain.
   for (; !empty() && entries_.back().is_gap; --gaps_) {
-    if (!buckets_.empty()) bucket_of(newest().digest) = entries_.back().previous;
+    if (!buckets_.empty()) bucket_of(newest().digest).newest = entries_.back().previous;
     entries_.pop_back();
   }
-  if (empty() && buckets_.size() > kBucketsMin) buckets_ = std::vector<Number>();
+  if (empty() && buckets_.size() > kBucketsMin) buckets_ = std::vector<Bucket>();
   if (gaps_ * kEntriesPerGapMin <= entries_.size()) return;
   std::erase_if(entries_, [](const Entry& entry) { return entry.is_gap; });
   gaps_ = 0;
-  buckets_ = std::vector<Number>();
+  buckets_ = std::vector<Bucket>();
 }
 
 void KeyTable::expire_oldest() {

@@ -25,7 +25,7 @@ namespace warren::broker {
 // - A key without a window ends with its message. That needs no record, because each replica sees the removal.
 class KeyTable {
  public:
-  // The most memory that a key takes, with its share of the index.
+  // The usual memory that a key takes, with its share of the index.
   static constexpr std::size_t kKeyBytes = 60;
 
   // `is_durable`: the WAL gets the changes that concern persistent messages.
@@ -41,9 +41,10 @@ class KeyTable {
   // Appends the keys in `range` to `keys`, in order, until that list contains `count_max` keys.
   void collect(PositionRange range, std::size_t count_max, std::vector<DeduplicationKey>& keys) const;
 
-  // Whether a key with this digest was accepted after `time`. `must_be_persistent`: ignore those of transient messages.
-  // The first call builds the index, so a mirror never has one.
-  bool contains(const KeyDigest& digest, bool must_be_persistent, Instant time);
+  // Returns the newest key with this digest that was accepted after `time`, or null. `must_be_persistent`: ignore those
+  // of transient messages. The result is valid until the next change. The first call builds the index, so a mirror
+  // never has one.
+  const DeduplicationKey* find(const KeyDigest& digest, bool must_be_persistent, Instant time);
 
   // Adds keys, and replaces those at the same positions. Writes no record. Requires: the positions are strictly
   // ascending.
@@ -81,6 +82,11 @@ class KeyTable {
     bool is_gap = false;  // the key has left, and the entry waits to be erased
   };
   using Entries = std::deque<Entry>;
+  // Most keys are new, and `filter` usually shows that without the cache miss of reading an entry.
+  struct [[gnu::packed]] Bucket {
+    Number newest = 0;
+    std::uint16_t filter = 0;  // includes one bit for each key in the chain, which its digest selects
+  };
 
   // Returns the index of the first entry whose position is at least `position`.
   std::size_t lower_bound(Position position) const;
@@ -89,14 +95,16 @@ class KeyTable {
   void make_gap(Entry& entry);
   void erase_gaps();
   void build_index();
-  Number& bucket_of(const KeyDigest& digest);
+  Bucket& bucket_of(const KeyDigest& digest);
+  // Makes the entry with this number the newest one of its bucket.
+  void link(Entry& entry, Number number);
 
   Entries entries_;                 // strictly ascending by position; the first and the last one are no gaps
   std::size_t gaps_ = 0;            // the number of entries that are gaps
   std::size_t without_window_ = 0;  // the number of keys that end with their messages
-  // For each bucket, the number of its newest entry. A chain ends at a number that is not in the table, so removing the
-  // oldest entry needs no update (as in the hash chains of zlib). Empty: there is no index.
-  std::vector<Number> buckets_;
+  // The entries of a bucket form a chain, newest first. A chain ends at a number that is not in the table, so removing
+  // the oldest entry needs no update (as in the hash chains of zlib). Empty: there is no index.
+  std::vector<Bucket> buckets_;
   Number first_number_ = 1;       // the number of the first entry
   std::uint64_t multiplier_ = 1;  // odd and secret, so that no client can fill one bucket
   // What the next flush() records.

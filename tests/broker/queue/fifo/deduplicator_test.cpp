@@ -100,6 +100,29 @@ TEST_CASE("a message that the broker moves is no duplicate") {
   CHECK(fixture.get_all() == "a dead moved moved");
 }
 
+TEST_CASE("a message that queue federation moves back is no duplicate, but a repeated move is") {
+  QueueFixture fixture(deduplicating({.ttl_ms = 100}));
+  publish_letters(fixture, "a");
+  for (const std::int64_t visits : {1, 1, 2}) {
+    const amqp::Array hops{amqp::Value(amqp::Table{{{"visit-count", visits}}})};
+    ByteBuffer encoded;
+    amqp::encode_properties({.has_headers = true, .headers = {{{"key", "a"}, {"x-received-from", hops}}}}, encoded);
+    fixture.publish(make_message("", std::to_string(visits), encoded.view(), "", {}));
+  }
+  CHECK(fixture.get_all() == "a 1 2");
+}
+
+TEST_CASE("without a window, a transaction can ack a message and publish its key again") {
+  QueueFixture fixture(deduplicating({}));
+  publish_letters(fixture, "a");
+  const Position position = fixture.get(false).position;
+  for (int round = 0; round < 2; ++round)
+    fixture.run(Enqueue{
+        .message = keyed("again", "a"), .publisher = kPublisherSession, .channel = kChannel, .needs_wal = true});
+  fixture.ack(position, position, AckOutcome::acked);
+  CHECK(fixture.get_all() == "again");
+}
+
 TEST_CASE("without a window, a key ends when its message leaves the queue") {
   QueueSettings settings = deduplicating({});
   settings.message_ttl_ms = 50;
@@ -182,7 +205,7 @@ TEST_CASE("an invalid deduplication argument is refused with its range") {
   REQUIRE(error.has_value());
   CHECK(
       error->text.ends_with("invalid arg 'x-cache-size' for queue 'q' in vhost '/': the value must be an integer from "
-                            "1 to 10000000, but is '0' (signedint)"));
+                            "1 to 10000000, but is '0'"));
 }
 
 }  // namespace warren::broker::deduplicator_test

@@ -11,8 +11,18 @@
 namespace warren::broker::key_table_test {
 namespace {
 
+KeyDigest digest_named(std::uint8_t name) {
+  KeyDigest digest;
+  digest.fill(name);
+  return digest;
+}
+
 DeduplicationKey key_at(Position position, std::uint8_t name, bool has_window = true) {
-  return {.position = position, .accepted_at = 100, .digest = {name}, .is_persistent = true, .has_window = has_window};
+  return {.position = position,
+          .accepted_at = 100,
+          .digest = digest_named(name),
+          .is_persistent = true,
+          .has_window = has_window};
 }
 
 std::vector<DeduplicationKey> keys_of(const KeyTable& table) {
@@ -67,8 +77,8 @@ TEST_CASE("a key table agrees with a map after any sequence of changes") {
     }
     table.check_invariants();
     REQUIRE(std::ranges::equal(keys_of(table), model, {}, {}, [](const auto& entry) { return entry.second; }));
-    const KeyDigest wanted{static_cast<std::uint8_t>(rng.below(200))};
-    REQUIRE(table.contains(wanted, true, 0) ==
+    const KeyDigest wanted = digest_named(static_cast<std::uint8_t>(rng.below(200)));
+    REQUIRE((table.find(wanted, true, 0) != nullptr) ==
             std::ranges::any_of(model, [&](const auto& entry) { return entry.second.digest == wanted; }));
   }
 }
