@@ -22,7 +22,8 @@ INSTRUCTIONS_MAX = 2510  # 2% above the count in docs/figures.md
 OPERATIONS = [
     ("open and close a channel", "--churn channel", 8.5, 0.01, 2.1),
     ("open and close a connection", "--churn connection", 40, 0.05, 7.5),
-    ("declare and delete an exclusive queue", "--churn queue --exclusive", 11, 0.1, 2.2),
+    # These fsyncs, and the calls around them, run on a timer, so each operation's share is larger on a slow machine.
+    ("declare and delete an exclusive queue", "--churn queue --exclusive", 12, 0.25, 2.2),
     ("confirm a persistent message", "--persistent --durable --confirms 1 --consumers 0", 7.5, 1.05, 3.5),
     ("deliver a 16-byte message", "--backlog 50000", 0.01, 0.001, 0.005),
 ]
@@ -76,7 +77,12 @@ def counts():
         with Warren(("sleeping",)) as node:
             woken = wake_ups(node, arguments)
             calls = system_calls(node, arguments)
-        values = {"system calls": calls["total"], "fsyncs": calls["fdatasync"] + calls["fsync"], "wake-ups": woken}
+        # The number of futex calls depends on how threads meet under strace. The wake-ups cover them.
+        values = {
+            "system calls": calls["total"] - calls["futex"],
+            "fsyncs": calls["fdatasync"] + calls["fsync"],
+            "wake-ups": woken,
+        }
         yield from ((name, *count, limit) for count, limit in zip(values.items(), limits))
     yield "deliver a 16-byte message, without sockets", "instructions", instructions(), INSTRUCTIONS_MAX
     yield "deliver a 16-byte message, without sockets", "heap allocations", allocations(), 0

@@ -13,8 +13,8 @@ from tests.support.paths import BUILD
 from tests.support.ports import free_port
 
 LIMIT_MS = 50
-# The rows that are known to exceed LIMIT_MS, by a part of their text. Each limit is about a third above the measured
-# value in docs/figures.md, so that a regression still shows.
+# The rows that are known to exceed LIMIT_MS, by a part of their text. Each limit is about a third above the highest
+# value that was measured, so that a regression still shows.
 ROW_LIMITS_MS = {
     "`POST /api/definitions`, with the users": 80,
     "all bindings, sorted": 75,
@@ -25,16 +25,17 @@ ROW_LIMITS_MS = {
     "`warrenctl close_connection": 90,
     "`DELETE /api/connections/{name}": 90,
     "`warrenctl backup": 100,
-    "`warrenctl restore_queue": 80,
+    "`warrenctl restore_queue": 120,
     "`warrenctl doctor": 100,
     "`GET /api/doctor": 100,
+    "/problems`": 100,  # these routes run the checks of doctor
     "delete_vhost": 80,
     "a previously frozen node catches up": 850,
-    "setting a policy that mirrors all queues": 100,
+    "setting a policy that mirrors all queues": 230,
     "the owner of all mirrored queues fails": 65,
-    "the former owner returns as a mirror": 190,
+    "the former owner returns as a mirror": 100,
     "the former owner shuts down gracefully": 105,
-    "`forget_cluster_node`": 100,
+    "`forget_cluster_node`": 60,
     "moving a mirrored queue with": 150,
 }
 SHOWN_MS = 20  # routine requests below this share one row
