@@ -120,7 +120,8 @@ inline std::vector<broker::QueueCommand> sample_commands(broker::ConsumerId cons
   attach.arguments.set("x-priority", amqp::Value(std::int32_t{-5}));
   return {Enqueue{sample_message("hello"), kSession, kChannel, 77},
           Enqueue{sample_message("hello"), kSession, kChannel, 78, true},
-          Enqueue{sample_message("hello"), kSession, kChannel, 79, true, true},
+          Enqueue{sample_message("hello"), kSession, kChannel, 79, true, PublishOrigin::migration},
+          Enqueue{sample_message("hello"), kSession, kChannel, 80, false, PublishOrigin::broker},
           Inspect{kSession, kChannel, false, true},
           attach,
           Cancel{kSession, kChannel, consumer, handle},
@@ -180,6 +181,7 @@ inline ShardBatch sample_batch() {
   batch.replication.push_back({kQueue, mirror::ReplicationBatch{5, 1, records, false}});
   batch.replication.push_back({kQueue, mirror::ReplicationBatch{5, 2, nullptr, true, 9, 300}});
   batch.replication.push_back({kQueue, mirror::MirrorPositions{5, {{1, 1}, {3, 1ull << 45}}, true}});
+  batch.replication.push_back({kQueue, mirror::MirrorKeys{5, {{2, 2}, {4, 1ull << 45}}}});
   batch.replication.push_back({kQueue, mirror::ReplicationAck{5, 300}});
   batch.replication.push_back({kQueue, mirror::ReplicationGap{5, true}});
   batch.replication.push_back({kQueue, mirror::PositionsRequest{8, 5, 301}});
