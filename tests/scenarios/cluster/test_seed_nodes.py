@@ -93,7 +93,8 @@ def test_waiting_node_stops(cluster):
     _, a, _ = seed_nodes(cluster, "bac")
     a.launch().await_operators()
     a.stop()
-    assert [path.name for path in (cluster.folder / "run").iterdir()] == [], "the files in the run directory"
+    # The record of its data directory stays, for commands on the stopped node.
+    assert [path.suffix for path in (cluster.folder / "run").iterdir()] == [".data"], "the files in the run directory"
 
 
 def test_seed_node_with_another_secret_is_left_out(cluster):
