@@ -73,6 +73,10 @@ inline constexpr Feature kGradualRemovals = {
 inline constexpr Feature kDeduplication = {
     "deduplication", 3, "queues can drop publishes whose deduplication key they have already accepted"};
 
+// Without it, a mirror that enters the in-sync set after its owner was marked down does not take over.
+inline constexpr Feature kLateFailovers = {
+    "late_failovers", 3, "a mirror that finishes synchronizing just as its owner fails takes over the queue"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "all features of the first release of Warren"},
@@ -88,6 +92,7 @@ inline constexpr Feature kFeatures[] = {
     kRetryPolicies,
     kGradualRemovals,
     kDeduplication,
+    kLateFailovers,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

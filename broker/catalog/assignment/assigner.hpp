@@ -40,6 +40,8 @@ class Catalog::Assigner {
   // Removes the node from the mirrors. An in-sync mirror takes over the queues that it owns. Requires: the node is no
   // longer marked as running.
   void remove_node(NodeId node, NodeExit reason);
+  // Does the same for one queue.
+  void remove_node(QueueRecord& queue, NodeId node, NodeExit reason);
   // Does the same for as many queues as one command may change, and returns true. Returns false without any change if
   // the rest is small enough for remove_node(). Requires: the node is leaving, or not running.
   bool remove_node_from_some(NodeId node, NodeExit reason);
@@ -72,7 +74,6 @@ class Catalog::Assigner {
                                               const MirrorSpec& spec, const QueueAssignment& current);
 
  private:
-  void remove_node(QueueRecord& queue, NodeId node, NodeExit reason);
   bool may_elect_unsynced(const QueueRecord& queue, NodeExit reason) const;
   // The revision that this command begins.
   Revision next_revision() const;

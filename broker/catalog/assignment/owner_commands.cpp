@@ -1,6 +1,7 @@
 // Catalog commands about the owner and the mirrors of a queue.
 #include <utility>
 
+#include "base/features.hpp"
 #include "broker/catalog/assignment/assigner.hpp"
 #include "broker/catalog/checks.hpp"
 
@@ -23,6 +24,11 @@ Catalog::ApplyResult Catalog::execute(const SetInSync& command) {
   const bool was_moving = static_cast<bool>(assignment.move.to);
   Assigner assigner(*this, applied.changes);
   assigner.apply(*queue, std::move(assignment));
+  // The owner's proposal can be committed after the owner was marked down. The failover must not depend on that order.
+  const NodeId owner = queue->definition.owner;
+  if (command.in_sync && !queue->definition.has_members() && !node_running(owner) &&
+      feature_level() >= kLateFailovers.level)
+    assigner.remove_node(*queue, owner, NodeExit::failure);
   // Another mirror may have failed during the move, so that the policy wants one more now.
   if (queue->definition.has_members() || (was_moving && !queue->definition.move.to)) assigner.reassign(*queue);
   return applied;
@@ -51,7 +57,7 @@ Catalog::ApplyResult Catalog::execute(const TransferOwner& command) {
     return precondition_failed("that node is not an in-sync mirror of " + phrase);
   // The former owner of a classic queue stays in sync: the new owner confirms nothing without it.
   QueueAssignment assignment = assignment_of(definition);
-  // It may be down, if its last SetInSync was committed too late for the failover. Only a member stays then.
+  // The former owner may be down, for example below kLateFailovers. Only a member stays then.
   const bool keeps_copy = definition.has_members() || node_running(definition.owner);
   for (std::vector<NodeId>* nodes : {&assignment.mirrors, &assignment.in_sync}) {
     std::erase(*nodes, command.to);

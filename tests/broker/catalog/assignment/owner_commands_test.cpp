@@ -17,8 +17,9 @@ constexpr Epoch kEpoch{4};
 // A queue that node 1 owns and nodes 2 and 3 mirror.
 class MirroredQueueFixture {
  public:
-  explicit MirroredQueueFixture(std::vector<NodeId> in_sync) {
+  explicit MirroredQueueFixture(std::vector<NodeId> in_sync, FeatureLevel level = kFirstFeatureLevel) {
     Definitions definitions;
+    definitions.counters.feature_level = level;
     for (const NodeId node : {kOwner, kFirstMirror, kSecondMirror})
       definitions.nodes.push_back({.id = node,
                                    .name = "w" + std::to_string(node.value),
@@ -26,6 +27,7 @@ class MirroredQueueFixture {
                                    .cluster_port = 1,
                                    .incarnation = 7,
                                    .running = true});
+    for (NodeDefinition& node : definitions.nodes) node.feature_level = level;
     definitions.vhosts.push_back({VhostId(1), "/", {}});
     QueueDefinition queue;
     queue.ref = {kQueue, kEpoch};
@@ -110,6 +112,17 @@ TEST_CASE("a transferred queue has a new epoch, and its former owner is an in-sy
   CHECK(mirrored.catalog.queues_of(kOwner) == 0);
   CHECK(mirrored.catalog.queues_of(kFirstMirror) == 1);
   CHECK(mirrored.catalog.routes_version().revision == mirrored.catalog.revision());
+}
+
+TEST_CASE("a mirror takes over if it enters the in-sync set after its owner was marked down") {
+  MirroredQueueFixture mirrored({}, kLateFailovers.level);
+  mirrored.apply(NodeDown{.node = kOwner, .incarnation = 7, .may_return = true});
+  REQUIRE(mirrored.queue().owner == kOwner);
+  mirrored.apply(SetInSync{kQueue, kEpoch, mirrored.queue().mirrors_version, kSecondMirror, true});
+  CHECK(mirrored.queue().owner == kSecondMirror);
+  CHECK(mirrored.queue().ref.epoch > kEpoch);
+  CHECK(mirrored.queue().mirrors == Nodes{kFirstMirror});
+  CHECK(mirrored.queue().in_sync.empty());
 }
 
 TEST_CASE("an owner that is down does not become a mirror when its queue is transferred") {
