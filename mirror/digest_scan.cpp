@@ -90,11 +90,13 @@ bool DigestScan::on_chunk_loaded(const broker::ChunkRequest& load, const std::ve
   if (loading_ != ChunkStart{load.level, load.first}) return false;
   loading_.reset();
   std::vector<MessageDigest> digests;
-  for (const StoredMessage& one : messages) {
-    if (one.position < request_.first || one.position > request_.last || has_digest(one.position)) continue;
-    if (chunks == nullptr || chunks->find_holding(load.level, one.position) != load.first) continue;
+  const Position last = chunks == nullptr ? 0 : std::min(request_.last, chunks->last_of(load.level, load.first));
+  for (Position position = std::max(request_.first, load.first); position <= last; ++position) {
+    if (has_digest(position) || chunks->find_holding(load.level, position) != load.first) continue;
     if (digests_.size() + digests.size() >= kDigestsMax) break;
-    digests.push_back({one.position, digest_of(*one.message)});
+    const auto found = std::ranges::lower_bound(messages, position, {}, &StoredMessage::position);
+    const bool was_read = found != messages.end() && found->position == position;
+    digests.push_back({position, was_read ? digest_of(*found->message) : kUnreadableDigest});
   }
   digests_.insert(digests_.end(), digests.begin(), digests.end());
   std::ranges::sort(digests_, {}, &MessageDigest::position);

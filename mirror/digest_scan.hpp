@@ -38,7 +38,8 @@ class DigestScan {
   // may be null.
   std::optional<ChunkStart> next_chunk(const broker::ChunkIndex* chunks,
                                        const std::function<bool(broker::Level, Position)>& wanted);
-  // Digests the messages of a chunk that was read from disk. Returns false if the scan did not request this chunk.
+  // Digests the messages of a chunk that was read from disk. Those that `chunks` lists but `messages` lacks get
+  // kUnreadableDigest. Returns false if the scan did not request this chunk.
   bool on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
                        const broker::ChunkIndex* chunks);
   bool is_loading() const { return loading_.has_value(); }

@@ -143,6 +143,10 @@ struct DigestRequest {
   Position last = 0;
 };
 
+// The digest of a message that a replica lists, but cannot read from its disk. A 0.5.0 owner reports it as a
+// difference.
+inline constexpr std::uint64_t kUnreadableDigest = 0;
+
 // The hash of the message at one position. Messages with equal content have equal digests.
 struct MessageDigest {
   Position position = 0;
@@ -153,7 +157,7 @@ struct MessageDigest {
 struct DigestResponse {
   VerificationId verification_id = 0;
   Position first = 0;                       // from the request
-  std::vector<MessageDigest> digests = {};  // ascending; without unreadable messages
+  std::vector<MessageDigest> digests = {};  // ascending
 };
 
 using ReplicationBody = std::variant<StartReplication, ReplicationBatch, MirrorPositions, ReplicationAck,

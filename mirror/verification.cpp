@@ -177,8 +177,14 @@ void Verification::on(NodeId from, DigestResponse& response) {
 void Verification::compare_block() {
   const std::vector<MessageDigest> own = block_->take();
   block_.reset();
-  compared_by_content_ += own.size();
-  for (const MessageDigest& one : own) digest_ += mix(one);
+  for (const MessageDigest& one : own) {
+    if (one.digest == kUnreadableDigest) {
+      ++unreadable_;
+      continue;
+    }
+    ++compared_by_content_;
+    digest_ += mix(one);
+  }
   for (MirrorCheck& check : checks_) compare(check, own);
 }
 
@@ -188,6 +194,8 @@ void Verification::compare(MirrorCheck& check, const std::vector<MessageDigest>&
     while (theirs != check.digests.cend() && theirs->position < one.position) ++theirs;
     if (!check.is_pending() || theirs == check.digests.cend()) return;
     if (theirs->position != one.position) continue;
+    if (theirs->digest == kUnreadableDigest) ++check.unreadable;
+    if (theirs->digest == kUnreadableDigest || one.digest == kUnreadableDigest) continue;
     ++check.compared_by_content;
     if (theirs->digest != one.digest) record_difference(check, one.position, DifferenceKind::content);
   }

@@ -53,6 +53,7 @@ class Verification {
     std::optional<Difference> difference = {};
     // The number of messages whose digests were compared. For all other messages, only the position was compared.
     std::uint64_t compared_by_content = 0;
+    std::uint64_t unreadable = 0;  // messages that the mirror could not read from its disk
 
    private:
     friend class Verification;
@@ -87,6 +88,8 @@ class Verification {
   std::uint64_t message_count() const { return message_count_; }
   // The number of the owner's messages that were digested. Excludes messages removed during the verification.
   std::uint64_t compared_by_content() const { return compared_by_content_; }
+  // The number of messages that the owner could not read from its disk.
+  std::uint64_t unreadable() const { return unreadable_; }
   // A combined digest of the positions and contents of the messages counted by compared_by_content(). Equal sets of
   // messages give equal values.
   std::uint64_t digest() const { return digest_; }
@@ -115,6 +118,7 @@ class Verification {
   bool can_continue_ = false;  // another step can run at once
   std::uint64_t message_count_ = 0;
   std::uint64_t compared_by_content_ = 0;
+  std::uint64_t unreadable_ = 0;
   std::uint64_t digest_ = 0;
   broker::PositionSet own_positions_;  // the owner's positions when the verification started
   std::vector<InMemory> in_memory_;    // in-memory messages at the start that are not digested yet; the next is last

@@ -32,6 +32,7 @@ std::uint64_t number_of(const JsonMap& cells, std::string_view name) {
 std::optional<VerifyResult> read_owner(const JsonMap& cells) {
   const std::string_view text = text_of(cells, "digest");
   VerifyResult compared{number_of(cells, "messages"), number_of(cells, "compared_by_content"), 0};
+  compared.unreadable = number_of(cells, "unreadable");
   const auto read = std::from_chars(text.data(), text.data() + text.size(), compared.digest, kHexadecimal);
   if (text.empty() || read.ec != std::errc() || read.ptr != text.data() + text.size()) return std::nullopt;
   return compared;
@@ -42,6 +43,7 @@ std::optional<VerifiedMirror> read_mirror(const JsonMap& cells) {
   const std::uint64_t node = number_of(cells, "node");
   if (!state || node == 0 || node > std::numeric_limits<std::uint32_t>::max()) return std::nullopt;
   VerifiedMirror mirror{NodeId(static_cast<std::uint32_t>(node)), *state, number_of(cells, "compared_by_content")};
+  mirror.unreadable = number_of(cells, "unreadable");
   if (mirror.state != VerifyState::differs) return mirror;
   const auto fault = kind_of<VerifyDifferenceKind>(kDifferenceKinds, text_of(cells, "difference"));
   if (!fault) return std::nullopt;
@@ -59,6 +61,7 @@ Rows encode_verify_result(const VerifyResult& compared) {
   JsonMap owner;
   owner["messages"] = compared.messages;
   owner["compared_by_content"] = compared.compared_by_content;
+  owner["unreadable"] = compared.unreadable;
   owner["digest"] = digest_text(compared.digest);
   Rows rows{{"", std::move(owner)}};
   for (const VerifiedMirror& mirror : compared.mirrors) {
@@ -66,6 +69,7 @@ Rows encode_verify_result(const VerifyResult& compared) {
     cells["node"] = mirror.node.value;
     cells["state"] = verify_state_name(mirror.state);
     cells["compared_by_content"] = mirror.compared_by_content;
+    cells["unreadable"] = mirror.unreadable;
     if (mirror.difference) {
       cells["position"] = mirror.difference->position;
       cells["ordinal"] = mirror.difference->ordinal;

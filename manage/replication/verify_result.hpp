@@ -35,6 +35,7 @@ struct VerifiedMirror {
   VerifyState state = VerifyState::same;
   std::uint64_t compared_by_content = 0;            // messages with compared contents
   std::optional<VerifyDifference> difference = {};  // the first one
+  std::uint64_t unreadable = 0;                     // messages that the mirror could not read from its disk
 };
 
 struct VerifyResult {
@@ -42,6 +43,7 @@ struct VerifyResult {
   std::uint64_t compared_by_content = 0;  // messages in the digest
   std::uint64_t digest = 0;
   std::vector<VerifiedMirror> mirrors = {};
+  std::uint64_t unreadable = 0;  // messages that the owner could not read from its disk
 };
 
 Rows encode_verify_result(const VerifyResult& compared);

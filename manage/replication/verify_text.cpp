@@ -87,6 +87,18 @@ std::string summary(const std::vector<MirrorLine>& all, const VerifyResult& comp
                      digest_text(compared.digest));
 }
 
+// One line for each replica with messages that it could not read.
+std::string unreadable_lines(const std::vector<MirrorLine>& all, const VerifyResult& compared, std::string_view owner) {
+  std::string lines;
+  const auto add = [&](std::string_view node, std::uint64_t count) {
+    if (count != 0) lines += fmt::format("\n  node {}: cannot read {}", node, counted(count, "message"));
+  };
+  add(owner, compared.unreadable);
+  for (const MirrorLine& one : all)
+    if (one.mirror != nullptr) add(one.node, one.mirror->unreadable);
+  return lines;
+}
+
 JsonList details(const std::vector<MirrorLine>& all) {
   JsonList mirrors;
   for (const MirrorLine& one : all) {
@@ -111,6 +123,9 @@ AdminResult describe_verification(const VerifyResult& compared, const QueueDefin
       faults += fmt::format("{}{} differs on node {}: {}", faults.empty() ? "" : "\n", phrase, one.node,
                             difference_text(*one.mirror->difference, compared.messages));
   if (!faults.empty()) return AdminError{std::move(faults), kUnavailable, "copies_differ", details(all)};
+  if (const std::string lines = unreadable_lines(all, compared, node_name(catalog, queue.owner)); !lines.empty())
+    return AdminError{fmt::format("{} is damaged on disk; run 'warrenctl doctor' for advice{}", phrase, lines),
+                      kUnavailable, "unreadable", details(all)};
   std::string message = fmt::format("{} {}{}", phrase, summary(all, compared), remarks(all, compared));
   const auto is_silent = [](const MirrorLine& one) { return is(one, VerifyState::no_response); };
   if (std::ranges::any_of(all, is_silent)) return AdminError{std::move(message), kTemporary, "no_answer", details(all)};

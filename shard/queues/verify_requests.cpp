@@ -35,8 +35,10 @@ manage::VerifyDifferenceKind kind_of(Verification::DifferenceKind kind) {
 
 manage::Rows rows_of(const Verification& verification) {
   VerifyResult result{verification.message_count(), verification.compared_by_content(), verification.digest()};
+  result.unreadable = verification.unreadable();
   for (const Verification::MirrorCheck& check : verification.checks()) {
     VerifiedMirror mirror{check.node, state_of(check.state), check.compared_by_content};
+    mirror.unreadable = check.unreadable;
     if (const auto& first = check.difference)
       mirror.difference = manage::VerifyDifference{first->position, first->ordinal, kind_of(first->kind)};
     result.mirrors.push_back(mirror);

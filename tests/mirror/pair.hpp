@@ -49,6 +49,11 @@ class MirroredQueue {
   // ---- storage ----
   void page_out_owner();
   void page_out_mirror();
+  // Makes all chunks of one side unreadable.
+  void corrupt_owner_chunks() { store_.clear(); }
+  void corrupt_mirror_chunks() {
+    for (auto& [key, messages] : mirror_store_) messages.clear();
+  }
   void finish_wal_writes() { durable_write_ = next_write_; }
 
   // ---- verification ----

@@ -435,7 +435,7 @@ TEST_CASE_FIXTURE(VerifiedMirrors, "the first digest of the mirror's block that 
   send_digests(NodeId(9), 1, {});
   send_digests(kFast, 2, {});
   CHECK_FALSE(verification.is_finished());
-  send_digests(kFast, 1, {{1, 0}, {2, 0}});
+  send_digests(kFast, 1, {{1, 7}, {2, 7}});
   REQUIRE(result().difference);
   CHECK(result().difference->position == 1);
 }

@@ -164,6 +164,26 @@ TEST_CASE("verification finds changed contents, in memory and in chunks of eithe
   }
 }
 
+TEST_CASE("verification counts the messages that either side cannot read") {
+  for (const bool is_owner_damaged : {false, true}) {
+    CAPTURE(is_owner_damaged);
+    MirroredQueue pair;
+    publish(pair, 9);
+    pair.deliver_all();
+    for (int time = 0; time < 8; ++time) {
+      pair.page_out_owner();
+      pair.page_out_mirror();
+    }
+    is_owner_damaged ? pair.corrupt_owner_chunks() : pair.corrupt_mirror_chunks();
+    const Verification& verification = pair.verify();
+    const Verification::MirrorCheck& mirror = only_mirror(verification);
+    CHECK(mirror.state == MirrorState::same);
+    CHECK((verification.unreadable() != 0) == is_owner_damaged);
+    CHECK((mirror.unreadable != 0) != is_owner_damaged);
+    CHECK(mirror.compared_by_content + mirror.unreadable + verification.unreadable() == 9);
+  }
+}
+
 TEST_CASE("a mirror that is not in sync is not compared") {
   MirroredQueue pair(false, false);
   pair.publish("old", 0);

@@ -99,9 +99,8 @@ def await_equal_copies(node, copies, queue="m"):
     def are_equal():
         try:
             result = node.rows("verify_queue", queue)
-        except AssertionError:  # the copies differ, or the queue has no owner at present
+        except AssertionError:  # the copies differ or are damaged, or the queue has no owner at present
             return False
-        # A message in a damaged chunk is compared only by its position.
         compared = [(mirror["state"], mirror.get("compared_by_content")) for mirror in result["mirrors"]]
         return compared == [("same", result["messages"])] * (copies - 1)
 

@@ -80,6 +80,15 @@ TEST_CASE("the first difference is reported as an error") {
   }
 }
 
+TEST_CASE("unreadable messages are reported as an error that names their node") {
+  const VerifyTextFixture fixture;
+  const AdminResult answer = fixture.verify_result({{kMirror, VerifyState::same, 1200, {}, 34}});
+  REQUIRE_FALSE(answer.ok());
+  CHECK(answer.error().code == kUnavailable);
+  CHECK(answer.error().kind == "unreadable");
+  CHECK(answer.error().message.ends_with("\n  node b@h: cannot read 34 messages"));
+}
+
 TEST_CASE("an in-sync mirror that does not respond makes the comparison fail temporarily") {
   const VerifyTextFixture fixture;
   const AdminResult answer = fixture.verify_result({{kMirror, VerifyState::no_response}});

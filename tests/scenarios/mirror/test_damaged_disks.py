@@ -382,6 +382,14 @@ def test_a_corrupt_chunk_is_repaired_when_it_is_read(cluster):
         assert a.log().count(REPAIRED) > repairs, "the repair is not logged"
 
 
+def test_verify_queue_fails_for_an_unreadable_chunk(cluster):
+    """verify_queue names the node that cannot read a stored message."""
+    a = cluster.node("a", *cluster.configured(PAGED)).start()
+    a.declare(queue="m", durable=True)
+    corrupt_stored_message(a, fill_and_page_out(a, padded(1000, "verified ")))
+    a.ctl("verify_queue", "m", exit_code=69, output=f"node {a.name}: cannot read ")
+
+
 def test_a_move_reports_the_corrupt_messages_that_it_leaves_behind(cluster):
     """The log and doctor name a queue whose only replica was corrupt when it moved."""
     a, b = cluster.form("disc", "disc", options=cluster.configured(PAGED))

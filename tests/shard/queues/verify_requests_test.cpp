@@ -74,11 +74,11 @@ TEST_CASE("the first difference is reported with its ordinal and kind") {
     REQUIRE(compared->mirrors[0].difference.has_value());
     return *compared->mirrors[0].difference;
   };
-  CHECK(found({}, 0).kind == manage::VerifyDifferenceKind::missing);
-  CHECK(found({{1, 2}}, 0).kind == manage::VerifyDifferenceKind::extra);
-  CHECK(found({{1, 2}}, 0).position == 2);
-  CHECK(found({{1, 2}}, 0).ordinal == 2);
-  CHECK(found({{1, 1}}, 0).kind == manage::VerifyDifferenceKind::content);
+  CHECK(found({}, 7).kind == manage::VerifyDifferenceKind::missing);
+  CHECK(found({{1, 2}}, 7).kind == manage::VerifyDifferenceKind::extra);
+  CHECK(found({{1, 2}}, 7).position == 2);
+  CHECK(found({{1, 2}}, 7).ordinal == 2);
+  CHECK(found({{1, 1}}, 7).kind == manage::VerifyDifferenceKind::content);
 }
 
 TEST_CASE("a mirror that does not respond is reported when the time is up") {
