@@ -1,6 +1,7 @@
 // Decides when a session stops processing its input, and notifies the client when it is blocked.
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -16,6 +17,8 @@ class InputThrottle {
   bool is_paused() const { return is_paused_; }
   // An alarm blocks the publishes of this connection, or it has long waited for credit.
   bool is_blocked() const { return is_blocked_; }
+  // Why the connection is blocked now, in the words of connection.blocked. Requires: is_blocked().
+  std::string_view blocked_reason() const { return alarm_reason_.empty() ? wait_reason_ : alarm_reason_; }
 
   // Whether the frame is a publish that must wait for an alarm or for storage. A connection is read up to its first
   // publish, so that its consumers can continue. As in RabbitMQ, alarms do not block a publish of an operator.
@@ -64,6 +67,7 @@ class InputThrottle {
   void report_wait(std::string_view reason, ConnectionState state, SessionState& session) {
     if (state != ConnectionState::running) return;
     is_wait_reported_ = true;
+    wait_reason_ = reason;
     if (!std::exchange(is_blocked_, true) && session.capabilities.connection_blocked)
       session.send(0, amqp::ConnectionBlocked{.reason = reason});
   }
@@ -74,6 +78,7 @@ class InputThrottle {
   }
   // Sends connection.blocked or connection.unblocked if the alarms have changed.
   void update_blocked(ConnectionState state, SessionState& session, const SessionContext& context) {
+    if (alarms_of(session, context) == kNoAlarm) alarm_reason_ = {};
     if (is_blocked_ && !is_wait_reported_ && alarms_of(session, context) == kNoAlarm) {
       is_blocked_ = false;
       if (session.capabilities.connection_blocked) session.send(0, amqp::ConnectionUnblocked{});
@@ -89,17 +94,18 @@ class InputThrottle {
     return context.alarms | (session.waits_for_disk ? kDiskAlarm : kNoAlarm);
   }
   void block(SessionState& session, const SessionContext& context) {
-    if (is_blocked_) return;
-    is_blocked_ = true;
-    if (!session.capabilities.connection_blocked) return;
     const bool memory = (alarms_of(session, context) & kMemoryAlarm) != 0;
     const bool disk = (context.alarms & kDiskAlarm) != 0;
-    session.send(0, amqp::ConnectionBlocked{.reason = memory && disk ? "low on memory & low on disk"
-                                                      : memory       ? "low on memory"
-                                                      : disk         ? "low on disk"
-                                                                     : "a disk is failing or unresponsive"});
+    alarm_reason_ = memory && disk ? "low on memory & low on disk"
+                    : memory       ? "low on memory"
+                    : disk         ? "low on disk"
+                                   : "a disk is failing or unresponsive";
+    if (!std::exchange(is_blocked_, true) && session.capabilities.connection_blocked)
+      session.send(0, amqp::ConnectionBlocked{.reason = alarm_reason_});
   }
 
+  std::string_view alarm_reason_;  // a literal; empty if no alarm blocks the connection
+  std::string wait_reason_;        // from the last report_wait()
   bool is_paused_ = false;
   bool holds_publish_ = false;  // the unprocessed input begins with a publish; only while is_paused_
   bool holds_bodies_ = false;

@@ -125,6 +125,8 @@ class Session {
   bool has_unacked_deliveries() const;
   // An alarm blocks the publishes of this connection.
   bool blocked() const { return throttle_.is_blocked(); }
+  // Requires: blocked().
+  std::string_view blocked_reason() const { return throttle_.blocked_reason(); }
   // Null: there is none with this number.
   const Channel* channel(ChannelNumber number) const { return channels_.find(number); }
   // Calls visit(const Channel&) for each open channel, in no particular order.

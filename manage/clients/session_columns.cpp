@@ -101,6 +101,11 @@ std::string_view state(const SessionListing& listing) {
   return listing.has_alarm ? "blocking" : "running";
 }
 
+std::optional<std::string_view> blocked_reason(const SessionListing& listing) {
+  if (!listing.session.blocked()) return {};
+  return listing.session.blocked_reason();
+}
+
 template <std::uint64_t broker::SocketCounts::*member>
 JsonValue socket_counter(const SessionListing& listing) {
   return counter_cell(values_at(&session_state(listing).sockets, listing.samples.data_rates),
@@ -146,6 +151,7 @@ constexpr Column<SessionListing> kConnectionColumns[] = {
     {tls_column("peer_cert_issuer"), certificate_text<&ClientCertificate::issuer>},
     {tls_column("peer_cert_validity"), certificate_text<&ClientCertificate::validity>},
     {"state", state},
+    {unless_null("blocked_reason"), blocked_reason},
     {"channels", [](const SessionListing& listing) { return listing.session.channels(); }},
     {{"protocol", "protocol", protocol_name}, [](const SessionListing&) { return "{0,9,1}"; }},
     {"auth_mechanism", [](const SessionListing& listing) { return session_state(listing).mechanism; }},

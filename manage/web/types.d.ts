@@ -85,7 +85,7 @@ interface Binding {
 }
 interface Connection extends Named, Counters<"recv_oct" | "send_oct"> {
   user: string; node: string; state: string; channels: number; ssl: boolean; timeout: number; connected_at: number;
-  client_properties?: Table; auth_backend?: string;
+  client_properties?: Table; auth_backend?: string; blocked_reason?: string;
 }
 interface Channel extends Named {
   user: string; confirm: boolean; transactional: boolean; prefetch_count: number; consumer_count: number;

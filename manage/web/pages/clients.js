@@ -149,6 +149,7 @@ export function connectionPage(connectionName) {
       section("Details", facts({
         Application: name(applicationOf(connection)),
         State: [stateBadge(connection.state), connection.ssl && badge("TLS")],
+        "Blocked because": connection.blocked_reason,
         User: name(connection.user),
         "Auth backend": connection.auth_backend,
         "Virtual host": name(connection.vhost),

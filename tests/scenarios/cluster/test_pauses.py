@@ -79,6 +79,7 @@ def test_publisher_without_credit_learns_why_it_waits(cluster, missing):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         sending = pool.submit(lambda: [publisher.publish("q", bytes(1_000_000)) for _ in range(20)])
         assert publisher.connection.expect("connection.blocked").reason.startswith(reason)
+        assert reason in a.ctl("list_connections", "state", "blocked_reason")
         bystander = confirming(a.channel())
         bystander.connection.channel(2).publish("q", b"small")
         for body in BODIES:

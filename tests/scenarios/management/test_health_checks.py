@@ -26,6 +26,7 @@ def test_memory_alarm_appears_everywhere(cluster):
     publisher.publish("q")
     publisher.connection.expect("connection.blocked")
     assert sorted(one["state"] for one in api.get("connections")) == ["blocked", "blocking"]
+    assert {one.get("blocked_reason") for one in api.get("connections")} == {"low on memory", None}
     assert api.get("nodes")[0]["mem_alarm"] is True
     assert metric(node, "rabbitmq_alarms_memory_used_watermark") == 1
     node.ctl("check_alarms", exit_code=69, output="Memory alarm")
