@@ -21,6 +21,7 @@ pytestmark = needs_versions
 UNREPLICATED = ("plain", "plain-partitions")
 SHOVEL = {"src-uri": "amqp://", "src-queue": "mirrored-inbox", "dest-uri": "amqp://", "dest-queue": "quorum-outbox"}
 RATE = 40  # publishes per second and queue
+CONFIRMS_MIN = 100  # per queue
 LONG = 90  # seconds
 
 
@@ -43,16 +44,17 @@ class RegistryWriter(Worker):
 
 
 class Site:
-    """Three nodes of the latest release, of which c is a ram node, and their clients."""
+    """Two or three nodes of the latest release, of which the last is a ram node, and their clients."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, names):
         self.cluster = cluster
         self.nodes = [
             cluster.node(name, "--shards", "2", *cluster.configured(PAGED, f"registry.tcp.port = {free_port(offset=1000)}"))
-            for name in "abc"
+            for name in names
         ]
         first = self.nodes[0]
-        for node, kind in zip(self.nodes, ("disc", "disc", "ram")):
+        for node in self.nodes:
+            kind = "ram" if node is self.nodes[-1] else "disc"
             node.version = BASELINE
             node.start(*(() if node is first else ("--join", f"localhost:{first.cluster_port}", "--node-type", kind)))
         cluster.await_running(*self.nodes)
@@ -60,7 +62,8 @@ class Site:
         self.histories = {name: History() for name in (*KINDS, "mirrored-inbox")}
         self.publishers, self.consumers = [], []
         for number, name in enumerate(self.histories):
-            self.add_clients(name, self.nodes[number % 3 :] + self.nodes[: number % 3])
+            turn = number % len(self.nodes)
+            self.add_clients(name, self.nodes[turn:] + self.nodes[:turn])
         self.writer = RegistryWriter(self.nodes)
         for worker in *self.publishers, *self.consumers, self.writer:
             worker.start()
@@ -96,7 +99,8 @@ class Site:
     def replace(self, node, version):
         """The steps of docs/guides/upgrading.md."""
         self.await_progress()
-        node.ctl("await_online_quorum_plus_one")
+        if len(self.nodes) > 2:
+            node.ctl("await_online_quorum_plus_one")
         node.ctl("await_online_synchronized_mirror")
         node.version = version
         node.restart()
@@ -110,6 +114,8 @@ class Site:
     def check(self):
         """Checks that every confirmed message and every stored value is there. Returns the nacks by queue."""
         self.await_progress()
+        for name, history in self.histories.items():
+            wait_for(lambda history=history: len(history.confirmed) > CONFIRMS_MIN, LONG, f"'{name}' has enough messages")
         for worker in *self.publishers, self.writer:
             worker.finish()
         last = self.nodes[-1]
@@ -126,7 +132,7 @@ class Site:
         for name, history in self.histories.items():
             print(f"{name}: {history.summary()}")
             # A shovel and a delayed exchange publish again what a failure has left unconfirmed.
-            history.check(may_repeat=name in ("delayed", SHOVEL["src-queue"]))
+            history.check(CONFIRMS_MIN, may_repeat=name in ("delayed", SHOVEL["src-queue"]))
         for node in self.nodes:
             names = {row["name"] for row in node.rows("list_configs")}
             assert {f"value-{number}" for number in self.writer.stored} <= names
@@ -135,7 +141,12 @@ class Site:
 
 @pytest.fixture
 def site(cluster):
-    return Site(cluster)
+    return Site(cluster, "abc")
+
+
+@pytest.fixture
+def pair(cluster):
+    return Site(cluster, "ab")
 
 
 def test_a_plain_upgrade_loses_nothing_and_no_replicated_queue_nacks(site):
@@ -176,3 +187,38 @@ def test_the_way_back_before_the_level_rises_loses_nothing(site):
     for node, version in (a, NEXT), (c, NEXT), (a, BASELINE), (c, BASELINE):
         site.replace(node, version)
     assert site.check().keys() <= set(UNREPLICATED)
+
+
+@pytest.mark.parametrize("order", ["disc node first", "ram node first"])
+def test_a_plain_upgrade_of_a_pair_loses_nothing_and_no_replicated_queue_nacks(pair, order):
+    first, last = pair.nodes if order == "disc node first" else reversed(pair.nodes)
+    pair.replace(first, NEXT)
+    committed, _ = pair.level(first)
+    pair.replace(last, NEXT)
+    wait_for(lambda: pair.level(first)[0] > committed, what="the level rises")
+    assert pair.check().keys() <= set(UNREPLICATED)
+
+
+def test_a_kill_and_a_pause_in_a_pair_of_mixed_versions_lose_nothing(pair):
+    disc, ram = pair.nodes
+    pair.replace(disc, NEXT)
+    for node, other in (ram, disc), (disc, ram):
+        pair.await_progress()
+        node.kill()
+        node.start()
+        pair.cluster.await_running(*pair.nodes)
+        pair.await_progress()
+        logged = len(other.log())
+        node.freeze()
+        wait_for(lambda other=other, logged=logged: "unreachable" in other.log()[logged:], what="the pause is noticed")
+        node.thaw()
+        pair.cluster.await_running(*pair.nodes)
+    pair.replace(ram, NEXT)
+    pair.check()
+
+
+def test_the_way_back_in_a_pair_loses_nothing(pair):
+    for node in pair.nodes:
+        pair.replace(node, NEXT)
+        pair.replace(node, BASELINE)
+    assert pair.check().keys() <= set(UNREPLICATED)
