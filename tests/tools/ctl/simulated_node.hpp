@@ -60,6 +60,9 @@ class SimulatedNode {
   }
 
   manage::NodeReply run_command(const manage::NodeCommand& request) {
+    // join_cluster asks for the status, to see whether the node has arrived in its cluster.
+    if (std::holds_alternative<manage::GetProcessStatus>(request) && std::holds_alternative<Done>(command_reply))
+      return manage::ProcessStatus{};
     const auto* propose = std::get_if<manage::ChangeCatalog>(&request);
     if (propose == nullptr) return command_reply;
     auto outcome = fixture.catalog.apply(propose->command);
