@@ -42,6 +42,8 @@ class LossJudge {
 
   // ---- verdicts ----
 
+  // Whether a node that had missed an election has added messages to the queue.
+  bool was_merged_late(const std::string& queue) const { return merged_late_.contains(queue); }
   // Whether this confirmed message may be missing. The counts of the run get the reason, once for each message.
   bool accepts_loss(const MessageKey& message);
   // For the mixes whose messages pass through several queues, and are not in the CopyLedger.
