@@ -53,6 +53,8 @@ void World::check_end() {
   run_until(sim_.now + kDetectionDelay + timeouts_.detection_delay());
   if (mix_ == Mix::membership && !reunite()) return;
   if (!converge_or_recover()) return;
+  if (mix_ == Mix::membership) delete_queues_of_wiped_nodes();
+  if (mix_ == Mix::membership && !converge_or_recover()) return;
   if (elastic_) elastic_->finish_decommissions();
   if (elastic_ && (sim_.failed() || !converge_or_recover())) return;
   if (elastic_) elastic_->check_end();

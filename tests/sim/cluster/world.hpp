@@ -236,6 +236,7 @@ class World {
   void reply_to_operator(std::uint64_t request, cluster::MembershipReply reply);
   void check_commands_answered();
   bool reunite();
+  void delete_queues_of_wiped_nodes();
   void choose_anchor();
   bool works(const Member& member) const;
   bool restore_anchor();

@@ -162,6 +162,23 @@ bool World::reunite() {
   return false;
 }
 
+// A node that an operator has wiped rejoins as a new member, and the durable queues that only it had are left without
+// an owner. The operator deletes them, as the log advises. Requires: the cluster has converged.
+void World::delete_queues_of_wiped_nodes() {
+  Member& at = *running(leader()->identity.self);
+  std::vector<Entity>& entities = checks_.entities();
+  for (std::size_t number = 0; number < entities.size(); ++number) {
+    const broker::Catalog& catalog = at.shard->catalog();
+    if (entities[number].type != EntityType::queue || !ClusterChecks::exists_in(catalog, entities[number])) continue;
+    const broker::QueueDefinition& queue = *catalog.find_queue(catalog.find_vhost("/")->id, entities[number].name);
+    if (catalog.node(queue.owner) != nullptr || !checks_.is_leaving(queue.owner)) continue;
+    sim_.log("{} is asked to delete {}", at.identity.name, queue.name);
+    entities[number].deleted = RequestState::sent;
+    propose(at, broker::DeleteQueue{queue.ref.id}, {.entity = number, .removal = true});
+  }
+  wait_for(kCommandMax, [&] { return pending_requests_.empty(); });
+}
+
 // The anchor is the first node, unless its cluster cannot be restored: all disc nodes were reset by force, or this node
 // still waits for a cluster. A new node does so without a time limit (decision 35) if its seeds have lost their
 // majority, or have left their cluster and do not know it yet.
