@@ -14,6 +14,9 @@ namespace warren {
 using FeatureLevel = std::uint16_t;
 // The level of the first version. It never changes.
 inline constexpr FeatureLevel kFirstFeatureLevel = 1;
+// The lowest level of a process that this version works with: that of the previous release. The committed level can
+// still be lower, because it rises only when every member has started.
+inline constexpr FeatureLevel kOldestPeerLevel = 2;
 // The level of this version. Code takes it from NodeIdentity, so that tests can run nodes of different levels.
 inline constexpr FeatureLevel kFeatureLevel = 3;
 
@@ -101,6 +104,13 @@ inline std::string outdated_node_text(std::string_view node, FeatureLevel own, F
   return std::string(node) + " has feature level " + std::to_string(own) + ", but the cluster has committed level " +
          std::to_string(committed) +
          "; install a version that supports that level; a downgrade is no longer possible (docs/guides/upgrading.md)";
+}
+
+// Tells an operator why a process below kOldestPeerLevel is refused, and what to do.
+inline std::string unsupported_peer_text(std::string_view node) {
+  return "node " + std::string(node) +
+         " runs Warren 0.4, which cannot be in one cluster with this version. For a rolling upgrade, install 0.5.0 on "
+         "every node first. Otherwise stop all nodes, and upgrade them together (docs/guides/upgrading.md)";
 }
 
 }  // namespace warren

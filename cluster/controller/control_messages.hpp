@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -195,5 +196,9 @@ using ControlMessage = std::variant<EncodedRaftMessage, Heartbeat, ForwardPropos
 std::string encode(const ControlMessage& message);
 // Returns false for malformed input.
 bool decode(std::string_view bytes, ControlMessage& message);
+
+// Returns whether the sender of this encoded control message has at least kOldestPeerLevel, or none if the message does
+// not tell. Only heartbeats do: the handshakes of 0.4.0 and 0.5.0 are identical.
+std::optional<bool> is_from_supported_version(std::string_view bytes);
 
 }  // namespace warren::cluster

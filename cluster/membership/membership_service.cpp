@@ -45,6 +45,10 @@ JoinResponse MembershipService::join_response(std::string_view name) const {
 
 std::optional<AdminRequest> MembershipService::on(std::uint64_t rpc_id, const JoinRequest& request, bool serves) {
   JoinResponse answer;
+  if (request.feature_level < kOldestPeerLevel) {
+    answer.error = unsupported_peer_text(request.name);
+    return reply(rpc_id, answer);
+  }
   const broker::NodeDefinition* known = catalog_.find_node(request.name);
   // A node that was added but never started may ask again. Any other would join without the state it should have.
   if (known != nullptr && (known->incarnation != 0 || known->kind != request.kind)) {

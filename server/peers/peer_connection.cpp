@@ -102,6 +102,8 @@ void PeerConnection::on_stream_state(std::string_view payload) {
   if (remote.cluster != sent_state_.cluster) return on_refused({"it belongs to another cluster"});
   if (remote.node != address_.node)
     return on_refused({fmt::format("it has node id {}, not {}", remote.node.value, address_.node.value)});
+  if (handler_.check_process)
+    if (const std::optional<cluster::PeerError> why = handler_.check_process(remote)) return refuse(*why);
   is_established_ = true;
   was_silent_ = false;
   start_timer(silence_interval_, &PeerConnection::check_silence);
@@ -127,6 +129,11 @@ void PeerConnection::on_closed(const std::string& why) {
   const bool by_peer = is_established_ && socket_->closed_by_peer();
   on_error(why);
   if (by_peer && handler_.on_closed_by_peer) handler_.on_closed_by_peer();
+}
+
+void PeerConnection::refuse(const cluster::PeerError& why) {
+  socket_->send_now(make_frame(PeerFrame::rejection, why.text));
+  on_refused(why);
 }
 
 void PeerConnection::on_refused(const cluster::PeerError& why) {

@@ -28,6 +28,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
     std::function<void(cluster::PeerFrame, std::string_view)> on_frame;
     // Whether the peer owes this node a frame. Null: always, because it sends heartbeats.
     std::function<bool()> expects_input = {};
+    // Returns why the process that has sent this stream state must not connect, if there is a reason.
+    std::function<std::optional<cluster::PeerError>(const cluster::StreamState& remote)> check_process = {};
     // The peer's host has closed an established connection.
     std::function<void()> on_closed_by_peer = {};
     // See FrameSocket::FrameHandler.
@@ -50,6 +52,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   Refusal& refusal() { return refusal_; }
   // Closes the connection and makes a new one.
   void reconnect();
+  // Tells the peer why it is refused, and closes the connection. Requires: there is a connection.
+  void refuse(const cluster::PeerError& why);
   // Reconnects if the peer has proven a secret that this node no longer accepts.
   void on_secrets_changed();
   void close();

@@ -7,6 +7,9 @@
 #include <string>
 #include <utility>
 
+#include "base/features.hpp"
+#include "cluster/controller/control_messages.hpp"
+
 namespace warren::server {
 
 using cluster::PeerFrame;
@@ -34,6 +37,10 @@ RemoteNode::RemoteNode(PeerContext& context, PeerAddress address, StreamAgreemen
     return true;
   };
   of_connection.on_frame = [this](PeerFrame kind, std::string_view payload) { on_frame(kind, payload); };
+  of_connection.check_process = [this](const StreamState& remote) -> std::optional<cluster::PeerError> {
+    if (remote.incarnation != incarnation_ || is_version_supported_.value_or(true)) return std::nullopt;
+    return cluster::PeerError{unsupported_peer_text(address_.name)};
+  };
   of_connection.on_closed_by_peer = [this] { probe_port(); };
   connection_ = std::make_shared<PeerConnection>(context_, address_, std::nullopt, std::move(of_connection));
 }
@@ -75,7 +82,7 @@ void RemoteNode::send_control_now(const FrameBytes& frame) {
 void RemoteNode::on_connected(const StreamState& remote) {
   // The port may refuse this node although the peer can connect to it.
   if (probe_) probe_->cancel();
-  incarnation_ = remote.incarnation;
+  if (std::exchange(incarnation_, remote.incarnation) != remote.incarnation) is_version_supported_.reset();
   last_received_at_ = std::chrono::steady_clock::now();
   shards_ = remote.shards;
   // The stream was reset after this node had sent its first state.
@@ -86,11 +93,20 @@ void RemoteNode::on_connected(const StreamState& remote) {
 
 void RemoteNode::on_frame(PeerFrame kind, std::string_view payload) {
   last_received_at_ = std::chrono::steady_clock::now();
+  if (kind == PeerFrame::control && refuse_old_version(payload)) return;
   if (kind == PeerFrame::control) return context_.events.on_control(address_.node, std::string(payload));
   if (StreamState remote; kind == PeerFrame::stream_state && decode(payload, remote)) return on_stream_state(remote);
   context_.events.log(
       {fmt::format("peer: node {} sent an invalid control frame; reconnecting", address_.name), LogLevel::warning});
   connection_->reconnect();
+}
+
+bool RemoteNode::refuse_old_version(std::string_view control_message) {
+  if (is_version_supported_.has_value()) return false;
+  is_version_supported_ = cluster::is_from_supported_version(control_message);
+  if (is_version_supported_.value_or(true)) return false;
+  connection_->refuse({unsupported_peer_text(address_.name)});
+  return true;
 }
 
 void RemoteNode::probe_port() {

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "server/peers/end_probe.hpp"
@@ -54,6 +55,8 @@ class RemoteNode {
   void on_stream_state(const cluster::StreamState& remote);
   void open_lanes();
   void on_frame(cluster::PeerFrame kind, std::string_view payload);
+  // Refuses the connected process if this control message shows that its version is too old. Returns whether it did.
+  bool refuse_old_version(std::string_view control_message);
   void probe_port();
 
   PeerContext& context_;
@@ -64,6 +67,7 @@ class RemoteNode {
   std::uint64_t incarnation_ = 0;                           // of the last connected process
   ShardIndex shards_ = 0;                                   // of that process
   std::chrono::steady_clock::time_point last_received_at_;  // when that process has last sent a frame
+  std::optional<bool> is_version_supported_;                // of that process; none until its first heartbeat
   std::shared_ptr<EndProbe> probe_;
   bool is_closed_ = false;
 };

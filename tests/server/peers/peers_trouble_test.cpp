@@ -8,6 +8,7 @@
 #include <stdexcept>
 
 #include "base/rng.hpp"
+#include "cluster/controller/control_messages.hpp"
 #include "server/peers/peer_network.hpp"
 #include "tests/server/peers/link_world.hpp"
 
@@ -155,6 +156,34 @@ TEST_CASE("members of two clusters do not connect though each cluster lists the 
   CHECK(two.connected_processes.empty());
   two.peers->set_self(kSecond, kCluster);
   CHECK(wait_until_connected(one, two));
+}
+
+TEST_CASE("a peer of version 0.4 is refused with advice until a newer process replaces it") {
+  PeersFixture world;
+  PeerNode one(world, kFirst);
+  auto two = std::make_unique<PeerNode>(world, kSecond);
+  set_all_peers({&one, two.get()});
+  REQUIRE(wait_until_connected(one, *two));
+  const auto heartbeat_of = [](const char* version) {
+    return cluster::encode(cluster::ControlMessage(cluster::Heartbeat{{}, {.version = version}}));
+  };
+  two->peers->send_control(kFirst, heartbeat_of("0.4.0"));
+  constexpr std::string_view kAdvice = "node w2 runs Warren 0.4, which cannot be in one cluster with this version";
+  CHECK(world.run_until([&] { return one.has_logged(kAdvice) && two->has_logged(kAdvice); }));
+  // The old process learns of the refusal again on its next connection, which is not established.
+  one.connected_processes.clear();
+  two->log.clear();
+  CHECK(world.run_until([&] { return two->has_logged(kAdvice); }));
+  CHECK(one.connected_processes.empty());
+
+  const std::uint16_t port = two->peers->port();
+  two.reset();
+  two = std::make_unique<PeerNode>(world, kSecond, 2, "secret", port);
+  two->peers->set_peers({one.address()});
+  CHECK(world.run_until([&] {
+    two->peers->send_control(kFirst, heartbeat_of("0.5.0"));
+    return one.control[kSecond].back() == heartbeat_of("0.5.0");
+  }));
 }
 
 TEST_CASE("another program at the cluster port gets the reason of its rejection") {
