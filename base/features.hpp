@@ -26,11 +26,15 @@ struct Feature {
   std::string_view description;
 };
 
-// Without it, each queue has its own copy of a large body in a batch between nodes, and each dead letter in the WAL.
-// A long body is then also sent in one piece, and never bypasses the WAL (decision 13).
+// This version always uses kSharedBodies, kArrivalTimes and kPropertyWindows, which every peer understands
+// (kOldestPeerLevel). They remain for list_feature_flags.
 inline constexpr Feature kSharedBodies = {
     "shared_bodies", 2,
     "a large message body routed to several queues is sent between nodes and written to the WAL only once"};
+inline constexpr Feature kArrivalTimes = {
+    "arrival_times", 2, "message arrival times are stored, and are sent to mirrors that are catching up"};
+inline constexpr Feature kPropertyWindows = {
+    "property_windows", 2, "large message properties count toward the limit on in-flight deliveries to a consumer"};
 
 // Without it, a conversion can end the election of a mirrored classic queue in favour of a damaged copy.
 inline constexpr Feature kGuardedConversions = {
@@ -40,14 +44,6 @@ inline constexpr Feature kGuardedConversions = {
 // Without it, a node that returns after an election loses the messages that the winner has lacked.
 inline constexpr Feature kRetainedCopies = {
     "retained_copies", 2, "a node keeps its replica of a queue until the owner has compared it and no longer needs it"};
-
-// Without it, the age of a waiting message counts from the last restart of its node, or the last catch-up of its copy.
-inline constexpr Feature kArrivalTimes = {
-    "arrival_times", 2, "message arrival times are stored, and are sent to mirrors that are catching up"};
-
-// Without it, a consumer of another node that does not read gets thousands of messages, however long their headers are.
-inline constexpr Feature kPropertyWindows = {
-    "property_windows", 2, "large message properties count toward the limit on in-flight deliveries to a consumer"};
 
 // Without it, partitions that a policy adds to existing queues can exceed vhost_definitions_max.
 inline constexpr Feature kLimitedPartitions = {

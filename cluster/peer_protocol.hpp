@@ -60,7 +60,7 @@ enum class PeerFrame : std::uint8_t {
   acknowledgement = 7,
   rpc_request = 8,
   rpc_response = 9,
-  body_part = 10,  // with the feature kSharedBodies (shard/wire/body_parts.hpp)
+  body_part = 10,  // see shard/wire/body_parts.hpp
 };
 
 enum class ConnectionPurpose : std::uint8_t { none = 0, control = 1, lane = 2, rpc = 3 };

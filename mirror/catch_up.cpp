@@ -42,7 +42,7 @@ Position last_position_of(const broker::ChunkIndex& chunks, const broker::ChunkR
 // Encodes the state that a mirror needs beside the messages, and has missed the changes of: the positions up to which
 // the queue has delivered, its offsets or delivery counts, the times of arrival, the nodes of its consumers, and the
 // table of senders.
-broker::PeerRecordsRef encode_state(const broker::QueueMessages& queue, const Now& now, bool with_arrivals) {
+broker::PeerRecordsRef encode_state(const broker::QueueMessages& queue, const Now& now) {
   const broker::QueueMeta meta = queue.meta();
   const std::vector<Position>& marks = meta.delivered;
   broker::WalRecordWriter writer;
@@ -55,7 +55,6 @@ broker::PeerRecordsRef encode_state(const broker::QueueMessages& queue, const No
     writer.offsets(meta.queue, encoded.view());
   }
   for (const broker::CountRun& run : meta.delivery_counts) writer.delivery_count(queue.ref().id, run);
-  writer.allow_arrivals(with_arrivals);
   writer.arrivals(meta.queue, meta.arrivals, now.wall_s);
   if (!queue.consumer_nodes().empty()) writer.consumer_nodes(queue.ref().id, queue.consumer_nodes());
   // A queue without a table sends an empty one, which knows nothing from before this epoch.
@@ -169,7 +168,7 @@ std::uint64_t Replicator::catch_up_rate(const MirrorProgress& progress, Instant 
 void Replicator::finish_catch_up(MirrorProgress& progress, const broker::QueueMessages& queue, const Now& now,
                                  ReplicatorEffects& effects) {
   progress.state = MirrorProgress::State::finishing;
-  send(progress, encode_state(queue, now, effects.sends_arrivals), true, effects);
+  send(progress, encode_state(queue, now), true, effects);
   progress.on_batch_sent(batch_index_, 0);
   progress.final_batch = progress.last_batch;
 }

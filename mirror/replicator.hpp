@@ -41,7 +41,6 @@ struct ReplicatorEffects {
   // Nodes whose backlog of unprocessed data far exceeds the flow control window. A member on such a node is
   // disconnected if the remaining members form a majority.
   std::span<const NodeId> overloaded = {};
-  bool sends_arrivals = false;              // the cluster supports the feature kArrivalTimes
   std::size_t long_batch_bytes = SIZE_MAX;  // a batch of this size goes to a majority of the members first
 };
 

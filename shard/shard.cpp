@@ -116,12 +116,9 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   now_ = now;
   router_.begin_step();
   publishers_.publisher().begin_step(settings_.thresholds.internal_publish_units());
-  const bool shares_bodies = catalog().feature_level() >= kSharedBodies.level;
-  shard_sender_.begin_step(now.instant_ms, shares_bodies);
+  shard_sender_.begin_step(now.instant_ms);
   queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()), now);
   wal_tracker_.ensure_buffer();
-  wal_tracker_.records().allow_arrivals(catalog().feature_level() >= kArrivalTimes.level);
-  wal_tracker_.share_bodies(shares_bodies);
   wal_tracker_.allow_direct_writes(own_alarms() == 0);
   control_->begin_step();
   std::visit([this](auto& any) { on(any); }, input);
@@ -134,7 +131,6 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   }
   queues_.dead_letters().begin_step({.allowance_bytes = settings_.storage.job_bytes,
                                      .is_congested = !is_stopping_ && flow_.is_overwhelmed(),
-                                     .shares_bodies = shares_bodies,
                                      .is_busy = is_stopping_ ? BusyTargets() : flow_.busy_targets()});
   // A session that ends its step may send messages, and these may give other sessions more to do.
   do {

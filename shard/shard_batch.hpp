@@ -69,9 +69,6 @@ struct ShardBatch {
   std::vector<std::string> replayed_keys = {};
   // HeldBatches::catalog_number() of the sender. Only within a node; zero between nodes.
   std::uint64_t catalog_number = 0;
-  // Between nodes: whether the encoder may write each large body only once per batch (kSharedBodies). Always false in a
-  // decoded batch.
-  bool shares_bodies = false;
 
   bool empty() const {
     return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&

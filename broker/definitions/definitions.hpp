@@ -306,9 +306,6 @@ struct QueueDefinition {
   // those that have caught up and follow closely, which makes them good candidates, but proves nothing.
   std::vector<NodeId> in_sync = {};
   std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors, in_sync, group or retained
-  // The last mirrors_version in which a mirror has entered the in-sync set. Only classic queues set it.
-  // Only nodes of version 0.4.0 read it.
-  std::uint64_t last_synced_version = 0;
   // The last epoch in which a classic queue has lost all its mirrors; zero: none. They have dropped their copies then,
   // so their answers to an election of that epoch may be outdated.
   Epoch unmirrored_epoch = {};

@@ -33,8 +33,6 @@ class NodeWatch {
   // The next time at which the result of request() changes only because a waiting period ends; kNever if there is none.
   Instant next_change(Instant now) const;
 
-  // Whether the node reports the sizes of the queues that it owns.
-  bool reports_sizes(NodeId node) const { return nodes_.contains(node) && nodes_.at(node).space.is_measured; }
   // Requires: observe() has seen the node.
   bool has_disk_alarm(NodeId node) const;
   // Whether the node has divergent messages (from a split brain) left to republish. Requires: observe() has seen it.

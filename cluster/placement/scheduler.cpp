@@ -194,22 +194,18 @@ void MoveScheduler::review_moves(const ClusterView& view, Instant now, StepEffec
   }
 }
 
-std::uint64_t MoveScheduler::arrival_bytes(const broker::QueueDefinition& queue, std::uint64_t bytes) const {
-  return watch_.reports_sizes(queue.owner) ? std::min(bytes, kLargeCopyBytes) : kLargeCopyBytes;
-}
-
 void MoveScheduler::begin_moves(const ClusterView& view, StepEffects& effects) {
   // Until the earlier proposals are applied, the catalog does not show where copies are arriving.
   if (waiting_.empty() || view.proposals.is_unapplied(last_proposal_)) return;
   std::map<NodeId, std::uint64_t> arriving_bytes;
   for (const auto& [id, move] : moving_)
     if (const broker::QueueDefinition* queue = view.catalog.queue(id))
-      arriving_bytes[receiving_node(*queue)] += move.copy_to ? arrival_bytes(*queue, move.bytes) : kLargeCopyBytes;
+      arriving_bytes[receiving_node(*queue)] += move.copy_to ? std::min(move.bytes, kLargeCopyBytes) : kLargeCopyBytes;
   // Returns whether the move needs no further attempt. The next round finds another one for a queue that has changed.
   const auto try_to_begin = [&](const PlannedMove& planned) {
     const broker::QueueDefinition* queue = view.catalog.queue(planned.queue);
     if (queue == nullptr || queue->mirrors_version != planned.mirrors_version) return true;
-    const std::uint64_t bytes = arrival_bytes(*queue, planned.bytes);
+    const std::uint64_t bytes = std::min(planned.bytes, kLargeCopyBytes);
     if (moving_.size() >= kMovesMax ||
         (planned.adds_copy && arriving_bytes[planned.move.to] + bytes > kArrivingBytesMax))
       return false;

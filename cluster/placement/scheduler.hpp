@@ -60,8 +60,6 @@ class MoveScheduler {
   void end_round(const ClusterView& view, Instant now, StepEffects& effects);
   void report_lack_of_room(const Planner& planner, const ClusterView& view, StepEffects& effects);
   void review_moves(const ClusterView& view, Instant now, StepEffects& effects);
-  // How much of a replica of this size counts against the limit on bytes being copied to one node at a time.
-  std::uint64_t arrival_bytes(const broker::QueueDefinition& queue, std::uint64_t bytes) const;
   void begin_moves(const ClusterView& view, StepEffects& effects);
   // Drains and then removes a node that no queue needs any more.
   void finish_decommission(const broker::NodeDefinition& node, const ClusterView& view, Instant now,

@@ -115,11 +115,11 @@ void DeadLetterLines::list(Lines::iterator at) {
   lines_.erase(at);
 }
 
-// With kSharedBodies, the WAL and each batch of this step have a large body once. Without, each queue may get a copy.
+// A large body is charged once, because the WAL and each batch of this step contain it once.
 void DeadLetterLines::pay(const broker::MessageRef& message, std::int64_t route_units, std::size_t queues) {
   spent_units_ += kLetterUnits + kUnitsPerPropertyByte * std::ssize(message->properties()) + route_units;
   if (queues == 0) return;
-  const bool is_body_shared = conditions_.shares_bodies && message->has_large_body();
+  const bool is_body_shared = message->has_large_body();
   spent_bytes_ += queues * (kCopyOverheadBytes + (is_body_shared ? message->head_bytes() : message->footprint_bytes()));
   if (!is_body_shared || last_body_.lock() == message->large_body()) return;
   // The first body is free. Otherwise a large one would end the step, and each of its letters would have its own copy.

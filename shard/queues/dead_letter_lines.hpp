@@ -59,8 +59,7 @@ class DeadLetterLines {
 
   struct Conditions {
     std::size_t allowance_bytes = 4 << 20;
-    bool is_congested = false;   // the disk or another shard is far behind
-    bool shares_bodies = false;  // the cluster has the feature kSharedBodies
+    bool is_congested = false;  // the disk or another shard is far behind
     BusyTargets is_busy = {};
   };
   // Renews the allowance for a new step, and releases the held lines whose target queues are no longer busy.

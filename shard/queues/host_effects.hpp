@@ -58,7 +58,6 @@ struct HostEffects {
             .catch_up_budget = catch_up_budget,
             .stalled = stalled,
             .overloaded = overloaded,
-            .sends_arrivals = wal.writes_arrivals(),
             .long_batch_bytes = long_batch_bytes};
   }
   mirror::ElectionEffects of_election() const { return {outbound_replication, proposals}; }

@@ -84,7 +84,6 @@ class QueueHost {
     sweep_.work().refill();
     streams_.work.refill(WorkBudget::kStepUnits / 2);
     mirrors_.follow_wall_clock(now);
-    window_reserve_.allow_property_windows(catalog_.feature_level() >= kPropertyWindows.level);
   }
 
   // Must be called before the recovered queues are created. `has_stopped_in_order`: the previous process of this node

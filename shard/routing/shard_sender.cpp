@@ -56,10 +56,10 @@ ShardSender::RemoteBatch& ShardSender::remote_batch(ShardAddress to) {
 template <class Item>
 std::int64_t ShardSender::make_room(ShardAddress to, const Item& item) {
   RemoteBatch& open = remote_batch(to);
-  std::size_t bytes = open.size.add(item, shares_bodies_);
+  std::size_t bytes = open.size.add(item);
   if (open.size.later_bytes() > peer_batch_bytes_) [[unlikely]] {
     full_batches_.emplace_back(to, std::exchange(open, {}).batch);
-    bytes = open.size.add(item, shares_bodies_);
+    bytes = open.size.add(item);
   }
   return static_cast<std::int64_t>(bytes);
 }
@@ -237,7 +237,6 @@ void ShardSender::flush(Revision revision, std::uint64_t catalog_number, ShardEf
     if (batch.empty()) return;
     batch.from = self_;
     batch.catalog_revision = revision;
-    batch.shares_bodies = shares_bodies_;
     const std::size_t items = std::max(batch.queue_commands.size(), batch.session_events.size());
     usual_items_ = std::min(std::max(items, usual_items_ - usual_items_ / 8), kItemsOfOneRead);
     effects.peer_batches.push_back({to.node, to.shard, std::move(batch)});

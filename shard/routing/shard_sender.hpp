@@ -35,11 +35,8 @@ class ShardSender {
         bulk_window_bytes_(bulk_window_bytes),
         peer_batch_bytes_(peer_batch_bytes) {}
 
-  // Must be called at the start of a step of the shard. `shares_bodies`: the cluster has the feature kSharedBodies.
-  void begin_step(Instant now, bool shares_bodies = false) {
-    now_ms_ = now;
-    shares_bodies_ = shares_bodies;
-  }
+  // Must be called at the start of a step of the shard.
+  void begin_step(Instant now) { now_ms_ = now; }
 
   // The shard that hosts the queue on this node; all shards compute the same result. For a queue on another node, the
   // receiving node takes `declared_on` modulo its own number of shards.
@@ -153,7 +150,6 @@ class ShardSender {
   PublishWindows windows_;
   std::int64_t bulk_window_bytes_;
   std::size_t peer_batch_bytes_;
-  bool shares_bodies_ = false;
   std::map<NodeId, BulkWindow> bulk_windows_;
   Instant now_ms_ = 0;
   std::vector<NodeId> announced_unreachable_;

@@ -55,9 +55,6 @@ std::optional<StoreJob> StoreScheduler::next(const Now& now) {
   if (flushing_segment_ || wal_tracker_.should_flush_segment()) flush_oldest_segment(now, job);
   page_out(now, job);
   repairs_.take_rewrites(job.rewrites);
-  // Version 0.4.0 could not read them after a downgrade.
-  if (!wal_tracker_.records().writes_arrivals())
-    for (broker::QueueMeta& meta : job.queue_metas) meta.arrivals = {};
   if (has_new_progress()) flush_ms_ = std::min(flush_ms_, now.instant_ms + (is_stopping_ ? 0 : kProgressWait_ms));
   if (!erased_chunks_.empty()) flush_ms_ = std::min(flush_ms_, now.instant_ms + kErasesWait_ms);
   if (wal_tracker_.definition_count() >= kDefinitionsPerJob) definitions_ms_ = now.instant_ms;

@@ -93,14 +93,6 @@ class WalTracker {
   std::optional<SplicedBytes> take_write();
   // Takes the buffer of a finished write back, for reuse.
   void return_buffer(ByteBuffer buffer) { buffers_.push_back(std::move(buffer)); }
-  // Sets whether WAL records may share large message bodies. `on`: the cluster supports the feature kSharedBodies.
-  void share_bodies(bool on) {
-    // Without kSharedBodies, other nodes do not say which publishes belong to a transaction, so large messages must not
-    // bypass the WAL.
-    direct_body_bytes_ = on ? settings_.direct_body_bytes : broker::WalRecordWriter::kNeverDirect;
-    using enum broker::WalRecordWriter::LargeMessages;
-    records_.set_large_messages(on ? shared : copied);
-  }
   // Must precede writing to records().
   void ensure_buffer();
 
@@ -134,14 +126,14 @@ class WalTracker {
 
   // ---- messages that bypass the WAL (decision 59) ----
 
-  // Sets whether messages may bypass the WAL and go directly to the store. Must be called at the start of a step, after
-  // share_bodies(). A backlog bypasses the WAL only while publishers keep the disk busy: for a single short message, a
-  // store commit takes longer than a WAL fsync.
+  // Sets whether messages may bypass the WAL and go directly to the store. Must be called at the start of a step. A
+  // backlog bypasses the WAL only while publishers keep the disk busy: for a single short message, a store commit takes
+  // longer than a WAL fsync.
   void allow_direct_writes(bool on) {
     constexpr std::size_t kNeverDirect = broker::WalRecordWriter::kNeverDirect;
     const bool is_busy = on && (was_busy_ || unsynced_bytes_ >= busy_bytes_);
     records_.set_direct_after(is_busy ? settings_.chunk_bytes / 2 : kNeverDirect);
-    records_.set_direct_body_bytes(on ? direct_body_bytes_ : kNeverDirect);
+    records_.set_direct_body_bytes(on ? settings_.direct_body_bytes : kNeverDirect);
   }
   // On a disk with a high latency, many bytes wait even though its bandwidth would suffice to write them twice. The
   // several fsyncs of a store commit would then only delay their confirms.
@@ -218,7 +210,7 @@ class WalTracker {
 
   const StorageSettings settings_;
   const Thresholds& thresholds_;
-  broker::WalRecordWriter records_;
+  broker::WalRecordWriter records_{broker::WalRecordWriter::LargeMessages::shared};
   std::vector<ByteBuffer> buffers_;
   WriteNumber last_write_ = 0;
   WriteNumber synced_write_ = 0;
@@ -238,7 +230,6 @@ class WalTracker {
   // Whether many bytes were waiting for the disk when the last write became durable. One commit often confirms
   // everything in flight, so unsynced_bytes_ alone would make a busy disk look idle.
   bool was_busy_ = false;
-  std::size_t direct_body_bytes_ = broker::WalRecordWriter::kNeverDirect;  // see share_bodies()
   std::vector<broker::AddressedEvent> confirms_;  // the confirms for the records being collected now
   std::vector<QueueId> queues_of_confirms_;       // parallel to confirms_
   broker::PendingConfirms pending_confirms_;      // those that wait only for an fsync

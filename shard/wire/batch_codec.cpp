@@ -39,7 +39,7 @@ void write_content(BatchWriter& writer, const auto& content, const auto& write_r
 
 void write(BatchWriter& writer, const broker::AddressedCommand& addressed) {
   const auto* publish = std::get_if<broker::Enqueue>(&addressed.command);
-  if (publish != nullptr && publish->needs_wal && writer.shares_bodies()) [[unlikely]]
+  if (publish != nullptr && publish->needs_wal) [[unlikely]]
     return write_transactional(writer, addressed.to, *publish);
   std::visit([&](const auto& command) { write_content(writer, command, [&] { writer.queue(addressed.to); }); },
              addressed.command);
@@ -56,7 +56,7 @@ void write(BatchWriter& writer, const broker::AddressedEvent& addressed) {
 
 void write(BatchWriter& writer, const mirror::ReplicationMessage& message) {
   const auto* batch = std::get_if<mirror::ReplicationBatch>(&message.content);
-  if (batch != nullptr && writer.refers_to_messages(batch->records)) {
+  if (batch != nullptr && BatchWriter::refers_to_messages(batch->records)) {
     writer.choice(WireTag::replication_batch_referring, WireTag::none);
     writer.queue(message.queue);
     return message_fields(*batch, writer);
@@ -264,7 +264,7 @@ void encode(const ShardBatch& batch, broker::session::Output& out, std::vector<b
   const std::size_t begin = out.bytes().size();
   out.bytes().extend(expected_bytes(batch));
   out.bytes().truncate(begin);
-  BatchWriter writer(out, batch.shares_bodies, detached);
+  BatchWriter writer(out, detached);
   writer.begin_item();
   writer.number(batch.from);
   writer.number(batch.catalog_revision.value);

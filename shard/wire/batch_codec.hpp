@@ -7,7 +7,7 @@
 //   session  id rotated left by 16 bits, since its upper ones hold the shard; node, shard
 //   message  0: none; 1: the message follows (message_codec.hpp); 2: it follows, and later items may refer to it;
 //            3 to 10: the (n - 2)th last message that was sent with 2
-//            with kSharedBodies, for large messages, which are numbered from 0 in their batch:
+//            for large messages, which are numbered from 0 in their batch:
 //            11: it follows; 12: the number of an earlier one; 13: the number of one with the same body, and the head;
 //            14: the head, whose body is the next one of those that have travelled ahead (body_parts.hpp)
 //   records  a text, of length 0 for none. After the tag replication_batch_referring it omits the large messages,
@@ -33,7 +33,7 @@ namespace warren::shard {
 // Encodes the batch and appends it to `out`; an Output references large bodies instead of copying them. Requires: the
 // batch contains no node-local items: no catalog commands, history, proposals or replies to proposals.
 //
-// If `detached` is given and batch.shares_bodies is set, the longest bodies are omitted. Their messages are appended to
+// If `detached` is given, the longest bodies are omitted. Their messages are appended to
 // `detached`, and the caller must send these bodies to the receiver in that order.
 void encode(const ShardBatch& batch, broker::session::Output& out, std::vector<broker::MessageRef>* detached = nullptr);
 void encode(const ShardBatch& batch, std::string& out);

@@ -14,17 +14,16 @@ namespace warren::shard {
 // object, because duplicates are recognized by their address.
 class BatchSize {
  public:
-  // Each add() returns the bytes that the item adds to the batch. `shares_bodies`: the encoding contains each large
-  // body only once (see ShardBatch).
-  std::size_t add(const broker::Message& message, bool shares_bodies);
-  std::size_t add(const broker::PeerRecords& records, bool shares_bodies);
+  // Each add() returns the bytes that the item adds to the batch. The encoding contains each large body only once.
+  std::size_t add(const broker::Message& message);
+  std::size_t add(const broker::PeerRecords& records);
 
   // The bytes of all items except the first. A large first item alone must not close the batch, because later items may
   // share its body.
   std::size_t later_bytes() const { return later_bytes_; }
 
  private:
-  std::size_t new_bytes(const broker::Message& message, bool shares_bodies);
+  std::size_t new_bytes(const broker::Message& message);
   std::size_t count_item(std::size_t bytes);
 
   FlatMap<std::uintptr_t, bool> seen_;  // the addresses of messages and of large bodies

@@ -39,17 +39,4 @@ void BatchWriter::write_referring(const broker::PeerRecords& records) {
   }
 }
 
-void BatchWriter::write_whole(const broker::PeerRecords& records) {
-  number(records.whole_bytes());
-  end_item();
-  std::size_t before = 0;
-  for (const broker::ReferredMessage& one : records.messages) {
-    out_.append(records.bytes.view().substr(before, one.offset - before));
-    before = one.offset;
-    append(one.message);
-  }
-  out_.append(records.bytes.view().substr(before));
-  begin_item();
-}
-
 }  // namespace warren::shard

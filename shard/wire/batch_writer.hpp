@@ -49,15 +49,14 @@ static_assert(static_cast<std::size_t>(MessageEncoding::large_follows) ==
 // end_item() truncates the buffer to the bytes written.
 class BatchWriter {
  public:
-  // `shares_bodies`: write each large body only once (see ShardBatch). `detached`: if not null, receives the messages
+  // `detached`: if not null, receives the messages
   // whose bodies must be sent separately (see encode()).
-  BatchWriter(broker::session::Output& output, bool shares_bodies, std::vector<broker::MessageRef>* detached)
-      : output_(output), out_(output.bytes()), shares_bodies_(shares_bodies), detached_(detached) {}
+  BatchWriter(broker::session::Output& output, std::vector<broker::MessageRef>* detached)
+      : output_(output), out_(output.bytes()), detached_(detached) {}
 
-  bool shares_bodies() const { return shares_bodies_; }
   // Whether records() writes the form that needs the tag replication_batch_referring.
-  bool refers_to_messages(const broker::PeerRecordsRef& records) const {
-    return shares_bodies_ && records != nullptr && !records->messages.empty();
+  static bool refers_to_messages(const broker::PeerRecordsRef& records) {
+    return records != nullptr && !records->messages.empty();
   }
 
   void begin_item() { at_ = out_.extend(kItemBytesMax); }
@@ -111,12 +110,8 @@ class BatchWriter {
     begin_item();
   }
   void records(const broker::PeerRecordsRef& records) {
-    if (records == nullptr || records->messages.empty())
-      text(records == nullptr ? std::string_view() : records->bytes.view());
-    else if (refers_to_messages(records))
-      write_referring(*records);
-    else
-      write_whole(*records);
+    if (refers_to_messages(records)) return write_referring(*records);
+    text(records == nullptr ? std::string_view() : records->bytes.view());
   }
   void ranges(const std::vector<broker::PositionRange>& ranges) {
     number(ranges.size());
@@ -147,7 +142,7 @@ class BatchWriter {
   }
   void message(const broker::MessageRef& message) {
     WARREN_CHECK(message, "a sent item has a message");
-    if (shares_bodies_ && message->is_large()) [[unlikely]]
+    if (message->is_large()) [[unlikely]]
       return write_large(message);
     // This is the only reference, so no other item of the batch has the message.
     if (!message->shared()) return write(message, MessageEncoding::follows);
@@ -180,11 +175,9 @@ class BatchWriter {
   }
   void write_large(const broker::MessageRef& message);
   void write_referring(const broker::PeerRecords& records);
-  void write_whole(const broker::PeerRecords& records);
 
   broker::session::Output& output_;
   ByteBuffer& out_;  // the byte buffer of output_
-  const bool shares_bodies_;
   std::vector<broker::MessageRef>* const detached_;
   // The number within the batch of each large message written so far: large_messages_ is keyed by the message's
   // address, large_bodies_ by its body's address.

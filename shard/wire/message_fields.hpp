@@ -58,9 +58,9 @@ enum class WireTag : std::uint8_t {
   stamp_response = 106,
   repair_request = 107,
   repair_response = 108,
-  replication_batch_referring = 109,  // only with kSharedBodies
-  enqueue_of_transaction = 110,       // only with kSharedBodies
-  mirror_keys = 111,                  // only with kDeduplication
+  replication_batch_referring = 109,
+  enqueue_of_transaction = 110,
+  mirror_keys = 111,  // only with kDeduplication
   direct_reply = 64,
   reply_consumer_check = 65,
   reply_consumer_status = 66,

@@ -206,9 +206,6 @@ void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
     definition.history.edit().reduced_revision = next_revision();
   if (!definition.has_members() && !definition.mirrors.empty() && assignment.mirrors.empty())
     definition.unmirrored_epoch = definition.ref.epoch;
-  const auto enters = [&](NodeId node) { return !contains(definition.in_sync, node); };
-  if (!definition.has_members() && std::ranges::any_of(assignment.in_sync, enters))
-    definition.last_synced_version = definition.mirrors_version + 1;
   changes_.push_back(MirrorsChanged{definition.ref.id, std::exchange(definition.mirrors, std::move(assignment.mirrors)),
                                     std::exchange(definition.in_sync, std::move(assignment.in_sync)),
                                     definition.syncing});

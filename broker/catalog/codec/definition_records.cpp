@@ -213,7 +213,7 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   visit.number(41, queue.move.to.value);
   visit.number(42, queue.move.from.value);
   visit.flag(43, queue.move.takes_over);
-  visit.number(44, queue.last_synced_version);
+  // Field 44 is reserved.
   visit.number(45, queue.unmirrored_epoch.value);
   sparse_fields(queue.retained, visit);
 }

@@ -46,7 +46,7 @@ struct QueueConsumer {
       loan = reserve->borrow(session, is_mirrored);
       if (loan) window_bytes += limits::kWindowLoanBytes;
     }
-    if (has_long_properties(message) && reserve != nullptr && reserve->has_property_window(session)) [[unlikely]]
+    if (has_long_properties(message)) [[unlikely]]
       long_property_bytes += static_cast<std::uint32_t>(message.properties().size());
     if (!no_ack) ++unacked;
   }

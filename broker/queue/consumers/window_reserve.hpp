@@ -32,18 +32,9 @@ class WindowReserve {
     return Loan(this);
   }
 
-  // Sets whether the cluster supports the feature kPropertyWindows; see has_property_window().
-  void allow_property_windows(bool on) { allows_property_windows_ = on; }
-  // Whether the consumer's session sends window updates for deliveries with long properties (has_long_properties()).
-  // Only then may the queue limit such deliveries by a separate window.
-  bool has_property_window(const SessionRef& consumer) const {
-    return allows_property_windows_ || consumer.node == self_;
-  }
-
  private:
   NodeId self_;
   int loans_ = 0;
-  bool allows_property_windows_ = false;
 };
 
 }  // namespace warren::broker

@@ -97,7 +97,7 @@ void FifoMessages::mark_arrival(const Now& now) {
 
 void FifoMessages::fit_arrivals(const Now& now, QueueEffects& effects) {
   if (ready_.empty()) return arrivals_.forget_below(next_position_);
-  // These messages were stored or replicated without the feature kArrivalTimes. Their age counts from now.
+  // These messages were stored or replicated at feature level 1. Their age counts from now.
   arrivals_.add({first_ready(), now.wall_s});
   if (durable_) storage().record_arrival(ref_.id, arrivals_.last(), effects.wal);
 }

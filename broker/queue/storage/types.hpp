@@ -132,7 +132,7 @@ struct QueueMeta {
   std::optional<OffsetMap> offsets = {};       // only for a stream
   std::vector<CountRun> delivery_counts = {};  // see DeliveryCounts::snapshot()
   std::optional<ClockReading> clock = {};      // the last DelayClock reading; none: deadlines use the wall clock
-  ArrivalTimes arrivals = {};                  // persisted only with the feature kArrivalTimes
+  ArrivalTimes arrivals = {};
 };
 
 // The deduplication keys of a queue, as recovery found them.

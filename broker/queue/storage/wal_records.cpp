@@ -173,7 +173,7 @@ void WalRecordWriter::offsets(QueueId queue, std::string_view encoded) {
 }
 
 void WalRecordWriter::arrivals(QueueId queue, const ArrivalTimes& times, WallSeconds origin_s) {
-  if (!writes_arrivals_ || times.empty()) return;
+  if (times.empty()) return;
   ByteBuffer encoded;
   times.encode(encoded, origin_s);
   select_queue(queue, 0);
@@ -184,7 +184,6 @@ void WalRecordWriter::arrivals(QueueId queue, const ArrivalTimes& times, WallSec
 
 // Writes in place, because publishing must not allocate. The size of one mark fits into one octet.
 void WalRecordWriter::arrival(QueueId queue, ArrivalTimes::Mark mark) {
-  if (!writes_arrivals_) return;
   select_queue(queue, 0);
   tag(RecordTag::arrivals);
   const std::size_t size_at = out().size();

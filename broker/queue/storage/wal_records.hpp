@@ -18,10 +18,10 @@
 //  15 consumer_nodes their number, and the id of each (only for other nodes)
 //  16 stamp          a CopyState, which covers the queue's records before it (only on disk)
 //  17 enqueue_same_body  as enqueue_same, and then the head of a message that has only its body in common with the
-//                    earlier one (only on disk, and with the feature kSharedBodies)
+//                    earlier one (only on disk)
 //  18 enqueue_earlier  deadline as above, distance in log offsets from this record's tag back to an enqueue's message
-//                    in an earlier batch (earlier_messages.hpp; only on disk, and with the feature kSharedBodies)
-//  19 arrivals       size, marks of ArrivalTimes (only with the feature kArrivalTimes)
+//                    in an earlier batch (earlier_messages.hpp; only on disk)
+//  19 arrivals       size, marks of ArrivalTimes
 //  20 keys           size, deduplication keys (deduplication_key.hpp); this and the next two only with kDeduplication
 //  21 keys_forgotten first position, number of further positions: the keys of these messages must not be used
 //  22 keys_expired   position: the keys up to this one have expired
@@ -108,7 +108,7 @@ class WalRecordWriter {
  public:
   enum class LargeMessages : std::uint8_t {
     copied,    // a large message is copied into the batch once, for all its queues
-    shared,    // like `copied`, but also deduplicated across batches and by body (kSharedBodies)
+    shared,    // like `copied`, but also deduplicated across batches and by body
     referred,  // large messages are referenced and not copied; for take_for_peers()
   };
   // A queue that has records in this batch, and the range of positions that they enqueue (first is 0 if there are
@@ -133,14 +133,8 @@ class WalRecordWriter {
   static constexpr std::size_t kNeverDirect = std::numeric_limits<std::size_t>::max();
 
   explicit WalRecordWriter(LargeMessages large_messages = LargeMessages::copied) : large_messages_(large_messages) {}
-  // Changes how large messages are written. Requires: neither the old nor the new mode is `referred`.
-  void set_large_messages(LargeMessages large_messages) { large_messages_ = large_messages; }
   // From now on, large bodies of at least this size are spliced into the records instead of copied.
   void splice_bodies_from(std::size_t bytes) { spliced_bytes_min_ = bytes; }
-
-  // Sets whether the cluster supports the feature kArrivalTimes. Without it, arrivals() and arrival() write nothing.
-  void allow_arrivals(bool on) { writes_arrivals_ = on; }
-  bool writes_arrivals() const { return writes_arrivals_; }
 
   // Forgets the large messages written so far, so that later records do not refer back to earlier batches.
   void forget_written() { written_.clear(); }
@@ -263,7 +257,6 @@ class WalRecordWriter {
   std::vector<std::pair<QueueId, CopyState>> stamps_;
   std::uint64_t enqueue_count_ = 0;
   bool must_precede_store_ = false;
-  bool writes_arrivals_ = false;
   std::size_t direct_after_bytes_ = kNeverDirect;
   std::size_t direct_body_bytes_ = kNeverDirect;
   QueueId backlog_queue_;          // the queue of the last enqueue_backlog() call

@@ -63,7 +63,7 @@ struct QueueSizes {
 };
 
 struct SpaceStatus {
-  bool is_measured = false;      // false for a version 0.4 node, which is given replicas of any size
+  bool is_measured = false;      // false until the node has measured its disk for the first time
   std::uint64_t room_bytes = 0;  // disk space available for new replicas
   QueueSizes queues = {};        // sizes of the queues that the node owns
 

@@ -75,7 +75,6 @@ TEST_CASE("a long body arrives once and intact, although connections break betwe
   std::string body(24 << 20, '\0');
   for (std::size_t at = 0; at < body.size(); at += 1000) body[at] = static_cast<char>(rng.next());
   shard::ShardBatch batch;
-  batch.shares_bodies = true;
   broker::Enqueue publish;
   publish.message = broker::make_message("", "", amqp::kNoProperties, body, {});
   batch.queue_commands.push_back({{}, publish});

@@ -45,11 +45,10 @@ using Sources = std::vector<std::uint64_t>;
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Lines, "letters with the same large body leave in one step only if the cluster shares bodies") {
+TEST_CASE_FIXTURE(Lines, "letters with the same large body leave in one step") {
   const broker::MessageRef large = message("large", 5 << 20);
   for (std::uint64_t queue = 1; queue <= 100; ++queue) add(queue, large);
-  CHECK(step({.shares_bodies = false}).size() == 1);
-  CHECK(step({.shares_bodies = true}).size() == 99);
+  CHECK(step({}).size() == 100);
   CHECK_FALSE(lines.has_turns());
 }
 

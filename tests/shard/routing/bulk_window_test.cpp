@@ -128,22 +128,20 @@ TEST_CASE_FIXTURE(Link, "direct replies fill the window of publishes") {
   CHECK_FALSE(sender.full());
 }
 
-TEST_CASE("a fanout of a large message costs one batch and one body of credit, or a batch per queue without sharing") {
+TEST_CASE("a fanout of a large message costs one batch and one body of credit") {
   const broker::MessageRef large = message("large", limits::kPeerBatchBytes + 1);
-  for (const bool shares_bodies : {true, false}) {
-    ShardSender sender(NodeId(1), 0, 1);
-    sender.begin_step(0, shares_bodies);
-    for (std::uint64_t queue = 1; queue <= 10; ++queue)
-      sender.send(kThere, broker::AddressedCommand{{QueueId(queue), Epoch(1)}, broker::Enqueue{large, {}, {}}});
-    CHECK(sender.full() != shares_bodies);
-    ShardEffects effects;
-    sender.flush({}, 0, effects);
-    CHECK(effects.peer_batches.size() == (shares_bodies ? 1 : 10));
-    std::uint64_t last_queue = 0;
-    for (const SendToPeer& sent : effects.peer_batches)
-      for (const broker::AddressedCommand& one : sent.batch.queue_commands) CHECK(one.to.id.value == ++last_queue);
-    CHECK(last_queue == 10);
-  }
+  ShardSender sender(NodeId(1), 0, 1);
+  sender.begin_step(0);
+  for (std::uint64_t queue = 1; queue <= 10; ++queue)
+    sender.send(kThere, broker::AddressedCommand{{QueueId(queue), Epoch(1)}, broker::Enqueue{large, {}, {}}});
+  CHECK_FALSE(sender.full());
+  ShardEffects effects;
+  sender.flush({}, 0, effects);
+  CHECK(effects.peer_batches.size() == 1);
+  std::uint64_t last_queue = 0;
+  for (const SendToPeer& sent : effects.peer_batches)
+    for (const broker::AddressedCommand& one : sent.batch.queue_commands) CHECK(one.to.id.value == ++last_queue);
+  CHECK(last_queue == 10);
 }
 
 }  // namespace warren::bulk_window_test

@@ -42,13 +42,10 @@ broker::Enqueue enqueue(const broker::MessageRef& message) { return {message, kS
 
 }  // namespace
 
-TEST_CASE("a publish says that it belongs to a transaction only if all nodes can read that") {
+TEST_CASE("a publish says that it belongs to a transaction") {
   broker::Enqueue publish = enqueue(sample_message("hi"));
-  const std::string plain = encoded(batch_with(publish));
   publish.needs_wal = true;
-  ShardBatch batch = batch_with(publish);
-  CHECK(encoded(batch) == plain);
-  batch.shares_bodies = true;
+  const ShardBatch batch = batch_with(publish);
   CHECK(std::get<broker::Enqueue>(encode_and_decode(batch).queue_commands[0].command).needs_wal);
 }
 
@@ -224,7 +221,7 @@ TEST_CASE("a numbered publish keeps what the queue needs to recognise a repeat")
   CHECK(publish.repeats_from == Epoch(3));
 }
 
-TEST_CASE("a large body crosses once with shared bodies, and otherwise in the form of version 0.4") {
+TEST_CASE("a large body is encoded once, and the form that 0.5.0 sends at feature level 1 is still decoded") {
   const broker::MessageRef first = sample_message(std::string(100'000, 'l'));
   const broker::MessageRef letter = broker::derive_message("dead", "key", first->properties(), *first, {});
   const auto records_of = [&](broker::WalRecordWriter::LargeMessages large_messages) {
@@ -238,16 +235,13 @@ TEST_CASE("a large body crosses once with shared bodies, and otherwise in the fo
   ShardBatch batch = batch_with(enqueue(first));
   batch.replication.push_back(
       {kQueue, mirror::ReplicationBatch{1, 1, records_of(broker::WalRecordWriter::LargeMessages::copied)}});
-  const std::string former = encoded(batch);
+  CHECK(is_valid(encoded(batch)));
   std::get<mirror::ReplicationBatch>(batch.replication[0].content).records =
       records_of(broker::WalRecordWriter::LargeMessages::referred);
-  CHECK(encoded(batch) == former);
-
-  batch.shares_bodies = true;
   const std::string bytes = encoded(batch);
   CHECK(bytes.size() < 101'000);
   ShardBatch back = encode_and_decode(batch);
-  CHECK(encoded(back) == former);
+  CHECK(encoded(back) == bytes);
   const auto& referred = std::get<mirror::ReplicationBatch>(back.replication[0].content).records->messages;
   CHECK(referred[1].message.get() == std::get<broker::Enqueue>(back.queue_commands[0].command).message.get());
   for (std::size_t at = 100'000; at < bytes.size(); ++at) {

@@ -35,9 +35,8 @@ std::string joined(const broker::session::Output& output) {
 
 // The frames of a lane for a batch that publishes these messages.
 struct Sent {
-  explicit Sent(const std::vector<broker::MessageRef>& messages, bool shares_bodies = true) {
+  explicit Sent(const std::vector<broker::MessageRef>& messages) {
     ShardBatch publishes;
-    publishes.shares_bodies = shares_bodies;
     for (const broker::MessageRef& message : messages)
       publishes.queue_commands.push_back({kQueue, broker::Enqueue{message, kSession, kChannel, 0}});
     broker::session::Output output;
@@ -99,12 +98,6 @@ TEST_CASE("a body that arrives in parts is not kept if it is in memory already")
   const auto messages = Sent({message}).receive();
   REQUIRE(messages);
   CHECK(messages->front()->body_address() == message->body_address());
-}
-
-TEST_CASE("a cluster of the first feature level gets long bodies inside their batch") {
-  const Sent sent({sample_message(body_of(kDetachedBodyBytesMin, 'a'))}, false);
-  CHECK(sent.parts.empty());
-  CHECK(sent.receive());
 }
 
 TEST_CASE("a batch whose parts do not fit it is invalid") {

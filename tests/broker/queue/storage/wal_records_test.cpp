@@ -139,7 +139,6 @@ TEST_CASE("a new position refers to its large message in a recent batch, if all 
   SUBCASE("a position that may have been removed") { is_new = false; }
   SUBCASE("too far back") { lsn += kEarlierDistanceMax; }
   SUBCASE("in another segment") { writer.forget_written(); }
-  SUBCASE("the first feature level") { writer.set_large_messages(WalRecordWriter::LargeMessages::copied); }
   writer.begin({}, lsn);
   if (is_new)
     writer.enqueue_new(kTwo, 7, again, 100, WalBypass::never);
