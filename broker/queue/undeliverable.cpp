@@ -31,7 +31,10 @@ struct UndeliverableCommandVisitor {
   std::vector<AddressedEvent>& out;
 
   void operator()(const Enqueue& enqueue) {
-    if (enqueue.sequence != 0)
+    if (enqueue.sequence == 0) return;
+    if (enqueue.has_stale_route)
+      out.push_back({enqueue.publisher, PublishRejected{enqueue.channel, enqueue.sequence, enqueue.sequence}});
+    else
       out.push_back({enqueue.publisher, PublishConfirmed{enqueue.channel, enqueue.sequence, enqueue.sequence}});
   }
   void operator()(const Consume& consume) {

@@ -11,7 +11,8 @@ void Forwarder::forward(broker::AddressedCommand& addressed) {
   const broker::QueueDefinition* queue = catalog_.queue(addressed.to.id);
   auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
   if (queue == nullptr) {
-    if (enqueue != nullptr) removals_.record(broker::RemovalReason::queue_gone, addressed.to.id);
+    const bool is_nacked = enqueue != nullptr && enqueue->has_stale_route && enqueue->wants_confirm();
+    if (enqueue != nullptr && !is_nacked) removals_.record(broker::RemovalReason::queue_gone, addressed.to.id);
     return broker::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
   }
   // The resender sends it to the new owner itself.

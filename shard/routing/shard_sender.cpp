@@ -82,7 +82,8 @@ void ShardSender::charge_publish(ShardAddress to, const broker::Message& message
 }
 
 void ShardSender::send(ShardAddress to, broker::AddressedCommand&& addressed) {
-  if (const auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command)) {
+  if (auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command)) {
+    enqueue->has_stale_route |= has_stale_routes_;
     charge_publish(to, *enqueue->message);
     if (enqueue->sequence == 0 && to.node != node_) windows_.add_unconfirmed(to.node, addressed.to.id);
   }

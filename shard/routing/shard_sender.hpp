@@ -35,8 +35,11 @@ class ShardSender {
         bulk_window_bytes_(bulk_window_bytes),
         peer_batch_bytes_(peer_batch_bytes) {}
 
-  // Must be called at the start of a step of the shard.
-  void begin_step(Instant now) { now_ms_ = now; }
+  // Must be called at the start of a step of the shard. `current_until`: see broker::Standing.
+  void begin_step(Instant now, Instant current_until = kNever) {
+    now_ms_ = now;
+    has_stale_routes_ = now >= current_until;
+  }
 
   // The shard that hosts the queue on this node; all shards compute the same result. For a queue on another node, the
   // receiving node takes `declared_on` modulo its own number of shards.
@@ -152,6 +155,7 @@ class ShardSender {
   std::size_t peer_batch_bytes_;
   std::map<NodeId, BulkWindow> bulk_windows_;
   Instant now_ms_ = 0;
+  bool has_stale_routes_ = false;  // see Enqueue::has_stale_route
   std::vector<NodeId> announced_unreachable_;
   cluster::AbsentPeers announced_absent_;
   SickDisks announced_sick_disks_;

@@ -57,6 +57,12 @@ class BatchReader {
     value = byte != 0;
     if (byte > 1) reader_.mark_invalid();
   }
+  void flags(bool& first, bool& second) {
+    const std::uint8_t byte = reader_.octet();
+    first = (byte & 1) != 0;
+    second = (byte & 2) != 0;
+    if (byte > 3) reader_.mark_invalid();
+  }
   void status(broker::RequestStatus& value) {
     bool has_failed = false;
     flag(has_failed);

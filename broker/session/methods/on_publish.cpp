@@ -140,8 +140,12 @@ void dispatch(MethodContext& ctx, bool is_mandatory, MessageRef message, const R
     std::vector<QueueRef> queues = targets.queues;
     queues.insert(queues.end(), targets.unavailable.begin(), targets.unavailable.end());
     const std::vector<std::uint64_t>& generations = ctx.step.catalog.counters().generations.ids;
-    channel.transaction->publishes.push_back(
-        {std::move(message), std::move(queues), {}, returnable, generations.empty() ? 0 : generations.back()});
+    channel.transaction->publishes.push_back({std::move(message),
+                                              std::move(queues),
+                                              {},
+                                              returnable,
+                                              generations.empty() ? 0 : generations.back(),
+                                              ctx.step.now.instant_ms >= ctx.step.catalog.standing().current_until});
     return;
   }
   if (returnable && targets.queues.empty())

@@ -18,10 +18,12 @@ MethodError check_transactional(const MethodContext& ctx) {
   return method_error(ReplyCode::precondition_failed, "channel is not transactional");
 }
 
-// A queue that was declared on the losing side of a network partition disappears although nobody has deleted it. So
-// the commit fails, instead of succeeding as it would for a deleted queue.
+// A queue that was declared on the losing side of a network partition disappears although nobody has deleted it. And a
+// stale route may name a queue that had already been replaced. In both cases the commit fails, instead of succeeding as
+// it would for a queue that is deleted after the publish.
 void reject_discarded_queues(const Catalog& catalog, const BufferedPublish& publish, RouteTargets& targets) {
-  if (publish.generation == 0 || catalog.counters().generations.contains(publish.generation)) return;
+  const bool is_discarded = publish.generation != 0 && !catalog.counters().generations.contains(publish.generation);
+  if (!is_discarded && !publish.has_stale_route) return;
   const auto is_missing = [&](const QueueRef& ref) { return catalog.queue(ref.id) == nullptr; };
   std::ranges::copy_if(targets.queues, std::back_inserter(targets.unavailable), is_missing);
   std::erase_if(targets.queues, is_missing);

@@ -29,6 +29,10 @@ class BatchPrinter {
   void number(std::uint64_t number) { text_ += fmt::format(" {}", number); }
   void signed_number(std::int64_t number) { text_ += fmt::format(" {}", number); }
   void flag(bool value) { text_ += value ? " yes" : " no"; }
+  void flags(bool first, bool second) {
+    flag(first);
+    if (second) flag(second);
+  }
   void status(broker::RequestStatus value) { flag(value != broker::RequestStatus::processed); }
   void number_or_none(const std::optional<std::uint64_t>& value) {
     flag(value.has_value());

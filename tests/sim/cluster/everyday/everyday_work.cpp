@@ -34,7 +34,9 @@ void EverydayWork::run() {
   policy.definition.set("ha-sync-mode", std::string_view("automatic"));
   propose(broker::SetPolicy{"/", std::move(policy)});
   if (is_pair() || rng_.one_in(3)) return run_absent_node();
-  rng_.one_in(2) ? run_absent_majority() : run_declaration_during_cut();
+  if (rng_.one_in(2)) return run_absent_majority();
+  if (rng_.one_in(2)) return run_declaration_during_cut();
+  run_redeclaration_during_cut();
 }
 
 // A pair has no majority for its quorum queue meanwhile, and waits for a node that is only silent.
@@ -99,13 +101,7 @@ void EverydayWork::run_declaration_during_cut() {
   if (sim.failed()) return;
   const bool needs_election = cut_off.leads();
   const Micros heals_at = sim.now + kAbsentFor;
-  if (rng_.one_in(3)) {
-    world_.freeze(cut_off, kAbsentFor);
-  } else {
-    sim.log("{} is cut off", cut_off.identity.name);
-    for (const auto& other : world_.members_)
-      if (other->index != cut_off.index) world_.network_.cut_both(cut_off.index, other->index);
-  }
+  rng_.one_in(3) ? world_.freeze(cut_off, kAbsentFor) : isolate(cut_off);
   world_.run_until(sim.now + world_.random(rng_.one_in(2) ? 100 * kMilli : 3 * kSecond));
   declarer.declare(flow.queue);
   if (!expect(
@@ -118,6 +114,34 @@ void EverydayWork::run_declaration_during_cut() {
   world_.network_.heal();
   publish_for(kSecond, {flow});
   expect_all_messages(flow);
+}
+
+// The publisher's node still routes to the deleted queue. It may nack those messages, but must not confirm them.
+void EverydayWork::run_redeclaration_during_cut() {
+  ++world_.checks_.counts["redeclarations during a cut"];
+  SimContext& sim = world_.sim_;
+  Member& cut_off = node(1 + rng_.below(2));
+  const Flow flow{rng_.one_in(2) ? "mirrored" : "plain", connect("publisher", cut_off.index)};
+  ScriptedClient& declarer = connect("declarer", 0);
+  declare(flow.queue, 0);
+  if (sim.failed() || !converge()) return;
+  isolate(cut_off);
+  declarer.remove(flow.queue);
+  declarer.declare(flow.queue);
+  if (!expect(
+          kAnswered, kSetUpWithin, [&] { return declarer.has_declared(); }, "a declaration is not answered"))
+    return;
+  flow.publisher.expect_nacks();
+  publish_for(kSecond, {flow});
+  world_.network_.heal();
+  publish_for(kSecond, {flow});
+  expect_all_messages(flow);
+}
+
+void EverydayWork::isolate(const Member& member) {
+  world_.sim_.log("{} is cut off", member.identity.name);
+  for (const auto& other : world_.members_)
+    if (other->index != member.index) world_.network_.cut_both(member.index, other->index);
 }
 
 EverydayWork::Flow EverydayWork::start_flow(std::string queue, broker::QueueType type, MemberIndex client_node,
@@ -178,7 +202,7 @@ void EverydayWork::expect_refused_declaration(Member& survivor) {
 void EverydayWork::expect_all_messages(const Flow& flow) {
   if (world_.sim_.failed() || !expect_confirms(kResumes, kResumesWithin, flow.publisher) || !converge()) return;
   const ScriptedClient& consumer = flow.consumer != nullptr ? *flow.consumer : start_consumer(flow.queue, any_node());
-  expect_messages(kLosesNoMessage, kResumesWithin, consumer, flow.publisher.published());
+  expect_messages(kLosesNoMessage, kResumesWithin, consumer, flow.publisher.published() - flow.publisher.nacks());
 }
 
 bool EverydayWork::is_pair() const { return world_.members_.size() == 2; }

@@ -1,6 +1,6 @@
 // The mix `everyday`: the cluster shapes and events of tests/differential/everyday, with the promises of
 // docs/reference/degraded-operation.md. Every absence is shorter than the wait limit, or leaves a pair's survivor. So
-// no client may get a nack or lose its channel, and every message must arrive.
+// no client may lose its channel, or get a nack unless its queue was deleted, and every other message must arrive.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +33,7 @@ class EverydayWork : private Script {
   void run_absent_node();
   void run_absent_majority();
   void run_declaration_during_cut();
+  void run_redeclaration_during_cut();
 
   // Declares a queue on a random node, waits for its replicas, and connects its clients.
   Flow start_flow(std::string queue, broker::QueueType type, MemberIndex client_node, bool consumes);
@@ -41,6 +42,7 @@ class EverydayWork : private Script {
   void publish_for(Micros time, const std::vector<Flow>& flows);
   // The node stays away until end_absences(), or for kAbsentFor if it is paused.
   void begin_absence(Member& absent, Absence absence, const std::vector<Flow>& flows);
+  void isolate(const Member& member);
   void end_absences();
   void expect_refused_declaration(Member& survivor);
   void expect_all_messages(const Flow& flow);

@@ -72,15 +72,21 @@ void ScriptedClient::on_method(ChannelNumber, const amqp::Method& method) {
   } else if (const auto* error = std::get_if<ChannelClose>(&method)) {
     sim_.fail(kOnlySlows, "the channel of {} is closed: {}", name_, error->reply_text);
   } else if (const auto* nack = std::get_if<BasicNack>(&method)) {
-    sim_.fail(kOnlySlows, "{} gets a nack for its publish {}", name_, nack->delivery_tag);
+    if (!nacks_) return sim_.fail(kOnlySlows, "{} gets a nack for its publish {}", name_, nack->delivery_tag);
+    *nacks_ += settle(nack->delivery_tag, nack->multiple);
   } else if (std::holds_alternative<BasicCancel>(method)) {
     sim_.fail(kOnlySlows, "the consumer of {} is cancelled", name_);
   } else if (std::holds_alternative<QueueDeclareOk>(method)) {
     has_declared_ = true;
   } else if (const auto* ack = std::get_if<BasicAck>(&method)) {
-    unconfirmed_.erase(unconfirmed_.lower_bound(ack->multiple ? 0 : ack->delivery_tag),
-                       unconfirmed_.upper_bound(ack->delivery_tag));
+    settle(ack->delivery_tag, ack->multiple);
   }
+}
+
+std::size_t ScriptedClient::settle(std::uint64_t sequence, bool is_multiple) {
+  const std::size_t before = unconfirmed_.size();
+  unconfirmed_.erase(unconfirmed_.lower_bound(is_multiple ? 0 : sequence), unconfirmed_.upper_bound(sequence));
+  return before - unconfirmed_.size();
 }
 
 void ScriptedClient::on_content(ChannelNumber channel, const amqp::Method& method, std::string_view,

@@ -14,7 +14,7 @@
 
 namespace warren::sim::multi_node {
 
-// Every nack, cancellation and close is a violation.
+// Every cancellation and close is a violation, and so is a nack unless the scenario expects it.
 class ScriptedClient final : public Connection, WireListener {
  public:
   // `write_bytes_max`: the most that one call of take_output() returns.
@@ -43,10 +43,15 @@ class ScriptedClient final : public Connection, WireListener {
   std::size_t published() const { return published_; }
   bool is_confirmed() const { return unconfirmed_.empty(); }
   bool is_confirmed(std::size_t number) const { return number < published_ && !unconfirmed_.contains(number + 1); }
+  // From now on, a nack answers a publish like a confirm, and is counted.
+  void expect_nacks() { nacks_ = 0; }
+  std::size_t nacks() const { return nacks_.value_or(0); }
 
   // Declares a durable classic queue. Requires: is_open().
   void declare(std::string_view queue);
   bool has_declared() const { return has_declared_; }
+  // Deletes a queue. Requires: is_open().
+  void remove(std::string_view queue) { wire_->send(kChannel, amqp::QueueDelete{.queue = queue}); }
 
   // Requires: is_open().
   void consume(std::string_view queue, bool acks = true);
@@ -65,6 +70,8 @@ class ScriptedClient final : public Connection, WireListener {
   void on_content(ChannelNumber channel, const amqp::Method& method, std::string_view properties,
                   std::string_view body) override;
   void on_protocol_error(std::string_view what) override;
+  // Records a confirm or nack, and returns the number of publishes that it answers.
+  std::size_t settle(std::uint64_t sequence, bool is_multiple);
 
   SimContext& sim_;
   const std::string name_;
@@ -73,6 +80,7 @@ class ScriptedClient final : public Connection, WireListener {
   std::string unsent_;  // taken from wire_, and not yet from this client
   std::size_t published_ = 0;
   std::set<std::uint64_t> unconfirmed_;  // sequence numbers
+  std::optional<std::size_t> nacks_;     // none: they are not expected
   std::set<std::size_t> received_;
   std::set<std::size_t> unflagged_;  // the messages that have arrived without the redelivered flag
   bool is_open_ = false;
