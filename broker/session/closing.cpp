@@ -28,12 +28,16 @@ void Session::renew_close_deadline(const Now& now) { timers_.set_deadline(close_
 bool Session::outlast_socket(SessionContext& context) {
   if (wants_close_ || (state_ != State::running && state_ != State::finishing_methods) || channels_.idle())
     return false;
-  bool has_waiting = session_.remote_access != nullptr;
-  for_each_channel([&](const Channel& channel) { has_waiting |= channel.awaiting == ChannelWait::cluster; });
-  if (!has_waiting) return false;
+  if (session_.remote_access == nullptr && !waits_for_cluster()) return false;
   session_.has_lost_socket = true;
   close_when_idle(context);
   return is_finishing_methods();
+}
+
+bool Session::waits_for_cluster() const {
+  bool waits = false;
+  for_each_channel([&](const Channel& channel) { waits |= channel.awaiting == ChannelWait::cluster; });
+  return waits;
 }
 
 bool Session::has_unacked_deliveries() const {
@@ -144,7 +148,25 @@ void Session::send_close_ok(SessionContext& context) {
   renew_close_deadline(context.now);
 }
 
+// A publish that waits for the cluster holds up the later ones of its channel, which may have a route. They would have
+// been enqueued long ago, so the waits end first, and the connection closes when those publishes are processed.
 void Session::force_close(std::string_view reason, SessionContext& context, amqp::ReplyCode code) {
+  if (forced_close_ != nullptr) return;
+  if (!(running() || is_finishing_methods()) || !waits_for_cluster()) return close_now(reason, context, code);
+  session_.may_wait_for_cluster = false;
+  forced_close_ = std::make_unique<ForcedClose>(ForcedClose{std::string(reason), code});
+  on_peer_change(WaitsEnded{}, context);
+  continue_forced_close(context);
+}
+
+void Session::continue_forced_close(SessionContext& context) {
+  if (forced_close_ == nullptr || !session_.unfinished_channels.empty()) return;
+  const std::unique_ptr<ForcedClose> close = std::move(forced_close_);
+  close_now(close->reason, context, close->code);
+  update_reading(context);
+}
+
+void Session::close_now(std::string_view reason, SessionContext& context, amqp::ReplyCode code) {
   if (state_ == State::running)
     fail_connection(code, reason, {0, 0}, context);
   else if (state_ != State::close_sent)

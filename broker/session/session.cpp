@@ -258,6 +258,7 @@ void Session::end_step(SessionContext& context) {
     if (committing && channel.awaiting == ChannelWait::none) run_deferred(number, context);
   }
   context.flushing_channels.clear();
+  continue_forced_close(context);
   if (state_ == State::finishing_methods && lifecycle(context).close_consuming()) begin_close(context);
   channels_.free_removed();
   count_channels(session_, channels_.size(), context);
@@ -274,6 +275,7 @@ void Session::on_peer_change(const PeerChange& change, SessionContext& context) 
       channel->awaiting = ChannelWait::none;
       resume_channel(*channel, retry_request(ctx, lost == nullptr ? NodeLoss{} : *lost), context);
     } else if (channel->awaiting == ChannelWait::cluster) {
+      if (is_finishing_methods()) renew_close_deadline(context.now);
       channel->awaiting = ChannelWait::none;
       resume_channel(*channel, retry_after_wait(ctx), context);
     }
@@ -348,6 +350,8 @@ void Session::deliver(SessionMessage& message, SessionContext& context) {
 void Session::tick(SessionContext& context) {
   using Expired = SessionTimers::Expired;
   const Instant now = context.now.instant_ms;
+  // The wait limit ends a wait for the cluster, and that time must not count against the client.
+  if (is_finishing_methods() && waits_for_cluster()) renew_close_deadline(context.now);
   const Expired expired = timers_.check(now, throttle_.is_paused());
   // Heartbeats of the client do not count as reading: output that it does not read takes memory here.
   if (expired != Expired::none) {

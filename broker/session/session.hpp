@@ -154,7 +154,7 @@ class Session {
   void process_frames(std::string_view bytes, SessionContext& context);
   void process_kept_input(SessionContext& context);
   bool must_pause_reading(const SessionContext& context) const {
-    return wants_turn_ || throttle_.must_pause(state_, session_, context);
+    return wants_turn_ || forced_close_ != nullptr || throttle_.must_pause(state_, session_, context);
   }
   bool read_header(std::string_view& bytes, SessionContext& context);
 
@@ -181,6 +181,10 @@ class Session {
   void discard_input(SessionContext& context, std::int64_t delay_ms);
   void abort_after_exception(std::string_view description, SessionContext& context);
   void close_when_idle(SessionContext& context);
+  void continue_forced_close(SessionContext& context);
+  void close_now(std::string_view reason, SessionContext& context, amqp::ReplyCode code);
+  // Whether a channel is in ChannelWait::cluster.
+  bool waits_for_cluster() const;
   void renew_close_deadline(const Now& now);
   void begin_close(SessionContext& context);
   void close_unless_cleanup_is_near(SessionContext& context);
@@ -199,10 +203,16 @@ class Session {
   void defer_method(Channel& channel, DeferredMethod command, std::size_t bytes, SessionContext& context);
   void resume_channel(Channel& channel, const MethodError& failure, SessionContext& context);
 
+  struct ForcedClose {
+    std::string reason;
+    amqp::ReplyCode code;
+  };
+
   SessionState session_;
   State state_ = State::awaiting_header;
   Handshake handshake_;
-  std::unique_ptr<SessionLogin> renewal_;  // null: no connection.update-secret is in progress
+  std::unique_ptr<SessionLogin> renewal_;      // null: no connection.update-secret is in progress
+  std::unique_ptr<ForcedClose> forced_close_;  // null: force_close() is not waiting for deferred methods
   SessionTimers timers_;
   amqp::FrameReader reader_;
   ByteBuffer unprocessed_;  // unprocessed input: a part of the protocol header, or bytes received during a pause

@@ -133,6 +133,7 @@ struct SessionState {
   std::size_t consumer_bytes = 0;         // the sum of Channel::consumer_bytes
   std::size_t stream_unacked_bytes = 0;   // the sum of Channel::stream_unacked_bytes
   bool has_lost_socket = false;           // see Session::outlast_socket(); it must take no further messages
+  bool may_wait_for_cluster = true;       // false once the broker is closing the connection; see Session::force_close()
   bool waits_for_disk = false;            // see Session::wait_for_disk()
   std::size_t deferred_bytes = 0;         // size of the deferred methods of all channels
   std::vector<ChannelNumber>

@@ -212,7 +212,7 @@ ClientError owner_down_error(const MethodContext& ctx, const QueueDefinition& qu
 }
 
 bool must_await_cluster(const MethodContext& ctx, const ClientError& error) {
-  if (is_operator(ctx.session)) return false;
+  if (is_operator(ctx.session) || !ctx.session.may_wait_for_cluster) return false;
   if (error.cause == ClientError::Cause::unknown_name)
     return ctx.step.catalog.standing().must_await(Activity::route, ctx.step.now.instant_ms);
   // A removal must not take effect long after its client has given up.

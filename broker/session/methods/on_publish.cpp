@@ -177,7 +177,8 @@ bool needs_blind_keys(const Catalog& catalog, const IncomingPublish& publish, st
 // two-node cluster, the owner still counts as available, because nobody can mark it as down yet.
 bool must_await_queue_end(const MethodContext& ctx, const RouteTargets& targets) {
   const Catalog& catalog = ctx.step.catalog;
-  if (catalog.ending().empty() || ctx.channel.mode != ChannelMode::confirming) return false;
+  if (catalog.ending().empty() || ctx.channel.mode != ChannelMode::confirming || !ctx.session.may_wait_for_cluster)
+    return false;
   const auto is_ending = [&](const QueueRef& ref) {
     const QueueDefinition* queue = catalog.queue(ref.id);
     return queue != nullptr && catalog.is_ending(*queue);
@@ -199,7 +200,7 @@ MethodError publish_to(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
   resolve_targets(ctx.step.catalog, ctx.session.self.node, queues, targets);
   if (queues.empty()) [[unlikely]] {
     const Standing& standing = ctx.step.catalog.standing();
-    if (standing.must_await(Activity::drop, ctx.step.now.instant_ms)) {
+    if (ctx.session.may_wait_for_cluster && standing.must_await(Activity::drop, ctx.step.now.instant_ms)) {
       publish.held = message;
       hold(ctx, std::move(incoming));
       return {};

@@ -36,7 +36,7 @@ void EverydayWork::run() {
   if (is_pair() || rng_.one_in(3)) return run_absent_node();
   if (rng_.one_in(2)) return run_absent_majority();
   if (rng_.one_in(2)) return run_declaration_during_cut();
-  run_redeclaration_during_cut();
+  rng_.one_in(2) ? run_redeclaration_during_cut() : run_exit_during_cut();
 }
 
 // A pair has no majority for its quorum queue meanwhile, and waits for a node that is only silent.
@@ -136,6 +136,32 @@ void EverydayWork::run_redeclaration_during_cut() {
   world_.network_.heal();
   publish_for(kSecond, {flow});
   expect_all_messages(flow);
+}
+
+// A script publishes to a queue of its own node and exits. Its first message has no route, so the others wait behind
+// it. Then either the cut outlasts the timeout for closing a connection, or the node is stopped.
+void EverydayWork::run_exit_during_cut() {
+  ++world_.checks_.counts["exits during a cut"];
+  constexpr std::size_t kMessages = 200;
+  SimContext& sim = world_.sim_;
+  Member& cut_off = node(1 + rng_.below(2));
+  declare("local", cut_off.index);
+  ScriptedClient& script = connect("script", cut_off.index);
+  if (sim.failed() || !converge()) return;
+  isolate(cut_off);
+  world_.run_until(sim.now + 2 * kSecond);
+  script.publish({"nowhere"});
+  script.publish({"local", kMessages});
+  script.has_hung_up = true;
+  const bool is_stopped = rng_.one_in(2);
+  world_.run_until(sim.now + (is_stopped ? 5 : 40) * kSecond);
+  if (is_stopped) begin_absence(cut_off, Absence::stop, {});
+  if (is_stopped && !expect(
+                        kAnswered, kSetUpWithin, [&] { return !cut_off.up(); }, "a node does not stop"))
+    return;
+  world_.network_.heal();
+  end_absences();
+  if (converge()) expect_messages(kLosesNoMessage, kResumesWithin, start_consumer("local", any_node()), kMessages);
 }
 
 void EverydayWork::isolate(const Member& member) {

@@ -34,6 +34,7 @@ class EverydayWork : private Script {
   void run_absent_majority();
   void run_declaration_during_cut();
   void run_redeclaration_during_cut();
+  void run_exit_during_cut();
 
   // Declares a queue on a random node, waits for its replicas, and connects its clients.
   Flow start_flow(std::string queue, broker::QueueType type, MemberIndex client_node, bool consumes);
