@@ -244,10 +244,9 @@ ElectionDecision decide_among_mirrors(const Tally& tally) {
 std::vector<Copy> other_copies(const Tally& tally) {
   std::vector<Copy> copies(tally.copies.begin() + 1, tally.copies.end());
   std::erase_if(copies, [&](const Copy& copy) {
-    // Damage may have taken the stamp of a copy, and left its messages. A node without a copy reports no end.
-    const StampResponse& answer = tally.answers.at(copy.node);
-    const bool has_lost_stamp = answer.copy == broker::kDroppedCopy && answer.known_end != 0;
-    return copy.state.copy == broker::kDroppedCopy && !has_lost_stamp;
+    // A copy keeps its messages if damage has taken its stamp, or if the stamp is from a discarded generation. A node
+    // without a copy reports no end.
+    return copy.state.copy == broker::kDroppedCopy && copy.state.known_end == 0;
   });
   return copies;
 }
