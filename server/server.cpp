@@ -117,6 +117,7 @@ Server::Server(Settings settings, ReadSettings read_settings, bool is_restart)
   ClusterEntry entry(context_, settings_, run_dir_, {settings_.name, current_secrets(), tls}, is_restart);
   shard::RecoveredNode recovered = disk_->recover(shards);
   identity_ = entry.find_identity(recovered.catalog_image->empty() && recovered.raft_state.empty(), *startup);
+  identity_.is_restored = disk_->is_restored();
   stalls_ = std::make_unique<StallWatch>(shards);
   make_shards(std::move(recovered), shards);
   open_peers(entry.peer_settings(identity_.incarnation));

@@ -42,6 +42,8 @@ struct NodeIdentity {
   // Whether an earlier process of this node asked the cluster to remove the node, and ended before it had stored a new
   // identity.
   bool may_have_left = false;
+  // Whether this process has started from a restored backup, whose log may lack committed entries.
+  bool is_restored = false;
   WallMs started_at_ms = 0;  // wall-clock time at which this process started
 };
 

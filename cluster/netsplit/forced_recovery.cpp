@@ -105,7 +105,8 @@ bool has_unapplied_removal(const ClusterView& view) {
 }
 
 // Returns the ram node if this is the disc node of a pair, and can elect no leader without it. Every change of the
-// definitions or nodes has needed this node, so its log contains them all, even if it has just started.
+// definitions or nodes has needed this node, so its log contains them all, even if it has just started. That is not
+// true of a log from a backup.
 const broker::NodeDefinition* find_needed_ram_partner(const ClusterView& view) {
   const broker::NodeDefinition* partner = view.partner();
   if (partner == nullptr || partner->kind != broker::NodeKind::ram || view.identity.kind != broker::NodeKind::disc)
@@ -113,6 +114,7 @@ const broker::NodeDefinition* find_needed_ram_partner(const ClusterView& view) {
   if (view.self() == nullptr || view.self()->decommissioning || view.catalog.feature_level() < kRamSurvivors.level)
     return nullptr;
   if (view.raft.leader || view.is_only_voter() || view.is_shutting_down || view.identity.may_have_left) return nullptr;
+  if (view.identity.is_restored && !view.has_registered()) return nullptr;
   const bool may_have_other_nodes =
       view.raft.configuration.members().size() > 2 || has_unapplied(view, [](const broker::Command& command) {
         return std::holds_alternative<broker::AddNode>(command) || std::holds_alternative<broker::RemoveNode>(command);

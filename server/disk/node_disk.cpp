@@ -171,18 +171,21 @@ DiskThread& NodeDisk::identity_thread() {
 shard::RecoveredNode NodeDisk::recover(ShardIndex shards) {
   syncers_.resize(shards);
   const std::optional<IdentityOnDisk> stored = read_identity(settings_.data_dir);
-  const bool is_restored =
-      std::filesystem::exists(std::filesystem::path(settings_.data_dir) / persist::kRestoredMarker);
   shard::RecoveryIdentity identity;
   if (stored)
-    identity = {stored->identity.self, stored->identity.generation, is_restored, !stored->identity.known_nodes.empty()};
+    identity = {stored->identity.self, stored->identity.generation, is_restored(),
+                !stored->identity.known_nodes.empty()};
   shard::RecoveredNode recovered =
       or_throw(shard::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks(), identity));
   finish_conversion(settings_.data_dir, recovered);
   for (std::string& line : std::exchange(recovered.log, {}))
     log(fault_line(LastingFault::data_damaged, std::move(line), LogLevel::warning));
-  if (is_restored) distrust_backup(settings_.data_dir, recovered);
+  if (is_restored()) distrust_backup(settings_.data_dir, recovered);
   return recovered;
+}
+
+bool NodeDisk::is_restored() const {
+  return std::filesystem::exists(std::filesystem::path(settings_.data_dir) / persist::kRestoredMarker);
 }
 
 void NodeDisk::finish_restore() {

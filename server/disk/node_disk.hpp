@@ -44,6 +44,8 @@ class NodeDisk {
   DiskThread& wal_file_thread() { return *wal_file_thread_; }
   // Writes the identity file. Starts the thread at the first call. Requires: on the thread of the first shard.
   DiskThread& identity_thread();
+  // Whether the data directory was restored from a backup, and finish_restore() has not been called since.
+  bool is_restored() const;
   // The node has rejoined its cluster, so later starts may trust the Raft state of a restored directory.
   void finish_restore();
   // Messages about the opening of the store, for the log.

@@ -122,6 +122,12 @@ bool is_in_both(NodeId node, const broker::Catalog& one, const broker::Catalog& 
   return one.node(node) != nullptr && other.node(node) != nullptr && one.node(node)->name == other.node(node)->name;
 }
 
+// Whether the node has begun the latest generation of the other log, whose counters are `of_other`.
+bool has_founded(NodeId node, const Divergence& found, const broker::CatalogCounters& of_other) {
+  return node && !found.other.empty() &&
+         broker::next_epoch_offset(found.other.front().epoch_offset, node) == of_other.epoch_offset;
+}
+
 }  // namespace
 
 bool EpochSpan::contains(Epoch epoch) const {
@@ -160,7 +166,9 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
       const Epoch highest = std::max(definition.ref.epoch, definition.mirrors_version == 0 ? Epoch() : stored_epoch);
       std::erase_if(queue.epochs, [&](const EpochSpan& span) { return span.after >= highest; });
       if (!queue.is_new && queue.epochs.empty()) return;
-      if (!is_in_both(definition.owner, former, winner)) queue.definition.owner = self;
+      // The founder of the winning generation republishes nothing. If it lacks its own queue, it has lost its data.
+      const bool has_owner_lost_it = queue.is_new && has_founded(definition.owner, found, of_winner);
+      if (has_owner_lost_it || !is_in_both(definition.owner, former, winner)) queue.definition.owner = self;
       queue.key = key_of(queue);
       queues.push_back(std::move(queue));
     });

@@ -52,10 +52,9 @@ struct DivergentQueue {
 };
 
 // Returns the queues for which node `self` may hold divergent messages when the catalog `next` replaces `former`; none
-// if both belong to the same generation. If a queue's owner is not in `next`, it will never republish, so `self`
-// becomes the owner in the returned definition.
-// `stored_epoch`: the highest epoch of any message that recovery found. After a power loss, the stored catalog may lag
-// behind this epoch.
+// if both belong to the same generation. If a queue's owner is not in `next`, or has lost the queue, it will never
+// republish, so `self` becomes the owner in the returned definition. `stored_epoch`: the highest epoch of any message
+// that recovery found. After a power loss, the stored catalog may lag behind this epoch.
 std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::CatalogImage& next,
                                                   NodeId self, Epoch stored_epoch);
 

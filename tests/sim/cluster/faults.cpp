@@ -197,8 +197,9 @@ void World::start(Member& member) {
   if (member.up() || !member.member) return;
   upgrade_at_times(member);
   choose_shards(member);
-  std::optional<shard::RecoveredNode> recovered = member.storage->start(
-      clock(member), {member.identity.self, member.identity.generation, false, !member.identity.known_nodes.empty()});
+  std::optional<shard::RecoveredNode> recovered =
+      member.storage->start(clock(member), {member.identity.self, member.identity.generation,
+                                            member.identity.is_restored, !member.identity.known_nodes.empty()});
   if (!recovered) return sim_.fail("a disk without faults can be recovered", "{}", member.identity.name);
   if (with_story_) sim_.log("{} finds on its disk:\n{}", member.identity.name, describe(*recovered));
   restarts_.starts(member, *recovered);

@@ -33,6 +33,7 @@ void EverydayWork::run() {
   policy.definition.set("ha-mode", std::string_view("all"));
   policy.definition.set("ha-sync-mode", std::string_view("automatic"));
   propose(broker::SetPolicy{"/", std::move(policy)});
+  if (is_pair() && !node(1).disc() && rng_.one_in(4)) return run_restored_disc_node();
   if (is_pair() || rng_.one_in(3)) return run_absent_node();
   if (rng_.one_in(2)) return run_absent_majority();
   if (rng_.one_in(2)) return run_declaration_during_cut();
@@ -69,6 +70,51 @@ void EverydayWork::run_absent_node() {
   }
   end_absences();
   publish_for(3 * kSecond, flows);
+  for (const Flow& flow : flows) expect_all_messages(flow);
+}
+
+// The disc node of a pair is restored from a backup while the ram node is down. It must wait for force_boot, and the
+// replicas on the ram node must then supply all later messages, including those of a queue that the backup lacks.
+void EverydayWork::run_restored_disc_node() {
+  ++world_.checks_.counts["restored disc nodes"];
+  SimContext& sim = world_.sim_;
+  Member& disc = node(0);
+  Member& ram = node(1);
+  std::vector<Flow> flows{start_flow("mirrored", broker::QueueType::classic, ram.index, false)};
+  publish_for(kSecond, flows);
+  disc.storage->disk().write_back();
+  const Disk backup(disc.storage->disk());
+  const std::uint64_t generation = disc.controller()->generation().id;
+  flows.push_back(start_flow("mirrored later", broker::QueueType::classic, ram.index, false));
+  publish_for(kSecond, flows);
+  const bool takes_over = rng_.one_in(2);
+  if (takes_over) {
+    begin_absence(disc, Absence::kill, flows);
+    publish_for(3 * kSecond, flows);
+  }
+  for (const Flow& flow : flows) {
+    if (!expect_confirms(kFailsOver, kFailsOverWithin, flow.publisher)) return;
+    flow.publisher.has_hung_up = true;
+  }
+  begin_absence(ram, Absence::kill, {});
+  disc.storage->expect_damage();
+  begin_absence(disc, Absence::power_loss, {});
+  disc.storage->disk().restore(backup);
+  disc.identity.is_restored = true;
+  disc.retiring = false;
+  world_.start(disc);
+  disc.identity.is_restored = false;
+  world_.run_until(sim.now + kAbsentFor);
+  if (sim.failed()) return;
+  if (disc.controller()->generation().id != generation)
+    return sim.fail("a restored node waits for its peers or for force_boot", "it has continued alone");
+  world_.feed(disc, shard::ForceRecovery{});
+  world_.run_until(sim.now + world_.random(kSecond));
+  end_absences();
+  if (!expect(
+          kLosesNoMessage, kResumesWithin, [&] { return static_cast<bool>(id_of(flows.back().queue)); },
+          "the later queue is not declared again"))
+    return;
   for (const Flow& flow : flows) expect_all_messages(flow);
 }
 

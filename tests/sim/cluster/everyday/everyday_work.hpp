@@ -31,6 +31,7 @@ class EverydayWork : private Script {
   };
 
   void run_absent_node();
+  void run_restored_disc_node();
   void run_absent_majority();
   void run_declaration_during_cut();
   void run_redeclaration_during_cut();
