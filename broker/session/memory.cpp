@@ -16,8 +16,7 @@ std::uint64_t held_bytes_of(const Channel& channel) {
 }  // namespace
 
 std::uint64_t Session::held_bytes() const {
-  std::uint64_t bytes = session_.pending_output_bytes() + unprocessed_.capacity() + session_.deferred_bytes +
-                        incomplete_bytes() + transaction_bytes();
+  std::uint64_t bytes = transaction_bytes();
   for_each_channel([&](const Channel& channel) { bytes += held_bytes_of(channel); });
   return bytes;
 }

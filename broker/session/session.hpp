@@ -117,7 +117,8 @@ class Session {
         [&bytes](const Channel& channel) { bytes += channel.transaction ? channel.transaction->open_bytes : 0; });
     return bytes;
   }
-  // An estimate of all memory that closing this connection would free. Visits all channels.
+  // An estimate of the memory that closing this connection would free without losing a message. Input and output do not
+  // count, because they may be the only copy of a publish or of a no-ack delivery. Visits all channels.
   std::uint64_t held_bytes() const;
   // Whether other clients may be waiting for this one: it has unacked deliveries, consumers or exclusive queues. Visits
   // all channels.

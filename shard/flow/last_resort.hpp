@@ -11,7 +11,8 @@ namespace warren::shard {
 
 // An alarm blocks publishers, but it frees nothing that connections hold. So every kInterval_ms of an alarm, the shard
 // acts: first it drops its caches, and later it closes the connections that hold the most. That loses no confirmed
-// message, because the unacked deliveries of a closed connection are requeued.
+// message, because the unacked deliveries of a closed connection are requeued. Unread output is left to the send
+// timeout, and incomplete publishes to IncompleteMessages.
 class LastResort {
  public:
   static constexpr Instant kInterval_ms = 5000;
@@ -29,7 +30,7 @@ class LastResort {
     SessionId session;
     // Open transactions and unread direct replies. Neither can be paged out, and an alarm blocks commits.
     std::uint64_t blocked_work_bytes = 0;
-    std::uint64_t held_bytes = 0;  // all that closing the connection would free
+    std::uint64_t held_bytes = 0;  // see Session::held_bytes()
   };
   struct Limits {
     std::uint64_t blocked_work_bytes = 0;  // that all connections of the shard may keep

@@ -141,7 +141,6 @@ void SessionHost::on(ClientBytesSent& input) {
 void SessionHost::on(const PartlySent& input) {
   SessionEntry* at = find(input.session);
   if (at == nullptr) return;
-  at->has_drained_socket = true;
   at->session.on_partial_send(context_);
 }
 
@@ -432,10 +431,7 @@ void SessionHost::relieve_memory(const LastResort::Measurement& memory) {
     const Session& session = entry->session;
     const SessionState& state = session.session_state();
     if (!session.running() || state.client.internal) return;
-    // A client that keeps reading frees its output by itself, and a redelivery would only need that memory again.
-    const bool is_reading = std::exchange(entry->has_drained_socket, false);
-    holders.push_back({id, session.transaction_bytes() + state.unread_reply_bytes(),
-                       session.held_bytes() - (is_reading ? state.pending_output_bytes() : 0)});
+    holders.push_back({id, session.transaction_bytes() + state.unread_reply_bytes(), session.held_bytes()});
   });
   const LastResort::Limits limits{settings_.thresholds.incomplete_bytes, settings_.shards};
   for (const LastResort::Victim& victim : last_resort_.choose(std::move(holders), limits)) close_memory_holder(victim);
@@ -445,8 +441,8 @@ void SessionHost::close_memory_holder(const LastResort::Victim& victim) {
   SessionEntry& entry = *find(victim.session);
   touch(victim.session, entry);
   Session& session = entry.session;
-  const std::uint64_t output_bytes = session.session_state().pending_output_bytes();
-  const bool is_for_replies = session.transaction_bytes() < session.session_state().unread_reply_bytes();
+  const bool is_for_replies =
+      victim.is_for_blocked_work && session.transaction_bytes() < session.session_state().unread_reply_bytes();
   const std::string reason = !victim.is_for_blocked_work
                                  ? fmt::format(
                                        "this connection holds {} MiB, which keep the memory alarm in effect; "
@@ -455,8 +451,8 @@ void SessionHost::close_memory_holder(const LastResort::Victim& victim) {
                              : is_for_replies ? kUnreadRepliesReason
                                               : kOpenTransactionsReason;
   session.force_close(reason, context_, amqp::ReplyCode::resource_error);
-  // A client that does not read would keep its output in memory until the close times out.
-  if (2 * output_bytes > victim.bytes) session.abort();
+  // A client that does not read would keep the replies in memory until the close times out.
+  if (is_for_replies) session.abort();
 }
 
 // ---- the end of a step ----

@@ -193,7 +193,6 @@ class SessionHost {
     bool dirty = false;                // has had input since its last end_step()
     bool closing = false;              // CloseSocket was emitted
     std::uint8_t paused_checks = 0;    // by check_paused_clients() in the present pause; wraps
-    bool has_drained_socket = false;   // the client has read from a full socket since relieve_memory() last looked
     bool aborting = false;             // CloseSocket was emitted with at_once
     // Full destinations that the session has published to; reading stops until they have room.
     std::vector<Destination> full_destinations;

@@ -115,21 +115,44 @@ def test_a_slow_consumer_is_not_closed_while_it_reads(cluster):
     assert "keep the memory alarm in effect" not in node.log()
 
 
+def test_a_busy_worker_is_not_closed_for_its_unread_deliveries(cluster):
+    """They hold the memory alarm, but a delivery without acknowledgement exists nowhere else."""
+    body_bytes, busy_s = 60 * MB, 12  # the last resort acts after ten seconds
+    node = cluster.node("a", "--shards", "1").start()
+    channel = confirming(node, {})
+    call(channel, "queue.declare", queue="large", durable=True)
+    publish(channel, bytes(body_bytes), "large")
+    worker = node.connect(capabilities={}).channel()
+    worker.send("basic.get", queue="large", no_ack=True)
+    node.ctl("set_vm_memory_high_watermark", "absolute", "40MB")
+
+    time.sleep(busy_s)  # the length of the fault
+    receive_bytes(worker, body_bytes)
+
+
 def test_the_connection_that_holds_the_memory_alarm_is_closed(cluster):
-    """A client that never reads keeps its deliveries in memory, where neither paging nor other consumers free them."""
+    """The records of unacknowledged deliveries stay in memory, where neither paging nor other consumers free them."""
+    count, delivery_bytes = 300_000, 60
     node = cluster.node("a", "--shards", "1").start()
     channel = confirming(node, {})
     call(channel, "queue.declare", queue="backlog", durable=True)
-    for _ in range(20):
-        publish(channel, bytes(MB), "backlog")
-    publish(channel, bytes(60 * MB), "backlog")
+    publisher = node.channel()
+    for _ in range(count):
+        publisher.publish("backlog", b"")
+    wait_for(lambda: count_of(channel, "backlog") == count, PATIENCE_S, "all messages are enqueued")
     hoarder = node.channel()
-    for _ in range(20):
-        hoarder.get("backlog", no_ack=False)
-    hoarder.send("basic.get", queue="backlog")
-    wait_for(lambda: count_of(channel, "backlog") == 0, what="the last message is on its way")
+    hoarder.send("basic.consume", queue="backlog")
+    receive_bytes(hoarder, count * delivery_bytes)
 
-    node.ctl("set_vm_memory_high_watermark", "absolute", "60MB")
+    node.ctl("set_vm_memory_high_watermark", "absolute", "40MB")
     wait_for(lambda: "keep the memory alarm in effect" in node.log(), PATIENCE_S, "the node closes a connection")
+    wait_for(lambda: count_of(channel, "backlog") == count, PATIENCE_S, "the unacked messages are requeued")
     wait_for(lambda: node.ctl_code("check_alarms") == 0, PATIENCE_S, "the alarm ends")
-    assert count_of(channel, "backlog") == 21, "the unacked messages are requeued, and the other client is connected"
+
+
+def receive_bytes(channel, count):
+    """Reads at least this much from the channel's socket, without decoding it."""
+    while count > 0:
+        data = channel.connection.socket.recv(256 << 10)
+        assert data, "the node has closed the connection"
+        count -= len(data)

@@ -182,6 +182,7 @@ void OverloadWork::run_paused_node() {
 // An operator lowers the watermark of one node below its memory use, and later raises it.
 void OverloadWork::run_memory_alarm() {
   constexpr std::uint64_t kUsedBytes = 50 << 20;
+  constexpr std::size_t kUploadBytes = 3 << 20;
   SimContext& sim = world_.sim_;
   ++world_.checks_.counts["memory alarms"];
   declare("backlog", any_node(), {}, rng_.one_in(2) ? broker::QueueType::quorum : broker::QueueType::classic);
@@ -198,14 +199,21 @@ void OverloadWork::run_memory_alarm() {
                            shard::ResourceUsage{kUsedBytes, 1ull << 40, shard::ResourceLimits{watermark_bytes, 0}});
     world_.run_until(sim.now + kSecond);
   };
-  const std::uint64_t low_bytes = rng_.below(2) * rng_.below(kUsedBytes);
+  // The alarm may interrupt a large publish, and closing that connection would even end an alarm that is barely raised.
+  ScriptedClient& uploader = connect("uploader", alarmed.index);
+  if (sim.failed()) return;
+  if (world_.storage_plan_.ceilings.incomplete_bytes >= kUploadBytes && rng_.one_in(2)) {
+    uploader.publish({"nowhere", 1, kUploadBytes});
+    world_.run_until(sim.now + world_.random(100 * kMilli));
+  }
+  const std::uint64_t low_bytes = rng_.one_in(2) ? kUsedBytes - 1 : rng_.below(2) * rng_.below(kUsedBytes);
   measure(low_bytes);
   publisher.publish({"backlog", 100, rng_.below(6000)});
   worker.publish({"backlog"});
   consumer.consume("backlog");
   if (!expect_messages(kServedMeanwhile, kServedWithin, consumer, 100)) return;
   end_worker(worker);
-  // No connection holds much, so the last resort must close none.
+  // No connection holds much but its input, so the last resort must close none.
   for (std::uint64_t left = rng_.below(15); left > 0; --left) measure(low_bytes);
   if (publisher.is_confirmed()) return sim.fail("an alarm blocks publishers", "all publishes are confirmed");
 
