@@ -83,7 +83,8 @@ void CopyLedger::on_removed(const Member& member, ShardIndex index, const broker
     if (copy.fate != CopyFate::intact) continue;
     end(copy, copy.is_spare ? CopyFate::released : CopyFate::erased, sim_.now);
     if (!copy.message->is_removed && !copy.is_spare)
-      ended.push_back({copy.message->key, !queue->has_copy_on(node) && lacks_successor(*queue)});
+      ended.push_back({copy.message->key, !queue->has_copy_on(node) && lacks_successor(*queue) &&
+                                              relied_on_[record.queue].contains(node)});
   }
 }
 
@@ -118,6 +119,8 @@ CopyLedger::EndedCopies CopyLedger::on_recovery(const Member& member, const shar
 // way to the controller. It must know of all damage from former epochs.
 void CopyLedger::on_assignment(const broker::QueueDefinition& queue) {
   epochs_[queue.ref.id] = queue.ref.epoch;
+  relied_on_[queue.ref.id].insert(queue.owner);
+  relied_on_[queue.ref.id].insert(queue.mirrors.begin(), queue.mirrors.end());
   for (const auto& [place, copy] : places_) {
     const auto& [node, id, position] = place;
     if (id != queue.ref.id || copy->fate != CopyFate::intact) continue;

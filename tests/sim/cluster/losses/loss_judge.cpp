@@ -105,6 +105,8 @@ void LossJudge::on_catalog(const broker::Catalog& catalog) {
   catalog.for_each_queue_and_partition(vhost->id, [&](const broker::QueueDefinition& queue) {
     Assignment& known = assignments_[queue.ref.id];
     const std::pair version{queue.ref.epoch, queue.mirrors_version};
+    if (version >= known.version && !queue.has_members() && !catalog.has_mirror_policy(queue.ref.id))
+      ledger_.on_unmirrored(queue.ref.id);
     if (version <= known.version) return;
     known = {version, queue.name, queue.has_members() ? broker::members_of(queue) : std::vector<NodeId>()};
     ledger_.on_assignment(queue);
