@@ -123,6 +123,7 @@ void LossJudge::on_catalog(const broker::Catalog& catalog) {
 void LossJudge::on_damage(const Member& member, Damage damage) {
   damage == Damage::chunks ? ledger_.on_chunks_damaged(member) : ledger_.on_damage(member.identity.self);
   damaged_.insert(member.identity.self);
+  has_seen_damage_ = true;
   has_old_snapshot_at_first_level_ |= damage == Damage::old_snapshot && level_ == kFirstFeatureLevel;
   find_queues_without_intact_member();
 }

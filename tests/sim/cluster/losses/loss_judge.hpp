@@ -53,6 +53,8 @@ class LossJudge {
   // Whether the queue has got messages from a node that had missed an election. Their publishers may have sent them
   // again meanwhile.
   bool has_merged_late(const std::string& queue) const { return merged_late_.contains(queue); }
+  // Whether any disk has been damaged during the run.
+  bool has_seen_damage() const { return has_seen_damage_; }
   std::string describe(const MessageKey& message) const { return ledger_.describe(message); }
   // Checks that each confirmed message of ClusterChecks has reached a client. Requires: the queues are drained.
   void check_end();
@@ -89,6 +91,7 @@ class LossJudge {
   std::set<std::string> merged_late_;
   FeatureLevel level_ = kFirstFeatureLevel;  // the highest that is committed
   bool has_old_snapshot_at_first_level_ = false;
+  bool has_seen_damage_ = false;
   bool has_forced_recovery_ = false;
 };
 

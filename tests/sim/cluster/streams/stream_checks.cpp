@@ -13,7 +13,9 @@ std::size_t StreamChecks::on_published(std::optional<std::size_t> previous) {
 void StreamChecks::on_delivered(std::size_t message, std::uint64_t offset, std::optional<std::uint64_t> expected) {
   if (offset >= end() && !is_excused()) on_new_offset();
   if (is_excused()) return;
-  if (expected && (has_retention_ ? offset < *expected : offset != *expected))
+  // Damage may destroy unconfirmed messages that only the owner has. check_complete() looks for the confirmed ones.
+  const bool may_skip = has_retention_ || losses_.has_seen_damage();
+  if (expected && (may_skip ? offset < *expected : offset != *expected))
     return sim_.fail("a reader continues behind its last delivery", "{}: offset {}, not {}", name_, offset, *expected);
   if (const std::size_t known = by_offset_.emplace(offset, message).first->second; known != message)
     return sim_.fail("an offset names one message", "{}: offset {} is {} and {}", name_, offset, known, message);
