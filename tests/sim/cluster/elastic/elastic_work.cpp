@@ -114,16 +114,21 @@ void ElasticWork::decommission(Member& at, const Member& node) {
   propose(at, broker::SetDecommissioning{node.identity.self, true});
 }
 
+// A node that has joined the losing side of a partition has an id that the cluster has not given out, or has given to
+// another node. The cluster never knew it, and so cannot remove it.
+bool ElasticWork::is_removed(const Member& member) const {
+  const NodeId id = member.identity.self;
+  return member.member && decommissioned_.contains(id) && id <= catalog().counters().node &&
+         catalog().node(id) == nullptr;
+}
+
 void ElasticWork::shut_down_removed() {
   const Member* leader = world_.leader();
   if (leader == nullptr || !leader->controller()->view().has_definitions()) return;
-  const broker::CatalogCounters counters = catalog().counters();
   const raft::Configuration group = leader->controller()->applied_configuration();
   std::vector<Member*> removed;
   for (const auto& member : world_.members_) {
-    const NodeId id = member->identity.self;
-    const bool is_known = member->member && decommissioned_.contains(id) && id <= counters.node;
-    if (is_known && catalog().node(id) == nullptr && group.find(id) == nullptr) removed.push_back(member.get());
+    if (is_removed(*member) && group.find(member->identity.self) == nullptr) removed.push_back(member.get());
   }
   for (Member* member : removed) {
     const NodeId id = member->identity.self;
@@ -177,10 +182,8 @@ void ElasticWork::finish_decommissions() {
     });
     Member& at = *world_.members_[world_.leader()->index];
     for (broker::Command& command : cancellations) propose(at, std::move(command));
-    return left.empty() && std::ranges::all_of(world_.members_, [&](const auto& member) {
-             return !member->member || !decommissioned_.contains(member->identity.self) ||
-                    (world_.leader() != nullptr && world_.is_in_catalog(*member));
-           });
+    return left.empty() && world_.leader() != nullptr &&
+           std::ranges::all_of(world_.members_, [&](const auto& member) { return !is_removed(*member); });
   };
   if (!world_.wait_for(kMovesEndWithin, have_ended) && !world_.sim_.failed())
     world_.sim_.fail("a decommission ends", "{} is still there", left);

@@ -43,6 +43,7 @@ class ElasticWork {
   // These require a leader.
   const broker::Catalog& catalog() const;
   Places places() const;
+  bool is_removed(const Member& member) const;
   bool may_stay(const broker::NodeDefinition& node) const;
   bool rebalance();
   void check_shares();
