@@ -15,7 +15,7 @@ namespace {
 constexpr Micros kMovesEndWithin = 120 * kSecond;
 // Longer than every timer of the planner in this mix.
 constexpr Micros kStaysFor = 4 * kSecond;
-// Clients may still declare queues, and queues may expire.
+// Clients may still declare queues, queues may expire, and a disk may still count as slow.
 constexpr int kRebalanceAttempts = 3;
 
 template <class Visit>
@@ -164,10 +164,13 @@ bool ElasticWork::may_stay(const broker::NodeDefinition& node) const {
                   std::ranges::all_of(queue.mirrors, [&](NodeId one) { return catalog().node(one)->decommissioning; });
   });
   // Divergent messages may wait for a full queue.
-  const Member* member = world_.running(node.id);
-  return has_reason || (member != nullptr && std::ranges::any_of(member->threads, [](const ShardThread& thread) {
-                          return thread.shard->is_replaying();
-                        }));
+  return has_reason || has_divergent_messages(node.id);
+}
+
+bool ElasticWork::has_divergent_messages(NodeId node) const {
+  const Member* member = world_.running(node);
+  const auto is_replaying = [](const ShardThread& thread) { return thread.shard->is_replaying(); };
+  return member != nullptr && std::ranges::any_of(member->threads, is_replaying);
 }
 
 void ElasticWork::finish_decommissions() {
@@ -191,14 +194,16 @@ void ElasticWork::finish_decommissions() {
 
 bool ElasticWork::rebalance() {
   const auto is_ready = [&] {
-    if (world_.leader() == nullptr || catalog().rebalance().is_running()) return false;
+    if (world_.leader() == nullptr) return false;
     bool are_healthy = true;
     catalog().for_each_node([&](const broker::NodeDefinition& node) {
       are_healthy &= !node.running || node.health == broker::NodeHealth::healthy;
     });
-    return are_healthy;
+    was_disturbed_ |= !are_healthy;
+    return are_healthy && !catalog().rebalance().is_running();
   };
   if (world_.wait_for(kMovesEndWithin, is_ready)) {
+    was_disturbed_ = false;
     const Revision former = catalog().rebalance().begun_at;
     propose(*world_.members_[world_.leader()->index], broker::StartRebalance{});
     if (world_.wait_for(kMovesEndWithin, [&] { return is_ready() && catalog().rebalance().begun_at != former; }))
@@ -220,7 +225,7 @@ void ElasticWork::check_end() {
     world_.run_until(world_.sim_.now + kStaysFor);
     if (world_.sim_.failed() || !world_.converge_or_recover()) return;
     const Places later = places();
-    if (!have_same_queues(before, after) || !have_same_queues(after, later)) continue;
+    if (was_disturbed_ || !have_same_queues(before, after) || !have_same_queues(after, later)) continue;
     for (const auto& [queue, nodes] : after)
       if (later.at(queue) != nodes)
         return world_.sim_.fail("nothing moves after a rebalance", "{} (id {}) has moved", catalog().queue(queue)->name,
@@ -239,7 +244,10 @@ void ElasticWork::check_shares() {
   bool are_all_free = !has_zones_;
   for_each_placed_queue(catalog(), [&](const broker::QueueDefinition& queue) {
     if (catalog().node(queue.owner) == nullptr) return;
-    const std::size_t members = broker::members_of(queue).size();
+    // A node cannot catch up until it has republished its divergent messages, which a full queue rejects.
+    const auto is_replaying = [this](NodeId node) { return has_divergent_messages(node); };
+    const std::size_t members = broker::members_of(queue).size() +
+                                static_cast<std::size_t>(std::ranges::count_if(queue.group->joining, is_replaying));
     if (queue.has_members() && members < std::min(broker::wanted_members(queue), nodes))
       world_.sim_.fail("queues have their members after a rebalance", "{} has {}", queue.name, members);
     if (!queue.durable && !catalog().has_mirror_policy(queue.ref.id)) return;

@@ -45,12 +45,14 @@ class ElasticWork {
   Places places() const;
   bool is_removed(const Member& member) const;
   bool may_stay(const broker::NodeDefinition& node) const;
+  bool has_divergent_messages(NodeId node) const;
   bool rebalance();
   void check_shares();
 
   World& world_;
   Rng rng_;
   bool has_zones_ = false;
+  bool was_disturbed_ = false;       // a node was unhealthy during the last rebalance, and so has received no replicas
   std::set<NodeId> decommissioned_;  // operators have asked for it at some time
 };
 
