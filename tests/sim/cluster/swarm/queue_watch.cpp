@@ -6,6 +6,14 @@
 
 namespace warren::sim::multi_node::swarm {
 
+namespace {
+
+bool can_own(const broker::QueueDefinition& queue, NodeId node) {
+  return queue.owner == node || contains(queue.in_sync, node);
+}
+
+}  // namespace
+
 const broker::QueueDefinition* find_queue(const broker::Catalog& catalog, std::string_view name) {
   const broker::VhostDefinition* vhost = catalog.find_vhost("/");
   return vhost == nullptr ? nullptr : catalog.find_queue(vhost->id, name);
@@ -34,6 +42,8 @@ void QueueWatch::observe(const Member& member, ShardIndex index) {
 
 void QueueWatch::on_process_end(const Member& member) {
   history_.last_process_end = sim_.now;
+  for (auto& [number, present] : present_)
+    if (can_own(present.definition, member.identity.self)) present.ended.push_back(member.identity.self);
   forget_consumers(member);
 }
 
@@ -83,6 +93,7 @@ void QueueWatch::update(std::size_t number, const broker::QueueDefinition& defin
     sim_.log("{} (id {}) has the owner {} in epoch {}", definition.name, definition.ref.id.value,
              definition.owner.value, definition.ref.epoch.value);
   if (has_new_epoch) present.consumers = 0;
+  std::erase_if(present.ended, [&](NodeId node) { return !can_own(definition, node); });
   present.definition = definition;
   present.owners = std::move(owners);
   const broker::NodeDefinition* owner = catalog.node(definition.owner);
@@ -108,7 +119,7 @@ DeletionCauses QueueWatch::causes_of_deletion(QueueHistory& queue, const Present
       .expiry = is_unused && sim_.now + kMilli >= std::max(used_at, life.first_seen) + expires,
       .last_client = (definition.auto_delete && queue.was_consumed && is_unused) ||
                      (definition.exclusive() && !is_open_(definition.exclusive_owner)),
-      .node_ended = owner == nullptr || (has_owner_ended && !definition.survives_restart()),
+      .node_ended = owner == nullptr || ((has_owner_ended || !last.ended.empty()) && !definition.survives_restart()),
   };
 }
 

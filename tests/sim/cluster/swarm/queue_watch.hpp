@@ -33,6 +33,9 @@ class QueueWatch {
     broker::QueueDefinition definition;
     std::vector<NodeId> owners = {};  // of all partitions
     broker::NodeDefinition owner = {};
+    // The owner or in-sync mirrors whose processes have ended. The catalog may delete a transient queue before it
+    // shows that, or in the same step in which such a mirror takes over.
+    std::vector<NodeId> ended = {};
     std::uint64_t consumers = 0;  // after the last step of the owner of this epoch
   };
 
