@@ -166,9 +166,11 @@ class Balance {
     for (const QueueLife& life : queue.lives) {
       const bool was_known = std::ranges::find(message.known_queues, life.id) != message.known_queues.end();
       if (life.deleted_at == kNotYet || (life.deleted_at < message.published_at && !was_known)) continue;
-      // No process counts the messages of a queue that is deleted while its owner does not run.
-      fates |= counted_reasons(queue, life.causes) |
-               when(life.causes.node_ended || history_.last_process_end >= message.published_at, kUncounted);
+      // No process counts the messages of a queue that is deleted while its owner does not run. During a failover, the
+      // new owner counts only those of its own replica.
+      fates |= counted_reasons(queue, life.causes) | when(life.causes.node_ended || life.was_failing_over ||
+                                                              history_.last_process_end >= message.published_at,
+                                                          kUncounted);
     }
     return fates;
   }
@@ -183,9 +185,9 @@ class Balance {
     if (*exchange == "missing") return fate(dead_letter_unroutable) | kHeld;
     if (!exchange->empty() || key == nullptr || history_.has_forked) return kUncounted;
     if (*key == queue.declaration.name) {
-      // A rejected message makes no cycle. It is published, and its own queue may be full.
-      const bool may_be_dropped = (deaths & fate(rejected)) != 0 && rules.has_length_limit &&
-                                  (rules.has_at_most_once || !is_stored(message, queue));
+      // A rejected message makes no cycle. It is published, and its own queue may be full or unable to confirm it.
+      const bool may_be_dropped =
+          (deaths & fate(rejected)) != 0 && (rules.has_at_most_once || !is_stored(message, queue));
       return fate(dead_letter_cycle) | kHeld | when(may_be_dropped, fate(dead_letter_unconfirmed));
     }
     const auto found =

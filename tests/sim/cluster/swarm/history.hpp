@@ -34,7 +34,8 @@ struct QueueLife {
   Revision created_at;  // the first revision that was seen with it
   Micros first_seen = 0;
   Micros deleted_at = kNotYet;
-  DeletionCauses causes = {};  // set with deleted_at
+  DeletionCauses causes = {};     // set with deleted_at
+  bool was_failing_over = false;  // likewise: its last owner had not begun to serve
   // A request that was sent at this time has been answered by the owner of this epoch.
   Micros used_at = kNotYet;
   Epoch used_in = {};

@@ -37,6 +37,7 @@ void QueueWatch::observe(const Member& member, ShardIndex index) {
     const shard::QueueHost& host = member.host_of(queue);
     const bool is_owner = known != nullptr && known->ref.epoch == queue.ref.epoch && host.has(queue.ref.id);
     present.consumers = is_owner ? host.queue(queue.ref.id).stats().consumers : 0;
+    present.is_failing_over &= !is_owner || host.is_candidate(queue.ref.id);
   }
 }
 
@@ -71,6 +72,7 @@ void QueueWatch::advance(const broker::Catalog& catalog) {
                     queue.declaration.name, last->second.consumers);
         queue.lives.back().deleted_at = sim_.now;
         queue.lives.back().causes = causes;
+        queue.lives.back().was_failing_over = last->second.is_failing_over;
         queue.messages_by_offset.clear();
         present_.erase(last);
       }
@@ -93,6 +95,7 @@ void QueueWatch::update(std::size_t number, const broker::QueueDefinition& defin
     sim_.log("{} (id {}) has the owner {} in epoch {}", definition.name, definition.ref.id.value,
              definition.owner.value, definition.ref.epoch.value);
   if (has_new_epoch) present.consumers = 0;
+  present.is_failing_over |= has_new_epoch;
   std::erase_if(present.ended, [&](NodeId node) { return !can_own(definition, node); });
   present.definition = definition;
   present.owners = std::move(owners);

@@ -36,7 +36,8 @@ class QueueWatch {
     // The owner or in-sync mirrors whose processes have ended. The catalog may delete a transient queue before it
     // shows that, or in the same step in which such a mirror takes over.
     std::vector<NodeId> ended = {};
-    std::uint64_t consumers = 0;  // after the last step of the owner of this epoch
+    bool is_failing_over = false;  // the owner of this epoch has not begun to serve
+    std::uint64_t consumers = 0;   // after the last step of the owner of this epoch
   };
 
   void forget_consumers(const Member& owner);
