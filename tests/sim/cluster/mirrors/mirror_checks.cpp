@@ -95,7 +95,12 @@ void MirrorChecks::observe(const Member& member, ShardIndex index) {
     observe_mirrors(number, member.host_of(*queue), queue->ref);
     const NodeId self = member.identity.self;
     // Message positions contain the epoch, so it must be unique over all generations.
-    const NodeId first = owner_of_epoch_.emplace(queue->ref, self).first->second;
+    EpochOwner& known = owner_of_epoch_.try_emplace(queue->ref, EpochOwner{self, generation.id}).first->second;
+    const NodeId first = known.node;
+    if (first == self && !known.has_messages) {
+      const Position next = member.host_of(*queue).queue(queue->ref.id).messages().meta().next_position;
+      known.has_messages = next > broker::first_position(queue->ref.epoch);
+    }
     if (first != self)
       sim_.fail("an epoch has one owner, in all generations", "{} is owned by nodes {} and {} in epoch {}", entity.name,
                 first.value, self.value, queue->ref.epoch.value);
@@ -194,6 +199,14 @@ void MirrorChecks::on_queue_changed(std::size_t number, const broker::QueueDefin
 }
 
 void MirrorChecks::on_crash(const Member& member, bool power) {
+  // The next process knows only those epochs of a discarded generation that messages have. It may reuse the others.
+  const cluster::LogGeneration& present = member.controller()->generation();
+  std::erase_if(owner_of_epoch_, [&](const auto& entry) {
+    const EpochOwner& owner = entry.second;
+    const bool is_discarded =
+        owner.generation != present.id && std::ranges::count(present.ancestors, owner.generation) == 0;
+    return owner.node == member.identity.self && is_discarded && !owner.has_messages;
+  });
   // Consumers continue while a disk fails, so the records of their deliveries may be in memory only.
   if (power || member.storage->failed()) power_lost_.emplace(member.identity.self, member.identity.incarnation);
   for (const auto& [number, generation] : published_in_)

@@ -96,6 +96,11 @@ class MirrorChecks {
     Epoch epoch;
     auto operator<=>(const Ownership&) const = default;
   };
+  struct EpochOwner {
+    NodeId node;
+    std::uint64_t generation = 0;
+    bool has_messages = false;  // the queue has accepted a message in this epoch
+  };
   // A delivery to a client.
   struct Got {
     Ownership in;
@@ -135,7 +140,7 @@ class MirrorChecks {
   std::map<std::size_t, bool>
       protected_;  // the publishes meanwhile, and whether each has been delivered without the flag
   std::map<std::size_t, Watched> watched_;  // by entity
-  std::map<QueueRef, NodeId> owner_of_epoch_;
+  std::map<QueueRef, EpochOwner> owner_of_epoch_;
   std::map<std::size_t, Got> got_in_;               // by publish: the last delivery
   std::set<Process> power_lost_;                    // processes that lost power
   std::map<std::size_t, std::uint64_t> confirmed_;  // by publish: the generation that confirmed it
