@@ -77,6 +77,7 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
   post_delay_max_ = thread_rng_.one_in(4) ? 10 * kMilli : kMilli / 5;
   if (Rng dice(broker::hash_number(seed ^ 0x51e)); dice.one_in(3) && nodes == 0) {
     shrink(storage_plan_.ceilings, dice);
+    mirrors_.allow_small_buffers();
     ++checks_.counts["seeds with small thresholds"];
   }
   plan_triggered_faults();

@@ -89,8 +89,10 @@ void MirrorChecks::observe(const Member& member, ShardIndex index) {
     const broker::QueueDefinition* queue = find(catalog, entity);
     if (queue == nullptr) continue;
     if (news) on_queue_changed(number, *queue, catalog);
+    if (index == shard::kControllerShard) note_reduction(number, member, *queue);
     if (member.shard_of(*queue) != index) continue;
     check_mirror(number, member, *queue);
+    note_missing_senders(number, member, *queue);
     if (!member.host_of(*queue).has(queue->ref.id) || queue->owner != member.identity.self) continue;
     observe_mirrors(number, member.host_of(*queue), queue->ref);
     const NodeId self = member.identity.self;
@@ -104,6 +106,28 @@ void MirrorChecks::observe(const Member& member, ShardIndex index) {
     if (first != self)
       sim_.fail("an epoch has one owner, in all generations", "{} is owned by nodes {} and {} in epoch {}", entity.name,
                 first.value, self.value, queue->ref.epoch.value);
+  }
+}
+
+void MirrorChecks::note_reduction(std::size_t entity, const Member& member, const broker::QueueDefinition& queue) {
+  const Revision reduced = queue.history->reduced_revision;
+  if (std::exchange(reduced_revisions_[{member.index, entity}], reduced) < reduced)
+    reduced_in_.emplace(entity, member.controller()->generation().id);
+}
+
+// A mirror without memory to buffer its catch-up has no table of senders until the catch-up ends. If it takes over
+// meanwhile, it enqueues flagged copies of the open publishes.
+void MirrorChecks::note_missing_senders(std::size_t entity, const Member& member,
+                                        const broker::QueueDefinition& queue) {
+  const shard::QueueHost& host = member.host_of(queue);
+  if (const mirror::Mirror* copy = host.mirrors().find(queue.ref.id)) {
+    if (has_small_buffers_ && copy->senders() == nullptr)
+      without_senders_.emplace(member.index, entity);
+    else
+      without_senders_.erase({member.index, entity});
+  } else if (host.has(queue.ref.id) && without_senders_.erase({member.index, entity}) != 0) {
+    for (const auto& [number, generation] : published_in_)
+      if (!confirmed_.contains(number) && checks_.publishes()[number].queue == entity) may_be_resent_.insert(number);
   }
 }
 
@@ -210,7 +234,7 @@ void MirrorChecks::on_crash(const Member& member, bool power) {
   // Consumers continue while a disk fails, so the records of their deliveries may be in memory only.
   if (power || member.storage->failed()) power_lost_.emplace(member.identity.self, member.identity.incarnation);
   for (const auto& [number, generation] : published_in_)
-    if (!confirmed_.contains(number)) open_at_crash_.insert(number);
+    if (!confirmed_.contains(number)) may_be_resent_.insert(number);
   for (auto& [entity, watched] : watched_) {
     watched.holders.erase({member.identity.self, member.identity.incarnation});
     // A member may stay in the in-sync set across a restart, without the transient messages from before a conversion.
@@ -303,7 +327,7 @@ void MirrorChecks::drained(std::size_t number, bool redelivered) {
   if (merged_repeats_.erase(number) != 0) return;
   if (redelivered && losses_.has_merged_late(name)) return void(merged_repeats_.insert(number));
   // An owner that has restarted cannot tell whether it has a resent publish, so it enqueues a flagged copy.
-  if (publish.seen && redelivered && open_at_crash_.contains(number)) return;
+  if (publish.seen && redelivered && may_be_resent_.contains(number)) return;
   if (publish.seen) sim_.fail("a message is stored once", "message {} of {} was drained twice", number, name);
   if (expected_redelivered_.contains(number) && !redelivered)
     sim_.fail("unacked messages come back as redelivered", "message {} of {} is not", number, name);
@@ -325,6 +349,11 @@ void MirrorChecks::note_generations(const cluster::LogGeneration& last) {
     };
     // The shard of the queue may learn of another generation later than the controller.
     if (is_abandoned(generation) || is_abandoned(published_in_[number])) replayed_.insert(number);
+    // The winner may descend from a mirror that the loser has dropped, so the loser republishes the whole epoch.
+    const auto has_dropped_mirror = [&](const auto& one) {
+      return one.first == publish.queue && is_abandoned(one.second);
+    };
+    if (std::ranges::any_of(reduced_in_, has_dropped_mirror)) replayed_.insert(number);
     if (is_abandoned(published_in_[number])) out_of_order_.insert(number);
     // A node that abandoned its generation republishes what it had accepted, but a restart loses transient messages.
     publish.is_divergent = is_abandoned(generation) && !publish.transient && publish.epoch;

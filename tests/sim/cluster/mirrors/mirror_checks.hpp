@@ -81,6 +81,9 @@ class MirrorChecks {
   // The node with this catalog is about to force a recovery. Finds the messages that it cannot know of.
   void on_forced_recovery(const broker::Catalog& catalog);
 
+  // The mirrors of this run may lack the memory to buffer a catch-up.
+  void allow_small_buffers() { has_small_buffers_ = true; }
+
  private:
   // Node id and incarnation.
   using Process = std::pair<NodeId, std::uint64_t>;
@@ -127,6 +130,8 @@ class MirrorChecks {
   // Whether the owner has some of these messages in that epoch.
   bool is_at_owner(const broker::QueueDefinition& queue, QueueRef ref, const broker::PositionSet& some) const;
   void check_mirror(std::size_t entity, const Member& member, const broker::QueueDefinition& queue);
+  void note_reduction(std::size_t entity, const Member& member, const broker::QueueDefinition& queue);
+  void note_missing_senders(std::size_t entity, const Member& member, const broker::QueueDefinition& queue);
   void observe_mirrors(std::size_t entity, const shard::QueueHost& host, QueueRef queue);
 
   SimContext& sim_;
@@ -151,8 +156,13 @@ class MirrorChecks {
   std::set<std::size_t> out_of_order_;                   // publishes that were republished
   std::map<std::size_t, broker::PositionSet> contents_;  // by entity
   std::map<std::pair<MemberIndex, std::size_t>, StaleMirror> stale_mirrors_;
-  std::set<std::size_t> open_at_crash_;   // publishes that had no confirm when some process ended
-  std::set<std::size_t> merged_repeats_;  // drained publishes that may come once more
+  // Publishes that had no confirm when a process ended, or when a mirror without a table of senders took over.
+  std::set<std::size_t> may_be_resent_;
+  bool has_small_buffers_ = false;
+  std::set<std::pair<MemberIndex, std::size_t>> without_senders_;              // mirrors, with their entities
+  std::map<std::pair<MemberIndex, std::size_t>, Revision> reduced_revisions_;  // as each node has last seen them
+  std::set<std::pair<std::size_t, std::uint64_t>> reduced_in_;  // entities, with a generation that dropped a mirror
+  std::set<std::size_t> merged_repeats_;                        // drained publishes that may come once more
   std::set<std::size_t> expected_redelivered_;
   std::vector<Trigger> triggers_;
   std::set<std::tuple<QueueRef, NodeId, std::uint64_t>> catching_up_;  // with the replication id
