@@ -121,6 +121,8 @@ void Checks::confirmed(MessageNumber number, bool accepted) {
   if (facts_.disk_failed) return;
   for (const QueueIndex queue : target.queues)
     if (facts_.topology.queues[queue].reject_publish) return;
+  const auto may_be_deleting = [&](const QueuePlan& queue) { return queue.name == target.key && !queue.stable(); };
+  if (facts_.has_small_windows && std::ranges::any_of(facts_.topology.queues, may_be_deleting)) return;
   sim_.fail("only full queues reject publishes", "m{} was nacked, but none of its queues rejects publishes", number);
 }
 

@@ -45,6 +45,7 @@ class Checks {
   void node_crashed(CrashKind kind, bool disk_failed);
   void allow_disk_errors() { facts_.disk_failed = true; }
   void allow_paging() { facts_.paging = true; }
+  void allow_small_windows() { facts_.has_small_windows = true; }
   // The admin has declared everything again after a crash.
   void topology_restored();
 

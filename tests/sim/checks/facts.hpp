@@ -117,10 +117,11 @@ struct Facts {
   std::vector<QueueFacts> queues;
   std::vector<ChannelFacts> channels;
   std::vector<Reader> readers;
-  std::vector<Crash> crashes;     // each ended one incarnation of the node
-  bool disk_failed = false;       // in any incarnation
-  bool paging = false;            // a queue may have to read messages over its length limit before it drops them
-  bool topology_complete = true;  // every queue, exchange and binding is declared
+  std::vector<Crash> crashes;      // each ended one incarnation of the node
+  bool disk_failed = false;        // in any incarnation
+  bool paging = false;             // a queue may have to read messages over its length limit before it drops them
+  bool has_small_windows = false;  // few publishes can wait for a queue that is being deleted
+  bool topology_complete = true;   // every queue, exchange and binding is declared
 
   std::uint32_t incarnation() const { return static_cast<std::uint32_t>(crashes.size()); }
   // Returns the number of crashes between two incarnations after which the node may have lost writes.

@@ -206,6 +206,7 @@ void Simulation::run_with_faults() {
   const Micros end = sim_.now + kFaultsMin + below(rng_, kFaultsMax);
   const Micros cut_each = static_cast<Micros>(mix_.cut_each_ms) * kMilli;
   if (mix_.durable) checks_.allow_paging();
+  if (world_.storage_plan().ceilings.window_bytes < StoragePlan().ceilings.window_bytes) checks_.allow_small_windows();
   if (mix_.disk_faults) {
     checks_.allow_disk_errors();
     world_.storage().disk().set(plan_disk_errors(world_.storage().disk().settings(), rng_));

@@ -66,6 +66,7 @@ class World {
   void protect(SocketNumber socket) { sockets_[socket].is_protected = true; }
   void set_reading(SocketNumber socket, bool on);
   void wake(std::uint32_t endpoint, Micros after) { events_.add(sim_.now + after, EventKind::wake, endpoint); }
+  const StoragePlan& storage_plan() const { return storage_plan_; }
 
  private:
   struct SimShard {
