@@ -106,9 +106,11 @@ void Checks::check_flags(const Reader& reader, const Message& message, Copy& cop
   const auto sources = std::count_if(message.copies.begin(), message.copies.end(), [&](const Copy& other) {
     return !other.dead_letter && facts_.topology.queues[other.queue].dead_letters == copy.queue;
   });
-  // A crash may have lost the record of a delivery.
-  std::uint32_t allowed = copy.dead_letter ? static_cast<std::uint32_t>(sources) : 1;
-  allowed += facts_.lossy_crashes(message.incarnation, facts_.incarnation());
+  // A crash may have lost the records of deliveries. If it has also lost the removal of a dead message from its source,
+  // that message dies again, so each crash can add a copy whose later deliveries may be forgotten too.
+  const std::uint32_t lives = 1 + facts_.lossy_crashes(message.incarnation, facts_.incarnation());
+  const std::uint32_t allowed =
+      copy.dead_letter ? static_cast<std::uint32_t>(sources) * lives * (lives + 1) / 2 : lives;
   if (++copy.first_seen > allowed)
     sim_.fail("a repeated delivery is marked redelivered", "m{} came {} times from {} without the redelivered flag",
               message.number, copy.first_seen, facts_.topology.queues[reader.queue].name);
