@@ -177,7 +177,13 @@ void FifoQueue::discard_expired_if_room(Instant now, QueueEffects& effects) {
 // ---- auto-delete and x-expires ----
 
 void FifoQueue::track_use(const QueueSettings& settings) {
-  if (!auto_delete_ && !settings.expires_ms) return use_.reset();
+  if (auto_delete_ || settings.expires_ms)
+    start_tracking_use();
+  else if (use_ != nullptr && use_->next_check() == kNever)
+    use_.reset();
+}
+
+void FifoQueue::start_tracking_use() {
   if (use_ != nullptr) return;
   use_ = std::make_unique<QueueUse>();
   if (consumers_ != nullptr)
@@ -214,6 +220,8 @@ void FifoQueue::await_consumers(std::span<const NodeId> nodes, const Now& now) {
 bool FifoQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) {
   confirms_.drop_node(node);
   std::erase_if(pending_gets_, [&](const Get& get) { return get.session.node == node; });
+  // Consumers that may return must also prevent a deletion with if-unused.
+  if (!ended && consumers() != 0) start_tracking_use();
   // Remove the consumers first, so that they do not receive the requeued messages.
   const bool left = consumers_ != nullptr && consumers_->remove_node(node);
   const std::size_t held_before = messages_.unacked().size();

@@ -166,6 +166,7 @@ class FifoQueue final : public Queue {
     if (limits_ != nullptr) limits_->touch(now);
   }
   void track_use(const QueueSettings& settings);
+  void start_tracking_use();
   bool is_abandoned() const { return auto_delete_ && use_->has_had_consumers() && use_->nodes().empty(); }
   // The time at which the unused queue must request its own deletion (auto-delete or x-expires), or kNever. This
   // function and end_use_batch() require that use_ is not null.
@@ -212,10 +213,10 @@ class FifoQueue final : public Queue {
   std::unique_ptr<Consumers> consumers_;  // null before the first consumer
   DeliveryOrder delivery_order_;
   BatchConfirms confirms_;
-  std::vector<Get> pending_gets_;               // waiting basic.get requests, oldest first; see must_get_wait()
-  std::unique_ptr<QueueLimits> limits_;         // null: no limits
-  std::unique_ptr<DeliveryRules> rules_;        // null: no rules
-  std::unique_ptr<QueueUse> use_;               // null: the queue has neither auto-delete nor an expiry
+  std::vector<Get> pending_gets_;         // waiting basic.get requests, oldest first; see must_get_wait()
+  std::unique_ptr<QueueLimits> limits_;   // null: no limits
+  std::unique_ptr<DeliveryRules> rules_;  // null: no rules
+  std::unique_ptr<QueueUse> use_;         // null: it has neither auto-delete nor an expiry, and awaits no consumers
   std::unique_ptr<Deduplicator> deduplicator_;  // null: every publish is enqueued
   std::uint32_t first_handle_serial_;
 };

@@ -1,4 +1,4 @@
-// Decides when a queue with auto-delete or x-expires is unused.
+// Decides when a queue is unused, for auto-delete, x-expires and queue.delete with if-unused.
 //
 // A client may still have a consumer that the queue no longer knows about. When the link to a node breaks, or the queue
 // gets another owner, consumers leave the queue, but their clients do not notice: their nodes resubscribe them as soon

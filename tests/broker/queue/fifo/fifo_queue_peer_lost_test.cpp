@@ -49,6 +49,16 @@ TEST_CASE(
   CHECK(f.get_all() == "a* b* c*");
 }
 
+TEST_CASE("if-unused does not delete a queue whose consumer is on an unreachable node") {
+  QueueFixture f;
+  consume_remotely(f, 1);
+  f.queue.on_node_down(kPeerNode, f.now, f.effects, false);
+  f.events.clear();
+  f.run(Delete{kConsumerSession, kChannel, true, false});
+  CHECK(f.take_events<DeleteReply>().at(0).status == DeleteReply::DeleteStatus::in_use);
+  CHECK(f.deletions.empty());
+}
+
 TEST_CASE("a queue is not unused while consumers of an unreachable node may return") {
   for (const QueueSettings& settings : {QueueSettings{.auto_delete = true}, QueueSettings{.expires_ms = 100}}) {
     QueueFixture f(settings);
