@@ -79,6 +79,12 @@ Instant QueueUse::next_check() const {
   return next;
 }
 
+void QueueUse::on_declared() {
+  const bool was_leaving = std::exchange(is_put_off_, false) || !nodes_.empty();
+  const auto has_consumers = [](const Presence& presence) { return presence.consumers != 0; };
+  if (was_leaving && std::ranges::none_of(presence_, has_consumers)) has_had_consumers_ = false;
+}
+
 Instant QueueUse::deletion_due(Instant unused_from) const {
   return nodes_.empty() ? std::max(unused_from, not_before_) : kNever;
 }

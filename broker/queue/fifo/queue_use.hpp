@@ -52,11 +52,10 @@ class QueueUse {
   void on_wait_ended() {
     if (is_put_off_) not_before_ = 0;
   }
-  // Called when a client redeclares the queue. If its auto-delete was only postponed, the declaration would otherwise
-  // have created a new queue, so the queue now stays until it has had a consumer again.
-  void on_declared() {
-    if (std::exchange(is_put_off_, false) && nodes_.empty()) has_had_consumers_ = false;
-  }
+  // Called when a client redeclares the queue. If its auto-delete was only postponed, or if it only awaits consumers
+  // that may be gone, the declaration might otherwise have created a new queue. So the queue now stays until it has had
+  // a consumer again.
+  void on_declared();
 
  private:
   struct Presence {

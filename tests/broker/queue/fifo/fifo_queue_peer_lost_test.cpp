@@ -59,6 +59,19 @@ TEST_CASE("if-unused does not delete a queue whose consumer is on an unreachable
   CHECK(f.deletions.empty());
 }
 
+TEST_CASE("an auto-delete queue that is declared while its new owner awaits the former consumers stays") {
+  QueueFixture f({.auto_delete = true});
+  f.queue.await_consumers({&kPeerNode, 1}, f.now);
+  f.run(Inspect{.session = kConsumerSession, .channel = kChannel, .declared = true});
+  for (int check = 0; check < 4; ++check) {
+    f.advance(broker::timeouts::kAwaitConsumers_ms);
+    f.end_batch();
+  }
+  CHECK(f.deletions.empty());
+  f.cancel(1, f.consume(1));
+  CHECK(f.deletions.size() == 1);
+}
+
 TEST_CASE("a queue is not unused while consumers of an unreachable node may return") {
   for (const QueueSettings& settings : {QueueSettings{.auto_delete = true}, QueueSettings{.expires_ms = 100}}) {
     QueueFixture f(settings);
