@@ -80,12 +80,17 @@ void count_stream_deliveries(MethodContext& ctx) {
 
 bool must_stream_reader_wait(MethodContext& ctx) {
   count_stream_deliveries(ctx);
-  // The limit is per connection, so that a reader that never acks stalls nobody else. During a memory alarm it shrinks
-  // to what one consumer with the largest prefetch count needs, and the last resort bounds the sum.
+  if (ctx.channel.stream_unacked_bytes == 0) return false;
+  // The vhost's share bounds the sum. Readers with few unacked deliveries are not counted, and so continue beyond it.
+  const ConnectionCounts* counts = ctx.step.connections;
+  if (counts != nullptr && counts->local_channel_bytes(ctx.session.vhost) > ctx.step.settings.vhost_channel_bytes_max)
+    return true;
+  // One connection may take half of that share. During a memory alarm its limit shrinks to what one consumer with the
+  // largest prefetch count needs.
   constexpr std::size_t kInAlarmBytesMax = 2 * 65'535 * sizeof(UnackedDelivery);
   const bool is_memory_short = (ctx.step.alarms & kMemoryAlarm) != 0;
   const std::size_t bytes_max = is_memory_short ? kInAlarmBytesMax : ctx.step.settings.vhost_channel_bytes_max / 2;
-  return ctx.channel.stream_unacked_bytes != 0 && ctx.session.stream_unacked_bytes > bytes_max;
+  return ctx.session.stream_unacked_bytes > bytes_max;
 }
 
 }  // namespace warren::broker::session

@@ -12,7 +12,7 @@ constexpr std::size_t kChannelFootprintBytes = 1024;
 constexpr std::size_t kConsumerFootprintBytes = 448;
 
 std::size_t channel_bytes(const SessionState& session, std::size_t channels) {
-  return channels * kChannelFootprintBytes + session.consumer_bytes;
+  return channels * kChannelFootprintBytes + session.consumer_bytes + session.stream_unacked_bytes;
 }
 
 bool is_counted(const SessionState& session, const SessionContext& context) {
