@@ -29,6 +29,7 @@
 #include "tools/ctl/print/progress_line.hpp"
 #include "tools/ctl/rabbitmqadmin/run.hpp"
 #include "tools/ctl/run.hpp"
+#include "tools/ctl/symlinks.hpp"
 
 namespace {
 
@@ -69,9 +70,7 @@ std::optional<std::string> read_file(const std::string& path) {
 bool write_file(const std::string& path, std::string_view text) {
   const bool is_plugins_file = path == warren::ctl::plugins_file(environment);
   const mode_t mode = is_plugins_file ? 0644 : 0600;
-  // Start scripts enable plugins as root, and the node's user could have replaced the file with a symlink.
-  const int symlinks = is_plugins_file && ::geteuid() == 0 ? O_NOFOLLOW : 0;
-  const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | symlinks, mode);
+  const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | warren::ctl::symlink_guard(path), mode);
   std::FILE* const file = descriptor < 0 ? nullptr : ::fdopen(descriptor, "wb");
   if (file == nullptr) return false;
   struct stat about {};

@@ -5,6 +5,7 @@ import re
 import signal
 import socket
 import ssl
+import os
 import subprocess
 
 import pytest
@@ -185,6 +186,17 @@ def test_check_config_names_unusable_files(cluster):
     ).stdout
     for text in ("/absent.pem (management.ssl.certfile)", "invalid JSON", "refers to cannot be used"):
         assert text in said, said
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_root_does_not_export_definitions_through_another_users_symlink(cluster):
+    node = cluster.node("a").start()
+    victim, link = cluster.folder / "victim", cluster.folder / "definitions.json"
+    victim.write_text("intact")
+    link.symlink_to(victim)
+    os.lchown(link, 999, 999)
+    assert node.ctl_code("export_definitions", str(link)) != 0
+    assert victim.read_text() == "intact"
 
 
 def test_the_key_may_be_in_the_certfile(cluster):

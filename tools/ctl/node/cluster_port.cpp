@@ -6,7 +6,6 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <charconv>
 #include <chrono>
-#include <fstream>
 #include <iterator>
 #include <utility>
 
@@ -14,6 +13,7 @@
 #include "manage/core/errors.hpp"
 #include "manage/secret/cookie.hpp"
 #include "manage/secret/handshake.hpp"
+#include "tools/ctl/symlinks.hpp"
 
 namespace warren::ctl {
 namespace {
@@ -39,12 +39,16 @@ std::string find_secret_text(manage::GetEnv environment) {
   for (const std::string_view name : manage::kErlangArgumentVariables) arguments += ' ' + variable(environment, name);
   if (std::string text = manage::erlang_argument(arguments, "-setcookie"); !text.empty()) return text;
   const char* home = environment("HOME");
-  for (const char* name : {".warren_secret", ".erlang.cookie"})
-    if (std::ifstream file(fmt::format("{}/{}", home == nullptr ? "" : home, name)); file) {
-      std::string text;
-      std::getline(file, text);
-      return text;
-    }
+  for (const char* name : {".warren_secret", ".erlang.cookie"}) {
+    const std::string path = fmt::format("{}/{}", home == nullptr ? "" : home, name);
+    const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | symlink_guard(path));
+    if (descriptor < 0) continue;
+    constexpr std::size_t kReadBytesMax = 4096;
+    std::string text(kReadBytesMax, '\0');
+    text.resize(static_cast<std::size_t>(std::max<ssize_t>(::read(descriptor, text.data(), text.size()), 0)));
+    ::close(descriptor);
+    return text.substr(0, text.find('\n'));
+  }
   return {};
 }
 
