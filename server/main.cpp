@@ -69,6 +69,8 @@ int report_error(const std::string& message, int code) {
 // For --check-config. Unusable files are no error: a configuration may be checked on another host, or before its
 // certificates are installed.
 int report_valid(const warren::server::Settings& settings) {
+  if (const std::string missing = warren::server::check_certificate_settings(settings); !missing.empty())
+    return report_error(missing, kUsage);
   for (const std::string& notice : settings.notices) fmt::print("{}\n", notice);
   const std::vector<std::string> unusable = warren::server::check_named_files(settings);
   for (const std::string& error : unusable) fmt::print("{}\n", error);

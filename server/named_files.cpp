@@ -37,6 +37,19 @@ std::string check_backends(const Settings& settings) try {
 
 }  // namespace
 
+std::string check_certificate_settings(const Settings& settings) {
+  std::string error;
+  const auto check = [&](const auto& section, const std::string& name) {
+    if (error.empty() && has_tls_listener(section.listeners) && section.tls.certificate_file.empty())
+      error = "TLS also requires " + name + ".certfile";
+  };
+  check(settings.amqp, "ssl_options");
+  check(settings.management, "management.ssl");
+  check(settings.prometheus, "prometheus.ssl");
+  check(settings.registry_listeners.http, "registry.ssl");
+  return error;
+}
+
 std::vector<std::string> check_named_files(const Settings& settings) {
   std::vector<std::string> errors{
       check_listener_tls(settings.amqp, "ssl_options"), check_listener_tls(settings.management, "management.ssl"),

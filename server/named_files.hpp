@@ -16,4 +16,8 @@ std::vector<std::string> check_named_files(const Settings& settings);
 // that `running` uses too, because TlsServer follows these.
 std::string check_changed_tls(const Settings& changed, const Settings& running);
 
+// Returns an error message if a TLS listener has no certificate setting, which no file could make up for; otherwise
+// an empty string.
+std::string check_certificate_settings(const Settings& settings);
+
 }  // namespace warren::server

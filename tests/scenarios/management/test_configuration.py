@@ -199,6 +199,13 @@ def test_root_does_not_export_definitions_through_another_users_symlink(cluster)
     assert victim.read_text() == "intact"
 
 
+def test_check_config_rejects_a_tls_listener_without_a_certificate_setting(cluster):
+    config = cluster.folder / "tls.conf"
+    config.write_text("listeners.ssl.default = 5671\n")
+    done = subprocess.run([BUILD / "warren", "--check-config", config], capture_output=True, text=True, check=False)
+    assert done.returncode != 0 and "ssl_options.certfile" in done.stderr
+
+
 def test_the_key_may_be_in_the_certfile(cluster):
     """Without a keyfile, a listener uses the key in its certfile."""
     key, both, port = cluster.folder / "key", cluster.folder / "both.pem", free_port()
