@@ -51,7 +51,7 @@ constexpr OptionRow kOptionRows[] = {
     {"--name", "NAME", "node name (default: warren@HOSTNAME)",
      [](OptionText v, OptionTarget s) {
        s.name_given = true;
-       return parse_text(v, s.name);
+       return parse_text(v, s.name) && std::ranges::count(s.name, '@') <= 1;
      }},
     {"--data-dir", "DIR", "data directory (default: ./var)",
      [](OptionText v, OptionTarget s) { return parse_text(v, s.data_dir); }},

@@ -206,6 +206,11 @@ def test_check_config_rejects_a_tls_listener_without_a_certificate_setting(clust
     assert done.returncode != 0 and "ssl_options.certfile" in done.stderr
 
 
+def test_a_node_name_with_two_hosts_is_rejected():
+    done = subprocess.run([BUILD / "warren", "--name", "a@b@c"], capture_output=True, text=True, timeout=10, check=False)
+    assert done.returncode != 0 and "--name" in done.stderr
+
+
 def test_the_key_may_be_in_the_certfile(cluster):
     """Without a keyfile, a listener uses the key in its certfile."""
     key, both, port = cluster.folder / "key", cluster.folder / "both.pem", free_port()
