@@ -232,9 +232,13 @@ void MembershipOperations::check_loss(const MembershipView& view, MembershipEffe
 
 void MembershipOperations::on(const EmptyQueuesFound& input, const MembershipView& view, MembershipEffects& effects) {
   if (!change_ || change_->step != Step::counting) return;
-  if (auto loss = loss_by_removal(view.catalog(), node_to_remove(view), input.queues))
-    return fail(*std::move(loss), effects);
-  proceed(view, effects);
+  const NodeId node = node_to_remove(view);
+  std::optional<MembershipFailure> loss = loss_by_removal(view.catalog(), node, input.queues);
+  if (!loss) return proceed(view, effects);
+  // A running node cannot be forgotten anyway, and hands over its replicated queues when it stops.
+  const bool must_stop_first = change_->forgets && !change_->forgets->offline && view.catalog().node_running(node) &&
+                               !view.controller().detector().is_unreachable(node);
+  fail(must_stop_first ? membership_error(still_running, change_->forgets->member) : *std::move(loss), effects);
 }
 
 void MembershipOperations::proceed(const MembershipView& view, MembershipEffects& effects) {

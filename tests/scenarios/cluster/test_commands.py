@@ -113,3 +113,13 @@ def test_warrenctl_joins_a_node_with_nothing_but_the_secret(cluster):
         done = ctl(*words)
         assert done.returncode == 0, done.stderr
     cluster.await_running(a, b)
+
+
+def test_forgetting_a_running_node_says_that_it_must_stop_first(cluster):
+    a, b = cluster.form("disc", "disc")
+    b.declare(queue="orders", durable=True)
+    channel = b.channel()
+    channel.publish("orders", b"order", delivery_mode=2)
+    channel.get("orders", no_ack=False)
+    refusal = a.run_ctl(BUILD, ("forget_cluster_node", b.name), 60).stderr
+    assert "must be stopped" in refusal and "orders" not in refusal
