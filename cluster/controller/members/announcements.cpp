@@ -196,7 +196,16 @@ bool Announcements::has_left(const ClusterView& view, Instant now) const {
 
 // ---- both ----
 
+// The level rises when the last member announces a higher one.
+void Announcements::log_new_level(const ClusterView& view, StepEffects& effects) {
+  const FeatureLevel level = view.catalog.feature_level();
+  if (level <= known_level_ || std::exchange(known_level_, level) == 0) return;
+  effects.output.log_lines.emplace_back("cluster: all nodes are upgraded, and the feature level has risen to " +
+                                        std::to_string(level) + "; a downgrade is no longer possible");
+}
+
 void Announcements::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
+  log_new_level(view, effects);
   announce_up(view, now, effects);
   announce_down(view, now, effects);
   if (view.identity.kind == broker::NodeKind::disc || !may_leave(view, now)) return;

@@ -80,6 +80,7 @@ class Announcements {
   bool has_left(const ClusterView& view, Instant now) const;
 
  private:
+  void log_new_level(const ClusterView& view, StepEffects& effects);
   void announce_up(const ClusterView& view, Instant now, StepEffects& effects);
   bool awaits_failover(const ClusterView& view, Instant now);
   void announce_down(const ClusterView& view, Instant now, StepEffects& effects);
@@ -94,6 +95,7 @@ class Announcements {
   Instant announced_at_ = 0;  // when `up_` was proposed; zero: the next NodeUp need not wait
   Epoch announced_epochs_;    // the highest epoch that `up_` reports
   Epoch unreported_epochs_;
+  FeatureLevel known_level_ = 0;                  // the highest committed level that this process has seen
   std::vector<broker::CatalogProposal> waiting_;  // held back until the catalog lists this process
   Instant awaits_failover_until_ = kNever;        // deadline for awaits_failover(); kNever: the wait has not begun
 

@@ -159,6 +159,7 @@ def test_a_plain_upgrade_loses_nothing_and_no_replicated_queue_nacks(site):
     site.replace(b, NEXT)
     wait_for(lambda: site.level(c)[0] > committed, what="the level rises")
     assert site.level(c)[1] == ""
+    wait_for(lambda: "a downgrade is no longer possible" in c.log(), what="the new level is logged")
     a.ctl("post_upgrade")
     assert site.check().keys() <= set(UNREPLICATED)
 
