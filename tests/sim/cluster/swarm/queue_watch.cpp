@@ -99,8 +99,10 @@ void QueueWatch::update(std::size_t number, const broker::QueueDefinition& defin
   std::erase_if(present.ended, [&](NodeId node) { return !can_own(definition, node); });
   present.definition = definition;
   present.owners = std::move(owners);
-  const broker::NodeDefinition* owner = catalog.node(definition.owner);
-  present.owner = owner == nullptr ? broker::NodeDefinition() : *owner;
+  present.holders.clear();
+  catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (can_own(definition, node.id)) present.holders.push_back(node);
+  });
 }
 
 // `last`: the queue in the catalog before. `catalog`: the first one without it.
@@ -113,16 +115,19 @@ DeletionCauses QueueWatch::causes_of_deletion(QueueHistory& queue, const Present
   const Micros used_at = life.used_in == definition.ref.epoch ? life.used_at : kNotYet;
   const Micros expires = history_.rules_of(queue).least_expires_ms * kMilli;
   const broker::NodeDefinition* owner = catalog.node(definition.owner);
-  // One step may apply both that a node is down and that it is up again.
-  const bool has_owner_ended = owner == nullptr || !owner->running || owner->leaving != broker::NodeExit::none ||
-                               owner->incarnation != last.owner.incarnation || !last.owner.running ||
-                               owner->down_count != last.owner.down_count;
+  // One step may apply that a mirror takes over, that its node is down, and that it is up again.
+  const bool has_holder_ended =
+      !last.ended.empty() || std::ranges::any_of(last.holders, [&](const broker::NodeDefinition& was) {
+        const broker::NodeDefinition* node = catalog.node(was.id);
+        if (node == nullptr || node->incarnation != was.incarnation || node->down_count != was.down_count) return true;
+        return !node->running || !was.running || node->leaving != broker::NodeExit::none;
+      });
   return {
       .request = queue.open_deletes != 0 || (queue.open_deletes_if_unused != 0 && is_unused),
       .expiry = is_unused && sim_.now + kMilli >= std::max(used_at, life.first_seen) + expires,
       .last_client = (definition.auto_delete && queue.was_consumed && is_unused) ||
                      (definition.exclusive() && !is_open_(definition.exclusive_owner)),
-      .node_ended = owner == nullptr || ((has_owner_ended || !last.ended.empty()) && !definition.survives_restart()),
+      .node_ended = owner == nullptr || (has_holder_ended && !definition.survives_restart()),
   };
 }
 

@@ -31,8 +31,8 @@ class QueueWatch {
   // A queue as the newest catalog has it.
   struct Present {
     broker::QueueDefinition definition;
-    std::vector<NodeId> owners = {};  // of all partitions
-    broker::NodeDefinition owner = {};
+    std::vector<NodeId> owners = {};                   // of all partitions
+    std::vector<broker::NodeDefinition> holders = {};  // the owner and the in-sync mirrors
     // The owner or in-sync mirrors whose processes have ended. The catalog may delete a transient queue before it
     // shows that, or in the same step in which such a mirror takes over.
     std::vector<NodeId> ended = {};
