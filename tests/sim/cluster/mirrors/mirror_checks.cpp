@@ -116,7 +116,7 @@ void MirrorChecks::note_reduction(std::size_t entity, const Member& member, cons
 }
 
 // A mirror without memory to buffer its catch-up has no table of senders until the catch-up ends. If it takes over
-// meanwhile, it enqueues flagged copies of the open publishes.
+// meanwhile, it enqueues flagged copies of the open publishes, behind later ones that it may already have.
 void MirrorChecks::note_missing_senders(std::size_t entity, const Member& member,
                                         const broker::QueueDefinition& queue) {
   const shard::QueueHost& host = member.host_of(queue);
@@ -126,8 +126,11 @@ void MirrorChecks::note_missing_senders(std::size_t entity, const Member& member
     else
       without_senders_.erase({member.index, entity});
   } else if (host.has(queue.ref.id) && without_senders_.erase({member.index, entity}) != 0) {
-    for (const auto& [number, generation] : published_in_)
-      if (!confirmed_.contains(number) && checks_.publishes()[number].queue == entity) may_be_resent_.insert(number);
+    for (const auto& [number, generation] : published_in_) {
+      if (confirmed_.contains(number) || checks_.publishes()[number].queue != entity) continue;
+      may_be_resent_.insert(number);
+      out_of_order_.insert(number);
+    }
   }
 }
 
