@@ -1,6 +1,6 @@
 # A Warren image with the same user, paths, environment variables and commands as rabbitmq:3-management.
 #
-#   docker build -t warren:0.5.0 .
+#   docker build -t warren:0.6.0 .
 ARG BASE=debian:13-slim
 
 FROM $BASE AS build

@@ -8,7 +8,7 @@
 name: warren
 
 x-node: &node
-  image: warren:0.5.0
+  image: warren:0.6.0
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 1m

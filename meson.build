@@ -1,4 +1,4 @@
-project('warren', 'cpp', version: '0.5.0', meson_version: '>=1.0',
+project('warren', 'cpp', version: '0.6.0', meson_version: '>=1.0',
   default_options: [
     'cpp_std=c++20',
     'warning_level=2',
