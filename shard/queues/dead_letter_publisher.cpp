@@ -182,6 +182,7 @@ void DeadLetterPublisher::publish_routed(const broker::Delivery& dead,
   letter.vhost = from->vhost;
   letter.footprint_bytes = static_cast<std::uint32_t>(letter.message->footprint_bytes());
   letter.died_at_s = now.wall_s;
+  letter.has_stale_route = now.instant_ms >= catalog_.standing().current_until;
   bytes_.add(letter.vhost, letter.footprint_bytes);
   const LetterId id = ++last_letter_;
   letters_.emplace(id, std::move(letter));
@@ -230,6 +231,14 @@ void DeadLetterPublisher::on_confirmed(QueueId target, LetterId id, Instant now,
   send_deferred(target, kSentPerConfirm, now, queue_commands);
 }
 
+// If the route was stale, a new queue may have replaced the target before the message died.
+void DeadLetterPublisher::on_target_gone(QueueId target, LetterId id, std::vector<AddressedCommand>& queue_commands) {
+  Letter& letter = letters_.at(id);
+  letter.needs_new_route = letter.has_stale_route;
+  if (!letter.needs_new_route) removals_.record(RemovalReason::queue_gone, target);
+  finish(id, !letter.needs_new_route, queue_commands);
+}
+
 void DeadLetterPublisher::finish(LetterId id, bool complete, std::vector<AddressedCommand>& queue_commands) {
   const auto letter = letters_.find(id);
   letter->second.incomplete |= !complete;
@@ -244,7 +253,10 @@ void DeadLetterPublisher::finish(LetterId id, bool complete, std::vector<Address
     bytes_.remove(letter->second.vhost, letter->second.footprint_bytes);
     if (letter->second.is_aside) kept_aside_bytes_ -= letter->second.footprint_bytes;
   }
-  if (!letter->second.incomplete) ack(letter->second, queue_commands);
+  if (letter->second.needs_new_route && !letter->second.source_moved)
+    ack(letter->second, queue_commands, broker::AckOutcome::undelivered);
+  else if (!letter->second.incomplete)
+    ack(letter->second, queue_commands);
   letters_.erase(letter);
 }
 
@@ -353,8 +365,7 @@ void DeadLetterPublisher::send_deferred(QueueId target, std::size_t count, Insta
     if (!is_void && !may_leave(letter, backlog->second)) break;
     waiting.erase(waiting.begin());
     if (is_void) {
-      if (queue == nullptr) removals_.record(RemovalReason::queue_gone, target);
-      finish(id, queue == nullptr, queue_commands);
+      queue == nullptr ? on_target_gone(target, id, queue_commands) : finish(id, false, queue_commands);
       continue;
     }
     if (!letter.message) {

@@ -154,9 +154,11 @@ class DeadLetterPublisher {
     std::vector<QueueId> recalled_for = {};               // the target queues that wait for a recall of the message
     VhostId vhost = {};                                   // not set for a due message
     std::uint32_t unconfirmed = 0;                        // number of target queues that have not confirmed yet
-    bool source_moved = false;    // the source queue resends the message itself, if it still has it
-    bool incomplete = false;      // publishing to some target was abandoned, so the message must not be acked
-    std::optional<Due> due = {};  // set for a due message, empty for a dead letter
+    bool source_moved = false;     // the source queue resends the message itself, if it still has it
+    bool incomplete = false;       // publishing to some target was abandoned, so the message must not be acked
+    bool has_stale_route = false;  // the node's definitions may have been out of date when it routed the letter
+    bool needs_new_route = false;  // a target of that stale route is gone, so the source queue must send it again
+    std::optional<Due> due = {};   // set for a due message, empty for a dead letter
   };
   // The dead letters that wait for one target queue, after that queue has rejected some or a confirm may have been
   // lost. The backlog is removed when a confirm arrives and no letter is waiting.
@@ -201,6 +203,7 @@ class DeadLetterPublisher {
   void send_deferred(QueueId target, std::size_t count, Instant now,
                      std::vector<broker::AddressedCommand>& queue_commands);
   void on_confirmed(QueueId target, LetterId id, Instant now, std::vector<broker::AddressedCommand>& queue_commands);
+  void on_target_gone(QueueId target, LetterId id, std::vector<broker::AddressedCommand>& queue_commands);
   void finish(LetterId id, bool complete, std::vector<broker::AddressedCommand>& queue_commands);
   static void ack(const Letter& letter, std::vector<broker::AddressedCommand>& queue_commands,
                   broker::AckOutcome outcome = broker::AckOutcome::acked);

@@ -122,8 +122,7 @@ void DeadLetterPublisher::publish_recalled(const broker::Delivery& dead, Instant
     if (current != nullptr) {
       defer(current->ref.id, id, recalled.mapped(), now);
     } else {
-      removals_.record(broker::RemovalReason::queue_gone, target);
-      finish(id, true, queue_commands);
+      on_target_gone(target, id, queue_commands);
     }
     // No confirm will let the next letter go.
     send_deferred(target, 1, now, queue_commands);

@@ -68,6 +68,13 @@ void DeadMessages::on_unroutable(Position first, Position last, Instant now) {
   if (unroutable_.empty()) postpone_retry(now);
   for (Position position = first; position <= last && position - first < kSentMax; ++position)
     if (sent_.contains(position)) unroutable_.push_back(Position{position});
+  // Messages that were set aside may be paged out, so they return to the front of the waiting ones.
+  for (auto end = aside_.upper_bound(last); end != aside_.begin() && std::prev(end)->first >= first;) {
+    auto entry = aside_.extract(std::prev(end));
+    hot_aside_.erase(entry.key());
+    waiting_.push_front(std::move(entry.mapped()));
+    ++paged_out_;
+  }
 }
 
 const DeadMessage* DeadMessages::send_again(Instant now) {

@@ -85,7 +85,8 @@ class DeadMessages {
   // Marks the next waiting message as sent and returns it. Returns null if no message is waiting, the next one is paged
   // out, or too many are unconfirmed. The pointer is valid until the next call of a member function.
   const DeadMessage* send();
-  // Schedules a retry of the sent messages at positions first..last, whose dead letters were not routed to any queue.
+  // Schedules a retry of the messages at first..last that were sent or set aside, and whose dead letters need a new
+  // route.
   void on_unroutable(Position first, Position last, Instant now);
   // Returns the next unroutable message whose retry is due, or null. The pointer is valid as long as that of send().
   const DeadMessage* send_again(Instant now);

@@ -163,6 +163,7 @@ void EverydayWork::run_declaration_during_cut() {
 }
 
 // The publisher's node still routes to the deleted queue. It may nack those messages, but must not confirm them.
+// Dead letters have no client that could retry, and so must reach the new queue.
 void EverydayWork::run_redeclaration_during_cut() {
   ++world_.checks_.counts["redeclarations during a cut"];
   SimContext& sim = world_.sim_;
@@ -170,6 +171,11 @@ void EverydayWork::run_redeclaration_during_cut() {
   const Flow flow{rng_.one_in(2) ? "mirrored" : "plain", connect("publisher", cut_off.index)};
   ScriptedClient& declarer = connect("declarer", 0);
   declare(flow.queue, 0);
+  amqp::Table retry;
+  retry.set("x-message-ttl", std::int64_t{100});
+  retry.set("x-dead-letter-exchange", std::string_view());
+  retry.set("x-dead-letter-routing-key", std::string_view(flow.queue));
+  declare("retry", cut_off.index, std::move(retry));
   if (sim.failed() || !converge()) return;
   isolate(cut_off);
   declarer.remove(flow.queue);
@@ -177,8 +183,14 @@ void EverydayWork::run_redeclaration_during_cut() {
   if (!expect(
           kAnswered, kSetUpWithin, [&] { return declarer.has_declared(); }, "a declaration is not answered"))
     return;
-  flow.publisher.expect_nacks();
-  publish_for(kSecond, {flow});
+  if (rng_.one_in(2)) {
+    flow.publisher.expect_nacks();
+    publish_for(kSecond, {flow});
+  } else {
+    flow.publisher.publish({"retry", 50, rng_.below(3000)});
+    publish_for(world_.random(4 * kSecond), {{"retry", flow.publisher}});
+    flow.publisher.expect_nacks();
+  }
   world_.network_.heal();
   publish_for(kSecond, {flow});
   expect_all_messages(flow);
