@@ -13,6 +13,8 @@ namespace warren::broker::session {
 namespace {
 
 constexpr std::int64_t kCloseWait_s = 30;
+// How long a forced close goes on reading the input that a wait for the cluster has left in the socket.
+constexpr Instant kReadBacklog_ms = 1000;
 
 Instant close_deadline(const SessionState& core, const Now& now) {
   const std::int64_t wait_s =
@@ -154,13 +156,16 @@ void Session::force_close(std::string_view reason, SessionContext& context, amqp
   if (forced_close_ != nullptr) return;
   if (!(running() || is_finishing_methods()) || !waits_for_cluster()) return close_now(reason, context, code);
   session_.may_wait_for_cluster = false;
-  forced_close_ = std::make_unique<ForcedClose>(ForcedClose{std::string(reason), code});
+  forced_close_ =
+      std::make_unique<ForcedClose>(ForcedClose{std::string(reason), code, running() && throttle_.is_paused()});
+  if (forced_close_->reads_backlog) timers_.set_deadline(context.now.instant_ms + kReadBacklog_ms);
   on_peer_change(WaitsEnded{}, context);
   continue_forced_close(context);
 }
 
 void Session::continue_forced_close(SessionContext& context) {
-  if (forced_close_ == nullptr || !session_.unfinished_channels.empty()) return;
+  if (forced_close_ == nullptr || (forced_close_->reads_backlog && running()) || !session_.unfinished_channels.empty())
+    return;
   const std::unique_ptr<ForcedClose> close = std::move(forced_close_);
   close_now(close->reason, context, close->code);
   update_reading(context);

@@ -353,6 +353,10 @@ void Session::tick(SessionContext& context) {
   // The wait limit ends a wait for the cluster, and that time must not count against the client.
   if (is_finishing_methods() && waits_for_cluster()) renew_close_deadline(context.now);
   const Expired expired = timers_.check(now, throttle_.is_paused());
+  if (expired == Expired::deadline && running() && forced_close_ != nullptr) {
+    forced_close_->reads_backlog = false;
+    return continue_forced_close(context);
+  }
   // Heartbeats of the client do not count as reading: output that it does not read takes memory here.
   if (expired != Expired::none) {
     log_timeout(session_, state_, expired, context);

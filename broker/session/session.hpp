@@ -155,7 +155,8 @@ class Session {
   void process_frames(std::string_view bytes, SessionContext& context);
   void process_kept_input(SessionContext& context);
   bool must_pause_reading(const SessionContext& context) const {
-    return wants_turn_ || forced_close_ != nullptr || throttle_.must_pause(state_, session_, context);
+    return wants_turn_ || (forced_close_ != nullptr && !forced_close_->reads_backlog) ||
+           throttle_.must_pause(state_, session_, context);
   }
   bool read_header(std::string_view& bytes, SessionContext& context);
 
@@ -207,6 +208,7 @@ class Session {
   struct ForcedClose {
     std::string reason;
     amqp::ReplyCode code;
+    bool reads_backlog = false;  // reading had paused, and now continues until the deadline of timers_
   };
 
   SessionState session_;

@@ -209,10 +209,12 @@ void EverydayWork::run_exit_during_cut() {
   isolate(cut_off);
   world_.run_until(sim.now + 2 * kSecond);
   script.publish({"nowhere"});
-  script.publish({"local", kMessages});
-  script.has_hung_up = true;
+  // The larger messages are more than the node reads ahead.
+  script.publish({"local", kMessages, rng_.one_in(2) ? std::size_t{2000} : 0});
   const bool is_stopped = rng_.one_in(2);
+  script.has_hung_up = !is_stopped;
   world_.run_until(sim.now + (is_stopped ? 5 : 40) * kSecond);
+  script.has_hung_up = true;
   if (is_stopped) begin_absence(cut_off, Absence::stop, {});
   if (is_stopped && !expect(
                         kAnswered, kSetUpWithin, [&] { return !cut_off.up(); }, "a node does not stop"))
