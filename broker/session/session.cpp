@@ -220,6 +220,7 @@ void Session::update_reading(SessionContext& context) {
 void Session::on_sent(std::size_t bytes, SessionContext& context) {
   count_bytes(session_, {.send_oct = bytes, .send_cnt = 1}, context);
   session_.unsent_bytes -= bytes;
+  session_.reply_bytes -= std::min(session_.reply_bytes, bytes);
   timers_.on_all_read();
   update_reading(context);
 }

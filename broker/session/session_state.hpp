@@ -115,7 +115,7 @@ struct SessionState {
   std::uint16_t heartbeat_s = 0;
 
   Output output;
-  std::size_t reply_bytes = 0;   // unread_reply_bytes() as of the last direct reply
+  std::size_t reply_bytes = 0;   // direct replies, less all output sent since; so other output never counts
   std::size_t unsent_bytes = 0;  // taken by the driver and not yet by the socket
 
   WallMs connected_at_ms = 0;

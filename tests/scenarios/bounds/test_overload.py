@@ -116,13 +116,19 @@ def test_a_slow_consumer_is_not_closed_while_it_reads(cluster):
 
 
 def test_a_busy_worker_is_not_closed_for_its_unread_deliveries(cluster):
-    """They hold the memory alarm, but a delivery without acknowledgement exists nowhere else."""
+    """They hold the memory alarm, but a delivery without acknowledgement exists nowhere else. An earlier direct reply must not count."""
     body_bytes, busy_s = 60 * MB, 12  # the last resort acts after ten seconds
     node = cluster.node("a", "--shards", "1").start()
     channel = confirming(node, {})
     call(channel, "queue.declare", queue="large", durable=True)
     publish(channel, bytes(body_bytes), "large")
     worker = node.connect(capabilities={}).channel()
+    call(channel, "queue.declare", queue="requests")
+    worker.consume("amq.rabbitmq.reply-to", no_ack=True)
+    worker.publish("requests", reply_to="amq.rabbitmq.reply-to")
+    wait_for(lambda: count_of(channel, "requests") == 1, what="the request arrives")
+    channel.publish(channel.get("requests", no_ack=True).properties["reply_to"], bytes(20 * MB))
+    worker.expect("basic.deliver", PATIENCE_S)
     worker.send("basic.get", queue="large", no_ack=True)
     node.ctl("set_vm_memory_high_watermark", "absolute", "40MB")
 
