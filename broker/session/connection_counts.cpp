@@ -38,6 +38,19 @@ std::size_t ConnectionCounts::local_channel_bytes(VhostId vhost) const {
   return found == channel_bytes_.end() ? 0 : found->second;
 }
 
+void ConnectionCounts::change_stream_bytes(VhostId vhost, std::size_t before, std::size_t now) {
+  if (before == now) return;
+  StreamRecords& records = stream_records_[vhost];
+  records.bytes = records.bytes - before + now;
+  if (before == 0) ++records.connections;
+  if (now == 0 && --records.connections == 0) stream_records_.erase(vhost);
+}
+
+ConnectionCounts::StreamRecords ConnectionCounts::local_stream_records(VhostId vhost) const {
+  const auto found = stream_records_.find(vhost);
+  return found == stream_records_.end() ? StreamRecords{} : found->second;
+}
+
 void ConnectionCounts::forget_if_idle(std::string_view user) {
   const auto found = local_.users.find(user);
   if (found->second.connections == 0 && found->second.channels == 0) local_.users.erase(found);

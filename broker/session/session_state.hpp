@@ -130,6 +130,7 @@ struct SessionState {
   std::shared_ptr<std::size_t> partition_subscriptions;
   std::uint32_t counted_channels = 0;     // as last reported by count_channels()
   std::size_t counted_channel_bytes = 0;  // likewise; includes their consumers
+  std::size_t counted_stream_bytes = 0;   // likewise, of stream_unacked_bytes
   std::size_t consumer_bytes = 0;         // the sum of Channel::consumer_bytes
   std::size_t stream_unacked_bytes = 0;   // the sum of Channel::stream_unacked_bytes
   bool has_lost_socket = false;           // see Session::outlast_socket(); it must take no further messages

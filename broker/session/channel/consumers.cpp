@@ -56,10 +56,15 @@ ChannelConsumer* find_waiting(Channel& channel, ConsumerId id, const QueueRef& q
   return is_waiting && consumer->queue == queue ? consumer : nullptr;
 }
 
+std::size_t charged_bytes(const ChannelConsumer& consumer) {
+  return consumer_footprint_bytes(consumer.tag, consumer.arguments) +
+         (consumer.stream ? reserved_stream_bytes(consumer.prefetch) : 0);
+}
+
 }  // namespace
 
 void insert_consumer(MethodContext& ctx, ChannelConsumer consumer) {
-  const std::size_t bytes = consumer_footprint_bytes(consumer.tag, consumer.arguments);
+  const std::size_t bytes = charged_bytes(consumer);
   ctx.channel.consumer_bytes += bytes;
   ctx.session.consumer_bytes += bytes;
   const ConsumerId id = consumer.id;
@@ -68,7 +73,7 @@ void insert_consumer(MethodContext& ctx, ChannelConsumer consumer) {
 
 void erase_consumer(MethodContext& ctx, ConsumerId id) {
   const ChannelConsumer& consumer = *ctx.channel.consumers.find(id);
-  const std::size_t bytes = consumer_footprint_bytes(consumer.tag, consumer.arguments);
+  const std::size_t bytes = charged_bytes(consumer);
   ctx.channel.consumer_bytes -= bytes;
   ctx.session.consumer_bytes -= bytes;
   ctx.channel.consumers.erase(id);

@@ -33,4 +33,10 @@ void count_stream_deliveries(MethodContext& ctx);
 // Counts as above, and returns whether the channel's stream consumers must get no further messages until it acks some.
 bool must_stream_reader_wait(MethodContext& ctx);
 
+// A stream can deliver its messages to any number of readers, so the records of this many unacked deliveries are
+// charged when a reader subscribes. Only a channel with more of them is counted and can be made to wait.
+inline constexpr std::size_t kReservedDeliveriesMax = 1024;
+// The memory to charge for a reader with this prefetch count.
+std::size_t reserved_stream_bytes(std::uint16_t prefetch);
+
 }  // namespace warren::broker::session

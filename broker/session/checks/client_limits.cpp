@@ -12,7 +12,7 @@ constexpr std::size_t kChannelFootprintBytes = 1024;
 constexpr std::size_t kConsumerFootprintBytes = 448;
 
 std::size_t channel_bytes(const SessionState& session, std::size_t channels) {
-  return channels * kChannelFootprintBytes + session.consumer_bytes + session.stream_unacked_bytes;
+  return channels * kChannelFootprintBytes + session.consumer_bytes;
 }
 
 bool is_counted(const SessionState& session, const SessionContext& context) {
@@ -76,6 +76,9 @@ void count_channels(SessionState& session, std::size_t channels, const SessionCo
   const std::size_t bytes = channel_bytes(session, channels);
   const std::size_t former_bytes = std::exchange(session.counted_channel_bytes, bytes);
   if (context.connections != nullptr) context.connections->change_channel_bytes(session.vhost, former_bytes, bytes);
+  const std::size_t former_stream_bytes = std::exchange(session.counted_stream_bytes, session.stream_unacked_bytes);
+  if (context.connections != nullptr)
+    context.connections->change_stream_bytes(session.vhost, former_stream_bytes, session.stream_unacked_bytes);
   if (channels == session.counted_channels) return;
   const std::size_t before = std::exchange(session.counted_channels, static_cast<std::uint32_t>(channels));
   if (context.connections != nullptr) context.connections->change_channels(session.account(), before, channels);

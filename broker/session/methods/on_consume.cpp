@@ -120,8 +120,9 @@ MethodError check_partitioned_consumer(const MethodContext& ctx, const amqp::Bas
 MethodError check_consumer_memory(const MethodContext& ctx, const amqp::BasicConsume& method,
                                   const QueueDefinition& queue, const std::string& tag) {
   const std::size_t further_partitions = queue.is_partition() ? queue.partitioning->partitions.size() - 1 : 0;
-  const std::size_t bytes =
-      consumer_footprint_bytes(tag, method.arguments) + further_partitions * consumer_footprint_bytes(tag, {});
+  const std::size_t bytes = consumer_footprint_bytes(tag, method.arguments) +
+                            further_partitions * consumer_footprint_bytes(tag, {}) +
+                            (queue.type == QueueType::stream ? reserved_stream_bytes(ctx.channel.prefetch) : 0);
   const std::optional<std::string> reason = check_channel_memory(ctx.session, bytes, ctx.step);
   return reason ? method_error(ReplyCode::precondition_failed, *reason) : MethodError();
 }

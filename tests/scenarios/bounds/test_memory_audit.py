@@ -73,6 +73,24 @@ def test_idle_channels_keep_no_more_than_they_are_charged(node, operation):
                 OPERATIONS[operation](connection.channel(number))
 
 
+def test_many_stream_readers_with_a_small_prefetch_keep_no_more_than_they_are_charged(node):
+    prefetch, readers = 1024, 250
+    channel = confirming(node, {})
+    call(channel, "queue.declare", queue="s", durable=True, arguments={"x-queue-type": "stream"})
+    for _ in range(prefetch):
+        channel.publish("s")
+    assert all(channel.outcomes(prefetch, PATIENCE_S))
+    channels = [channel.connection.channel(number) for number in range(2, 2 + readers)]
+    for reader in channels:
+        call(reader, "basic.qos", prefetch_count=prefetch)
+    socket = channel.connection.socket
+    with audited(node):
+        for reader in channels:
+            reader.send("basic.consume", queue="s", arguments={"x-stream-offset": "first"})
+        while select.select([socket], [], [], 1)[0] and socket.recv(MB):
+            pass
+
+
 def test_stream_readers_that_never_ack_keep_no_more_than_they_are_charged(node):
     """Other clients of the vhost can still read the stream, and open channels."""
     messages, readers = 20_000, 150
