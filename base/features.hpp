@@ -76,6 +76,11 @@ inline constexpr Feature kDeduplication = {
 inline constexpr Feature kLateFailovers = {
     "late_failovers", 3, "a mirror that finishes synchronizing just as its owner fails takes over the queue"};
 
+// Without it, a node cannot end a memory alarm that the unacked messages of another node's client keep in effect.
+inline constexpr Feature kRemoteHolders = {
+    "remote_holders", 3,
+    "a memory alarm can close a connection on another node that holds many unacknowledged messages"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "all features of the first release of Warren"},
@@ -92,6 +97,7 @@ inline constexpr Feature kFeatures[] = {
     kGradualRemovals,
     kDeduplication,
     kLateFailovers,
+    kRemoteHolders,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

@@ -233,7 +233,8 @@ void Shard::on(ResourceUsage& input) {
   flow_.check_paused_publishers();
   sessions_.relieve_memory({.used_bytes = input.memory_used_bytes,
                             .watermark_bytes = settings_.memory_high_watermark_bytes,
-                            .is_paging = store_scheduler_.is_paging()});
+                            .is_paging = store_scheduler_.is_paging()},
+                           [this] { return queues_.count_unacked(); });
 }
 
 void Shard::on(RunQuery& input) {

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <vector>
@@ -106,6 +107,8 @@ class Queue {
   // Tells a new owner that the former owner had consumers on these nodes. They may subscribe again, so the queue does
   // not count as unused yet.
   virtual void await_consumers(std::span<const NodeId>, const Now&) {}
+  // Adds the unacked deliveries of each consumer to the count of its session. A stream keeps no records of them.
+  virtual void count_unacked(std::map<SessionRef, std::uint64_t>&) const {}
   // Returns a StreamCommitted event to the stream that sent it, in this or an earlier epoch, once the wait for the WAL
   // and the members has ended. Requires: end_batch() follows.
   virtual void on_committed(const StreamCommitted&, const Now&) {}

@@ -85,6 +85,9 @@ struct Enqueue {
   bool wants_confirm() const { return is_numbered() ? is_awaited : sequence != 0; }
 };
 
+// The record of an unacked delivery in its queue, which stays in memory when the message is paged out.
+inline constexpr std::size_t kQueueUnackedBytes = 64;
+
 // Registers a consumer. The reply is ConsumeOk or ConsumeRefused.
 struct Consume {
   SessionRef session;

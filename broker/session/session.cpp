@@ -321,6 +321,8 @@ void Session::deliver(SessionMessage& message, SessionContext& context) {
     context.session_messages.push_back({check->requester, ReplyConsumerStatus{check->requesting_channel, alive}});
     return;
   }
+  if (const auto* notice = std::get_if<MemoryHolderNotice>(&message.content))
+    return close_memory_holder(notice->bytes, context);
   if (auto* reply = std::get_if<DirectReply>(&message.content)) {
     if (Channel* channel = channels_.find_open(reply->channel)) {
       MethodContext ctx{session_, *channel, context};

@@ -120,6 +120,8 @@ class Session {
   // An estimate of the memory that closing this connection would free without losing a message. Input and output do not
   // count, because they may be the only copy of a publish or of a no-ack delivery. Visits all channels.
   std::uint64_t held_bytes() const;
+  // Closes the connection because the `bytes` that it holds, on this node or another one, keep an alarm in effect.
+  void close_memory_holder(std::uint64_t bytes, SessionContext& context);
   // Whether other clients may be waiting for this one: it has unacked deliveries, consumers or exclusive queues. Visits
   // all channels.
   bool holds_resources() const;

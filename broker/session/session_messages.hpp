@@ -63,6 +63,11 @@ struct ReplyConsumerStatus {
   bool alive = false;
 };
 
+// Closes a connection whose unacked messages keep the memory alarm of the sending node in effect (kRemoteHolders).
+struct MemoryHolderNotice {
+  std::uint64_t bytes = 0;  // that the connection holds on that node
+};
+
 // A message that an exchange stores for later bindings. The controller's shard keeps it.
 struct HistoryMessage {
   ExchangeId exchange;
@@ -111,7 +116,8 @@ using PeerChange = std::variant<NodeLoss, NodeResolved, NodeStalled, ForwardedPu
 
 struct SessionMessage {
   SessionRef to;  // for a DeletionResult, only the node and the shard
-  std::variant<ProposalReply, DeletionResult, DirectReply, ReplyConsumerCheck, ReplyConsumerStatus> content;
+  std::variant<ProposalReply, DeletionResult, DirectReply, ReplyConsumerCheck, ReplyConsumerStatus, MemoryHolderNotice>
+      content;
 };
 
 }  // namespace warren::broker

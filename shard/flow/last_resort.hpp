@@ -27,7 +27,7 @@ class LastResort {
   Action on_measurement(const Measurement& memory, Instant now);
 
   struct Holder {
-    SessionId session;
+    SessionRef session;
     // Open transactions and unread direct replies. Neither can be paged out, and an alarm blocks commits.
     std::uint64_t blocked_work_bytes = 0;
     std::uint64_t held_bytes = 0;  // see Session::held_bytes()
@@ -37,7 +37,7 @@ class LastResort {
     ShardIndex shards = 1;
   };
   struct Victim {
-    SessionId session;
+    SessionRef session;
     std::uint64_t bytes = 0;  // the amount for which it was chosen
     bool is_for_blocked_work = false;
   };

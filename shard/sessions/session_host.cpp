@@ -416,7 +416,8 @@ void SessionHost::check_paused_clients() {
   }
 }
 
-void SessionHost::relieve_memory(const LastResort::Measurement& memory) {
+void SessionHost::relieve_memory(const LastResort::Measurement& memory,
+                                 const std::function<std::map<SessionRef, std::uint64_t>()>& count_unacked) {
   const LastResort::Action action = last_resort_.on_measurement(memory, now_.instant_ms);
   if (action == LastResort::Action::none) return;
   if (action == LastResort::Action::drop_caches) {
@@ -427,30 +428,30 @@ void SessionHost::relieve_memory(const LastResort::Measurement& memory) {
     sessions_.for_each([](SessionId, std::unique_ptr<SessionEntry>& entry) { entry->session.drop_caches(); });
   }
   std::vector<LastResort::Holder> holders;
-  sessions_.for_each([&](SessionId id, std::unique_ptr<SessionEntry>& entry) {
+  sessions_.for_each([&](SessionId, std::unique_ptr<SessionEntry>& entry) {
     const Session& session = entry->session;
     const SessionState& state = session.session_state();
     if (!session.running() || state.client.internal) return;
-    holders.push_back({id, session.transaction_bytes() + state.unread_reply_bytes(), session.held_bytes()});
+    holders.push_back({state.self, session.transaction_bytes() + state.unread_reply_bytes(), session.held_bytes()});
   });
+  if (context_.catalog.feature_level() >= kRemoteHolders.level)
+    for (const auto& [session, unacked] : count_unacked())
+      if (session.node != settings_.identity.self)
+        holders.push_back({session, 0, unacked * broker::kQueueUnackedBytes});
   const LastResort::Limits limits{settings_.thresholds.incomplete_bytes, settings_.shards};
   for (const LastResort::Victim& victim : last_resort_.choose(std::move(holders), limits)) close_memory_holder(victim);
 }
 
 void SessionHost::close_memory_holder(const LastResort::Victim& victim) {
-  SessionEntry& entry = *find(victim.session);
-  touch(victim.session, entry);
+  if (victim.session.node != settings_.identity.self)
+    return context_.session_messages.push_back({victim.session, broker::MemoryHolderNotice{victim.bytes}});
+  SessionEntry& entry = *find(victim.session.id);
+  touch(victim.session.id, entry);
   Session& session = entry.session;
-  const bool is_for_replies =
-      victim.is_for_blocked_work && session.transaction_bytes() < session.session_state().unread_reply_bytes();
-  const std::string reason = !victim.is_for_blocked_work
-                                 ? fmt::format(
-                                       "this connection holds {} MiB, which keep the memory alarm in effect; "
-                                       "acknowledge deliveries, lower the prefetch count or use fewer channels",
-                                       victim.bytes >> 20)
-                             : is_for_replies ? kUnreadRepliesReason
-                                              : kOpenTransactionsReason;
-  session.force_close(reason, context_, amqp::ReplyCode::resource_error);
+  if (!victim.is_for_blocked_work) return session.close_memory_holder(victim.bytes, context_);
+  const bool is_for_replies = session.transaction_bytes() < session.session_state().unread_reply_bytes();
+  session.force_close(is_for_replies ? kUnreadRepliesReason : kOpenTransactionsReason, context_,
+                      amqp::ReplyCode::resource_error);
   // A client that does not read would keep the replies in memory until the close times out.
   if (is_for_replies) session.abort();
 }

@@ -162,7 +162,9 @@ class SessionHost {
   // their unacked messages. A socket that is not read would not show the end of its client. Call at deadline().
   void check_paused_clients();
   // Ends a memory alarm that neither consumers nor paging can end; see LastResort. Call after each memory measurement.
-  void relieve_memory(const LastResort::Measurement& memory);
+  // `count_unacked` returns the unacked deliveries of the shard's queues for each session.
+  void relieve_memory(const LastResort::Measurement& memory,
+                      const std::function<std::map<SessionRef, std::uint64_t>()>& count_unacked);
   // The time by which the shard must run a step, even without input.
   Instant deadline() const {
     return std::min({incomplete_.deadline(), next_report_at_, repeat_flushes_at_, check_paused_at_});

@@ -215,6 +215,7 @@ bool read_item(BatchReader& reader, std::vector<broker::SessionMessage>& items) 
     case WireTag::direct_reply_in_vhost: return read_with_vhost<broker::DirectReply>(reader, to, items);
     case WireTag::reply_consumer_check_in_vhost: return read_with_vhost<broker::ReplyConsumerCheck>(reader, to, items);
     case WireTag::reply_consumer_status: return read_as<broker::ReplyConsumerStatus>(reader, to, items);
+    case WireTag::memory_holder_notice: return read_as<broker::MemoryHolderNotice>(reader, to, items);
     default: return false;
   }
 }

@@ -66,6 +66,7 @@ enum class WireTag : std::uint8_t {
   reply_consumer_status = 66,
   direct_reply_in_vhost = 67,          // only with kReplyVhosts
   reply_consumer_check_in_vhost = 68,  // only with kReplyVhosts
+  memory_holder_notice = 69,           // only with kRemoteHolders
 };
 
 template <class Self, class Kind>
@@ -442,5 +443,8 @@ void message_fields(Of<broker::ReplyConsumerStatus> auto& item, auto& visit) {
   visit.channel(item.channel);
   visit.flag(item.alive);
 }
+
+constexpr WireTag tag_of(const broker::MemoryHolderNotice&) { return WireTag::memory_holder_notice; }
+void message_fields(Of<broker::MemoryHolderNotice> auto& item, auto& visit) { visit.number(item.bytes); }
 
 }  // namespace warren::shard

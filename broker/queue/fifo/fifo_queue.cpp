@@ -215,6 +215,13 @@ void FifoQueue::await_consumers(std::span<const NodeId> nodes, const Now& now) {
   for (const NodeId node : nodes) use_->await(node, now.instant_ms);
 }
 
+void FifoQueue::count_unacked(std::map<SessionRef, std::uint64_t>& counts) const {
+  if (consumers_ == nullptr) return;
+  consumers_->for_each([&](const QueueConsumer& consumer) {
+    if (consumer.unacked != 0) counts[consumer.session] += consumer.unacked;
+  });
+}
+
 // ---- nodes and storage ----
 
 bool FifoQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) {

@@ -46,6 +46,7 @@ class FifoQueue final : public Queue {
   bool on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) override;
   bool on_node_ended(NodeId node, const Now& now) override;
   void await_consumers(std::span<const NodeId> nodes, const Now& now) override;
+  void count_unacked(std::map<SessionRef, std::uint64_t>& counts) const override;
   bool set_dead_aside(Position position) override {
     return messages_.dead() != nullptr && messages_.dead()->set_aside(position);
   }

@@ -23,15 +23,16 @@ struct Alarm {
   Sessions victims() const {
     Sessions sessions;
     for (const LastResort::Victim& victim : last_resort.choose(holders, {10 * kMiB, 1}))
-      sessions.push_back(victim.session.value);
+      sessions.push_back(victim.session.id.value);
     return sessions;
   }
 
   LastResort last_resort;
   Instant now = 0;
   std::uint64_t watermark_mib = 100;
-  std::vector<LastResort::Holder> holders{
-      {SessionId(1), 0, 20 * kMiB}, {SessionId(2), 0, 40 * kMiB}, {SessionId(3), 0, kMiB / 2}};
+  std::vector<LastResort::Holder> holders{{{SessionId(1), NodeId(1), 0}, 0, 20 * kMiB},
+                                          {{SessionId(2), NodeId(1), 0}, 0, 40 * kMiB},
+                                          {{SessionId(3), NodeId(1), 0}, 0, kMiB / 2}};
 };
 
 }  // namespace

@@ -179,6 +179,7 @@ inline ShardBatch sample_batch() {
   batch.session_messages.push_back({kSession, DirectReply{kChannel, 1, sample_message("reply"), {}, VhostId(300)}});
   batch.session_messages.push_back({kSession, ReplyConsumerCheck{kChannel, 123, kSession, {1, 2}, VhostId(300)}});
   batch.session_messages.push_back({kSession, ReplyConsumerStatus{kChannel, true}});
+  batch.session_messages.push_back({kSession, MemoryHolderNotice{5 << 20}});
   auto records = std::make_shared<broker::PeerRecords>();
   records->bytes.append("records");
   batch.replication.push_back({kQueue, mirror::StartReplication{5}});

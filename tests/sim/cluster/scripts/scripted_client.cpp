@@ -65,7 +65,8 @@ void ScriptedClient::consume(std::string_view queue, bool acks) {
 void ScriptedClient::on_method(ChannelNumber, const amqp::Method& method) {
   using namespace amqp;
   if (const auto* close = std::get_if<ConnectionClose>(&method)) {
-    sim_.fail(kOnlySlows, "the connection of {} is closed: {}", name_, close->reply_text);
+    has_hung_up = is_close_expected_;
+    if (!has_hung_up) sim_.fail(kOnlySlows, "the connection of {} is closed: {}", name_, close->reply_text);
   } else if (!is_open_) {
     is_open_ = wire_->continue_opening(method, kChannel);
     if (is_open_) wire_->send(kChannel, ConfirmSelect{.nowait = true});
