@@ -12,6 +12,7 @@ namespace {
 
 // Limits of one turn. Other connections come between.
 constexpr std::size_t kGrpcReadBytes = 32 << 10;
+constexpr std::size_t kStrangerReadBytes = 1 << 10;  // before a login: there may be thousands of such connections
 constexpr std::size_t kGrpcWriteBytes = 64 << 10;
 
 }  // namespace
@@ -58,7 +59,8 @@ void GrpcConnection::read() {
   if (is_closed_) return;
   std::array<char, kGrpcReadBytes> bytes;
   ByteStream::Error error;
-  const std::size_t arrived = stream_.read_some(boost::asio::buffer(bytes), error);
+  const std::size_t arrived =
+      stream_.read_some(boost::asio::buffer(bytes, has_login() ? kGrpcReadBytes : kStrangerReadBytes), error);
   if (error && error != boost::asio::error::would_block) return close();
   std::vector<registry::Input> inputs;
   if (arrived != 0) session_.receive({bytes.data(), arrived}, read_clocks().instant_ms, inputs);
