@@ -28,6 +28,7 @@ class ApiHandler final : public HttpHandler {
 
   void start() { connection_.start(); }
   void close() { connection_.close(); }
+  const std::string& client_address() const { return connection_.client_address(); }
   // The time since which the connection has waited for its client, its login or its quota. The maximum while a request
   // is in progress, so that the connection must not be closed for another one.
   TimePoint idle_since() const { return has_quota_ ? TimePoint::max() : connection_.waiting_since(); }

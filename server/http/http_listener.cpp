@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
+#include <tuple>
 #include <utility>
 
 #include "server/http/api_handler.hpp"
@@ -83,8 +85,15 @@ void HttpListener::add_connection(tcp::socket socket) {
 bool HttpListener::close_longest_idle() {
   std::erase_if(connections_, [](const std::weak_ptr<ApiHandler>& client) { return client.expired(); });
   if (connections_.size() < kHttpConnectionsMax + (site_->on_login ? kGrantedRequestsMax : 0)) return true;
-  const auto idle_since = [](const std::weak_ptr<ApiHandler>& client) { return client.lock()->idle_since(); };
-  const auto idlest = std::ranges::min_element(connections_, {}, idle_since);
+  // The address with the most connections gives way first, so that one client cannot push the others out.
+  std::map<std::string, std::ptrdiff_t> counts;
+  for (const std::weak_ptr<ApiHandler>& client : connections_) ++counts[client.lock()->client_address()];
+  const auto rank = [&](const std::weak_ptr<ApiHandler>& weak) {
+    const std::shared_ptr<ApiHandler> one = weak.lock();
+    return std::tuple(one->idle_since() == ApiHandler::TimePoint::max(), -counts[one->client_address()],
+                      one->idle_since());
+  };
+  const auto idlest = std::ranges::min_element(connections_, {}, rank);
   const std::shared_ptr<ApiHandler> client = idlest->lock();
   if (client->idle_since() == ApiHandler::TimePoint::max()) return false;
   connections_.erase(idlest);

@@ -19,7 +19,7 @@ namespace warren::server {
 class ApiHandler;
 
 // Runs on the context's thread. Requests of one connection run one after another. The number of connections is bounded:
-// a new one replaces the one that has been idle longest.
+// a new one replaces the longest idle one of the client address that has the most.
 class HttpListener {
  public:
   // `quota`: shared by the listeners of a site; null: this one has its own. `tls`: null: in plain text.

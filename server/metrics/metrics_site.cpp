@@ -1,5 +1,6 @@
 #include "server/metrics/metrics_site.hpp"
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -12,6 +13,8 @@ namespace {
 
 // Scrapes in progress at the same time. Each needs up to 30 MB if the node has 100,000 queues.
 constexpr long kScrapesMax = 8;
+// So that one client cannot keep all others from scraping.
+constexpr long kScrapesPerAddressMax = kScrapesMax / 2;
 
 manage::HttpResponse respond_metrics(const manage::ApiRequest&, const manage::AdminResult& result) {
   if (result) return {.content_type = manage::Exposition::kContentType};
@@ -44,21 +47,24 @@ class MetricsResponder {
   MetricsResponder(manage::MetricRegistry by_default, SampleCollector collect)
       : by_default_(by_default), collect_(std::move(collect)) {}
 
-  void respond(const manage::ApiRequest& request, const HttpResultHandler& answer) const {
+  void respond(const std::string& address, const manage::ApiRequest& request, const HttpResultHandler& answer) {
     std::optional<manage::ScrapeRequest> scrape =
         manage::read_scrape_request(text_of(request.path, "registry"), request.query_text, by_default_);
     if (!scrape) return answer({.result = manage::AdminError{"Unknown Registry", manage::kNoUser, "not_found", {}}});
-    if (slots_.use_count() > kScrapesMax)
+    std::erase_if(slots_, [](const auto& entry) { return entry.second.use_count() == 1; });
+    long scrapes = 0;
+    for (const auto& [other, slot] : slots_) scrapes += slot.use_count() - 1;
+    const auto& slot = slots_.try_emplace(address, std::make_shared<const bool>(true)).first->second;
+    if (scrapes >= kScrapesMax || slot.use_count() > kScrapesPerAddressMax)
       return answer({.result = manage::AdminError{"too many scrapes are in progress", manage::kTemporary, "busy", {}}});
-    collect_(*std::move(scrape), [answer, slot = slots_](manage::MetricSamples samples) {
-      answer({.rest = reader_of(std::move(samples), slot)});
-    });
+    collect_(*std::move(scrape),
+             [answer, slot](manage::MetricSamples samples) { answer({.rest = reader_of(std::move(samples), slot)}); });
   }
 
  private:
   const manage::MetricRegistry by_default_;
   const SampleCollector collect_;
-  const std::shared_ptr<const bool> slots_ = std::make_shared<const bool>(true);  // each scrape has a reference
+  std::map<std::string, std::shared_ptr<const bool>> slots_;  // by client address; each scrape has a reference
 };
 
 }  // namespace
@@ -73,11 +79,13 @@ HttpSite metrics_site(const HttpListenerSettings& http, const MetricsSettings& s
   if (settings.needs_login) site.on_login = std::move(log_in);
   // Prometheus also asks for OpenMetrics, but always accepts text.
   site.accepts = {};
-  const auto responder = std::make_shared<const MetricsResponder>(
+  const auto responder = std::make_shared<MetricsResponder>(
       settings.per_object ? manage::MetricRegistry::per_object : manage::MetricRegistry::aggregated,
       std::move(collect));
-  site.on_request = [responder](const HttpCaller&, const std::shared_ptr<manage::ApiRequest>& request,
-                                const HttpResultHandler& answer) { responder->respond(*request, answer); };
+  site.on_request = [responder](const HttpCaller& caller, const std::shared_ptr<manage::ApiRequest>& request,
+                                const HttpResultHandler& answer) {
+    responder->respond(caller.origin.address, *request, answer);
+  };
   return site;
 }
 
