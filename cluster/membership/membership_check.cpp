@@ -34,6 +34,11 @@ bool is_member(const std::string& seed, const std::vector<broker::NodeDefinition
 std::string advice_without_majority(const ClusterView& view) {
   if (!view.has_definitions()) return "This node has no definitions of its own, so start the missing nodes";
   const broker::NodeDefinition* partner = view.partner();
+  if (partner != nullptr && partner->kind == broker::NodeKind::ram && view.identity.is_restored &&
+      !view.has_registered())
+    return fmt::format(
+        "This node was restored from a backup. If the ram node has restarted too, run 'warrenctl -n {} force_boot'",
+        view.identity.name);
   if (partner != nullptr && view.handling.mode == NetsplitMode::automatic) {
     const bool has_ram_node = view.identity.kind == broker::NodeKind::ram || partner->kind == broker::NodeKind::ram;
     if (view.identity.kind != broker::NodeKind::witness &&
