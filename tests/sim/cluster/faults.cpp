@@ -325,7 +325,13 @@ void World::stop(Member& member) {
 void World::on_event(Member& member, CheckShutdown& event) {
   if (!member.up() || !member.leaving) return;
   const auto can_stop = [&](const ShardThread& thread) { return thread.shard->can_stop(clock(member).instant_ms); };
-  if (!std::ranges::all_of(member.threads, can_stop)) return schedule(20 * kMilli, member.index, event);
+  // A real node also waits for its connections. Those that it has told to close can do nothing more.
+  const auto is_running = [&](const auto& entry) {
+    const auto* session = member.threads[entry.second].shard->sessions().session(entry.first);
+    return session != nullptr && session->running();
+  };
+  if (!std::ranges::all_of(member.threads, can_stop) || std::ranges::any_of(member.session_shards, is_running))
+    return schedule(20 * kMilli, member.index, event);
   member.leaving = false;
   crash(member, CrashKind::process, random(timeouts_.stretch(kDownMax)));
 }
