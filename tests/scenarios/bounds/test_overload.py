@@ -150,7 +150,8 @@ def test_the_connection_that_holds_the_memory_alarm_is_closed(cluster):
     hoarder.send("basic.consume", queue="backlog")
     receive_bytes(hoarder, count * delivery_bytes)
 
-    node.ctl("set_vm_memory_high_watermark", "absolute", "40MB")
+    # The node uses about 67 MB now, and about 40 MB with the same messages requeued.
+    node.ctl("set_vm_memory_high_watermark", "absolute", "52MB")
     wait_for(lambda: "keep the memory alarm in effect" in node.log(), PATIENCE_S, "the node closes a connection")
     wait_for(lambda: count_of(channel, "backlog") == count, PATIENCE_S, "the unacked messages are requeued")
     wait_for(lambda: node.ctl_code("check_alarms") == 0, PATIENCE_S, "the alarm ends")
