@@ -119,12 +119,12 @@ def busy_disk(trial):
             os.fsync(file.fileno())
 
 
-PAUSE = "One node stands still between `SIGSTOP` and `SIGCONT`, like a virtual machine during a snapshot."
+PAUSE = "One node is paused between `SIGSTOP` and `SIGCONT`, like a virtual machine during a snapshot."
 CUT = "No packet passes between one node and its peers. Its clients still reach it."
 RESTART = f"One node gets `SIGTERM`, and is started {AWAY_S} s after it has ended."
 ROLLING = "Each node restarts in turn, as soon as all clients work and no replicated queue depends on it."
 QUOTA = f"For {STRAIN_S} s, one node gets {QUOTA_MS} ms of CPU time in every {QUOTA_PERIOD_MS} ms."
-DISK = f"For {STRAIN_S} s, another process writes and syncs files of {FILE_MIB} MiB on the disk of all nodes."
+DISK = f"For {STRAIN_S} s, another process writes and fsyncs files of {FILE_MIB} MiB on the disk of all nodes."
 KILL = f"One node gets `SIGKILL`, and is started {OUTAGE_S} s later."
 POWER = (
     f"One node is killed without its peers receiving another packet, and is started {OUTAGE_S} s later. "

@@ -49,18 +49,18 @@ A cell shows **Warren / RabbitMQ**. A table omits the columns that have only zer
 - any count under {" or ".join(f"*{column}*" for column in table.FORBIDDEN)};
 - a higher count than RabbitMQ under one of {", ".join(f"*{column}*" for column in table.COMPARED)}.
 
-There is one deliberate exception, marked †. When the only copy of a durable queue is on a node that has crashed, Warren cancels the queue's
+There is one deliberate exception, marked †. When the only replica of a durable queue is on a node that has crashed, Warren cancels the queue's
 consumers, and refuses declarations and new consumers with 404. RabbitMQ 3.13.7 does that after an orderly stop. After a crash, it blocks the
 channel instead until the node returns, while it already nacks or drops the queue's publishes. Warren's answer is the safer one: the
 application learns that its messages are being lost, and the channel's other queues keep working.
 
 Restarts have two more rules, for both brokers:
 
-- The counts of a queue whose only copy is away grow with the time that its node needs to start. For such queues, the test only requires a
+- The counts of a queue whose only replica is down grow with the time that its node needs to start. For such queues, the test only requires a
   zero where RabbitMQ has one.
 - A node that stops closes its own connections. They do not count, nor do unconfirmed messages that were sent on them from {IN_FLIGHT_S} s before the signal.
 
-Repeated messages and waits are shown, but not judged. Waits depend on the other work of the machine, and the rate alone causes {1 / RATE} s.
+Duplicates and waits are shown, but not judged. Waits depend on the load of the machine, and include the request interval of {1 / RATE} s.
 The consumer replies on the channel of its deliveries, so a reply that waits can delay them: the waits are not failover times.
 The load is light, so the tables do not show what happens when a publisher runs out of credit.
 
