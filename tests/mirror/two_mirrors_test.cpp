@@ -47,9 +47,8 @@ struct TwoMirrors {
     }
   }
   void end_batch() {
-    replicator.end_batch(
-        source.queue.messages(), 0, 0, source.now,
-        {outbound, proposals, events, loads, catch_up_budget, stalled, overloaded, false, kLongBatchBytes});
+    replicator.end_batch(source.queue.messages(), 0, 0, source.now,
+                         {outbound, proposals, events, loads, catch_up_budget, stalled, overloaded, kLongBatchBytes});
     replicator.check_invariants(&definition);
   }
   void advance(Instant ms) {
