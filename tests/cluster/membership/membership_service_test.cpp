@@ -56,7 +56,7 @@ struct ServiceFixture {
 
 TEST_CASE("a joining node gets an id, and may ask again until it has started once") {
   ServiceFixture fixture;
-  const JoinRequest request{"n2", broker::NodeKind::disc, "h", 5};
+  const JoinRequest request{"n2", broker::NodeKind::disc, "h", 5, kFeatureLevel};
   const auto answer = fixture.send_request<JoinResponse>(request);
   CHECK(answer.error == "");
   CHECK(answer.node_id == 2);
@@ -69,7 +69,7 @@ TEST_CASE("a joining node gets an id, and may ask again until it has started onc
 
 TEST_CASE("a node cannot join under the name of a member that started while the request was pending") {
   ServiceFixture fixture;
-  fixture.send(JoinRequest{"n2", broker::NodeKind::disc, "h", 5});
+  fixture.send(JoinRequest{"n2", broker::NodeKind::disc, "h", 5, kFeatureLevel});
   broker::Catalog& catalog = *fixture.cluster.node(1).catalog;
   (void)catalog.apply(broker::AddNode{"n2", broker::NodeKind::disc, "h", 5});
   (void)catalog.apply(broker::NodeUp{NodeId(2), 9, "h", 5});
@@ -79,7 +79,7 @@ TEST_CASE("a node cannot join under the name of a member that started while the 
 
 TEST_CASE("a running node cannot leave, a stopped one can, and an unknown one has already left") {
   ServiceFixture fixture;
-  (void)fixture.send_request<JoinResponse>(JoinRequest{"n2", broker::NodeKind::disc, "h", 5});
+  (void)fixture.send_request<JoinResponse>(JoinRequest{"n2", broker::NodeKind::disc, "h", 5, kFeatureLevel});
   (void)fixture.cluster.node(1).catalog->apply(broker::NodeUp{NodeId(2), 9, "h", 5});
   const LeaveRequest request{"n2", ControllerCluster::kGeneration, 2};
   fixture.send(request);
@@ -122,8 +122,8 @@ TEST_CASE("a late request to leave does not remove the next member of this name 
   ServiceFixture fixture;
   broker::Catalog& catalog = *fixture.cluster.node(1).catalog;
   const LeaveRequest request{"n2", ControllerCluster::kGeneration, 2};
-  const JoinRequest again{"n2", broker::NodeKind::ram, "h", 5};
-  (void)fixture.send_request<JoinResponse>(JoinRequest{"n2", broker::NodeKind::disc, "h", 5});
+  const JoinRequest again{"n2", broker::NodeKind::ram, "h", 5, kFeatureLevel};
+  (void)fixture.send_request<JoinResponse>(JoinRequest{"n2", broker::NodeKind::disc, "h", 5, kFeatureLevel});
   CHECK(fixture.send_request<LeaveResponse>(request).error == "");
   CHECK(fixture.send_request<JoinResponse>(again).node_id == 3);
   SUBCASE("it never started, because the response was lost") {
@@ -172,7 +172,9 @@ TEST_CASE("a node below the committed feature level cannot join, and one of vers
 
 TEST_CASE("a request to leave does not remove another node that has got the same id") {
   ServiceFixture fixture;
-  REQUIRE(fixture.send_request<JoinResponse>(JoinRequest{"n2", broker::NodeKind::disc, "h", 5}).node_id == 2);
+  REQUIRE(
+      fixture.send_request<JoinResponse>(JoinRequest{"n2", broker::NodeKind::disc, "h", 5, kFeatureLevel}).node_id ==
+      2);
   CHECK(fixture.send_request<LeaveResponse>(LeaveRequest{"outside", ControllerCluster::kGeneration, 2}).error == "");
   CHECK(fixture.cluster.node(1).catalog->find_node("n2") != nullptr);
 }
