@@ -121,7 +121,7 @@ TEST_CASE_FIXTURE(Link, "a node that processes no deliveries is stalled, and its
 
 TEST_CASE_FIXTURE(Link, "direct replies fill the window of publishes") {
   for (std::int64_t bytes = 0; bytes <= limits::kPublishWindowBytes; bytes += kBodyBytes)
-    sender.send(kThere, broker::SessionMessage{{}, broker::DirectReply{{}, 0, body}});
+    sender.send(kThere, broker::SessionMessage{{}, broker::DirectReply{{}, 0, message("reply", kBodyBytes)}});
   CHECK(sender.full());
   take_sent();
   round_trip(1);
