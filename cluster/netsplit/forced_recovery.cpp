@@ -203,7 +203,7 @@ void ForcedRecovery::step(const BeginRecovery& input, const ClusterView& view, I
   if (std::exchange(is_pending_, true)) return;
   is_by_operator_ = input.is_by_operator;
   effects.output.log_lines.push_back(
-      {fmt::format("raft: forced recovery: this node continues without the other nodes, {}",
+      {fmt::format("raft: forced recovery: continuing without the other nodes, {}",
                    input.is_by_operator ? "as force_boot has requested" : "which rejoin when they return"),
        LogLevel::warning, LogCategory::raft});
   effects.commits_log = true;
