@@ -36,11 +36,14 @@ bool World::restart_in_order() {
   const bool at_once = rng_.one_in(3);
   Member& last = *order.back();
   // With pause_if_all_down it pauses unless it is listed.
-  const bool works_alone = !at_once && last.disc() && group_.partition.preferred.empty();
+  bool works_alone = !at_once && last.disc() && group_.partition.preferred.empty();
   sim_.log("---- all nodes stop {}", at_once ? "at once" : "one by one");
   ++checks_.counts[works_alone ? "last nodes that work alone" : "other stops of all nodes"];
   if (at_once && !stop_and_keep_down(order)) return false;
   for (Member* member : order) {
+    // A removal that an operator requested during the faults may be committed only now.
+    if (leader() != nullptr && leader()->controller()->view().has_definitions() && !is_in_catalog(last))
+      works_alone = false;
     if (works_alone && member == &last && !check_works_alone(last, "before")) return false;
     if (member->up() && !stop_and_keep_down({member})) return false;
   }
