@@ -36,7 +36,10 @@ bool World::restart_in_order() {
   const bool at_once = rng_.one_in(3);
   Member& last = *order.back();
   // With pause_if_all_down it pauses unless it is listed.
-  bool works_alone = !at_once && last.disc() && group_.partition.preferred.empty();
+  // If a write can outlast the election timeout, leaders change too often for the other nodes to resign in time.
+  constexpr Micros kOperationsPerWrite = 10;
+  const bool keeps_leader = group_.raft.election_ms * kMilli >= kOperationsPerWrite * quick_disk().latency_max;
+  bool works_alone = !at_once && keeps_leader && last.disc() && group_.partition.preferred.empty();
   sim_.log("---- all nodes stop {}", at_once ? "at once" : "one by one");
   ++checks_.counts[works_alone ? "last nodes that work alone" : "other stops of all nodes"];
   if (at_once && !stop_and_keep_down(order)) return false;
