@@ -105,6 +105,7 @@ void DiskWork::damage(Member& member, bool prefers_snapshot) {
   // For the checks, a node that loses what it had written has lost power.
   world_.crash(member, CrashKind::power, away);
   world_.delays_->on_damage(member);
+  world_.mirrors_.on_damage(member);
   world_.losses_.on_damage(member, restores ? LossJudge::Damage::old_snapshot : LossJudge::Damage::files);
   if (restores) {
     disk.restore(*snapshots_[member.index].disk);
@@ -213,6 +214,7 @@ void DiskWork::damage_all_but_one() {
     member->storage->expect_damage();
     world_.restarts_.crashes(*member, CrashKind::power);
     world_.delays_->on_damage(*member);
+    world_.mirrors_.on_damage(*member);
     world_.losses_.on_damage(*member, LossJudge::Damage::files);
     world_.sim_.log("damage at {}: {}", member->identity.name, text);
   }

@@ -251,6 +251,11 @@ void MirrorChecks::on_crash(const Member& member, bool power) {
   }
 }
 
+void MirrorChecks::on_damage(const Member& member) {
+  for (const auto& [number, got] : got_in_)
+    if (got.by.first == member.identity.self) power_lost_.insert(got.by);
+}
+
 void MirrorChecks::on_holders_ended(std::size_t entity) {
   for (Publish& publish : checks_.publishes()) publish.has_outlived_holders |= publish.queue == entity;
 }

@@ -81,6 +81,8 @@ class MirrorChecks {
   // The node with this catalog is about to force a recovery. Finds the messages that it cannot know of.
   void on_forced_recovery(const broker::Catalog& catalog);
 
+  // The node's WAL is damaged, which may also take the records of deliveries by its earlier processes.
+  void on_damage(const Member& member);
   // The mirrors of this run may lack the memory to buffer a catch-up.
   void allow_small_buffers() { has_small_buffers_ = true; }
 
