@@ -1,6 +1,8 @@
 """The metrics for Prometheus pass a strict parser, and have the names that RabbitMQ's dashboards use."""
 
+import contextlib
 import gzip
+import socket
 import subprocess
 import urllib.error
 import urllib.request
@@ -263,3 +265,29 @@ def test_promtool_accepts_the_metrics(node):
         # RabbitMQ's name for the number of unreachable nodes ends like that of a histogram.
         found = [line for line in done.stderr.decode().splitlines() if "unreachable_cluster_peers_count" not in line]
         assert found == []
+
+
+def test_one_address_cannot_keep_others_from_scraping(cluster):
+    """The other address occupies its scrapes by never reading, and then opens more connections than the port allows."""
+    (node,) = operated(cluster, ("a",))
+    channel = node.channel()
+    for number in range(1000):
+        channel.queue(queue=f"q{number}")
+    request = b"GET /metrics/per-object HTTP/1.1\r\nHost: localhost\r\n\r\n"
+    with contextlib.ExitStack() as sockets:
+
+        def connect(source):
+            return sockets.enter_context(socket.create_connection(("127.0.0.1", node.metrics_port), 30, (source, 0)))
+
+        def status_of(connection):
+            connection.sendall(request)
+            return connection.recv(12).split()[1]
+
+        for _ in range(8):
+            connect("127.0.0.2").sendall(request * 20)
+        wait_for(lambda: status_of(connect("127.0.0.2")) == b"503", what="the other address has used up its scrapes")
+        scraper = connect("127.0.0.1")
+        for _ in range(100):
+            last = connect("127.0.0.2")
+        status_of(last)  # the node has now accepted all these connections
+        assert status_of(scraper) == b"200"
