@@ -1,4 +1,4 @@
-"""Draws docs/figures.svg, and fills the README's table of figures, from the first table of docs/figures.md."""
+"""Draws docs/figures.svg from the first table of docs/figures.md, and fills the README's benchmarks from the second one."""
 
 import argparse
 import math
@@ -35,10 +35,10 @@ STYLE = """text{font:14px sans-serif;fill:#1f2328}.paper{fill:#fff}.note{fill:#5
 line{stroke:#3d444d}.ahead{fill:#4493f8}.behind{fill:#f0883e}}"""
 
 
-def figures():
-    """Returns the unit, Warren's median, RabbitMQ's median and their ratio, by scenario."""
-    section = (ROOT / "docs/figures.md").read_text().split("\n## ")[1]
-    rows = re.findall(r"^\| [^|]*\(`(\w+)`\) \| ([^|]*) \|" + r" ([\d,.]+)[^|]*\|" * 3 + "$", section, re.MULTILINE)
+def figures(section_number):
+    """Returns the unit, Warren's median, RabbitMQ's median and their ratio, by scenario. Further columns are ignored."""
+    section = (ROOT / "docs/figures.md").read_text().split("\n## ")[section_number]
+    rows = re.findall(r"^\| [^|]*\(`(\w+)`\) \| ([^|]*) \|" + r" ([\d,.]+)[^|]*\|" * 3, section, re.MULTILINE)
     return {name: (unit, *(float(value.replace(",", "")) for value in values)) for name, unit, *values in rows}
 
 
@@ -87,10 +87,10 @@ def readme(found):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--check", action="store_true", help="write nothing, and fail if a file would change")
-    checks, found = parser.parse_args().check, figures()
-    if missing := sorted({*BARS, *README_ROWS} - found.keys()):
-        sys.exit(f"chart.py: the first table of docs/figures.md lacks {', '.join(missing)}")
-    for name, text in (("docs/figures.svg", chart(found)), ("README.md", readme(found))):
+    checks, complete, latest = parser.parse_args().check, figures(1), figures(2)
+    if missing := sorted((BARS.keys() - complete.keys()) | (README_ROWS.keys() - latest.keys())):
+        sys.exit(f"chart.py: the tables of docs/figures.md lack {', '.join(missing)}")
+    for name, text in (("docs/figures.svg", chart(complete)), ("README.md", readme(latest))):
         if not checks:
             (ROOT / name).write_text(text)
         elif (ROOT / name).read_text() != text:
