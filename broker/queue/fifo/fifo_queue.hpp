@@ -214,10 +214,10 @@ class FifoQueue final : public Queue {
   std::unique_ptr<Consumers> consumers_;  // null before the first consumer
   DeliveryOrder delivery_order_;
   BatchConfirms confirms_;
-  std::vector<Get> pending_gets_;         // waiting basic.get requests, oldest first; see must_get_wait()
-  std::unique_ptr<QueueLimits> limits_;   // null: no limits
-  std::unique_ptr<DeliveryRules> rules_;  // null: no rules
-  std::unique_ptr<QueueUse> use_;         // null: it has neither auto-delete nor an expiry, and awaits no consumers
+  std::vector<Get> pending_gets_;               // waiting basic.get requests, oldest first; see must_get_wait()
+  std::unique_ptr<QueueLimits> limits_;         // null: no limits
+  std::unique_ptr<DeliveryRules> rules_;        // null: no rules
+  std::unique_ptr<QueueUse> use_;               // null only without auto-delete, an expiry and awaited consumers
   std::unique_ptr<Deduplicator> deduplicator_;  // null: every publish is enqueued
   std::uint32_t first_handle_serial_;
 };
