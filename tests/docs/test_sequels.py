@@ -36,3 +36,7 @@ def test_haproxy_reports_clients_and_avoids_silent_and_paused_nodes():
 
 def test_tools_run_stops_all_nodes_if_one_port_is_taken():
     follow(sequel("taken-port"))
+
+
+def test_tools_run_keeps_the_other_nodes_if_one_is_killed_at_the_start():
+    follow(sequel("early-kill"))
