@@ -81,6 +81,11 @@ inline constexpr Feature kRemoteHolders = {
     "remote_holders", 3,
     "a memory alarm can close a connection on another node that holds many unacknowledged messages"};
 
+// Without it, a queue that the winner of a split brain deletes as empty or unused takes the loser's messages with it.
+inline constexpr Feature kConditionalDeletions = {
+    "conditional_deletions", 3,
+    "a queue that was deleted as empty or unused is declared again for the messages of a split brain's losing side"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "all features of the first release of Warren"},
@@ -98,6 +103,7 @@ inline constexpr Feature kFeatures[] = {
     kDeduplication,
     kLateFailovers,
     kRemoteHolders,
+    kConditionalDeletions,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

@@ -180,11 +180,11 @@ constexpr Reaction reaction_to() {
                                 NodeHealthChanged>) {
     return Reaction::nodes;
   } else {
-    static_assert(
-        kIsOneOf<Change, ExchangeCreated, ExchangeDeleted, BindingCreated, BindingDeleted, VhostCreated, UserChanged,
-                 PermissionSet, PermissionCleared, NodeAdded, ClusterNameChanged, TopicPermissionSet,
-                 TopicPermissionCleared, VhostLimitsChanged, VhostMetadataChanged, UserLimitsChanged, ParameterSet,
-                 ParameterCleared, ReassignmentChanged, NodeLeaving, NodeDecommissioning, RebalanceChanged>);
+    static_assert(kIsOneOf<Change, ExchangeCreated, ExchangeDeleted, BindingCreated, BindingDeleted, VhostCreated,
+                           UserChanged, PermissionSet, PermissionCleared, NodeAdded, ClusterNameChanged,
+                           TopicPermissionSet, TopicPermissionCleared, VhostLimitsChanged, VhostMetadataChanged,
+                           UserLimitsChanged, ParameterSet, ParameterCleared, ReassignmentChanged, NodeLeaving,
+                           NodeDecommissioning, RebalanceChanged, ConditionalDeletionRecorded>);
     return Reaction::none;
   }
 }

@@ -149,7 +149,7 @@ CheckError Catalog::TopologyCommands::execute(const DeclareQueue& command) {
 }
 
 CheckError Catalog::TopologyCommands::execute(const DeleteQueue& command) {
-  std::size_t budget = limits::kRemovedPerCommandMax;
+  constexpr std::ptrdiff_t kBindingsMax = limits::kRemovedPerCommandMax;
   QueueRecord* queue = topology_.queue(command.queue);
   if (queue != nullptr && queue->definition.is_hidden())
     return precondition_failed("a partition cannot be deleted separately from its queue");
@@ -157,18 +157,37 @@ CheckError Catalog::TopologyCommands::execute(const DeleteQueue& command) {
   if (has_condition && command.agreed_under != agreement_fingerprint(catalog_, queue->definition))
     return precondition_failed("the queue was used, or its partitions changed, while it was being deleted; try again");
   // The deletion would have several parts, and a veto between two of them would leave the queue without some bindings.
-  if (has_condition &&
-      std::distance(queue->incoming.begin(), queue->incoming.end()) >= static_cast<std::ptrdiff_t>(budget))
-    return precondition_failed("a partitioned queue with " + std::to_string(budget) +
+  if (has_condition && std::distance(queue->incoming.begin(), queue->incoming.end()) >= kBindingsMax)
+    return precondition_failed("a partitioned queue with " + std::to_string(kBindingsMax) +
                                " or more bindings cannot be deleted with if-empty or if-unused");
-  if (queue != nullptr) topology_.remove_within_budget(budget, *queue, changes_);
-  topology_.delete_unused(changes_);
+  if (queue != nullptr) delete_queue(*queue, has_condition);
   return {};
 }
 
 CheckError Catalog::TopologyCommands::execute(const DeleteOwnedQueue& command) {
   if (!applies(catalog_, command)) return {};
-  return execute(DeleteQueue{command.queue.id});
+  QueueRecord& queue = *topology_.queue(command.queue.id);
+  // A queue that was declared after the last forced recovery may be receiving divergent messages, and so be empty only
+  // for a moment. It is not unused then, because DivergentReplay uses it.
+  const bool was_forked = !queue.definition.history->fork_epochs.empty();
+  delete_queue(queue, command.cause == DeletionCause::request ? command.has_condition : was_forked);
+  return {};
+}
+
+void Catalog::TopologyCommands::delete_queue(QueueRecord& queue, bool is_conditional) {
+  const QueueId id = queue.definition.ref.id;
+  VhostDefinition& vhost = tenants_.vhost(queue.definition.vhost)->definition;
+  const bool is_recorded = is_conditional && queue.definition.survives_restart() &&
+                           !catalog_.counters_.generations.ids.empty() &&
+                           catalog_.feature_level() >= kConditionalDeletions.level;
+  std::size_t budget = limits::kRemovedPerCommandMax;
+  if (topology_.remove_within_budget(budget, queue, changes_) && is_recorded) {
+    std::vector<QueueId>& deleted = vhost.conditionally_deleted;
+    deleted.insert(std::ranges::upper_bound(deleted, id), id);
+    if (deleted.size() > VhostDefinition::kConditionallyDeletedMax) deleted.erase(deleted.begin());
+    changes_.push_back(ConditionalDeletionRecorded{vhost.id});
+  }
+  topology_.delete_unused(changes_);
 }
 
 bool Catalog::TopologyCommands::applies(const Catalog& catalog, const DeleteOwnedQueue& command) {

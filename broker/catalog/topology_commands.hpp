@@ -31,6 +31,9 @@ class Catalog::TopologyCommands {
 
  private:
   void add_exchange(ExchangeDefinition definition);
+  // Removes as much of the queue as one command may. `is_conditional`: the deletion relies on the queue being empty or
+  // unused, which divergent messages on another node would disprove (VhostDefinition::conditionally_deleted).
+  void delete_queue(QueueRecord& queue, bool is_conditional);
 
   Catalog& catalog_;
   Tenants& tenants_;

@@ -169,6 +169,11 @@ struct ReassignmentChanged {
   VhostId vhost;
 };
 
+// VhostDefinition::conditionally_deleted changed. Follows the deletion of the queue.
+struct ConditionalDeletionRecorded {
+  VhostId vhost;
+};
+
 // The Partitioning of partition 0 changed. Follows the creation of new partitions.
 struct PartitionsChanged {
   QueueId queue;
@@ -180,7 +185,8 @@ using ChangeVariant =
                  NodeWentUp, NodeWentDown, NodeEnded, NodeRemoved, NodeDraining, ClusterNameChanged, TopicPermissionSet,
                  TopicPermissionCleared, VhostLimitsChanged, PolicySet, PolicyCleared, OwnerChanged, MirrorsChanged,
                  VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared, ReassignmentChanged,
-                 NodeLeaving, PartitionsChanged, NodeHealthChanged, NodeDecommissioning, RebalanceChanged>;
+                 NodeLeaving, PartitionsChanged, NodeHealthChanged, NodeDecommissioning, RebalanceChanged,
+                 ConditionalDeletionRecorded>;
 using Change = OutOfLine<ChangeVariant>;
 
 // Changes in the order in which they happened. A command without effect has no changes.

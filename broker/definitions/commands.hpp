@@ -160,6 +160,7 @@ struct DeleteOwnedQueue {
   QueueRef queue;
   std::uint64_t incarnation = 0;  // of the owner's process
   DeletionCause cause = DeletionCause::request;
+  bool has_condition = false;  // the request had if-empty or if-unused; false below the level of kConditionalDeletions
 
   QueueRef decided_in() const { return queue; }
 };

@@ -91,6 +91,16 @@ struct VhostDefinition {
   VhostMetadata metadata = {};
   // The mirrors of the queues from this id on may not be those that the policies want (ReassignMirrors). None: all are.
   QueueId reassign_from = {};
+  // The queues that were deleted as empty or unused while another node may have held divergent messages for them
+  // (decision 24); ascending. If the list is full, all lower ids count too, which errs on the side of keeping messages.
+  std::vector<QueueId> conditionally_deleted = {};
+
+  static constexpr std::size_t kConditionallyDeletedMax = 256;
+  // Requires: the queue was deleted. A partitioned queue has the id of its partition 0.
+  bool was_deleted_conditionally(QueueId queue) const {
+    return std::ranges::binary_search(conditionally_deleted, queue) ||
+           (conditionally_deleted.size() == kConditionallyDeletedMax && queue < conditionally_deleted.front());
+  }
 };
 
 // None: no limit.

@@ -26,10 +26,18 @@ constexpr Instant kDeclareRetry_ms = 1000;
 // Sequence numbers begin with the time, so that a late confirm for a former process confirms nothing.
 constexpr int kSequenceTimeShift = 20;
 
-Instant retry_delay_ms(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+broker::QueueSettings effective_settings(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
   const broker::PolicyList::EffectivePolicyPtr policy = catalog.policy_of(queue.ref.id);
-  const broker::Overflow overflow = broker::settings_of(queue, policy ? &policy->settings : nullptr).overflow;
+  return broker::settings_of(queue, policy ? &policy->settings : nullptr);
+}
+
+Instant retry_delay_ms(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  const broker::Overflow overflow = effective_settings(catalog, queue).overflow;
   return overflow == broker::Overflow::reject_publish_dlx ? kSlowRetry_ms : kRetry_ms;
+}
+
+bool is_deleted_when_unused(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  return queue.auto_delete || effective_settings(catalog, queue).expires_ms;
 }
 
 // Returns the chunk that has this message.
@@ -129,7 +137,7 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
       vhost == nullptr ? nullptr : find_successor(catalog_, vhost->id, held.queue.definition);
   if (queue == nullptr) return on_missing_target(replay, now, effects);
   queue = &broker::partition_at(catalog_, *queue, held.queue.definition.partitioning->number);
-  replay.target = queue->ref.id;
+  replay.target = queue->whole_id();
   if (const broker::NodeDefinition* owner = catalog_.node(queue->owner)) replay.result.owner = owner->name;
   if (!catalog_.node_reachable(queue->owner)) {
     held.obstacle = ReplayObstacle::owner_away;
@@ -150,22 +158,26 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
   return publish(replay, *queue, now.instant_ms, commands, effects.loads);
 }
 
-// No queue has the name. A durable queue that only the discarded generation had is declared again. Any other queue was
-// deleted, or has ended with its generation, and its messages are dropped.
+// No queue has the name. A durable queue is declared again if only the discarded generation had it, or if it was
+// deleted as empty or unused, which these messages disprove. Any other queue was deleted on purpose, or has ended with
+// its generation, and its messages are dropped.
 Instant DivergentReplay::on_missing_target(QueueReplay& replay, const Now& now, const HostEffects& effects) {
   HeldMessages& held = replay.held;
   const broker::QueueDefinition& former = held.queue.definition;
+  const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
+  const bool never_existed = !replay.target && held.queue.is_new;
   // A later entry of the log may still declare the queue.
-  const bool is_behind = !held.queue.is_new && catalog_.counters().queue < former.ref.id;
-  const bool is_declared_again = held.queue.is_new && former.survives_restart();
-  if (replay.target || (!is_behind && !is_declared_again)) {
+  const bool is_behind = !replay.target && !held.queue.is_new && catalog_.counters().queue < former.ref.id;
+  const bool was_deleted_conditionally =
+      vhost != nullptr && vhost->was_deleted_conditionally(replay.target ? replay.target : former.whole_id());
+  const bool is_declared_again = (never_existed || was_deleted_conditionally) && former.survives_restart();
+  if (!is_behind && !is_declared_again) {
     removals_.record(broker::RemovalReason::divergent_discarded, former, held.queue.vhost, held.count);
     replay.result.lost += held.count;
     replay.result.owner.clear();
     messages_.remove(held, held.messages.positions(), now, effects.of_mirrors());
     return kNever;
   }
-  const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
   held.obstacle = vhost == nullptr ? ReplayObstacle::no_vhost : ReplayObstacle::no_queue;
   // Two kinds of queue are not declared here, and wait for their application. A delayed exchange without its bindings
   // would drop the messages. A queue whose arguments this ram node does not know would lack its limits and its
@@ -180,9 +192,14 @@ Instant DivergentReplay::publish(QueueReplay& replay, const broker::QueueDefinit
                                  std::vector<broker::ChunkRequest>& loads) {
   // Even during a long pause, the replay looks every second whether the queue was deleted.
   if (now < replay.retry_at) return std::min(replay.retry_at, now + kDeclareRetry_ms);
+  // Like a client, the replay declares the queue before it publishes. Otherwise a queue that this side has long found
+  // unused would be deleted just after it has confirmed the messages.
+  bool must_declare = is_deleted_when_unused(catalog_, queue);
   while (replay.publisher.unconfirmed() < replay.window) {
     std::optional<ConfirmedPublisher::Publish> next = take_next(replay, loads);
     if (!next) break;
+    if (std::exchange(must_declare, false))
+      commands.push_back({queue.ref, broker::Inspect{.session = self_, .channel = {}, .declared = true}});
     next->origin = broker::broker_origin(catalog_.feature_level());
     replay.publisher.publish(self_, queue, *std::move(next), now, commands);
   }

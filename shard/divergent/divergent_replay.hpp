@@ -1,9 +1,10 @@
 // Republishes divergent messages to the queue that now has the name of their original queue, and removes each message
 // once it is confirmed (docs/internals/two-node-split.md, step 5).
 //
-// The original publishers have received confirms, so a message is dropped only if the target queue is deleted or the
-// disk is damaged: a replay waits for as long as the owner is unavailable or rejects messages. Every message is flagged
-// as redelivered, because the discarded generation may have delivered it, and an earlier attempt may have arrived.
+// The original publishers have received confirms, so a message is dropped only if the target queue is deleted
+// unconditionally or the disk is damaged: a replay waits for as long as the owner is unavailable or rejects messages.
+// Every message is flagged as redelivered, because the discarded generation may have delivered it, and an earlier
+// attempt may have arrived.
 #pragma once
 
 #include <cstdint>
@@ -86,8 +87,8 @@ class DivergentReplay {
     std::vector<broker::PositionRange> settled = {};               // confirmed or unreadable, and not removed yet
     std::map<Position, broker::MessageRef> loaded = {};            // unsent messages of the chunks that were read
     std::optional<broker::ChunkKey> reading = {};
-    // The id of the queue last found under the target name. If it is set and the name no longer exists, that queue was
-    // deleted.
+    // The whole_id() of the queue last found under the target name. If it is set and the name no longer exists, that
+    // queue was deleted.
     QueueId target = {};
     std::size_t window = 0;  // limit on unconfirmed messages; 1 after a rejection, then grows with each confirm
     Instant retry_at = 0;    // nothing is published before this time, after a rejection

@@ -304,6 +304,7 @@ Events describe(const broker::NodeHealthChanged& change, const Names& names) {
 
 Events describe(const broker::PartitionsChanged&, const Names&) { return {}; }
 Events describe(const broker::ReassignmentChanged&, const Names&) { return {}; }
+Events describe(const broker::ConditionalDeletionRecorded&, const Names&) { return {}; }
 Events describe(const broker::RebalanceChanged&, const Names&) { return {}; }
 // `node.deleted` will follow, unless it is cancelled.
 Events describe(const broker::NodeDecommissioning&, const Names&) { return {}; }

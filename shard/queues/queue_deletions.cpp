@@ -44,8 +44,11 @@ void QueueDeletions::start(broker::DeletionRequest request, DeletionEffects effe
   const broker::QueueDefinition* queue = catalog_.queue(request.queue.id);
   if (queue != nullptr) deletion->log_text = automatic_deletion_text(catalog_, *queue, request.cause);
   const broker::NodeDefinition* self = catalog_.node(self_.node);
-  effects.proposals.add(broker::DeleteOwnedQueue{request.queue, self == nullptr ? 0 : self->incarnation, request.cause},
-                        self_, std::move(request.user));
+  const bool has_condition =
+      (request.if_empty || request.if_unused) && catalog_.feature_level() >= kConditionalDeletions.level;
+  effects.proposals.add(
+      broker::DeleteOwnedQueue{request.queue, self == nullptr ? 0 : self->incarnation, request.cause, has_condition},
+      self_, std::move(request.user));
 }
 
 const broker::QueueDefinition* QueueDeletions::first_partition(QueueId queue) const {

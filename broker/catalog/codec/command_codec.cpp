@@ -140,6 +140,7 @@ void fields(IsCommand<DeleteOwnedQueue> auto& command, auto& visit) {
   visit.number(2, command.queue.epoch.value);
   visit.number(3, command.incarnation);
   visit.choice(4, command.cause, DeletionCause::expiry);
+  visit.flag(5, command.has_condition);
 }
 
 void fields(IsCommand<DeleteExclusiveQueues> auto& command, auto& visit) {

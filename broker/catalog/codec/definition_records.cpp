@@ -61,6 +61,7 @@ void fields(IsOne<VhostDefinition> auto& vhost, Visitor& visit) {
   visit.flag(7, vhost.metadata.tracing);
   visit.number(8, vhost.reassign_from.value);
   visit.flag(9, vhost.metadata.is_protected);
+  visit.numbers(10, vhost.conditionally_deleted, VhostDefinition::kConditionallyDeletedMax);
 }
 
 template <class Visitor>

@@ -57,6 +57,7 @@ class Writer {
 
   void operator()(const VhostMetadataChanged& change) { (*this)(VhostCreated{change.vhost}); }
   void operator()(const ReassignmentChanged& change) { (*this)(VhostCreated{change.vhost}); }
+  void operator()(const ConditionalDeletionRecorded& change) { (*this)(VhostCreated{change.vhost}); }
   void operator()(const UserLimitsChanged& change) { (*this)(UserChanged{change.name}); }
   void operator()(const ParameterSet& change) {
     if (const auto* parameter = find_parameter(after_.parameters(change.vhost), change.component, change.name))

@@ -80,7 +80,7 @@ Instant QueueUse::next_check() const {
 }
 
 void QueueUse::on_declared() {
-  const bool was_leaving = std::exchange(is_put_off_, false) || !nodes_.empty();
+  const bool was_leaving = std::exchange(is_put_off_, false) || not_before_ != 0 || !nodes_.empty();
   const auto has_consumers = [](const Presence& presence) { return presence.consumers != 0; };
   if (was_leaving && std::ranges::none_of(presence_, has_consumers)) has_had_consumers_ = false;
 }

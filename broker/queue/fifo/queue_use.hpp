@@ -52,9 +52,9 @@ class QueueUse {
   void on_wait_ended() {
     if (is_put_off_) not_before_ = 0;
   }
-  // Called when a client redeclares the queue. If its auto-delete was only postponed, or if it only awaits consumers
-  // that may be gone, the declaration might otherwise have created a new queue. So the queue now stays until it has had
-  // a consumer again.
+  // Called when a client redeclares the queue. If its auto-delete was only postponed or refused, or if it only awaits
+  // consumers that may be gone, the declaration might otherwise have created a new queue. So the queue now stays until
+  // it has had a consumer again.
   void on_declared();
 
  private:

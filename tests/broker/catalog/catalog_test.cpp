@@ -90,6 +90,7 @@ std::string describe(const Change& change) {
     std::string operator()(const VhostLimitsChanged& c) { return "~v" + std::to_string(c.vhost.value); }
     std::string operator()(const VhostMetadataChanged& c) { return "~vm" + std::to_string(c.vhost.value); }
     std::string operator()(const ReassignmentChanged& c) { return "~va" + std::to_string(c.vhost.value); }
+    std::string operator()(const ConditionalDeletionRecorded& c) { return "~vd" + std::to_string(c.vhost.value); }
     std::string operator()(const UserLimitsChanged& c) { return "~ul" + c.name; }
     std::string operator()(const ParameterSet& c) { return "+r" + std::to_string(c.vhost.value) + c.name; }
     std::string operator()(const ParameterCleared& c) { return "-r" + std::to_string(c.vhost.value) + c.name; }

@@ -207,6 +207,23 @@ def test_queue_of_the_losing_side_is_declared_again(cluster):
     assert drained(a, "new") == AT_B, "the messages"
 
 
+@pytest.mark.parametrize("if_empty", [True, False])
+def test_only_an_unconditional_deletion_discards_the_messages_of_the_losing_side(cluster, if_empty):
+    """A queue that the winning side has deleted as empty returns with the losing side's messages, even if the winner has
+    restarted. One that it has deleted without a condition stays deleted."""
+    a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT))
+    with cut((a, b)):
+        publish_on_each_side(([a], [b]), ([], AT_B))
+        a.channel().call("queue.delete", queue="m", if_empty=if_empty)
+        a.stop()
+        a.start()
+    wait_for(lambda: "divergent messages republished" in b.log(), what="the replay ends")
+    if if_empty:
+        assert drained(a) == AT_B, "the messages"
+    else:
+        assert queue_nodes(a) is None and f"{len(AT_B)} dropped" in b.log(), "the queue stays deleted"
+
+
 def test_exclusive_queue_that_ended_on_the_losing_side_stays_deleted(cluster):
     """An exclusive queue whose connection has closed on the losing side of a partition does not come back, and that of
     an open connection stays."""

@@ -156,6 +156,25 @@ TEST_CASE_FIXTURE(ReplayFixture, "a durable queue that only the discarded genera
   CHECK(catalog.queue(sent.front().to.id)->durable);
 }
 
+TEST_CASE_FIXTURE(ReplayFixture, "a queue that is deleted as empty during a replay is declared again") {
+  catalog.start_generation({.founder = kPeerNode, .id = 7, .excluded_nodes = {}});
+  hold("new", 1, true);
+  const VhostId vhost = catalog.queue(target)->vhost;
+  // More often than the catalog can remember.
+  for (std::size_t times = 0; times <= broker::VhostDefinition::kConditionallyDeletedMax; ++times) {
+    proposals.clear();
+    REQUIRE(publish(1000).empty());
+    REQUIRE(proposals.size() == 1);
+    apply(proposals.front().command);
+    REQUIRE(publish(1000) == Keys{"1"});
+    apply(broker::DeleteOwnedQueue{sent.front().to, 7, broker::DeletionCause::request, true});
+    confirm(0, 0);
+  }
+  CHECK(left() == 1);
+  CHECK(catalog.vhost(vhost)->conditionally_deleted.size() == broker::VhostDefinition::kConditionallyDeletedMax);
+  CHECK(catalog.vhost(vhost)->was_deleted_conditionally(target));
+}
+
 TEST_CASE_FIXTURE(ReplayFixture, "a replay continues as soon as its queue is declared, before that can expire") {
   hold("new", 1, true);
   proposals.clear();

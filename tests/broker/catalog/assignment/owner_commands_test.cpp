@@ -87,6 +87,24 @@ TEST_CASE("only the present epoch and process of its owner delete a queue") {
   CHECK(mirrored.catalog.queue(kQueue) == nullptr);
 }
 
+TEST_CASE("after a forced recovery, the catalog remembers the queues that were deleted as empty or unused") {
+  const auto is_remembered = [](FeatureLevel level, bool has_forked, DeletionCause cause, bool has_condition) {
+    MirroredQueueFixture mirrored({kFirstMirror}, level);
+    if (has_forked) mirrored.catalog.start_generation({.founder = kOwner, .id = 7, .excluded_nodes = {}});
+    const VhostId vhost = mirrored.queue().vhost;
+    mirrored.apply(DeleteOwnedQueue{mirrored.queue().ref, 7, cause, has_condition});
+    REQUIRE(mirrored.catalog.queue(kQueue) == nullptr);
+    return mirrored.catalog.vhost(vhost)->was_deleted_conditionally(kQueue);
+  };
+  const FeatureLevel level = kConditionalDeletions.level;
+  CHECK(is_remembered(level, true, DeletionCause::request, true));
+  CHECK(is_remembered(level, true, DeletionCause::expiry, false));
+  CHECK(is_remembered(level, true, DeletionCause::auto_delete, false));
+  CHECK_FALSE(is_remembered(level, true, DeletionCause::request, false));
+  CHECK_FALSE(is_remembered(level, false, DeletionCause::request, true));
+  CHECK_FALSE(is_remembered(kOldestPeerLevel, true, DeletionCause::expiry, false));
+}
+
 TEST_CASE("SetInSync has no effect for another epoch, an older mirrors_version, or a node that is not a mirror") {
   MirroredQueueFixture mirrored({kFirstMirror});
   CHECK(mirrored.apply(SetInSync{QueueId(9), kEpoch, 0, kSecondMirror, true}).empty());

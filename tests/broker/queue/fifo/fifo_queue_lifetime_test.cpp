@@ -90,6 +90,17 @@ TEST_CASE("a consumer can be cancelled during a deletion, and gets no ConsumerCa
   CHECK(f.take_events<ConsumerCancelled>().empty());
 }
 
+TEST_CASE("an auto-delete queue whose deletion was refused stays if it is declared again") {
+  QueueFixture f({.auto_delete = true});
+  f.cancel(1, f.consume(1));
+  REQUIRE(std::exchange(f.deletions, {}).size() == 1);
+  inspect(f, true);
+  f.advance(2 * timeouts::kAwaitConsumers_ms);
+  CHECK(f.deletions.empty());
+  f.cancel(2, f.consume(2));
+  CHECK(f.deletions.size() == 1);
+}
+
 TEST_CASE("8.3/173 an auto-delete queue is deleted with its last consumer, but not after a get") {
   QueueFixture f({.auto_delete = true});
   f.publish("a");

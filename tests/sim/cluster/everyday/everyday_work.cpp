@@ -34,6 +34,7 @@ void EverydayWork::run() {
   policy.definition.set("ha-sync-mode", std::string_view("automatic"));
   propose(broker::SetPolicy{"/", std::move(policy)});
   if (is_pair() && !node(1).disc() && rng_.one_in(4)) return run_restored_disc_node();
+  if (is_pair() && rng_.one_in(5)) return run_deletion_during_split_brain();
   if (is_pair() || rng_.one_in(3)) return run_absent_node();
   if (rng_.one_in(2)) return run_absent_majority();
   if (rng_.one_in(2)) return run_declaration_during_cut();
@@ -116,6 +117,41 @@ void EverydayWork::run_restored_disc_node() {
           "the later queue is not declared again"))
     return;
   for (const Flow& flow : flows) expect_all_messages(flow);
+}
+
+// Both nodes of a pair continue alone, and only the losing one gets messages. The winner finds the queue empty and
+// unused, so a client deletes it with if-empty, or its x-expires runs out.
+void EverydayWork::run_deletion_during_split_brain() {
+  ++world_.checks_.counts["deletions during a split brain"];
+  constexpr Micros kExpiresAfter = 30 * kSecond;
+  SimContext& sim = world_.sim_;
+  const bool expires = rng_.one_in(2);
+  amqp::Table arguments;
+  if (expires) arguments.set("x-expires", std::int64_t{kExpiresAfter / kMilli});
+  const Flow flow = start_flow("mirrored", broker::QueueType::classic, 1, false, std::move(arguments));
+  ScriptedClient& deleter = connect("deleter", 0);
+  if (sim.failed()) return;
+  isolate(node(1));
+  const auto are_both_alone = [&] {
+    return std::ranges::all_of(world_.members_, [&, id = id_of(flow.queue)](const auto& member) {
+      const broker::QueueDefinition* queue = member->shard->catalog().queue(id);
+      return queue != nullptr && queue->owner == member->identity.self && queue->history->contested;
+    });
+  };
+  if (!expect(kFailsOver, kResumesWithin, are_both_alone, "a node does not continue alone")) return;
+  // This consumer keeps the queue from expiring on its own side, and acks nothing.
+  ScriptedClient& holder = connect("holder", 1);
+  if (sim.failed()) return;
+  holder.consume(flow.queue, false);
+  publish_for(kSecond, {flow});
+  if (!expect_confirms(kFailsOver, kFailsOverWithin, flow.publisher)) return;
+  if (!expires) deleter.remove(flow.queue, true);
+  world_.run_until(sim.now + kSecond + world_.random(6 * kSecond));
+  flow.publisher.has_hung_up = holder.has_hung_up = deleter.has_hung_up = true;
+  world_.network_.heal();
+  world_.run_until(sim.now + kExpiresAfter - 5 * kSecond);
+  if (!sim.failed() && !id_of(flow.queue)) return sim.fail(kLosesNoMessage, "the queue is gone");
+  expect_all_messages(flow);
 }
 
 void EverydayWork::run_absent_majority() {
@@ -231,8 +267,8 @@ void EverydayWork::isolate(const Member& member) {
 }
 
 EverydayWork::Flow EverydayWork::start_flow(std::string queue, broker::QueueType type, MemberIndex client_node,
-                                            bool consumes) {
-  declare(queue, any_node(), {}, type);
+                                            bool consumes, amqp::Table arguments) {
+  declare(queue, any_node(), std::move(arguments), type);
   const auto is_replicated = [&] {
     return std::ranges::all_of(world_.members_, [&, id = id_of(queue)](const auto& member) {
       const broker::QueueDefinition* definition = member->shard->catalog().queue(id);

@@ -32,13 +32,15 @@ class EverydayWork : private Script {
 
   void run_absent_node();
   void run_restored_disc_node();
+  void run_deletion_during_split_brain();
   void run_absent_majority();
   void run_declaration_during_cut();
   void run_redeclaration_during_cut();
   void run_exit_during_cut();
 
   // Declares a queue on a random node, waits for its replicas, and connects its clients.
-  Flow start_flow(std::string queue, broker::QueueType type, MemberIndex client_node, bool consumes);
+  Flow start_flow(std::string queue, broker::QueueType type, MemberIndex client_node, bool consumes,
+                  amqp::Table arguments = {});
   ScriptedClient& start_consumer(const std::string& queue, MemberIndex client_node);
   // Runs for this time, while the publishers send a message every 100 ms or so.
   void publish_for(Micros time, const std::vector<Flow>& flows);

@@ -53,7 +53,9 @@ class ScriptedClient final : public Connection, WireListener {
   void declare(std::string_view queue);
   bool has_declared() const { return has_declared_; }
   // Deletes a queue. Requires: is_open().
-  void remove(std::string_view queue) { wire_->send(kChannel, amqp::QueueDelete{.queue = queue}); }
+  void remove(std::string_view queue, bool if_empty = false) {
+    wire_->send(kChannel, amqp::QueueDelete{.queue = queue, .if_empty = if_empty});
+  }
 
   // Requires: is_open().
   void consume(std::string_view queue, bool acks = true);
