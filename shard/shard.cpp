@@ -116,7 +116,7 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   now_ = now;
   router_.begin_step();
   publishers_.publisher().begin_step(settings_.thresholds.internal_publish_units());
-  shard_sender_.begin_step(now.instant_ms, catalog().standing().current_until);
+  shard_sender_.begin_step(now.instant_ms, catalog().standing());
   queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()), now);
   wal_tracker_.ensure_buffer();
   wal_tracker_.allow_direct_writes(own_alarms() == 0);

@@ -72,14 +72,17 @@ struct Standing {
 
   friend bool operator==(const Standing&, const Standing&) = default;
 
+  // Whether a client may have been told of a declaration that this node lacks. A route that is found now is then stale.
+  bool is_stale(Instant now) const { return now >= current_until; }
+
   Situation situation(Instant now) const {
-    return reported != Situation::minority && (is_stalled || now >= current_until) ? Situation::unsure : reported;
+    return reported != Situation::minority && (is_stalled || is_stale(now)) ? Situation::unsure : reported;
   }
 
   bool allows(Activity activity, Instant now) const {
     switch (permit_for(situation(now), activity)) {
       case Permit::yes: return true;
-      case Permit::if_current: return now < current_until;
+      case Permit::if_current: return !is_stale(now);
       case Permit::if_disc_node: return has_disc_node;
       case Permit::unless_stalled: return !is_stalled;
       case Permit::no: break;

@@ -182,7 +182,7 @@ void DeadLetterPublisher::publish_routed(const broker::Delivery& dead,
   letter.vhost = from->vhost;
   letter.footprint_bytes = static_cast<std::uint32_t>(letter.message->footprint_bytes());
   letter.died_at_s = now.wall_s;
-  letter.has_stale_route = now.instant_ms >= catalog_.standing().current_until;
+  letter.has_stale_route = catalog_.standing().is_stale(now.instant_ms);
   bytes_.add(letter.vhost, letter.footprint_bytes);
   const LetterId id = ++last_letter_;
   letters_.emplace(id, std::move(letter));

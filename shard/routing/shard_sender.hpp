@@ -35,10 +35,10 @@ class ShardSender {
         bulk_window_bytes_(bulk_window_bytes),
         peer_batch_bytes_(peer_batch_bytes) {}
 
-  // Must be called at the start of a step of the shard. `current_until`: see broker::Standing.
-  void begin_step(Instant now, Instant current_until = kNever) {
+  // Must be called at the start of a step of the shard.
+  void begin_step(Instant now, const broker::Standing& standing) {
     now_ms_ = now;
-    has_stale_routes_ = now >= current_until;
+    has_stale_routes_ = standing.is_stale(now);
   }
 
   // The shard that hosts the queue on this node; all shards compute the same result. For a queue on another node, the

@@ -145,7 +145,7 @@ void dispatch(MethodContext& ctx, bool is_mandatory, MessageRef message, const R
                                               {},
                                               returnable,
                                               generations.empty() ? 0 : generations.back(),
-                                              ctx.step.now.instant_ms >= ctx.step.catalog.standing().current_until});
+                                              ctx.step.catalog.standing().is_stale(ctx.step.now.instant_ms)});
     return;
   }
   if (returnable && targets.queues.empty())

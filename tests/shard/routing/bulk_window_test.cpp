@@ -45,7 +45,7 @@ struct Link {
   }
   // The other node has processed all that has left, after this time.
   std::vector<std::uint64_t> round_trip(Instant ms) {
-    sender.begin_step(now += ms);
+    sender.begin_step(now += ms, {});
     sender.on_credit(kThere, std::exchange(owed_bytes, 0));
     return take_sent();
   }
@@ -85,7 +85,7 @@ TEST_CASE_FIXTURE(Link, "the window grows on a fast link, up to its limit, and s
   std::size_t most = 0;
   while (const std::size_t sent = round_trip(1).size()) most = std::max(most, sent);
   CHECK(most == limits::kBulkWindowBytesMax / kBodyBytes);
-  sender.begin_step(now + 1000);
+  sender.begin_step(now + 1000, {});
   for (int i = 0; i < 300; ++i) deliver(1);
   CHECK(take_sent().size() == 2);
 }
@@ -131,7 +131,7 @@ TEST_CASE_FIXTURE(Link, "direct replies fill the window of publishes") {
 TEST_CASE("a fanout of a large message costs one batch and one body of credit") {
   const broker::MessageRef large = message("large", limits::kPeerBatchBytes + 1);
   ShardSender sender(NodeId(1), 0, 1);
-  sender.begin_step(0);
+  sender.begin_step(0, {});
   for (std::uint64_t queue = 1; queue <= 10; ++queue)
     sender.send(kThere, broker::AddressedCommand{{QueueId(queue), Epoch(1)}, broker::Enqueue{large, {}, {}}});
   CHECK_FALSE(sender.full());
