@@ -86,6 +86,11 @@ inline constexpr Feature kConditionalDeletions = {
     "conditional_deletions", 3,
     "a queue that was deleted as empty or unused is declared again for the messages of a split brain's losing side"};
 
+// Without it, publishes to a quorum queue or stream that has never had a second member fail at once when its node
+// crashes.
+inline constexpr Feature kSoleMemberWaits = {
+    "sole_member_waits", 3, "publishes to a quorum queue or stream with a single replica wait for its node to restart"};
+
 // The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "all features of the first release of Warren"},
@@ -104,6 +109,7 @@ inline constexpr Feature kFeatures[] = {
     kLateFailovers,
     kRemoteHolders,
     kConditionalDeletions,
+    kSoleMemberWaits,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

@@ -144,7 +144,7 @@ bool Catalog::is_ending(const QueueDefinition& queue) const {
 }
 
 bool Catalog::is_awaited(const QueueDefinition& queue) const {
-  if (queue.mirrors_version == 0 || node_record(queue.owner) == nullptr) return false;
+  if (!has_numbered_publishes(queue) || node_record(queue.owner) == nullptr) return false;
   const bool is_replicated = queue.has_members() || !queue.mirrors.empty() || has_mirror_policy(queue.ref.id);
   return is_replicated && !std::ranges::binary_search(local_.overdue, queue.owner);
 }

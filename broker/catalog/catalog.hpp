@@ -113,6 +113,13 @@ class Catalog {
   // Sets the nodes that have been absent for the wait limit, in order of identity. Invalidates cached routes.
   void set_overdue(std::vector<NodeId> nodes);
   const std::vector<NodeId>& overdue() const { return local_.overdue; }
+  // Returns whether a publisher's shard numbers its publishes to this queue, and sends them again after a failover or a
+  // restart of the owner. Such a queue gets a new epoch when its owner restarts. Once true, it stays so for as long as
+  // the cluster has several nodes.
+  bool has_numbered_publishes(const QueueDefinition& queue) const {
+    return queue.mirrors_version != 0 ||
+           (queue.has_members() && node_count() > 1 && feature_level() >= kSoleMemberWaits.level);
+  }
   // Returns whether clients wait for this queue even if its owner is not available: the queue is replicated, so it will
   // serve again when the owner or a majority returns, and the owner is not overdue.
   bool is_awaited(const QueueDefinition& queue) const;

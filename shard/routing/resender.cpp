@@ -30,7 +30,7 @@ bool Resender::must_hold(const broker::QueueDefinition& queue) const {
 
 const broker::QueueDefinition* Resender::find_target(QueueId id) const {
   const broker::QueueDefinition* queue = catalog_.queue(id);
-  if (queue == nullptr || !broker::session::has_numbered_publishes(*queue)) return nullptr;
+  if (queue == nullptr || !catalog_.has_numbered_publishes(*queue)) return nullptr;
   return can_answer(*queue) || must_hold(*queue) ? queue : nullptr;
 }
 

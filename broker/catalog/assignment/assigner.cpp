@@ -386,7 +386,7 @@ void Catalog::Assigner::relieve_of_some_queues(NodeId node) {
 void Catalog::Assigner::bump_epochs(NodeId node) {
   const auto owned = [&](const QueueRecord& queue) {
     return queue.definition.owner == node &&
-           (queue.definition.mirrors_version != 0 || catalog_.has_mirror_policy(queue));
+           (catalog_.has_numbered_publishes(queue.definition) || catalog_.has_mirror_policy(queue));
   };
   for (QueueRecord* queue : queues(owned)) {
     bump_epoch(*queue, node);

@@ -23,7 +23,7 @@ void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueR
       continue;
     }
     targets.queues.push_back(ref);
-    if (queue != nullptr && has_numbered_publishes(*queue)) continue;
+    if (queue != nullptr && catalog.has_numbered_publishes(*queue)) continue;
     targets.are_numbered = false;
     if (owner != self && !contains(targets.remote_nodes, owner)) targets.remote_nodes.push_back(owner);
   }

@@ -25,9 +25,6 @@ inline bool is_available(const Catalog& catalog, NodeId node, NodeId self) {
   return node == self || catalog.node_available(node);
 }
 
-// Whether the publisher's shard sends publishes to this queue again after a failover. Once true, it stays so.
-inline bool has_numbered_publishes(const QueueDefinition& queue) { return queue.mirrors_version != 0; }
-
 // The result is valid for one revision of the catalog. A single node needs no lookups.
 void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueRef> route, RouteTargets& targets);
 // Does the same for a route that was found earlier, when the slots of partitioned queues may have been elsewhere.

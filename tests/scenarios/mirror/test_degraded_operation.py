@@ -74,10 +74,13 @@ def test_cut_off_node_holds_messages_for_a_queue_that_it_does_not_know(cluster):
     assert drained(a, "new") == DURING, "the messages"
 
 
-def test_publishes_wait_for_the_crashed_owner_of_a_quorum_queue(cluster):
+@pytest.mark.parametrize("members", ["ab", "a"])
+def test_publishes_wait_for_the_crashed_owner_of_a_quorum_queue(cluster, members):
     """While a quorum queue has no majority because its owner has crashed, publishes with and without confirms wait."""
-    owner, other = declared_quorum(cluster.form("disc", "disc"))
-    await_members(other, "ab")
+    owner, other = cluster.form("disc", "disc")
+    arguments = {"x-queue-type": "quorum", "x-quorum-initial-group-size": len(members)}
+    owner.declare(queue="m", durable=True, arguments=arguments)
+    await_members(other, members)
     plain, confirmed = other.channel(), confirming(other.channel())
     owner.kill()
     cluster.await_running(other)

@@ -35,6 +35,7 @@ void EverydayWork::run() {
   propose(broker::SetPolicy{"/", std::move(policy)});
   if (is_pair() && !node(1).disc() && rng_.one_in(4)) return run_restored_disc_node();
   if (is_pair() && rng_.one_in(5)) return run_deletion_during_split_brain();
+  if (rng_.one_in(10)) return run_absent_sole_member();
   if (is_pair() || rng_.one_in(3)) return run_absent_node();
   if (rng_.one_in(2)) return run_absent_majority();
   if (rng_.one_in(2)) return run_declaration_during_cut();
@@ -72,6 +73,23 @@ void EverydayWork::run_absent_node() {
   end_absences();
   publish_for(3 * kSecond, flows);
   for (const Flow& flow : flows) expect_all_messages(flow);
+}
+
+// A quorum queue that has never had a second member is unavailable until its node is back.
+void EverydayWork::run_absent_sole_member() {
+  ++world_.checks_.counts["absent sole members"];
+  Member& absent = node(any_node());
+  amqp::Table arguments;
+  arguments.set("x-quorum-initial-group-size", std::int64_t{1});
+  declare("quorum", absent.index, std::move(arguments), broker::QueueType::quorum);
+  const Flow flow{"quorum", connect("publisher", (absent.index + 1) % world_.members_.size())};
+  if (world_.sim_.failed() || !converge()) return;
+  publish_for(kSecond, {flow});
+  begin_absence(absent, static_cast<Absence>(rng_.below(4)), {flow});
+  publish_for(kAbsentFor, {flow});
+  end_absences();
+  publish_for(3 * kSecond, {flow});
+  expect_all_messages(flow);
 }
 
 // The disc node of a pair is restored from a backup while the ram node is down. It must wait for force_boot, and the

@@ -31,6 +31,7 @@ class EverydayWork : private Script {
   };
 
   void run_absent_node();
+  void run_absent_sole_member();
   void run_restored_disc_node();
   void run_deletion_during_split_brain();
   void run_absent_majority();
