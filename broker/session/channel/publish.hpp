@@ -70,6 +70,7 @@ struct InterruptedPublish {
 // A publish that has its route, and waits before it is sent.
 struct RoutedPublish {
   MessageRef message;
+  MessageRef for_delays;  // the message with its BCC keys, for the delayed exchanges among `queues`; may be null
   ExchangeId exchange;
   std::vector<QueueRef> queues;
   bool is_mandatory = false;

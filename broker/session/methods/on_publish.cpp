@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -164,12 +165,41 @@ bool matches_cached_route(const MethodContext& ctx, const IncomingPublish& publi
          publish.builder && ctx.step.now.instant_ms < cached.checked_until;
 }
 
-// The header BCC is gone by now, and a delayed exchange routes by it later. Other queues must not see it.
-bool needs_blind_keys(const Catalog& catalog, const IncomingPublish& publish, std::span<const QueueRef> queues) {
-  return publish.extras && !queues.empty() && std::ranges::all_of(queues, [&](const QueueRef& ref) {
-           const QueueDefinition* queue = catalog.queue(ref.id);
-           return queue != nullptr && queue->is_delayed();
-         });
+bool is_delayed(const Catalog& catalog, QueueRef ref) {
+  const QueueDefinition* queue = catalog.queue(ref.id);
+  return queue != nullptr && queue->is_delayed();
+}
+
+// The header BCC is gone by now, and a delayed exchange routes by it later. Returns the form of the message for such
+// exchanges, which other queues must not see; null if the route needs none.
+MessageRef form_for_delays(const Catalog& catalog, const IncomingPublish& publish, const Message& message,
+                           std::span<const QueueRef> queues) {
+  const bool is_needed = publish.extras && !publish.extras->extra_keys.empty() &&
+                         std::ranges::any_of(queues, [&](QueueRef ref) { return is_delayed(catalog, ref); });
+  return is_needed ? with_blind_keys(message, publish.extras->extra_keys) : MessageRef();
+}
+
+// Gives the delayed exchanges among the targets their form of the message. Call right after dispatch().
+void replace_for_delays(MethodContext& ctx, const MessageRef& for_delays, const RouteTargets& targets) {
+  const auto needs_it = [&](QueueRef ref) { return is_delayed(ctx.step.catalog, ref); };
+  if (ctx.channel.mode != ChannelMode::transactional) {
+    for (AddressedCommand& sent : std::span(ctx.step.queue_commands).last(targets.queues.size()))
+      if (needs_it(sent.to)) std::get<Enqueue>(sent.command).message = for_delays;
+    return;
+  }
+  auto& publishes = ctx.channel.transaction->publishes;
+  if (std::ranges::all_of(publishes.back().queues, needs_it)) {
+    publishes.back().message = for_delays;
+    return;
+  }
+  // The message is buffered twice, and the original stays last, for store_in_history().
+  BufferedPublish original = publishes.back();
+  std::erase_if(original.queues, needs_it);
+  std::erase_if(publishes.back().queues, std::not_fn(needs_it));
+  publishes.back().message = for_delays;
+  publishes.back().is_returnable = false;
+  publishes.push_back(std::move(original));
+  ctx.channel.transaction->open_bytes += for_delays->footprint_bytes() + sizeof(BufferedPublish);
 }
 
 // A queue that is about to be deleted would cause a nack, and the publisher would repeat the message for all other
@@ -221,14 +251,14 @@ MethodError publish_to(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
     cache_route(publish, targets, counts);
   else
     publish.cached_route.exchange_counts = nullptr;
-  const bool is_routed_later = needs_blind_keys(ctx.step.catalog, publish, targets.queues);
-  MessageRef sent = is_routed_later ? with_blind_keys(*message, publish.extras->extra_keys) : message;
+  const MessageRef for_delays = form_for_delays(ctx.step.catalog, publish, *message, queues);
   if (must_wait) [[unlikely]] {
     ctx.channel.routed_publish = std::make_unique<RoutedPublish>(
-        RoutedPublish{std::move(sent), exchange, {queues.begin(), queues.end()}, publish.method.mandatory});
+        RoutedPublish{message, for_delays, exchange, {queues.begin(), queues.end()}, publish.method.mandatory});
     ctx.channel.awaiting = ChannelWait::cluster;
   } else {
-    dispatch(ctx, publish.method.mandatory, std::move(sent), targets, counts);
+    dispatch(ctx, publish.method.mandatory, message, targets, counts);
+    if (for_delays) replace_for_delays(ctx, for_delays, targets);
   }
   if (!cacheable) store_in_history(ctx, message, ctx.step.router.history_exchanges());
   if (!traced) return {};
@@ -338,6 +368,7 @@ void resume_routed_publish(MethodContext& ctx) {
   }
   dispatch(ctx, publish.is_mandatory, std::move(publish.message), targets,
            ctx.step.counts.exchange(publish.exchange, catalog));
+  if (publish.for_delays) replace_for_delays(ctx, publish.for_delays, targets);
   ctx.channel.routed_publish.reset();
 }
 

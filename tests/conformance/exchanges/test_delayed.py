@@ -69,3 +69,24 @@ def test_routed_messages_and_dead_letters_are_held(broker):
     assert channel.expect("basic.deliver").properties["headers"] == {"x-delay": -1}
     channel.publish(exchange, b"dead", headers={"x-delay": 2})
     assert channel.expect("basic.deliver").properties["headers"]["x-delay"] == -2
+
+
+@pytest.mark.checklist("amqp", 139)
+@pytest.mark.target_only
+@pytest.mark.parametrize("in_transaction", [False, True])
+def test_held_message_keeps_its_bcc_if_a_queue_gets_it_too(broker, in_transaction):
+    """A message that reaches both a queue and a delayed exchange is later routed by its BCC, which no consumer sees."""
+    channel, publisher = broker.channel(), broker.channel()
+    front, exchange = channel.exchange("fanout"), delayed(channel, "direct")
+    channel.call("exchange.bind", source=front, destination=exchange)
+    at_once = publisher.queue()
+    publisher.bind(at_once, front)
+    consumed(channel, exchange, "k")
+    if in_transaction:
+        publisher.call("tx.select")
+    publisher.publish("other", b"both", front, mandatory=True, headers={"x-delay": 1, "BCC": ["k"]})
+    if in_transaction:
+        publisher.call("tx.commit")
+    assert channel.expect("basic.deliver").properties["headers"] == {"x-delay": -1}
+    assert publisher.call("basic.get", queue=at_once, no_ack=True).properties["headers"] == {"x-delay": 1}
+    assert publisher.ready(at_once) == 0
