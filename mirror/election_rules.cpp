@@ -122,6 +122,18 @@ void list_copies_ahead(const std::vector<Copy>& copies, ElectionWin& win) {
     if (!is_damaged(own) && copy.state.copy.stamp > own.copy.stamp) win.unmerged.push_back(copy.node);
 }
 
+// Lists the copies that may have messages which the winner by rule 2 lacks.
+void list_unmerged_copies(const Tally& tally, ElectionWin& win) {
+  const Candidacy& candidacy = tally.candidacy;
+  // Damage can also take the offsets of a stream's messages. A merge has no place for those, so they are appended
+  // later.
+  if (candidacy.queue.type == broker::QueueType::stream && is_damaged(candidacy.own))
+    win.unmerged = voters_of(candidacy.catalog, candidacy.queue);
+  if (!is_verified(candidacy.own))
+    std::ranges::copy(non_members_of(candidacy.catalog, candidacy.queue), std::back_inserter(win.unmerged));
+  list_copies_ahead(tally.copies, win);
+}
+
 ElectionDecision decide_among_members(const Tally& tally) {
   const Candidacy& candidacy = tally.candidacy;
   const broker::Catalog& catalog = candidacy.catalog;
@@ -175,13 +187,7 @@ ElectionDecision decide_among_members(const Tally& tally) {
   }
   if (const NodeId best = node_of_best_copy(candidacy.queue, copies); best != candidacy.queue.owner)
     return Concession{best};
-  // Damage can also take the offsets of a stream's messages. A merge has no place for those, so they are appended
-  // later.
-  if (candidacy.queue.type == broker::QueueType::stream && is_damaged(candidacy.own))
-    win.unmerged = voters_of(catalog, candidacy.queue);
-  if (!is_verified(candidacy.own))
-    std::ranges::copy(non_members_of(catalog, candidacy.queue), std::back_inserter(win.unmerged));
-  list_copies_ahead(copies, win);
+  list_unmerged_copies(tally, win);
   return win;
 }
 
