@@ -219,7 +219,10 @@ void QueueModel::on(const Pause& pause) {
 
 void QueueModel::on(const Inspect& inspect) {
   if (inspect.declared) last_used_at_ = now_;
-  if (inspect.declared && std::exchange(is_deletion_put_off_, false) && consumers_.empty()) has_had_consumers_ = false;
+  // A declaration cancels an auto-delete that was put off, or requested and refused.
+  const bool is_leaving = is_deletion_put_off_ || asks_again_at_ != 0;
+  if (inspect.declared && is_leaving && consumers_.empty()) has_had_consumers_ = false;
+  if (inspect.declared) is_deletion_put_off_ = false;
   expire();
   const InspectReply& counted = take_event<InspectReply>("count");
   const bool is_gone = is_deletion_put_off_ && settings_.auto_delete && has_had_consumers_ && consumers_.empty();
