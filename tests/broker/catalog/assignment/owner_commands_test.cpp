@@ -17,7 +17,8 @@ constexpr Epoch kEpoch{4};
 // A queue that node 1 owns and nodes 2 and 3 mirror.
 class MirroredQueueFixture {
  public:
-  explicit MirroredQueueFixture(std::vector<NodeId> in_sync, FeatureLevel level = kFirstFeatureLevel) {
+  explicit MirroredQueueFixture(std::vector<NodeId> in_sync, FeatureLevel level = kFirstFeatureLevel,
+                                bool is_durable = false) {
     Definitions definitions;
     definitions.counters.feature_level = level;
     for (const NodeId node : {kOwner, kFirstMirror, kSecondMirror})
@@ -33,6 +34,7 @@ class MirroredQueueFixture {
     queue.ref = {kQueue, kEpoch};
     queue.vhost = VhostId(1);
     queue.name = "q";
+    queue.durable = is_durable;
     queue.owner = kOwner;
     queue.mirrors = {kFirstMirror, kSecondMirror};
     queue.in_sync = std::move(in_sync);
@@ -89,7 +91,8 @@ TEST_CASE("only the present epoch and process of its owner delete a queue") {
 
 TEST_CASE("after a forced recovery, the catalog remembers the queues that were deleted as empty or unused") {
   const auto is_remembered = [](FeatureLevel level, bool has_forked, DeletionCause cause, bool has_condition) {
-    MirroredQueueFixture mirrored({kFirstMirror}, level);
+    MirroredQueueFixture mirrored({kFirstMirror}, level, true);
+    mirrored.apply(SetInSync{kQueue, kEpoch, 0, kSecondMirror, true});
     if (has_forked) mirrored.catalog.start_generation({.founder = kOwner, .id = 7, .excluded_nodes = {}});
     const VhostId vhost = mirrored.queue().vhost;
     mirrored.apply(DeleteOwnedQueue{mirrored.queue().ref, 7, cause, has_condition});
