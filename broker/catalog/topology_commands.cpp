@@ -166,19 +166,17 @@ CheckError Catalog::TopologyCommands::execute(const DeleteQueue& command) {
 
 CheckError Catalog::TopologyCommands::execute(const DeleteOwnedQueue& command) {
   if (!applies(catalog_, command)) return {};
-  QueueRecord& queue = *topology_.queue(command.queue.id);
-  // A queue that was declared after the last forced recovery may be receiving divergent messages, and so be empty only
-  // for a moment. It is not unused then, because DivergentReplay uses it.
-  const bool was_forked = !queue.definition.history->fork_epochs.empty();
-  delete_queue(queue, command.cause == DeletionCause::request ? command.has_condition : was_forked);
+  delete_queue(*topology_.queue(command.queue.id), command.cause != DeletionCause::request || command.has_condition);
   return {};
 }
 
 void Catalog::TopologyCommands::delete_queue(QueueRecord& queue, bool is_conditional) {
   const QueueId id = queue.definition.ref.id;
   VhostDefinition& vhost = tenants_.vhost(queue.definition.vhost)->definition;
-  const bool is_recorded = is_conditional && queue.definition.survives_restart() &&
-                           !catalog_.counters_.generations.ids.empty() &&
+  // A replicated queue counts even before any forced recovery, because that commits the end of its node's log, which
+  // the other side has never seen. After one, any queue may be the target of a replay.
+  const bool may_have_divergent = queue.definition.mirrors_version != 0 || !catalog_.counters_.generations.ids.empty();
+  const bool is_recorded = is_conditional && may_have_divergent && queue.definition.survives_restart() &&
                            catalog_.feature_level() >= kConditionalDeletions.level;
   std::size_t budget = limits::kRemovedPerCommandMax;
   if (topology_.remove_within_budget(budget, queue, changes_) && is_recorded) {

@@ -89,11 +89,11 @@ TEST_CASE("only the present epoch and process of its owner delete a queue") {
   CHECK(mirrored.catalog.queue(kQueue) == nullptr);
 }
 
-TEST_CASE("after a forced recovery, the catalog remembers the queues that were deleted as empty or unused") {
-  const auto is_remembered = [](FeatureLevel level, bool has_forked, DeletionCause cause, bool has_condition) {
+TEST_CASE("the catalog remembers the replicated queues that were deleted as empty or unused") {
+  const auto is_remembered = [](FeatureLevel level, bool is_replicated, DeletionCause cause, bool has_condition) {
     MirroredQueueFixture mirrored({kFirstMirror}, level, true);
-    mirrored.apply(SetInSync{kQueue, kEpoch, 0, kSecondMirror, true});
-    if (has_forked) mirrored.catalog.start_generation({.founder = kOwner, .id = 7, .excluded_nodes = {}});
+    // The fixture's queue has the mirrors_version of one that was never replicated.
+    if (is_replicated) mirrored.apply(SetInSync{kQueue, kEpoch, 0, kSecondMirror, true});
     const VhostId vhost = mirrored.queue().vhost;
     mirrored.apply(DeleteOwnedQueue{mirrored.queue().ref, 7, cause, has_condition});
     REQUIRE(mirrored.catalog.queue(kQueue) == nullptr);

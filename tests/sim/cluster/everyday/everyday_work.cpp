@@ -150,10 +150,15 @@ void EverydayWork::run_deletion_during_split_brain() {
   ScriptedClient& deleter = connect("deleter", 0);
   if (sim.failed()) return;
   isolate(node(1));
+  // The winner may still lead, and append the deletion to its log before it continues alone.
+  const bool deletes_at_once = !expires && rng_.one_in(2);
+  if (deletes_at_once) {
+    deleter.remove(flow.queue, true);
+    deleter.has_hung_up = true;
+  }
   const auto are_both_alone = [&] {
-    return std::ranges::all_of(world_.members_, [&, id = id_of(flow.queue)](const auto& member) {
-      const broker::QueueDefinition* queue = member->shard->catalog().queue(id);
-      return queue != nullptr && queue->owner == member->identity.self && queue->history->contested;
+    return std::ranges::none_of(world_.members_, [](const auto& member) {
+      return member->shard->catalog().counters().generations.ids.empty();
     });
   };
   if (!expect(kFailsOver, kResumesWithin, are_both_alone, "a node does not continue alone")) return;
@@ -163,7 +168,7 @@ void EverydayWork::run_deletion_during_split_brain() {
   holder.consume(flow.queue, false);
   publish_for(kSecond, {flow});
   if (!expect_confirms(kFailsOver, kFailsOverWithin, flow.publisher)) return;
-  if (!expires) deleter.remove(flow.queue, true);
+  if (!expires && !deletes_at_once) deleter.remove(flow.queue, true);
   world_.run_until(sim.now + kSecond + world_.random(6 * kSecond));
   flow.publisher.has_hung_up = holder.has_hung_up = deleter.has_hung_up = true;
   world_.network_.heal();
