@@ -188,16 +188,14 @@ void replace_for_delays(MethodContext& ctx, const MessageRef& for_delays, const 
     return;
   }
   auto& publishes = ctx.channel.transaction->publishes;
-  if (std::ranges::all_of(publishes.back().queues, needs_it)) {
-    publishes.back().message = for_delays;
-    return;
-  }
-  // The message is buffered twice, and the original stays last, for store_in_history().
+  // The message is buffered twice, and the original stays last, for store_in_history(). Only one of the two may be
+  // returned.
   BufferedPublish original = publishes.back();
+  BufferedPublish& delayed = publishes.back();
   std::erase_if(original.queues, needs_it);
-  std::erase_if(publishes.back().queues, std::not_fn(needs_it));
-  publishes.back().message = for_delays;
-  publishes.back().is_returnable = false;
+  std::erase_if(delayed.queues, std::not_fn(needs_it));
+  delayed.message = for_delays;
+  (original.queues.empty() ? original : delayed).is_returnable = false;
   publishes.push_back(std::move(original));
   ctx.channel.transaction->open_bytes += for_delays->footprint_bytes() + sizeof(BufferedPublish);
 }

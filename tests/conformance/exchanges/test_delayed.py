@@ -90,3 +90,19 @@ def test_held_message_keeps_its_bcc_if_a_queue_gets_it_too(broker, in_transactio
     assert channel.expect("basic.deliver").properties["headers"] == {"x-delay": -1}
     assert publisher.call("basic.get", queue=at_once, no_ack=True).properties["headers"] == {"x-delay": 1}
     assert publisher.ready(at_once) == 0
+
+
+@pytest.mark.target_only
+def test_history_does_not_keep_the_bcc_of_a_held_message(broker):
+    """A recent-history exchange stores a transactional message without the BCC that its delayed copy needs."""
+    channel = broker.channel()
+    front, history = channel.exchange("fanout"), channel.exchange("x-recent-history")
+    for exchange in (history, delayed(channel, "direct")):
+        channel.call("exchange.bind", source=front, destination=exchange)
+    channel.call("tx.select")
+    channel.publish("other", b"kept", front, mandatory=True, headers={"x-delay": 1, "BCC": ["k"]})
+    channel.call("tx.commit")
+    queue = channel.queue()
+    channel.consume(queue, no_ack=True)
+    broker.channel().bind(queue, history)
+    assert channel.expect("basic.deliver").properties["headers"] == {"x-delay": 1}
