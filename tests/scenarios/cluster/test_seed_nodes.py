@@ -92,6 +92,7 @@ def test_waiting_node_stops(cluster):
     """A node that waits for other nodes stops at the first signal and removes its socket."""
     _, a, _ = seed_nodes(cluster, "bac")
     a.launch().await_operators()
+    wait_for(lambda: WAITING in a.ctl("cluster_status"), what="the node waits for the others")
     a.stop()
     # The record of its data directory stays, for commands on the stopped node.
     assert [path.suffix for path in (cluster.folder / "run").iterdir()] == [".data"], "the files in the run directory"
